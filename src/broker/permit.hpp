@@ -40,6 +40,17 @@ struct Permit {
 template <class Request>
 using PermitFor = Permit<typename Request::Response>;
 
+/// The operations that the schema of a request names; where it names none, this does not compile.
+template <class Request>
+inline constexpr AclOperation on_topic = protocol::needed_on<Request, AclResource::topic>;
+template <class Request>
+inline constexpr AclOperation on_group = protocol::needed_on<Request, AclResource::group>;
+template <class Request>
+inline constexpr AclOperation on_cluster = protocol::needed_on<Request, AclResource::cluster>;
+template <class Request>
+inline constexpr AclOperation on_transactional_id =
+    protocol::needed_on<Request, AclResource::transactional_id>;
+
 /// The elements for which `allowed` says no, in their order.
 template <class Element, class Allowed>
 std::vector<Element> take_out(std::vector<Element>& from, Allowed allowed) {
@@ -110,8 +121,8 @@ PermitFor<Request> refuse_whole(ErrorCode code) {
 
 /// Needs one right on the cluster, for the whole request.
 template <class Request>
-PermitFor<Request> need_on_cluster(const Access& access, AclOperation operation) {
-  if (access.may_on_cluster(operation)) return {};
+PermitFor<Request> need_on_cluster(const Access& access) {
+  if (access.may_on_cluster(on_cluster<Request>)) return {};
   return refuse_whole<Request>(cluster_denied);
 }
 

@@ -14,8 +14,9 @@ namespace {
 
 constexpr const char* denied_words = "Authorization failed.";
 
+template <class Request>
 bool may_see(const Access& access, std::string_view topic) {
-  return access.may(AclOperation::describe, AclResource::topic, topic);
+  return access.may(on_topic<Request>, AclResource::topic, topic);
 }
 
 /// A right on the cluster is one on each topic.
@@ -36,10 +37,10 @@ class NamedTopics {
   bool may(const Topic& topic) const {
     if (!topic.topic_id.is_zero()) {
       const std::string_view known = access_.name_of(topic.topic_id);
-      return known.empty() || may_see(access_, known);
+      return known.empty() || may_see<MetadataRequest>(access_, known);
     }
     const std::string name = topic.name.value_or("");
-    if (!may_see(access_, name)) return false;
+    if (!may_see<MetadataRequest>(access_, name)) return false;
     const bool is_new = creates_ && access_.image().topic(name) == nullptr;
     return !is_new || may_on_topic_or_cluster(access_, AclOperation::create, name);
   }
@@ -66,19 +67,19 @@ void show_operations(const Access& access, const MetadataRequest& request,
 }
 
 /// What AlterConfigs and DescribeConfigs call a resource.
-template <class Resource>
-ErrorCode why_not_configure(const Access& access, AclOperation operation,
-                            const Resource& resource) {
+template <class Request, class Resource>
+ErrorCode why_not_configure(const Access& access, const Resource& resource) {
   switch (config::ResourceType(resource.resource_type)) {
     case config::ResourceType::topic:
-      return access.may(operation, AclResource::topic, resource.resource_name) ? ErrorCode::none
-                                                                               : topic_denied;
+      return access.may(on_topic<Request>, AclResource::topic, resource.resource_name)
+                 ? ErrorCode::none
+                 : topic_denied;
     case config::ResourceType::group:
-      return access.may(operation, AclResource::group, resource.resource_name)
+      return access.may(on_group<Request>, AclResource::group, resource.resource_name)
                  ? ErrorCode::none
                  : ErrorCode::group_authorization_failed;
     default:
-      return access.may_on_cluster(operation) ? ErrorCode::none : cluster_denied;
+      return access.may_on_cluster(on_cluster<Request>) ? ErrorCode::none : cluster_denied;
   }
 }
 
@@ -93,13 +94,12 @@ bool is_decided_here(const Access& access, const Resource& resource) {
 }
 
 /// Takes out the resources without the right, of those that `is_asked` names, and refuses each.
-template <class Result, class Resource, class IsAsked>
-std::vector<Result> refuse_resources(const Access& access, AclOperation operation,
-                                     std::vector<Resource>& resources, IsAsked is_asked) {
+template <class Result, class Request, class IsAsked>
+std::vector<Result> refuse_resources(const Access& access, Request& request, IsAsked is_asked) {
   std::vector<Result> refused;
-  std::erase_if(resources, [&](const Resource& resource) {
+  std::erase_if(request.resources, [&](const auto& resource) {
     if (!is_asked(resource)) return false;
-    const ErrorCode code = why_not_configure(access, operation, resource);
+    const ErrorCode code = why_not_configure<Request>(access, resource);
     if (code == ErrorCode::none) return false;
     Result& result = refused.emplace_back();
     result.error_code = code;
@@ -124,8 +124,7 @@ template <class Request>
 PermitFor<Request> permit_changes(const Access& access, Request& request) {
   using Result = typename decltype(Request::Response::responses)::value_type;
   const auto refused = refuse_resources<Result>(
-      access, AclOperation::alter_configs, request.resources,
-      [&](const auto& resource) { return is_decided_here(access, resource); });
+      access, request, [&](const auto& resource) { return is_decided_here(access, resource); });
   if (refused.empty()) return {};
   return {.amend = [refused](typename Request::Response& response) {
     std::ranges::copy(refused, std::back_inserter(response.responses));
@@ -141,7 +140,8 @@ PermitFor<MetadataRequest> permit(const Access& access, MetadataRequest& request
   if (all) {
     return {.amend = [access, request](MetadataResponse& response) {
       std::erase_if(response.topics, [&](const auto& topic) {
-        return !access.might(AclOperation::describe, AclResource::topic, topic.name.value_or(""));
+        return !access.might(on_topic<MetadataRequest>, AclResource::topic,
+                             topic.name.value_or(""));
       });
       show_operations(access, request, response);
     }};
@@ -177,13 +177,15 @@ PermitFor<DescribeTopicPartitionsRequest> permit(const Access& access,
   if (request.topics.empty()) {
     return {.amend = [access, show](Response& response) {
       std::erase_if(response.topics, [&](const auto& topic) {
-        return !access.might(AclOperation::describe, AclResource::topic, topic.name.value_or(""));
+        return !access.might(on_topic<DescribeTopicPartitionsRequest>, AclResource::topic,
+                             topic.name.value_or(""));
       });
       show(response);
     }};
   }
-  const auto denied =
-      take_out(request.topics, [&](const auto& topic) { return may_see(access, topic.name); });
+  const auto denied = take_out(request.topics, [&](const auto& topic) {
+    return may_see<DescribeTopicPartitionsRequest>(access, topic.name);
+  });
   const auto refuse = [denied](Response& response) {
     for (const auto& topic : denied) {
       auto& result = response.topics.emplace_back();
@@ -204,7 +206,8 @@ PermitFor<DescribeTopicPartitionsRequest> permit(const Access& access,
 
 PermitFor<DescribeClusterRequest> permit(const Access& access, DescribeClusterRequest& request,
                                          std::int16_t) {
-  if (access.caller().on_controller_listener && !access.may_on_cluster(AclOperation::alter)) {
+  if (access.caller().on_controller_listener &&
+      !access.may_on_cluster(on_cluster<DescribeClusterRequest>)) {
     return refuse_whole<DescribeClusterRequest>(cluster_denied);
   }
   if (!request.include_cluster_authorized_operations) return {};
@@ -219,7 +222,7 @@ PermitFor<DescribeClusterRequest> permit(const Access& access, DescribeClusterRe
 PermitFor<CreateTopicsRequest> permit(const Access& access, CreateTopicsRequest& request,
                                       std::int16_t) {
   const auto denied = take_out(request.topics, [&](const auto& topic) {
-    return may_on_topic_or_cluster(access, AclOperation::create, topic.name);
+    return may_on_topic_or_cluster(access, on_topic<CreateTopicsRequest>, topic.name);
   });
   return {.amend = [access, denied](CreateTopicsResponse& response) {
     for (auto& topic : response.topics) {
@@ -249,11 +252,11 @@ PermitFor<CreateTopicsRequest> permit(const Access& access, CreateTopicsRequest&
 PermitFor<DeleteTopicsRequest> permit(const Access& access, DeleteTopicsRequest& request,
                                       std::int16_t) {
   const auto may_delete = [&](std::string_view name) {
-    return access.might_on_cluster(AclOperation::remove) ||
-           access.may(AclOperation::remove, AclResource::topic, name);
+    return may_on_topic_or_cluster(access, on_topic<DeleteTopicsRequest>, name);
   };
   const auto may_name = [&](const std::string& name) {
-    return may_see(access, name) && (access.image().topic(name) == nullptr || may_delete(name));
+    return access.may(AclOperation::describe, AclResource::topic, name) &&
+           (access.image().topic(name) == nullptr || may_delete(name));
   };
   const auto denied_names = take_out(request.topic_names, may_name);
   const auto denied = take_out(request.topics, [&](const auto& topic) {
@@ -286,7 +289,7 @@ PermitFor<DeleteTopicsRequest> permit(const Access& access, DeleteTopicsRequest&
 PermitFor<CreatePartitionsRequest> permit(const Access& access, CreatePartitionsRequest& request,
                                           std::int16_t) {
   const auto denied = take_out(request.topics, [&](const auto& topic) {
-    return access.may(AclOperation::alter, AclResource::topic, topic.name);
+    return access.may(on_topic<CreatePartitionsRequest>, AclResource::topic, topic.name);
   });
   if (denied.empty()) return {};
   return {.amend = [denied](CreatePartitionsResponse& response) {
@@ -302,7 +305,7 @@ PermitFor<CreatePartitionsRequest> permit(const Access& access, CreatePartitions
 PermitFor<DescribeConfigsRequest> permit(const Access& access, DescribeConfigsRequest& request,
                                          std::int16_t) {
   const auto refused = refuse_resources<DescribeConfigsResponse::DescribeConfigsResult>(
-      access, AclOperation::describe_configs, request.resources, [](const auto&) { return true; });
+      access, request, [](const auto&) { return true; });
   if (refused.empty()) return {};
   return {.amend = [refused](DescribeConfigsResponse& response) {
     std::ranges::copy(refused, std::back_inserter(response.results));
@@ -322,7 +325,7 @@ PermitFor<IncrementalAlterConfigsRequest> permit(const Access& access,
 PermitFor<DescribeUserScramCredentialsRequest> permit(const Access& access,
                                                       DescribeUserScramCredentialsRequest& request,
                                                       std::int16_t) {
-  if (access.may_on_cluster(AclOperation::describe)) return {};
+  if (access.may_on_cluster(on_cluster<DescribeUserScramCredentialsRequest>)) return {};
   auto refused = refuse_whole<DescribeUserScramCredentialsRequest>(cluster_denied);
   if (!request.users) return refused;
   for (const auto& user : *request.users) {
@@ -336,7 +339,7 @@ PermitFor<DescribeUserScramCredentialsRequest> permit(const Access& access,
 PermitFor<AlterUserScramCredentialsRequest> permit(const Access& access,
                                                    AlterUserScramCredentialsRequest& request,
                                                    std::int16_t) {
-  if (access.may_on_cluster(AclOperation::alter)) return {};
+  if (access.may_on_cluster(on_cluster<AlterUserScramCredentialsRequest>)) return {};
   std::set<std::string> users;
   for (const auto& each : request.deletions) users.insert(each.name);
   for (const auto& each : request.upsertions) users.insert(each.name);
@@ -352,22 +355,21 @@ PermitFor<AlterUserScramCredentialsRequest> permit(const Access& access,
 
 PermitFor<AlterClientQuotasRequest> permit(const Access& access, AlterClientQuotasRequest& request,
                                            std::int16_t) {
-  if (access.may_on_cluster(AclOperation::alter_configs)) return {};
+  if (access.may_on_cluster(on_cluster<AlterClientQuotasRequest>)) return {};
   return {.refusal =
               metadata::refuse_quotas(request, {cluster_denied, denial_text(cluster_denied)})};
 }
 
 PermitFor<DescribeClientQuotasRequest> permit(const Access& access, DescribeClientQuotasRequest&,
                                               std::int16_t) {
-  auto permitted =
-      need_on_cluster<DescribeClientQuotasRequest>(access, AclOperation::describe_configs);
+  auto permitted = need_on_cluster<DescribeClientQuotasRequest>(access);
   if (permitted.refusal) permitted.refusal->entries.reset();
   return permitted;
 }
 
 PermitFor<CreateAclsRequest> permit(const Access& access, CreateAclsRequest& request,
                                     std::int16_t) {
-  if (access.may_on_cluster(AclOperation::alter)) return {};
+  if (access.may_on_cluster(on_cluster<CreateAclsRequest>)) return {};
   CreateAclsResponse response;
   refuse_each(response.results, request.creations.size());
   return {.refusal = std::move(response)};
@@ -375,7 +377,7 @@ PermitFor<CreateAclsRequest> permit(const Access& access, CreateAclsRequest& req
 
 PermitFor<DeleteAclsRequest> permit(const Access& access, DeleteAclsRequest& request,
                                     std::int16_t) {
-  if (access.may_on_cluster(AclOperation::alter)) return {};
+  if (access.may_on_cluster(on_cluster<DeleteAclsRequest>)) return {};
   DeleteAclsResponse response;
   refuse_each(response.filter_results, request.filters.size());
   return {.refusal = std::move(response)};
@@ -383,7 +385,7 @@ PermitFor<DeleteAclsRequest> permit(const Access& access, DeleteAclsRequest& req
 
 PermitFor<ElectLeadersRequest> permit(const Access& access, ElectLeadersRequest& request,
                                       std::int16_t) {
-  if (access.may_on_cluster(AclOperation::alter)) return {};
+  if (access.may_on_cluster(on_cluster<ElectLeadersRequest>)) return {};
   ElectLeadersResponse response;
   response.error_code = cluster_denied;
   if (!request.topic_partitions) return {.refusal = std::move(response)};

@@ -80,13 +80,13 @@ std::vector<FetchResponse::FetchableTopicResponse> refuse_fetches(
 PermitFor<ProduceRequest> permit(const Access& access, ProduceRequest& request, std::int16_t) {
   const std::string id = request.transactional_id.value_or("");
   if (has_transaction(request) &&
-      !access.may(AclOperation::write, AclResource::transactional_id, id)) {
+      !access.may(on_transactional_id<ProduceRequest>, AclResource::transactional_id, id)) {
     ProduceResponse response;
     response.responses =
         refuse_records(request.topic_data, ErrorCode::transactional_id_authorization_failed);
     return {.refusal = std::move(response)};
   }
-  const auto denied = take_out_topics(access, AclOperation::write, request.topic_data,
+  const auto denied = take_out_topics(access, on_topic<ProduceRequest>, request.topic_data,
                                       &ProduceRequest::TopicProduceData::name);
   if (denied.empty()) return {};
   return {.amend = [refused = refuse_records(denied, topic_denied)](ProduceResponse& response) {
@@ -100,7 +100,7 @@ PermitFor<ProduceRequest> permit(const Access& access, ProduceRequest& request, 
 PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std::int16_t) {
   const bool is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
   if (is_follower || access.caller().on_controller_listener) {
-    if (access.may_on_cluster(AclOperation::cluster_action)) return {};
+    if (access.may_on_cluster(on_cluster<FetchRequest>)) return {};
     FetchResponse response;
     if (access.caller().on_controller_listener) {
       response.error_code = cluster_denied;
@@ -111,8 +111,8 @@ PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std:
   }
   constexpr std::int32_t without_session = -1;
   const bool goes_on = request.session_id != 0 && request.session_epoch > 0;
-  const auto denied =
-      take_out_topics(access, AclOperation::read, request.topics, &FetchRequest::FetchTopic::topic);
+  const auto denied = take_out_topics(access, on_topic<FetchRequest>, request.topics,
+                                      &FetchRequest::FetchTopic::topic);
   KeptOverShards* const kept = access.context().lent.kept;
   const bool is_known = kept != nullptr && kept->fetches_permitted_by == access.rules();
   if (goes_on && (!is_known || !denied.empty())) {
@@ -131,7 +131,7 @@ PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std:
 
 PermitFor<ListOffsetsRequest> permit(const Access& access, ListOffsetsRequest& request,
                                      std::int16_t) {
-  const auto denied = take_out_topics(access, AclOperation::describe, request.topics,
+  const auto denied = take_out_topics(access, on_topic<ListOffsetsRequest>, request.topics,
                                       &ListOffsetsRequest::ListOffsetsTopic::name);
   if (denied.empty()) return {};
   return {.amend = [denied](ListOffsetsResponse& response) {
@@ -143,7 +143,7 @@ PermitFor<ListOffsetsRequest> permit(const Access& access, ListOffsetsRequest& r
 PermitFor<OffsetForLeaderEpochRequest> permit(const Access& access,
                                               OffsetForLeaderEpochRequest& request, std::int16_t) {
   if (access.might_on_cluster(AclOperation::cluster_action)) return {};
-  const auto denied = take_out_topics(access, AclOperation::describe, request.topics,
+  const auto denied = take_out_topics(access, on_topic<OffsetForLeaderEpochRequest>, request.topics,
                                       &OffsetForLeaderEpochRequest::OffsetForLeaderTopic::topic);
   if (denied.empty()) return {};
   return {.amend = [denied](OffsetForLeaderEpochResponse& response) {
@@ -161,7 +161,7 @@ PermitFor<OffsetForLeaderEpochRequest> permit(const Access& access,
 
 PermitFor<DeleteRecordsRequest> permit(const Access& access, DeleteRecordsRequest& request,
                                        std::int16_t) {
-  const auto denied = take_out_topics(access, AclOperation::remove, request.topics,
+  const auto denied = take_out_topics(access, on_topic<DeleteRecordsRequest>, request.topics,
                                       &DeleteRecordsRequest::DeleteRecordsTopic::name);
   if (denied.empty()) return {};
   return {.amend = [denied](DeleteRecordsResponse& response) {
@@ -172,7 +172,7 @@ PermitFor<DeleteRecordsRequest> permit(const Access& access, DeleteRecordsReques
 
 PermitFor<DescribeProducersRequest> permit(const Access& access, DescribeProducersRequest& request,
                                            std::int16_t) {
-  const auto denied = take_out_topics(access, AclOperation::read, request.topics,
+  const auto denied = take_out_topics(access, on_topic<DescribeProducersRequest>, request.topics,
                                       &DescribeProducersRequest::TopicRequest::name);
   if (denied.empty()) return {};
   return {.amend = [denied](DescribeProducersResponse& response) {
@@ -189,28 +189,24 @@ PermitFor<InitProducerIdRequest> permit(const Access& access, InitProducerIdRequ
     return PermitFor<InitProducerIdRequest>{.refusal = std::move(response)};
   };
   if (!request.transactional_id) {
-    const bool allowed = access.might_on_cluster(AclOperation::idempotent_write) ||
+    const bool allowed = access.might_on_cluster(on_cluster<InitProducerIdRequest>) ||
                          access.may_write_somewhere() ||
-                         access.may_on_cluster(AclOperation::idempotent_write);  // tells the log
+                         access.may_on_cluster(on_cluster<InitProducerIdRequest>);  // tells the log
     if (allowed) return {};
     return refuse(cluster_denied);
   }
   const std::string& id = *request.transactional_id;
-  const bool allowed = access.may(AclOperation::write, AclResource::transactional_id, id) &&
-                       (!request.enable2_pc || access.may(AclOperation::two_phase_commit,
-                                                          AclResource::transactional_id, id));
+  const bool allowed =
+      access.may(on_transactional_id<InitProducerIdRequest>, AclResource::transactional_id, id) &&
+      (!request.enable2_pc ||
+       access.may(AclOperation::two_phase_commit, AclResource::transactional_id, id));
   if (allowed) return {};
   return refuse(ErrorCode::transactional_id_authorization_failed);
 }
 
-PermitFor<DescribeLogDirsRequest> permit(const Access& access, DescribeLogDirsRequest&,
-                                         std::int16_t) {
-  return need_on_cluster<DescribeLogDirsRequest>(access, AclOperation::describe);
-}
-
 PermitFor<AlterReplicaLogDirsRequest> permit(const Access& access,
                                              AlterReplicaLogDirsRequest& request, std::int16_t) {
-  if (access.may_on_cluster(AclOperation::alter)) return {};
+  if (access.may_on_cluster(on_cluster<AlterReplicaLogDirsRequest>)) return {};
   AlterReplicaLogDirsResponse response;
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {

@@ -13,16 +13,22 @@ namespace {
 constexpr auto group_denied = ErrorCode::group_authorization_failed;
 constexpr auto id_denied = ErrorCode::transactional_id_authorization_failed;
 
-bool may_use_group(const Access& access, AclOperation operation, const std::string& group) {
-  return access.may(operation, AclResource::group, group);
+template <class Request>
+bool may_use_group(const Access& access, const std::string& group) {
+  return access.may(on_group<Request>, AclResource::group, group);
+}
+
+template <class Request>
+bool may_use_id(const Access& access, const std::string& id) {
+  return access.may(on_transactional_id<Request>, AclResource::transactional_id, id);
 }
 
 constexpr auto without_offset = [](auto& answer) { answer.committed_offset = -1; };
 
-/// READ on the group, and one code for the whole.
+/// A right on the group, and one code for the whole.
 template <class Request>
 PermitFor<Request> need_group(const Access& access, const Request& request) {
-  if (may_use_group(access, AclOperation::read, request.group_id)) return {};
+  if (may_use_group<Request>(access, request.group_id)) return {};
   typename Request::Response response;
   response.error_code = group_denied;
   return {.refusal = std::move(response)};
@@ -38,11 +44,11 @@ PermitFor<Request> refuse_all_commits(const Request& request, ErrorCode code) {
 template <class Request>
 PermitFor<Request> permit_commits(const Access& access, Request& request) {
   using Topic = typename decltype(request.topics)::value_type;
-  if (!may_use_group(access, AclOperation::read, request.group_id)) {
+  if (!may_use_group<Request>(access, request.group_id)) {
     return refuse_all_commits(request, group_denied);
   }
   const auto denied = take_out(request.topics, [&](const Topic& topic) {
-    return may_on_topic(access, AclOperation::read, topic, &Topic::name);
+    return may_on_topic(access, on_topic<Request>, topic, &Topic::name);
   });
   if (denied.empty()) return {};
   return {.amend = [denied](typename Request::Response& response) {
@@ -62,12 +68,12 @@ std::function<void(std::vector<Result>&)> permit_offsets(
         if constexpr (requires { result.topic_id; }) {
           if (!result.topic_id.is_zero()) name = access.name_of(result.topic_id);
         }
-        return !access.might(AclOperation::describe, AclResource::topic, name);
+        return !access.might(on_topic<OffsetFetchRequest>, AclResource::topic, name);
       });
     };
   }
   const auto denied = take_out(*topics, [&](const Topic& topic) {
-    return may_on_topic(access, AclOperation::describe, topic, &Topic::name);
+    return may_on_topic(access, on_topic<OffsetFetchRequest>, topic, &Topic::name);
   });
   if (denied.empty()) return {};
   return [denied](std::vector<Result>& results) {
@@ -82,10 +88,10 @@ PermitFor<FindCoordinatorRequest> permit(const Access& access, FindCoordinatorRe
   constexpr std::int8_t of_transactions = 1;
   constexpr std::int16_t first_with_several = 4;
   const bool of_group = request.key_type != of_transactions;
-  const auto type = of_group ? AclResource::group : AclResource::transactional_id;
   const ErrorCode code = of_group ? group_denied : id_denied;
   const auto may_see = [&](const std::string& key) {
-    return access.may(AclOperation::describe, type, key);
+    return of_group ? may_use_group<FindCoordinatorRequest>(access, key)
+                    : may_use_id<FindCoordinatorRequest>(access, key);
   };
   FindCoordinatorResponse response;
   if (version < first_with_several) {
@@ -132,7 +138,7 @@ PermitFor<OffsetFetchRequest> permit(const Access& access, OffsetFetchRequest& r
   using Group = OffsetFetchRequest::OffsetFetchRequestGroup;
   constexpr std::int16_t first_with_groups = 8;
   if (version < first_with_groups) {
-    if (!may_use_group(access, AclOperation::describe, request.group_id)) {
+    if (!may_use_group<OffsetFetchRequest>(access, request.group_id)) {
       OffsetFetchResponse response;
       response.error_code = group_denied;
       refuse_partitions(response.topics, request.topics.value_or(std::vector<OldTopic>()),
@@ -145,7 +151,7 @@ PermitFor<OffsetFetchRequest> permit(const Access& access, OffsetFetchRequest& r
     return {.amend = [amend](OffsetFetchResponse& response) { amend(response.topics); }};
   }
   const auto denied = take_out(request.groups, [&](const Group& group) {
-    return may_use_group(access, AclOperation::describe, group.group_id);
+    return may_use_group<OffsetFetchRequest>(access, group.group_id);
   });
   using Result = OffsetFetchResponse::OffsetFetchResponseTopics;
   std::map<std::string, std::function<void(std::vector<Result>&)>> amends;
@@ -173,13 +179,13 @@ PermitFor<OffsetFetchRequest> permit(const Access& access, OffsetFetchRequest& r
 PermitFor<OffsetDeleteRequest> permit(const Access& access, OffsetDeleteRequest& request,
                                       std::int16_t) {
   using Topic = OffsetDeleteRequest::OffsetDeleteRequestTopic;
-  if (!may_use_group(access, AclOperation::remove, request.group_id)) {
+  if (!may_use_group<OffsetDeleteRequest>(access, request.group_id)) {
     OffsetDeleteResponse response;
     response.error_code = group_denied;
     return {.refusal = std::move(response)};
   }
   const auto denied = take_out(request.topics, [&](const Topic& topic) {
-    return may_on_topic(access, AclOperation::read, topic, &Topic::name);
+    return may_on_topic(access, on_topic<OffsetDeleteRequest>, topic, &Topic::name);
   });
   if (denied.empty()) return {};
   return {.amend = [denied](OffsetDeleteResponse& response) {
@@ -190,7 +196,7 @@ PermitFor<OffsetDeleteRequest> permit(const Access& access, OffsetDeleteRequest&
 PermitFor<DescribeGroupsRequest> permit(const Access& access, DescribeGroupsRequest& request,
                                         std::int16_t) {
   const auto denied = take_out(request.groups, [&](const std::string& group) {
-    return may_use_group(access, AclOperation::describe, group);
+    return may_use_group<DescribeGroupsRequest>(access, group);
   });
   const bool shows_operations = request.include_authorized_operations;
   return {.amend = [access, denied, shows_operations](DescribeGroupsResponse& response) {
@@ -210,7 +216,7 @@ PermitFor<ListGroupsRequest> permit(const Access& access, ListGroupsRequest&, st
   if (access.might_on_cluster(AclOperation::describe)) return {};
   return {.amend = [access](ListGroupsResponse& response) {
     std::erase_if(response.groups, [&](const auto& group) {
-      return !access.might(AclOperation::describe, AclResource::group, group.group_id);
+      return !access.might(on_group<ListGroupsRequest>, AclResource::group, group.group_id);
     });
   }};
 }
@@ -218,7 +224,7 @@ PermitFor<ListGroupsRequest> permit(const Access& access, ListGroupsRequest&, st
 PermitFor<DeleteGroupsRequest> permit(const Access& access, DeleteGroupsRequest& request,
                                       std::int16_t) {
   const auto denied = take_out(request.groups_names, [&](const std::string& group) {
-    return may_use_group(access, AclOperation::remove, group);
+    return may_use_group<DeleteGroupsRequest>(access, group);
   });
   if (denied.empty()) return {};
   return {.amend = [denied](DeleteGroupsResponse& response) {
@@ -237,17 +243,18 @@ PermitFor<AddPartitionsToTxnRequest> permit(const Access& access,
                                             std::int16_t version) {
   constexpr std::int16_t first_of_brokers = 4;
   if (version >= first_of_brokers) {
-    return need_on_cluster<AddPartitionsToTxnRequest>(access, AclOperation::cluster_action);
+    return need_on_cluster<AddPartitionsToTxnRequest>(access);
   }
-  const bool may_use_id = access.may(AclOperation::write, AclResource::transactional_id,
-                                     request.v3_and_below_transactional_id);
+  const bool owns_id =
+      may_use_id<AddPartitionsToTxnRequest>(access, request.v3_and_below_transactional_id);
   std::set<std::string> denied;
   for (const auto& topic : request.v3_and_below_topics) {
-    if (!may_use_id || !access.may(AclOperation::write, AclResource::topic, topic.name)) {
+    if (!owns_id ||
+        !access.may(on_topic<AddPartitionsToTxnRequest>, AclResource::topic, topic.name)) {
       denied.insert(topic.name);
     }
   }
-  if (may_use_id && denied.empty()) return {};
+  if (owns_id && denied.empty()) return {};
   AddPartitionsToTxnResponse response;
   for (const auto& topic : request.v3_and_below_topics) {
     auto& result = response.results_by_topic_v3_and_below.emplace_back();
@@ -255,7 +262,7 @@ PermitFor<AddPartitionsToTxnRequest> permit(const Access& access,
     for (const std::int32_t partition : topic.partitions) {
       auto& answer = result.results_by_partition.emplace_back();
       answer.partition_index = partition;
-      answer.partition_error_code = !may_use_id ? id_denied
+      answer.partition_error_code = !owns_id ? id_denied
                                     : denied.contains(topic.name)
                                         ? topic_denied
                                         : ErrorCode::operation_not_attempted;
@@ -267,9 +274,9 @@ PermitFor<AddPartitionsToTxnRequest> permit(const Access& access,
 PermitFor<AddOffsetsToTxnRequest> permit(const Access& access, AddOffsetsToTxnRequest& request,
                                          std::int16_t) {
   AddOffsetsToTxnResponse response;
-  if (!access.may(AclOperation::write, AclResource::transactional_id, request.transactional_id)) {
+  if (!may_use_id<AddOffsetsToTxnRequest>(access, request.transactional_id)) {
     response.error_code = id_denied;
-  } else if (!may_use_group(access, AclOperation::read, request.group_id)) {
+  } else if (!may_use_group<AddOffsetsToTxnRequest>(access, request.group_id)) {
     response.error_code = group_denied;
   } else {
     return {};
@@ -278,7 +285,7 @@ PermitFor<AddOffsetsToTxnRequest> permit(const Access& access, AddOffsetsToTxnRe
 }
 
 PermitFor<EndTxnRequest> permit(const Access& access, EndTxnRequest& request, std::int16_t) {
-  if (access.may(AclOperation::write, AclResource::transactional_id, request.transactional_id)) {
+  if (may_use_id<EndTxnRequest>(access, request.transactional_id)) {
     return {};
   }
   EndTxnResponse response;
@@ -290,7 +297,7 @@ PermitFor<EndTxnRequest> permit(const Access& access, EndTxnRequest& request, st
 PermitFor<WriteTxnMarkersRequest> permit(const Access& access, WriteTxnMarkersRequest& request,
                                          std::int16_t) {
   if (access.might_on_cluster(AclOperation::alter)) return {};
-  if (access.may_on_cluster(AclOperation::cluster_action)) return {};
+  if (access.may_on_cluster(on_cluster<WriteTxnMarkersRequest>)) return {};
   WriteTxnMarkersResponse response;
   for (const auto& marker : request.markers) {
     auto& result = response.markers.emplace_back();
@@ -302,7 +309,7 @@ PermitFor<WriteTxnMarkersRequest> permit(const Access& access, WriteTxnMarkersRe
 
 PermitFor<TxnOffsetCommitRequest> permit(const Access& access, TxnOffsetCommitRequest& request,
                                          std::int16_t) {
-  if (!access.may(AclOperation::write, AclResource::transactional_id, request.transactional_id)) {
+  if (!may_use_id<TxnOffsetCommitRequest>(access, request.transactional_id)) {
     return refuse_all_commits(request, id_denied);
   }
   return permit_commits(access, request);
@@ -311,7 +318,7 @@ PermitFor<TxnOffsetCommitRequest> permit(const Access& access, TxnOffsetCommitRe
 PermitFor<DescribeTransactionsRequest> permit(const Access& access,
                                               DescribeTransactionsRequest& request, std::int16_t) {
   const auto denied = take_out(request.transactional_ids, [&](const std::string& id) {
-    return access.may(AclOperation::describe, AclResource::transactional_id, id);
+    return may_use_id<DescribeTransactionsRequest>(access, id);
   });
   return {.amend = [access, denied](DescribeTransactionsResponse& response) {
     for (auto& state : response.transaction_states) {
@@ -331,8 +338,8 @@ PermitFor<ListTransactionsRequest> permit(const Access& access, ListTransactions
                                           std::int16_t) {
   return {.amend = [access](ListTransactionsResponse& response) {
     std::erase_if(response.transaction_states, [&](const auto& state) {
-      return !access.might(AclOperation::describe, AclResource::transactional_id,
-                           state.transactional_id);
+      return !access.might(on_transactional_id<ListTransactionsRequest>,
+                           AclResource::transactional_id, state.transactional_id);
     });
   }};
 }

@@ -15,23 +15,24 @@ PermitFor<CreateDelegationTokenRequest> permit(const Access& access,
   if (request.owner_principal_name.value_or("").empty()) return {};
   const std::string owner =
       request.owner_principal_type.value_or("") + ":" + *request.owner_principal_name;
-  if (owner == requester || access.may(AclOperation::create_tokens, AclResource::user, owner)) {
-    return {};
-  }
+  constexpr AclOperation create = needed_on<CreateDelegationTokenRequest, AclResource::user>;
+  if (owner == requester || access.may(create, AclResource::user, owner)) return {};
   return {.refusal = metadata::refuse_token(requester, request,
                                             ErrorCode::delegation_token_authorization_failed)};
 }
 
 PermitFor<DescribeDelegationTokenRequest> permit(const Access& access,
                                                  DescribeDelegationTokenRequest&, std::int16_t) {
+  using enum AclResource;
+  using Request = DescribeDelegationTokenRequest;
   return {.amend = [access](DescribeDelegationTokenResponse& response) {
     std::erase_if(response.tokens, [&](const auto& shown) {
       const metadata::Token* token = access.image().tokens.find(shown.token_id);
       const bool may_see =
           token != nullptr &&
           (metadata::belongs_to(*token, access.caller().principal) ||
-           access.might(AclOperation::describe, AclResource::delegation_token, shown.token_id) ||
-           access.might(AclOperation::describe_tokens, AclResource::user, token->owner));
+           access.might(needed_on<Request, delegation_token>, delegation_token, shown.token_id) ||
+           access.might(needed_on<Request, user>, user, token->owner));
       return !may_see;
     });
   }};

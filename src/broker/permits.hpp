@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which permission each API needs. permit() takes out of a request what its caller may not do,
-// before its handler sees it; what was taken out is refused in the answer, in Kafka's codes. There
-// is an overload for every API that is served: a route without one does not compile. They look at
-// permissions alone: whether something exists, and makes sense, is for the handler. Who may not see
-// a name is refused whether it exists or not.
-//
-// Definitions are in permit_data.cpp, permit_group.cpp and permit_admin.cpp; those of other nodes'
-// requests are below.
+// Holds each API to what its schema needs. permit() takes out of a request what its caller may not
+// do, before its handler sees it; what was taken out is refused in the answer, in Kafka's codes.
+// Where the schema does not say how, an API has an overload of its own (permit_*.cpp); a route
+// without a permit() does not compile. They look at permissions alone: whether something exists is
+// for the handler, so a name that the caller may not see is refused whether it exists or not.
 #pragma once
 
 #include <concepts>
@@ -81,46 +78,19 @@ concept PermittedByBroker =
     !PermittedByController<Request> ||
     IsOneOf<Request, protocol::AlterConfigsRequest, protocol::IncrementalAlterConfigsRequest>;
 
-/// What a connection begins with.
+/// Those whose schema says all: it needs nothing, or one right on the cluster and has one code for
+/// the whole answer.
 template <class Request>
-  requires IsOneOf<Request, protocol::ApiVersionsRequest, protocol::SaslHandshakeRequest,
-                   protocol::SaslAuthenticateRequest>
+  requires(Request::needs.empty())
 PermitFor<Request> permit(const Access&, Request&, std::int16_t) {
   return {};
 }
-
-/// What nodes ask of one another.
 template <class Request>
-  requires IsOneOf<Request, protocol::VoteRequest, protocol::BeginQuorumEpochRequest,
-                   protocol::EndQuorumEpochRequest, protocol::AlterPartitionRequest,
-                   protocol::EnvelopeRequest, protocol::FetchSnapshotRequest,
-                   protocol::BrokerRegistrationRequest, protocol::BrokerHeartbeatRequest,
-                   protocol::AllocateProducerIdsRequest, protocol::ControllerRegistrationRequest,
-                   protocol::AssignReplicasToDirsRequest>
+  requires(Request::needs.size() == 1 &&
+           protocol::NeedsSomethingOn<Request, AclResource::cluster> &&
+           requires(typename Request::Response response) { response.error_code; })
 PermitFor<Request> permit(const Access& access, Request&, std::int16_t) {
-  return need_on_cluster<Request>(access, AclOperation::cluster_action);
-}
-
-template <class Request>
-  requires IsOneOf<Request, protocol::UnregisterBrokerRequest, protocol::AddRaftVoterRequest,
-                   protocol::RemoveRaftVoterRequest, protocol::UnregisterControllerRequest,
-                   protocol::UpdateFeaturesRequest, protocol::AlterPartitionReassignmentsRequest>
-PermitFor<Request> permit(const Access& access, Request&, std::int16_t) {
-  return need_on_cluster<Request>(access, AclOperation::alter);
-}
-
-template <class Request>
-  requires IsOneOf<Request, protocol::ListPartitionReassignmentsRequest,
-                   protocol::DescribeQuorumRequest, protocol::DescribeAclsRequest>
-PermitFor<Request> permit(const Access& access, Request&, std::int16_t) {
-  return need_on_cluster<Request>(access, AclOperation::describe);
-}
-
-inline PermitFor<protocol::ListConfigResourcesRequest> permit(const Access& access,
-                                                              protocol::ListConfigResourcesRequest&,
-                                                              std::int16_t) {
-  return need_on_cluster<protocol::ListConfigResourcesRequest>(access,
-                                                               AclOperation::describe_configs);
+  return need_on_cluster<Request>(access);
 }
 
 PermitFor<protocol::MetadataRequest> permit(const Access& access,

@@ -53,9 +53,6 @@ PermitFor<protocol::InitProducerIdRequest> permit(const Access& access,
 PermitFor<protocol::DescribeProducersRequest> permit(const Access& access,
                                                      protocol::DescribeProducersRequest& request,
                                                      std::int16_t version);
-PermitFor<protocol::DescribeLogDirsRequest> permit(const Access& access,
-                                                   protocol::DescribeLogDirsRequest& request,
-                                                   std::int16_t version);
 PermitFor<protocol::AlterReplicaLogDirsRequest> permit(
     const Access& access, protocol::AlterReplicaLogDirsRequest& request, std::int16_t version);
 PermitFor<protocol::FindCoordinatorRequest> permit(const Access& access,

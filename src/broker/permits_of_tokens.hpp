@@ -3,8 +3,6 @@
 // rule: its decision knows that. Definitions are in permit_tokens.cpp.
 #pragma once
 
-#include <concepts>
-
 #include <cairn/protocol/messages/create_delegation_token.hpp>
 #include <cairn/protocol/messages/describe_delegation_token.hpp>
 #include <cairn/protocol/messages/expire_delegation_token.hpp>
@@ -18,12 +16,5 @@ PermitFor<protocol::CreateDelegationTokenRequest> permit(
     const Access& access, protocol::CreateDelegationTokenRequest& request, std::int16_t version);
 PermitFor<protocol::DescribeDelegationTokenRequest> permit(
     const Access& access, protocol::DescribeDelegationTokenRequest& request, std::int16_t version);
-
-template <class Request>
-  requires(std::same_as<Request, protocol::RenewDelegationTokenRequest> ||
-           std::same_as<Request, protocol::ExpireDelegationTokenRequest>)
-PermitFor<Request> permit(const Access&, Request&, std::int16_t) {
-  return {};
-}
 
 }  // namespace cairn::broker

@@ -63,19 +63,27 @@ std::string where(const Api& api) {
   return text;
 }
 
+std::string needs_of(const Api& api) {
+  std::string text;
+  for (const Need& need : api.needs) {
+    text += fmt::format("{}{} on {}", text.empty() ? "" : ", ", need.operation, need.resource);
+  }
+  return text.empty() ? "nothing" : text;
+}
+
 void emit_apis(Output& out, std::span<const File> files) {
   out.line("## APIs");
   out.blank();
-  out.line("| Key | API | Versions | Advertised | Flexible from | Served by |");
-  out.line("| --- | --- | --- | --- | --- | --- |");
+  out.line("| Key | API | Versions | Advertised | Flexible from | Served by | Needs |");
+  out.line("| --- | --- | --- | --- | --- | --- | --- |");
   for (const File& file : files) {
     if (!file.api) continue;
     const Message& request = file.messages[0];
-    out.line("| {} | [{}](#{}) | {} | {} | {} | {} |", file.api->key, file.api->name,
+    out.line("| {} | [{}](#{}) | {} | {} | {} | {} | {} |", file.api->key, file.api->name,
              snake_case(file.api->name), full_range(request.versions),
              full_range(file.api->advertised),
              request.flexible.empty() ? "never" : std::to_string(request.flexible.min),
-             where(*file.api));
+             where(*file.api), needs_of(*file.api));
   }
   out.blank();
   for (const File& file : files) {

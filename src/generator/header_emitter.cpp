@@ -30,10 +30,24 @@ void emit_struct(Output& out, const Struct& structure) {
   out.close("};");
 }
 
+void emit_needs(Output& out, const Api& api) {
+  if (api.needs.empty()) return out.line("static constexpr std::array<Need, 0> needs{{}};");
+  out.open("static constexpr std::array needs{{");
+  for (const Need& need : api.needs) {
+    const std::string operation =
+        need.operation == "Delete" ? "remove" : snake_case(need.operation);
+    out.line("Need{{AclOperation::{}, AclResource::{}}},", operation, snake_case(need.resource));
+  }
+  out.close("};");
+}
+
 void emit_constants(Output& out, const File& file, const Message& message) {
   if (file.api) {
     out.line("static constexpr ApiKey api_key = ApiKey::{};", snake_case(file.api->name));
-    if (message.role == Role::request) out.line("using Response = {}Response;", file.api->name);
+    if (message.role == Role::request) {
+      out.line("using Response = {}Response;", file.api->name);
+      emit_needs(out, *file.api);
+    }
   }
   if (message.id) out.line("static constexpr std::int16_t type = {};", *message.id);
   out.line("static constexpr VersionRange versions{{{}, {}}};", message.versions.min,
@@ -87,6 +101,7 @@ std::string emit_header(const File& file) {
   out.line("#pragma once");
   out.blank();
   out.line("#include <cairn/protocol/message.hpp>");
+  if (file.api) out.line("#include <cairn/protocol/needs.hpp>");
   out.blank();
   out.line("namespace cairn::protocol {{");
   out.blank();

@@ -91,6 +91,12 @@ struct Message {
   const std::string& name() const { return body().name; }
 };
 
+/// In Kafka's words: "DescribeConfigs", "Topic".
+struct Need {
+  std::string operation;
+  std::string resource;
+};
+
 struct Api {
   std::string name;
   int key = 0;
@@ -101,6 +107,7 @@ struct Api {
   bool forwarded = false;
   bool cluster_action = false;
   bool telemetry = false;
+  std::vector<Need> needs;
 };
 
 /// One schema file: the two messages of an API, or one record or header.

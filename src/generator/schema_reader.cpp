@@ -3,8 +3,10 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "names.hpp"
 #include "yaml_node.hpp"
@@ -169,6 +171,23 @@ Message read_message(Mapping& mapping, const std::string& name, Role role) {
   return message;
 }
 
+Need read_need(const Mapping& mapping, const std::string& text) {
+  static const std::set<std::string> operations = {
+      "Alter",          "AlterConfigs",    "ClusterAction", "Create",
+      "CreateTokens",   "Delete",          "Describe",      "DescribeConfigs",
+      "DescribeTokens", "IdempotentWrite", "Read",          "TwoPhaseCommit",
+      "Write"};
+  static const std::set<std::string> resources = {"Cluster", "DelegationToken", "Group",
+                                                  "Topic",   "TransactionalId", "User"};
+  const std::size_t blank = text.find(' ');
+  Need need{text.substr(0, blank), blank == text.npos ? "" : text.substr(blank + 1)};
+  if (!operations.contains(need.operation) || !resources.contains(need.resource)) {
+    mapping.fail(fmt::format("'needs' has '{}', expected one of {} and then one of {}", text,
+                             fmt::join(operations, ", "), fmt::join(resources, ", ")));
+  }
+  return need;
+}
+
 Api read_api(Mapping& mapping) {
   Api api;
   api.name = mapping.required_text("api");
@@ -185,6 +204,9 @@ Api read_api(Mapping& mapping) {
   api.forwarded = mapping.flag("forwarded");
   api.cluster_action = mapping.flag("cluster_action");
   api.telemetry = mapping.flag("telemetry");
+  for (const YAML::Node& need : mapping.list("needs")) {
+    api.needs.push_back(read_need(mapping, need.Scalar()));
+  }
   return api;
 }
 

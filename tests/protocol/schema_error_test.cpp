@@ -28,7 +28,30 @@ std::string error_of(const std::string& fields,
   return "no error";
 }
 
+// The same of an API with this line of what it needs.
+std::string error_of_api(const std::string& needs) {
+  const std::filesystem::path folder = ::testing::TempDir() + "/cairn_schema_error";
+  std::filesystem::create_directories(folder / "api");
+  const auto path = folder / "api" / "99_thing.yaml";
+  const std::string message = ":\n  versions: 0\n  flexible: 0+\n  fields: []\n";
+  std::ofstream(path) << "api: Thing\nkey: 99\nabout: a thing\nlisteners: [broker]\n"
+                      << needs << "request" << message << "response" << message;
+  try {
+    read_schema_file(folder, path);
+  } catch (const SchemaError& error) {
+    return error.what();
+  }
+  return "no error";
+}
+
 }  // namespace
+
+TEST(SchemaReader, refuses_an_api_that_does_not_say_what_it_needs) {
+  EXPECT_EQ(error_of_api("needs: [Read Topic]\n"), "no error");
+  EXPECT_EQ(error_of_api("needs: []\n"), "no error");
+  EXPECT_THAT(error_of_api(""), HasSubstr("'needs'"));
+  EXPECT_THAT(error_of_api("needs: [Read Topics]\n"), HasSubstr("'needs' has 'Read Topics'"));
+}
 
 TEST(SchemaReader, accepts_a_sound_file) {
   EXPECT_EQ(error_of("  - {name: Id, type: int32, versions: 0+, default: -1, about: a}\n"),

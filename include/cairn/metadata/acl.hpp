@@ -11,45 +11,15 @@
 
 #include <cairn/base/ip_address.hpp>
 #include <cairn/base/uuid.hpp>
+#include <cairn/protocol/needs.hpp>
 
 namespace cairn::metadata {
 
-enum class AclResource : std::int8_t {
-  unknown,
-  any,
-  topic,
-  group,
-  cluster,
-  transactional_id,
-  delegation_token,
-  user
-};
-
-enum class AclOperation : std::int8_t {
-  unknown,
-  any,
-  all,
-  read,
-  write,
-  create,
-  remove,  // Kafka's DELETE
-  alter,
-  describe,
-  cluster_action,
-  describe_configs,
-  alter_configs,
-  idempotent_write,
-  create_tokens,
-  describe_tokens,
-  two_phase_commit
-};
+using protocol::AclOperation;
+using protocol::AclResource;
 
 enum class AclPattern : std::int8_t { unknown, any, match, literal, prefixed };
 enum class AclPermission : std::int8_t { unknown, any, deny, allow };
-
-/// As Kafka's tools write them: "Topic", "DescribeConfigs".
-std::string_view to_string(AclResource resource);
-std::string_view to_string(AclOperation operation);
 
 inline constexpr std::string_view the_cluster = "kafka-cluster";  // the only name of its type
 inline constexpr std::string_view every_name = "*";

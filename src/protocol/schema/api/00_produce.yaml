@@ -6,6 +6,7 @@ key: 0
 about: "Appends record batches to partitions."
 advertised: 0-13
 listeners: [broker]
+needs: [Write Topic, Write TransactionalId]  # the id only for transactional batches
 request:
   versions: 3-13
   flexible: 9+

@@ -4,6 +4,7 @@ api: Fetch
 key: 1
 about: "Reads records from partitions, for consumers, follower replicas and the metadata quorum."
 listeners: [broker, controller]
+needs: [Read Topic, ClusterAction Cluster]  # the cluster for followers
 request:
   versions: 4-18
   flexible: 12+

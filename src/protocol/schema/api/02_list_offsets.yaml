@@ -3,6 +3,7 @@ api: ListOffsets
 key: 2
 about: "Finds the offset that matches a timestamp or a special position in each partition."
 listeners: [broker]
+needs: [Describe Topic]
 request:
   versions: 1-11
   flexible: 6+

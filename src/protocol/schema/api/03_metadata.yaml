@@ -3,6 +3,7 @@ api: Metadata
 key: 3
 about: "Describes brokers, topics, partitions and their leaders."
 listeners: [broker]
+needs: [Describe Topic]
 request:
   versions: 0-13
   flexible: 9+

@@ -3,6 +3,7 @@ api: OffsetCommit
 key: 8
 about: "Commits a group's offsets."
 listeners: [broker]
+needs: [Read Group, Read Topic]
 request:
   versions: 2-10
   flexible: 8+

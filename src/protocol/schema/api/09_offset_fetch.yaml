@@ -4,6 +4,7 @@ api: OffsetFetch
 key: 9
 about: "Reads the committed offsets of groups."
 listeners: [broker]
+needs: [Describe Group, Describe Topic]
 request:
   versions: 1-10
   flexible: 6+

@@ -3,6 +3,7 @@ api: FindCoordinator
 key: 10
 about: "Finds the broker that coordinates a group, transaction or share partition."
 listeners: [broker]
+needs: [Describe Group, Describe TransactionalId]
 request:
   versions: 0-6
   flexible: 3+

@@ -4,6 +4,7 @@ api: JoinGroup
 key: 11
 about: "Joins a classic group and waits for the rebalance to gather all members."
 listeners: [broker]
+needs: [Read Group]
 request:
   versions: 0-9
   flexible: 6+

@@ -3,6 +3,7 @@ api: Heartbeat
 key: 12
 about: "Keeps a classic group member alive and tells it when a rebalance is due."
 listeners: [broker]
+needs: [Read Group]
 request:
   versions: 0-4
   flexible: 4+

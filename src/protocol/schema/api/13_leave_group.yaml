@@ -3,6 +3,7 @@ api: LeaveGroup
 key: 13
 about: "Removes members from a classic group, or a static member from any group."
 listeners: [broker]
+needs: [Read Group]
 request:
   versions: 0-5
   flexible: 4+

@@ -3,6 +3,7 @@ api: SyncGroup
 key: 14
 about: "Hands the leader's assignments to a classic group and returns each member's own."
 listeners: [broker]
+needs: [Read Group]
 request:
   versions: 0-5
   flexible: 4+

@@ -3,6 +3,7 @@ api: DescribeGroups
 key: 15
 about: "Describes classic groups and their members."
 listeners: [broker]
+needs: [Describe Group]
 request:
   versions: 0-6
   flexible: 5+

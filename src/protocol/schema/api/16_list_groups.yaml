@@ -3,6 +3,7 @@ api: ListGroups
 key: 16
 about: "Lists the groups a broker coordinates."
 listeners: [broker]
+needs: [Describe Group]  # Describe on the cluster shows all
 request:
   versions: 0-5
   flexible: 3+

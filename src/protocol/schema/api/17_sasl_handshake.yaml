@@ -3,6 +3,7 @@ api: SaslHandshake
 key: 17
 about: "Chooses the SASL mechanism for a connection."
 listeners: [broker, controller]
+needs: []
 request:
   versions: 0-1
   flexible: none

@@ -4,6 +4,7 @@ api: ApiVersions
 key: 18
 about: "Tells a client which APIs, versions and features the server supports."
 listeners: [broker, controller]
+needs: []
 request:
   versions: 0-5
   flexible: 3+

@@ -4,6 +4,7 @@ key: 19
 about: "Creates topics."
 listeners: [broker, controller]
 forwarded: true
+needs: [Create Topic]  # on the cluster it holds for all topics
 request:
   versions: 2-7
   flexible: 5+

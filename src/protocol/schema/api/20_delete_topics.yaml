@@ -4,6 +4,7 @@ key: 20
 about: "Deletes topics by name or ID."
 listeners: [broker, controller]
 forwarded: true
+needs: [Delete Topic]  # on the cluster it holds for all topics
 request:
   versions: 1-6
   flexible: 4+

@@ -3,6 +3,7 @@ api: DeleteRecords
 key: 21
 about: "Deletes all records before a given offset in each partition."
 listeners: [broker]
+needs: [Delete Topic]
 request:
   versions: 0-2
   flexible: 2+

@@ -5,6 +5,7 @@ key: 22
 about: "Gives a producer its ID and epoch, fencing older producers of the same transactional ID."
 advertised: 0-5
 listeners: [broker]
+needs: [Write TransactionalId, IdempotentWrite Cluster]  # the cluster without an id; Write on any topic will do, too
 request:
   versions: 0-6
   flexible: 2+

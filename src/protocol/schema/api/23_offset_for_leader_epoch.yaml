@@ -3,6 +3,7 @@ api: OffsetForLeaderEpoch
 key: 23
 about: "Finds where a leader epoch ends in a partition's log."
 listeners: [broker]
+needs: [Describe Topic]  # ClusterAction will do, too
 request:
   versions: 2-4
   flexible: 4+

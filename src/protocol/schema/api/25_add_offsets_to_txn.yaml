@@ -3,6 +3,7 @@ api: AddOffsetsToTxn
 key: 25
 about: "Announces that a transaction will commit offsets for a consumer group."
 listeners: [broker]
+needs: [Write TransactionalId, Read Group]
 request:
   versions: 0-4
   flexible: 3+

@@ -3,6 +3,7 @@ api: EndTxn
 key: 26
 about: "Commits or aborts a transaction."
 listeners: [broker]
+needs: [Write TransactionalId]
 request:
   versions: 0-5
   flexible: 3+

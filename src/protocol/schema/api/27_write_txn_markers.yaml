@@ -4,6 +4,7 @@ key: 27
 about: "Lets a transaction coordinator write commit or abort markers to partitions."
 listeners: [broker]
 cluster_action: true
+needs: [ClusterAction Cluster]  # Alter will do, too: administrators end transactions that hang
 request:
   versions: 1-2
   flexible: 1+

@@ -3,6 +3,7 @@ api: TxnOffsetCommit
 key: 28
 about: "Commits a group's offsets as part of a transaction."
 listeners: [broker]
+needs: [Write TransactionalId, Read Group, Read Topic]
 request:
   versions: 0-6
   flexible: 3+

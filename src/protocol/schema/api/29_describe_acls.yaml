@@ -3,6 +3,7 @@ api: DescribeAcls
 key: 29
 about: "Lists the access control entries that match a filter."
 listeners: [broker, controller]
+needs: [Describe Cluster]
 request:
   versions: 1-3
   flexible: 2+

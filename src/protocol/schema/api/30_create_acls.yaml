@@ -4,6 +4,7 @@ key: 30
 about: "Creates access control entries."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 1-3
   flexible: 2+

@@ -4,6 +4,7 @@ key: 31
 about: "Deletes the access control entries that match given filters."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 1-3
   flexible: 2+

@@ -3,6 +3,7 @@ api: DescribeConfigs
 key: 32
 about: "Reads the configuration values of resources."
 listeners: [broker, controller]
+needs: [DescribeConfigs Topic, DescribeConfigs Group, DescribeConfigs Cluster]
 request:
   versions: 1-4
   flexible: 4+

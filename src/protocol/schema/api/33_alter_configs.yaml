@@ -4,6 +4,7 @@ key: 33
 about: "Replaces the whole set of dynamic configuration values of resources."
 listeners: [broker, controller]
 forwarded: true
+needs: [AlterConfigs Topic, AlterConfigs Group, AlterConfigs Cluster]
 request:
   versions: 0-2
   flexible: 2+

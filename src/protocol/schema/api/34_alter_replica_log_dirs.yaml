@@ -3,6 +3,7 @@ api: AlterReplicaLogDirs
 key: 34
 about: "Moves replicas on a broker to other log directories."
 listeners: [broker]
+needs: [Alter Cluster]
 request:
   versions: 1-2
   flexible: 2+

@@ -3,6 +3,7 @@ api: DescribeLogDirs
 key: 35
 about: "Reports the log directories of a broker and the replicas and space in them."
 listeners: [broker]
+needs: [Describe Cluster]
 request:
   versions: 1-5
   flexible: 2+

@@ -3,6 +3,7 @@ api: SaslAuthenticate
 key: 36
 about: "Exchanges authentication tokens of the chosen SASL mechanism."
 listeners: [broker, controller]
+needs: []
 request:
   versions: 0-2
   flexible: 2+

@@ -4,6 +4,7 @@ key: 37
 about: "Raises the number of partitions of topics."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Topic]
 request:
   versions: 0-3
   flexible: 2+

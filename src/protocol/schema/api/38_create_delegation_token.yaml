@@ -4,6 +4,7 @@ key: 38
 about: "Issues a delegation token to a user."
 listeners: [broker, controller]
 forwarded: true
+needs: [CreateTokens User]  # for a token of another owner
 request:
   versions: 1-3
   flexible: 2+

@@ -4,6 +4,7 @@ key: 39
 about: "Extends the life of a delegation token."
 listeners: [broker, controller]
 forwarded: true
+needs: []  # the owner and the renewers of the token may
 request:
   versions: 1-2
   flexible: 2+

@@ -4,6 +4,7 @@ key: 40
 about: "Changes when a delegation token expires, or ends it at once."
 listeners: [broker, controller]
 forwarded: true
+needs: []  # the owner and the renewers of the token may
 request:
   versions: 1-2
   flexible: 2+

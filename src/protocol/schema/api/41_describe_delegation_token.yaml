@@ -3,6 +3,7 @@ api: DescribeDelegationToken
 key: 41
 about: "Lists delegation tokens, optionally by owner."
 listeners: [broker, controller]
+needs: [Describe DelegationToken, DescribeTokens User]  # either, for tokens of others
 request:
   versions: 1-3
   flexible: 2+

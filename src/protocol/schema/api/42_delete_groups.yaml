@@ -3,6 +3,7 @@ api: DeleteGroups
 key: 42
 about: "Deletes groups together with their committed offsets."
 listeners: [broker]
+needs: [Delete Group]
 request:
   versions: 0-3
   flexible: 2+

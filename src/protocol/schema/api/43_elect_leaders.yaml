@@ -4,6 +4,7 @@ key: 43
 about: "Triggers a leader election for partitions."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0-2
   flexible: 2+

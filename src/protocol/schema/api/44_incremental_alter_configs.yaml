@@ -4,6 +4,7 @@ key: 44
 about: "Changes individual configuration values of resources and keeps the others."
 listeners: [broker, controller]
 forwarded: true
+needs: [AlterConfigs Topic, AlterConfigs Group, AlterConfigs Cluster]
 request:
   versions: 0-1
   flexible: 1+

@@ -4,6 +4,7 @@ key: 45
 about: "Starts or cancels moves of partitions to other replicas."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 46
 about: "Lists the partition moves that are under way."
 listeners: [broker, controller]
 forwarded: true
+needs: [Describe Cluster]
 request:
   versions: 0
   flexible: 0+

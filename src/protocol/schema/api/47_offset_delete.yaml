@@ -3,6 +3,7 @@ api: OffsetDelete
 key: 47
 about: "Deletes a group's committed offsets for partitions."
 listeners: [broker]
+needs: [Delete Group, Read Topic]
 request:
   versions: 0
   flexible: none

@@ -3,6 +3,7 @@ api: DescribeClientQuotas
 key: 48
 about: "Lists the client quotas that match a filter."
 listeners: [broker]
+needs: [DescribeConfigs Cluster]
 request:
   versions: 0-1
   flexible: 1+

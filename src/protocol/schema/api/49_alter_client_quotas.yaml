@@ -4,6 +4,7 @@ key: 49
 about: "Sets or removes client quotas."
 listeners: [broker, controller]
 forwarded: true
+needs: [AlterConfigs Cluster]
 request:
   versions: 0-1
   flexible: 1+

@@ -3,6 +3,7 @@ api: DescribeUserScramCredentials
 key: 50
 about: "Lists which SCRAM credentials users have, without secrets."
 listeners: [broker, controller]
+needs: [Describe Cluster]
 request:
   versions: 0
   flexible: 0+

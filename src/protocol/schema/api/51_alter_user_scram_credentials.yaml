@@ -4,6 +4,7 @@ key: 51
 about: "Sets and removes SCRAM credentials of users."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0
   flexible: 0+

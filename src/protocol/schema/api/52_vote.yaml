@@ -4,6 +4,7 @@ key: 52
 about: "Asks quorum voters for their vote, or for a trial vote before a real election."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-2
   flexible: 0+

@@ -4,6 +4,7 @@ key: 53
 about: "Lets a newly elected quorum leader announce itself to the voters."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-1
   flexible: 1+

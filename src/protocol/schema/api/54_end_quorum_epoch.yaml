@@ -4,6 +4,7 @@ key: 54
 about: "Lets a resigning quorum leader ask the voters to elect a successor."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-1
   flexible: 1+

@@ -5,6 +5,7 @@ about: "Describes the leader, voters and observers of the metadata quorum."
 listeners: [broker, controller]
 forwarded: true
 cluster_action: true
+needs: [Describe Cluster]
 request:
   versions: 0-2
   flexible: 0+

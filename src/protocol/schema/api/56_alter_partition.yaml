@@ -4,6 +4,7 @@ key: 56
 about: "Lets a partition leader ask the controller to change the in-sync replicas."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 2-3
   flexible: 2+

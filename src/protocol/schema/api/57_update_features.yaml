@@ -5,6 +5,7 @@ about: "Raises or lowers the finalized levels of cluster features."
 listeners: [broker, controller]
 forwarded: true
 cluster_action: true
+needs: [Alter Cluster]
 request:
   versions: 0-2
   flexible: 0+

@@ -4,6 +4,7 @@ key: 58
 about: "Wraps a client request that a broker forwards to the controller."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

@@ -3,6 +3,7 @@ api: FetchSnapshot
 key: 59
 about: "Downloads a piece of a metadata snapshot from the quorum leader."
 listeners: [controller]
+needs: [ClusterAction Cluster]
 request:
   versions: 0-1
   flexible: 0+

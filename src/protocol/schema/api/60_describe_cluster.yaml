@@ -3,6 +3,7 @@ api: DescribeCluster
 key: 60
 about: "Lists the brokers or controllers of the cluster and its ID."
 listeners: [broker, controller]
+needs: [Alter Cluster]  # at a controller only
 request:
   versions: 0-2
   flexible: 0+

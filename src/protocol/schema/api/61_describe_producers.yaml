@@ -3,6 +3,7 @@ api: DescribeProducers
 key: 61
 about: "Lists the producers that are active on partitions."
 listeners: [broker]
+needs: [Read Topic]
 request:
   versions: 0
   flexible: 0+

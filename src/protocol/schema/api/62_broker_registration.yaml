@@ -4,6 +4,7 @@ key: 62
 about: "Registers a starting broker with the controller."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-4
   flexible: 0+

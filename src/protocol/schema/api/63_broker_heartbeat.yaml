@@ -4,6 +4,7 @@ key: 63
 about: "Keeps a broker's registration alive and carries its wish to be fenced or shut down."
 listeners: [controller]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-2
   flexible: 0+

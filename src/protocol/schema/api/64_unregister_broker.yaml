@@ -4,6 +4,7 @@ key: 64
 about: "Removes the registration of a broker from the cluster."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0
   flexible: 0+

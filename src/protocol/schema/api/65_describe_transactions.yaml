@@ -3,6 +3,7 @@ api: DescribeTransactions
 key: 65
 about: "Describes the state of transactions by transactional ID."
 listeners: [broker]
+needs: [Describe TransactionalId]
 request:
   versions: 0
   flexible: 0+

@@ -3,6 +3,7 @@ api: ListTransactions
 key: 66
 about: "Lists the transactions a broker coordinates."
 listeners: [broker]
+needs: [Describe TransactionalId]
 request:
   versions: 0-2
   flexible: 0+

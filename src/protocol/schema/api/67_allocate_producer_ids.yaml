@@ -5,6 +5,7 @@ about: "Lets a broker reserve a block of producer IDs from the controller."
 listeners: [controller]
 forwarded: true
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

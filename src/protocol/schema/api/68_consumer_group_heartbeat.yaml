@@ -3,6 +3,7 @@ api: ConsumerGroupHeartbeat
 key: 68
 about: "Joins, keeps alive or leaves a consumer group and delivers the member's assignment."
 listeners: [broker]
+needs: [Read Group, Describe Topic]
 request:
   versions: 0-1
   flexible: 0+

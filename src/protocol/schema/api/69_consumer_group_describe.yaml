@@ -3,6 +3,7 @@ api: ConsumerGroupDescribe
 key: 69
 about: "Describes consumer groups of the new rebalance protocol."
 listeners: [broker]
+needs: [Describe Group]
 request:
   versions: 0-1
   flexible: 0+

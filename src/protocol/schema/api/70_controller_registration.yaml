@@ -3,6 +3,7 @@ api: ControllerRegistration
 key: 70
 about: "Registers a controller's endpoints and features with the active controller."
 listeners: [controller]
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

@@ -5,6 +5,7 @@ key: 71
 about: "Tells a client which metrics it should push, and how often."
 listeners: [broker]
 telemetry: true
+needs: []
 request:
   versions: 0
   flexible: 0+

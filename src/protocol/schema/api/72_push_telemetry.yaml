@@ -5,6 +5,7 @@ key: 72
 about: "Delivers a client's metrics to the broker."
 listeners: [broker]
 telemetry: true
+needs: []
 request:
   versions: 0
   flexible: 0+

@@ -3,6 +3,7 @@ api: AssignReplicasToDirs
 key: 73
 about: "Lets a broker report to the controller which log directory holds each replica."
 listeners: [controller]
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

@@ -3,6 +3,7 @@ api: ListConfigResources
 key: 74
 about: "Lists the resources that have configurations of given types."
 listeners: [broker]
+needs: [DescribeConfigs Cluster]
 request:
   versions: 0-1
   flexible: 0+

@@ -3,6 +3,7 @@ api: DescribeTopicPartitions
 key: 75
 about: "Describes topics and their partitions page by page."
 listeners: [broker]
+needs: [Describe Topic]
 request:
   versions: 0
   flexible: 0+

@@ -3,6 +3,7 @@ api: ShareGroupHeartbeat
 key: 76
 about: "Joins, keeps alive or leaves a share group and delivers the member's assignment."
 listeners: [broker]
+needs: [Read Group, Describe Topic]
 request:
   versions: 1
   flexible: 1+

@@ -3,6 +3,7 @@ api: ShareGroupDescribe
 key: 77
 about: "Describes share groups and their members."
 listeners: [broker]
+needs: [Describe Group]
 request:
   versions: 1
   flexible: 1+

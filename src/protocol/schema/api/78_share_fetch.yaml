@@ -3,6 +3,7 @@ api: ShareFetch
 key: 78
 about: "Fetches records for a share group member and may acknowledge earlier ones."
 listeners: [broker]
+needs: [Read Group, Read Topic]
 request:
   versions: 1-2
   flexible: 1+

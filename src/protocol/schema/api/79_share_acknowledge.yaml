@@ -3,6 +3,7 @@ api: ShareAcknowledge
 key: 79
 about: "Acknowledges the delivery of records to a share group member."
 listeners: [broker]
+needs: [Read Group, Read Topic]
 request:
   versions: 1-2
   flexible: 1+

@@ -4,6 +4,7 @@ key: 80
 about: "Adds a voter to the metadata quorum."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0-1
   flexible: 0+

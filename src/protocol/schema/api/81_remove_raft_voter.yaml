@@ -4,6 +4,7 @@ key: 81
 about: "Removes a voter from the metadata quorum."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0
   flexible: 0+

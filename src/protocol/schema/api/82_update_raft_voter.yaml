@@ -3,6 +3,7 @@ api: UpdateRaftVoter
 key: 82
 about: "Updates the endpoints and supported KRaft versions of a quorum voter."
 listeners: [controller]
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

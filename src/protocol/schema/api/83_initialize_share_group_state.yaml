@@ -4,6 +4,7 @@ key: 83
 about: "Sets up the persisted share state of partitions for a group."
 listeners: [broker]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

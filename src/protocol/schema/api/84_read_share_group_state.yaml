@@ -4,6 +4,7 @@ key: 84
 about: "Reads the persisted share state of partitions for a group."
 listeners: [broker]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0
   flexible: 0+

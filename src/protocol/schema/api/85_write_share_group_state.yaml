@@ -4,6 +4,7 @@ key: 85
 about: "Writes the share state of partitions for a group."
 listeners: [broker]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 87
 about: "Reads the persisted share state of partitions without its batches."
 listeners: [broker]
 cluster_action: true
+needs: [ClusterAction Cluster]
 request:
   versions: 0-1
   flexible: 0+

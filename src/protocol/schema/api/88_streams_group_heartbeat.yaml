@@ -3,6 +3,7 @@ api: StreamsGroupHeartbeat
 key: 88
 about: "Joins, keeps alive or leaves a streams group and delivers the member's tasks."
 listeners: [broker]
+needs: [Read Group, Describe Topic]
 request:
   versions: 0-1
   flexible: 0+

@@ -3,6 +3,7 @@ api: StreamsGroupDescribe
 key: 89
 about: "Describes streams groups, their topology and their members."
 listeners: [broker]
+needs: [Describe Group]
 request:
   versions: 0-1
   flexible: 0+

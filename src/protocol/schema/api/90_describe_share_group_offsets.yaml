@@ -3,6 +3,7 @@ api: DescribeShareGroupOffsets
 key: 90
 about: "Reads the offsets from which share groups read."
 listeners: [broker]
+needs: [Describe Group, Describe Topic]
 request:
   versions: 0-1
   flexible: 0+

@@ -3,6 +3,7 @@ api: AlterShareGroupOffsets
 key: 91
 about: "Resets the offsets from which a share group reads."
 listeners: [broker]
+needs: [Read Group, Read Topic]
 request:
   versions: 0
   flexible: 0+

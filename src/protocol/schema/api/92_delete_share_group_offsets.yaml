@@ -3,6 +3,7 @@ api: DeleteShareGroupOffsets
 key: 92
 about: "Deletes a share group's offsets for topics."
 listeners: [broker]
+needs: [Delete Group, Read Topic]
 request:
   versions: 0
   flexible: 0+

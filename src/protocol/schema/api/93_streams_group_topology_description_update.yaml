@@ -3,6 +3,7 @@ api: StreamsGroupTopologyDescriptionUpdate
 key: 93
 about: "Stores the description of a streams group's topology (KIP-1331)."
 listeners: [broker]
+needs: [Read Group]
 request:
   versions: 0
   flexible: 0+

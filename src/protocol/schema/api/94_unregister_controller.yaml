@@ -4,6 +4,7 @@ key: 94
 about: "Removes the registration of a controller from the cluster (KIP-1312)."
 listeners: [broker, controller]
 forwarded: true
+needs: [Alter Cluster]
 request:
   versions: 0
   flexible: 0+

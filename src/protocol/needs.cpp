@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <array>
+#include <cairn/protocol/needs.hpp>
 
-#include <cairn/metadata/acl.hpp>
-
-namespace cairn::metadata {
+namespace cairn::protocol {
 
 std::string_view to_string(AclResource resource) {
   constexpr std::array<std::string_view, 8> names = {
@@ -33,4 +31,4 @@ std::string_view to_string(AclOperation operation) {
   return number < names.size() ? names[number] : names[0];
 }
 
-}  // namespace cairn::metadata
+}  // namespace cairn::protocol
