@@ -69,14 +69,14 @@ runtime::Task<Result<>> feed(Replay& replay, BytesView batches, Offset from) {
   co_return Result<>{};
 }
 
-/// REQUIRES: it is the caller's turn.
 runtime::Task<Result<Offset>> replay_all(CoordinatorLog& log, Replay& replay,
                                          const ActorOptions& options) {
+  std::optional<runtime::Turn::Held> turn(co_await options.load_turn->begin());
   Offset next = log.start();
   for (int parts = 0; next < log.end(); ++parts) {
     if (parts == 1) {  // those of one part go before those of many
-      options.load_turn->end();
-      co_await options.load_turn->begin();
+      turn.reset();
+      turn.emplace(co_await options.load_turn->begin());
     }
     if (co_await runtime::cancelled()) co_return fail(ErrorCode::not_coordinator, "cancelled");
     const Offset end = log.end();
@@ -99,9 +99,7 @@ runtime::Task<Result<Offset>> replay_all(CoordinatorLog& log, Replay& replay,
 runtime::Task<Result<Offset>> load(CoordinatorLog& log, Replay& replay, const ActorOptions& options,
                                    const runtime::Clock& clock) {
   const Instant began = clock.now();
-  co_await options.load_turn->begin();
   const Result<Offset> end = co_await replay_all(log, replay, options);
-  options.load_turn->end();
   if (co_await runtime::cancelled()) co_return end;
   if (!end) {
     logging::error("a coordinator cannot load and will try again partition={} error={} reason={}",

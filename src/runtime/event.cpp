@@ -36,14 +36,17 @@ Task<bool> Latch::wait_until(Clock& clock, Instant deadline) {
   co_return co_await event_.wait_until(clock, deadline);
 }
 
-Task<> Turn::begin() {
-  if (!std::exchange(taken_, true)) co_return;
-  Waiter waiter;
-  waiters_.push_back(waiter);
-  co_await waiter.suspend(Cancellation::ignored);  // whoever ends leaves it taken, for this one
+Task<Turn::Held> Turn::begin() {
+  if (std::exchange(taken_, true)) {
+    Waiter waiter;
+    waiters_.push_back(waiter);
+    co_await waiter.suspend(Cancellation::ignored);
+  }
+  co_return Held(*this);
 }
 
-void Turn::end() {
+/// It stays taken for the one that is woken.
+void Turn::hand_on() {
   taken_ = !waiters_.empty();
   if (taken_) waiters_.front().wake(Wake::woken);
 }

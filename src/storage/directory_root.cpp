@@ -124,7 +124,7 @@ runtime::Task<Result<std::optional<BrokerEpoch>>> DirectoryRoot::read_clean_mark
 }
 
 runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
-  co_await marker_turn_.begin();
+  const auto turn = co_await marker_turn_.begin();
   if (online() && !was_clean_) {
     const Result<bool> clean = co_await take_clean_marker();
     if (clean) {
@@ -133,7 +133,6 @@ runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
       health_.fail(clean.error(), "clean marker");
     }
   }
-  marker_turn_.end();
   co_return DirectoryStanding{.id = meta_ ? meta_->directory_id : std::nullopt,
                               .online = online(),
                               .clean = was_clean_.value_or(false)};
@@ -165,14 +164,10 @@ runtime::Task<Result<>> DirectoryRoot::write_clean_marker(BrokerEpoch epoch) {
 
 runtime::Task<Result<>> DirectoryRoot::write_checkpoint(
     log::Checkpoint kind, std::function<runtime::Task<log::OffsetLines>()> lines) {
-  co_await checkpoint_turn_.begin();
-  Result<> written;
-  if (online()) {
-    const log::OffsetLines said = co_await lines();
-    written = co_await replace_checkpoint(kind, said.file());
-  }
-  checkpoint_turn_.end();
-  co_return written;
+  const auto turn = co_await checkpoint_turn_.begin();
+  if (!online()) co_return Result<>();
+  const log::OffsetLines said = co_await lines();
+  co_return co_await replace_checkpoint(kind, said.file());
 }
 
 runtime::Task<Result<>> DirectoryRoot::replace_checkpoint(log::Checkpoint kind, Bytes content) {

@@ -149,10 +149,7 @@ runtime::Task<Result<>> PartitionLog::flush(FlushExtent extent) {
       continue;
     }
     flushing_ = true;
-    co_await flush_turn_.begin();
-    Result<> flushed = usable();  // the sync before this one may have failed
-    if (flushed) flushed = co_await flush_once(extent);
-    flush_turn_.end();
+    const Result<> flushed = co_await flush_once(extent);
     flushing_ = false;
     flush_ended_.set();
     if (!flushed) co_return flushed;
@@ -161,9 +158,12 @@ runtime::Task<Result<>> PartitionLog::flush(FlushExtent extent) {
 }
 
 runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
+  const auto turn = co_await flush_turn_.begin();
+  CO_TRY(usable());                    // the sync before this one may have failed
   DirectoryHealth& health = *health_;  // the log may move meanwhile
-  const bool turn = co_await health.begin_flush();
-  if (!turn) co_return fail(ErrorCode::request_timed_out, "cancelled while waiting for a flush");
+  const bool admitted = co_await health.begin_flush();
+  if (!admitted)
+    co_return fail(ErrorCode::request_timed_out, "cancelled while waiting for a flush");
   const Instant began = environment_.clock.now();
   // What counts is where the log ends now: one flush covers all that was appended while this one
   // waited.
@@ -219,7 +219,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
 /// the disk failed, and the other would count for what is lost (L31). It waits in a cancelled task,
 /// too: whoever has the writer's turn takes an error for one of the disk.
 runtime::Task<Result<>> PartitionLog::sync_apart(std::shared_ptr<Segment> segment) {
-  co_await flush_turn_.begin();
+  const auto turn = co_await flush_turn_.begin();
   const std::uint32_t cuts = segment->cuts;
   Result<> synced = co_await segment->trim(directory_);
   auto file = co_await segment->file(directory_);
@@ -229,21 +229,14 @@ runtime::Task<Result<>> PartitionLog::sync_apart(std::shared_ptr<Segment> segmen
     synced = co_await environment_.disk.sync_directory(directory_);
   }
   if (synced) segment->cuts_synced = cuts;
-  flush_turn_.end();
   if (!synced) co_return poison(synced.error(), "sync");
   co_return Result<>();
 }
 
-/// One at a time: a flush runs beside the writer, and the temporary file has one name.
+/// What must survive a crash beside the batches: directory entries, partition.metadata, epochs. One
+/// at a time: a flush runs beside the writer, and the temporary file has one name.
 runtime::Task<Result<>> PartitionLog::make_durable(bool directory_changed) {
-  co_await durable_turn_.begin();
-  Result<> made = co_await make_durable_now(directory_changed);
-  durable_turn_.end();
-  co_return made;
-}
-
-/// What must survive a crash beside the batches: directory entries, partition.metadata, epochs.
-runtime::Task<Result<>> PartitionLog::make_durable_now(bool directory_changed) {
+  const auto turn = co_await durable_turn_.begin();
   const bool new_metadata = !metadata_synced_ && topic_id_;
   if (new_metadata) {
     std::string name = path(log::file_names::partition_metadata);
@@ -457,9 +450,8 @@ runtime::Task<Result<>> PartitionLog::close() {
 runtime::Task<> PartitionLog::abandon() {
   closed_ = true;  // what is queued is refused from here on
   const auto turn = co_await writer_.begin();
-  co_await flush_turn_.begin();
+  const auto no_flush = co_await flush_turn_.begin();
   for (const auto& segment : segments_) segment->close_file();
-  flush_turn_.end();
 }
 
 }  // namespace cairn::storage

@@ -43,14 +43,34 @@ class Latch {
   Event event_;
 };
 
-class Turn {
+/// The turn of a task. It goes to the next one when this dies.
+template <class Of>
+class [[nodiscard]] HeldTurn {
  public:
-  /// Returns when it is the caller's turn, also in a task that was cancelled.
-  Task<> begin();
-  /// Hands the turn to whoever has waited longest.
-  void end();
+  explicit HeldTurn(Of& turn) : turn_(&turn) {}
+  HeldTurn(HeldTurn&& other) noexcept : turn_(std::exchange(other.turn_, nullptr)) {}
+  HeldTurn& operator=(HeldTurn&&) = delete;
+  ~HeldTurn() {
+    if (turn_ != nullptr) turn_->hand_on();
+  }
 
  private:
+  Of* turn_;
+};
+
+/// One task at a time, first come, first served.
+class Turn {
+ public:
+  using Held = HeldTurn<Turn>;
+
+  /// Returns when it is the caller's turn, also in a task that was cancelled.
+  Task<Held> begin();
+
+ private:
+  friend Held;
+
+  void hand_on();
+
   bool taken_ = false;
   List<Waiter, Hook<InEvent>> waiters_;
 };

@@ -176,7 +176,6 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   runtime::Task<Result<>> flush_once(FlushExtent extent);
   runtime::Task<Result<>> sync_apart(std::shared_ptr<Segment> segment);
   runtime::Task<Result<>> make_durable(bool directory_changed);
-  runtime::Task<Result<>> make_durable_now(bool directory_changed);
   runtime::Task<Result<>> make_cut_durable();
   runtime::Task<Result<>> settle(Durability durability);
   runtime::Task<Result<>> write_snapshot();

@@ -3,27 +3,13 @@
 // behind other changes: the append that gets it writes for all that wait. Owner: the log.
 #pragma once
 
-#include <utility>
-
-#include <cairn/runtime/task.hpp>
+#include <cairn/runtime/event.hpp>
 
 namespace cairn::storage {
 
 class WriterTurn {
  public:
-  /// Hands the turn on when it dies.
-  class [[nodiscard]] Held {
-   public:
-    explicit Held(WriterTurn& turn) : turn_(&turn) {}
-    Held(Held&& other) noexcept : turn_(std::exchange(other.turn_, nullptr)) {}
-    Held& operator=(Held&&) = delete;
-    ~Held() {
-      if (turn_ != nullptr) turn_->hand_on();
-    }
-
-   private:
-    WriterTurn* turn_;
-  };
+  using Held = runtime::HeldTurn<WriterTurn>;
 
   bool is_taken() const { return taken_; }
   /// Returns when it is the caller's turn, also in a task that was cancelled.
@@ -38,6 +24,7 @@ class WriterTurn {
   }
 
  private:
+  friend Held;
   using Waiters = runtime::List<runtime::Waiter, runtime::Hook<runtime::InEvent>>;
 
   void hand_on();

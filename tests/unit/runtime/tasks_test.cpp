@@ -118,11 +118,10 @@ Task<> cancel_one(testing::Seams& s) {
 TYPED_TEST(Tasks, a_canceller_ends_its_task_alone) { TypeParam::run(cancel_one); }
 
 Task<> take_turn(Turn& turn, Clock& clock, int id, std::vector<int>& order) {
-  co_await turn.begin();
+  const auto held = co_await turn.begin();
   order.push_back(id);
   co_await clock.sleep_for(1ms);
   order.push_back(id);
-  turn.end();
 }
 
 Task<> take_turns(testing::Seams& s) {
