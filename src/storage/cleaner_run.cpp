@@ -62,8 +62,8 @@ CleaningRun::CleaningRun(Environment& environment, std::shared_ptr<PartitionLog>
 
 runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& log) {
   const log::CleaningPolicy policy = log.options().cleaning;
-  const Segments segments = log.segments_;
-  const std::string directory = log.directory_;
+  const Segments segments = log.files().segments();
+  const std::string directory = log.files().directory();
   std::vector<log::CleanableSegment> all;
   for (const auto& segment : segments) {
     log::CleanableSegment each{.base_offset = segment->base_offset,
@@ -82,13 +82,13 @@ runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& lo
   // tombstone must not have gone before the older records of its key.
   const std::optional<Offset> unstable = log.producers().first_unstable_offset();
   co_return log::cleaning_range({.segments = all,
-                                 .checkpoint = log.clean_point_,
+                                 .checkpoint = log.clean_point(),
                                  .log_start = segments.front()->base_offset,
-                                 .log_end = log.log_end_,
-                                 .high_watermark = log.high_watermark_,
+                                 .log_end = log.log_end(),
+                                 .high_watermark = log.high_watermark(),
                                  .flushed = log.flushed(),
-                                 .last_stable = unstable.value_or(log.high_watermark_)},
-                                policy, log.environment_.now_ms());
+                                 .last_stable = unstable.value_or(log.high_watermark())},
+                                policy, log.environment().now_ms());
 }
 
 Result<> CleaningRun::check_unchanged() const {
@@ -107,7 +107,7 @@ runtime::Task<Result<>> CleaningRun::breathe(std::size_t bytes) {
 
 runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range) {
   const Instant began = environment_.clock.now();
-  for (const auto& segment : log_->segments_) {
+  for (const auto& segment : log_->files().segments()) {
     if (segment->base_offset < range.first_uncleanable) segments_.push_back(segment);
   }
   report_.from = report_.to = range.first_dirty;
@@ -116,7 +116,7 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
     done = co_await collect_keys(range);
     if (done) done = co_await clean_groups(range);
     if (done) done = check_unchanged();  // a cut has lowered it
-    if (done) log_->clean_point_ = report_.to;
+    if (done) log_->set_clean_point(report_.to);
   }
   report_.took = environment_.clock.now() - began;
   if (done) co_return report_;
@@ -133,7 +133,7 @@ std::unexpected<Error> CleaningRun::failed(PartitionLog& log, const Error& error
   return broken ? log.poison(error, "cleaning") : std::unexpected(error);
 }
 
-/// Says where: whoever is to mend the log looks there.
+/// Says where, for the operator who has to mend the log.
 std::unexpected<Error> CleaningRun::stopped(const Segment& segment, std::uint64_t position,
                                             Offset offset, const Error& error) const {
   if (check_unchanged()) {
@@ -319,12 +319,8 @@ runtime::Task<Result<>> CleaningRun::copy_segment(std::shared_ptr<Segment> segme
 
 /// As of where the cleaning ends, and not later: what comes behind may yet be cut off.
 runtime::Task<Result<log::LastOfProducers>> CleaningRun::last_of_producers(Offset end) {
-  CO_TRY(const auto entries, co_await log_->producers_at(end));
-  {
-    const auto turn = co_await log_->writer_.begin();
-    CO_TRY(check_unchanged());
-    CO_TRY(co_await log_->settle_producers(entries, end));
-  }
+  PartitionLog::Condition unchanged = [this] { return check_unchanged(); };
+  CO_TRY(const auto entries, co_await log_->keep_producers_at(end, unchanged));
   log::LastOfProducers last;
   for (const log::ProducerEntry& entry : entries) {
     if (!log_->producers().entry(entry.id)) continue;  // expired since

@@ -44,7 +44,6 @@ class CleaningRun {
                             std::uint32_t index_interval, std::size_t write_bytes);
   runtime::Task<Result<>> swap_in(const Segments& group, CleanedSegment& cleaned);
   runtime::Task<Result<>> rename_files(const Segments& group, const CleanedSegment& cleaned);
-  runtime::Task<> install(const Segments& group, const CleanedSegment& cleaned);
   runtime::Task<Result<>> remove_old_files(const Segments& group);
 
   std::unexpected<Error> stopped(const Segment& segment, std::uint64_t position, Offset offset,

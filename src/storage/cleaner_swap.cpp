@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a cleaned segment takes the place of those it was made from. Readers that hold an old
 // segment's open file go on with it; those that do not find it marked and look again.
-#include <algorithm>
-
 #include <cairn/base/mutant.hpp>
 
 #include "cleaner_run.hpp"
@@ -22,18 +20,9 @@ constexpr FileKind all_kinds[] = {FileKind::offset_index, FileKind::time_index,
 runtime::Task<Result<>> CleaningRun::swap_in(const Segments& group, CleanedSegment& cleaned) {
   // The names of the .cleaned files must be as durable as their bytes before any becomes .swap.
   CO_TRY(co_await environment_.disk.sync_directory(directory_));
-  {
-    const auto turn = co_await log_->writer_.begin();
-    CO_TRY(check_unchanged());
-    const auto first = std::ranges::find(log_->segments_, group.front());
-    const auto left = static_cast<std::size_t>(log_->segments_.end() - first);
-    if (left <= group.size() || !std::equal(group.begin(), group.end(), first)) {
-      co_return fail(ErrorCode::offset_not_available, "retention was quicker");
-    }
-    const Result<> renamed = co_await rename_files(group, cleaned);
-    if (!renamed) co_return log_->poison(renamed.error(), "swap of a cleaned segment");
-    co_await install(group, cleaned);
-  }
+  PartitionLog::Condition unchanged = [this] { return check_unchanged(); };
+  PartitionLog::Step rename = [&] { return rename_files(group, cleaned); };
+  CO_TRY(co_await log_->replace_segments(group, cleaned.segment(), unchanged, rename));
   co_return co_await remove_old_files(group);
 }
 
@@ -76,25 +65,6 @@ runtime::Task<Result<>> CleaningRun::rename_files(const Segments& group,
         co_await rename(cleaned.path(kind, FileState::swap), cleaned.path(kind, FileState::live)));
   }
   co_return Result<>();
-}
-
-/// The log goes on with the new segment. REQUIRES: the writer's turn.
-runtime::Task<> CleaningRun::install(const Segments& group, const CleanedSegment& cleaned) {
-  const std::shared_ptr<Segment> fresh = cleaned.segment();
-  fresh->created_ms = group.front()->created_ms;
-  fresh->jitter_ms = group.front()->jitter_ms;
-  fresh->entry_synced = true;
-  std::vector<std::shared_ptr<Segment>>& segments = log_->segments_;
-  const auto first = std::ranges::find(segments, group.front());
-  *first = fresh;
-  segments.erase(first + 1, first + static_cast<std::ptrdiff_t>(group.size()));
-  fresh->drop_written_indexes();
-  log_->places_.forget();
-  for (const auto& segment : group) {
-    segment->close_file();
-    if (segment == group.front()) continue;
-    co_await log_->drop_snapshots(segment->base_offset, segment->base_offset + 1);
-  }
 }
 
 /// No later than now: a restart takes .deleted files for a sign of retention in some logs.

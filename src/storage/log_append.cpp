@@ -44,7 +44,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
   pending.leader_epoch = append.leader_epoch;
   CO_TRY(usable());
   if (append.admission.origin == record::Origin::client) {
-    record::ProduceRules rules = options_->rules;
+    record::ProduceRules rules = options().rules;
     rules.produce_version = append.produce_version;
     rules.now_ms = environment_.now_ms();
     CO_TRY(const record::Produced produced,
@@ -53,7 +53,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
     const bool log_append_time = rules.timestamp_type == record::TimestampType::log_append_time;
     if (produced.recompress) {
       const auto limit = record::DecompressionLimit::for_topic(rules.max_message_bytes);
-      const int level = options_->compression_level;
+      const int level = options().compression_level;
       Result<Bytes> recompressed;
       co_await environment_.disk.compute([&] {
         recompressed = record::recompress(produced.batch, *rules.stored_codec, level, limit);
@@ -187,7 +187,7 @@ log::RollReason PartitionLog::roll_due(const PendingAppend& append, const Run& r
       .bytes = static_cast<std::int64_t>(append.view().size()),
       .max_timestamp = append.max_timestamp,
       .max_offset = std::max(run.next_offset, append.first) + (append.offsets - 1)};
-  return log::should_roll(state, incoming, options_->roll, environment_.now_ms());
+  return log::should_roll(state, incoming, options().roll, environment_.now_ms());
 }
 
 bool PartitionLog::fits(const PendingAppend& append, const Run& run) const {
@@ -205,8 +205,8 @@ runtime::Task<Result<>> PartitionLog::make_fit(const PendingAppend& append, Run&
     }
     CO_TRY(co_await make_files());
   }
-  CO_TRY(co_await active().indexes(directory_));
-  CO_TRY(co_await active().first_batch_timestamp(directory_));
+  CO_TRY(co_await active().indexes(files_.directory()));
+  CO_TRY(co_await active().first_batch_timestamp(files_.directory()));
   if (const log::RollReason due = roll_due(append, run); due != log::RollReason::none) {
     co_await write_run(run);
     CO_TRY(usable());
@@ -217,7 +217,7 @@ runtime::Task<Result<>> PartitionLog::make_fit(const PendingAppend& append, Run&
       log_end_ = run.next_offset = append.first;
       producers_.set_end_offset(log_end_);
       // Were this name lost and a later one kept, what is in it would pass for a part of the gap.
-      CO_TRY(co_await environment_.disk.sync_directory(directory_));
+      CO_TRY(co_await environment_.disk.sync_directory(files_.directory()));
     }
     // A segment may grow older than it should; what it has room for does not wait for that.
     const bool may_stay =
@@ -233,9 +233,9 @@ runtime::Task<Result<>> PartitionLog::make_room(std::uint64_t end, record::Origi
   if (end <= segment.allocated) co_return Result<>();
   // Steps grow with the segment: a partition with little in it holds little.
   const std::uint64_t step = std::min(segment.size, largest_allocation);
-  const auto most = static_cast<std::uint64_t>(options_->roll.segment_bytes);
+  const auto most = static_cast<std::uint64_t>(options().roll.segment_bytes);
   std::uint64_t goal = whole_blocks(std::max(segment.size + step, end));
-  goal = options_->preallocate ? most : std::min(goal, most);
+  goal = options().preallocate ? most : std::min(goal, most);
   goal = std::max(goal, end);
   if (origin == record::Origin::client) {
     const Space more{.wanted = goal - segment.allocated, .needed = end - segment.allocated};
@@ -252,7 +252,7 @@ runtime::Task<Result<>> PartitionLog::make_room(std::uint64_t end, record::Origi
 /// Up to `end` of the active segment.
 runtime::Task<Result<>> PartitionLog::allocate(std::uint64_t end) {
   Segment& segment = active();
-  CO_TRY(auto file, co_await segment.file(directory_));
+  CO_TRY(auto file, co_await segment.file(files_.directory()));
   const Result<> done = co_await file->allocate(segment.allocated, end - segment.allocated);
   if (!done && runtime::is_no_space(done.error())) co_return done;
   if (!done) co_return poison(done.error(), "allocate");
@@ -265,7 +265,7 @@ std::uint64_t PartitionLog::headroom() const { return active().allocated - activ
 runtime::Task<bool> PartitionLog::keep_headroom(std::uint64_t bytes) {
   const auto turn = co_await writer_.begin();
   Result<> kept = usable();
-  if (kept && bytes == 0) kept = co_await active().trim(directory_);
+  if (kept && bytes == 0) kept = co_await active().trim(files_.directory());
   if (kept && headroom() < bytes) kept = co_await allocate(active().size + bytes);
   co_return kept.has_value();
 }
@@ -286,7 +286,7 @@ Result<> PartitionLog::check_admission(PendingAppend& append, const Run& run) co
     return {};
   }
   // It waited for its turn while this leader got a newer epoch.
-  if (const auto latest = epochs_.latest(); latest && append.leader_epoch < latest->epoch) {
+  if (const auto latest = epochs().latest(); latest && append.leader_epoch < latest->epoch) {
     return fail(ErrorCode::not_leader_or_follower, "the leader epoch has passed");
   }
   const auto batch = record::BatchView::trusted(append.bytes);
@@ -319,11 +319,7 @@ void PartitionLog::admit(PendingAppend& append, Run& run) {
     }
     at = batches.position();
     if (appended.first_offset == no_offset) appended.first_offset = batch->base_offset();
-    if (batch->leader_epoch() > no_epoch &&
-        (epochs_.assign(batch->leader_epoch(), batch->base_offset()) || epoch_begun_)) {
-      epochs_unsaved_ = true;
-      epoch_begun_ = false;
-    }
+    epochs_.note_batch(batch->leader_epoch(), batch->base_offset());
     if (const auto aborted = producers_.apply(*batch)) run.aborted.push_back(*aborted);
     run.next_offset = batch->next_offset();
   }
@@ -342,7 +338,7 @@ runtime::Task<> PartitionLog::write_run(Run& run) {
   std::shared_ptr<runtime::File> file = segment.open_file();
   Result<> written;
   if (!file) {
-    auto opened = co_await segment.file(directory_);
+    auto opened = co_await segment.file(files_.directory());
     if (opened) {
       file = std::move(*opened);
     } else {
@@ -354,12 +350,13 @@ runtime::Task<> PartitionLog::write_run(Run& run) {
     co_await undo_run(run, written.error());
     co_return;
   }
-  changed_ = spill_due_ = true;
+  settlement_ = Settlement::behind;
+  spill_due_ = true;
   std::uint64_t position = segment.size;
   for (const BytesView part : run.parts) {
     record::BatchIterator batches(part);
     while (const auto batch = batches.next()) {
-      segment.note_batch(*batch, position, options_->index_interval_bytes);
+      segment.note_batch(*batch, position, options().index_interval_bytes);
       position += batch->size();
     }
   }
@@ -379,7 +376,7 @@ runtime::Task<> PartitionLog::undo_run(Run& run, Error error) {
   // The file system could not allocate beforehand, and a part may have been written: cut it off and
   // take back what was admitted.
   health_->refuse_clients(environment_.clock.now());
-  auto file = co_await active().file(directory_);
+  auto file = co_await active().file(files_.directory());
   if (!file) {
     poison(file.error(), "open");
     co_return;
@@ -390,7 +387,7 @@ runtime::Task<> PartitionLog::undo_run(Run& run, Error error) {
   active().allocated = active().size;
   if (cut) cut = co_await rebuild_producers(log_end_);
   if (!cut) poison(cut.error(), "undo of an append");
-  if (epochs_.truncate_from_end(log_end_ + 1)) epochs_unsaved_ = true;
+  epochs_.cut_from(log_end_ + 1);
 }
 
 }  // namespace cairn::storage

@@ -65,7 +65,7 @@ runtime::Task<Result<>> LogDirectories::move(LogKey key, std::string path) {
     co_return fail(ErrorCode::kafka_storage_error, "something of this name stands there");
   }
   if (!log->on_disk()) {
-    CO_TRY(const bool moved, co_await LogMove::relocate(log, to->health));
+    CO_TRY(const bool moved, co_await log->relocate(to->health));
     if (moved) {
       note_moved(key, *from, *to);
       co_return Result<>();

@@ -6,8 +6,6 @@
 #include <cairn/base/log.hpp>
 #include <cairn/record/legacy.hpp>
 
-#include "segment.hpp"
-
 namespace cairn::storage {
 
 namespace {
@@ -20,7 +18,7 @@ constexpr std::size_t most_unflushed = std::size_t{32} << 20;
 // ---- the copy ----
 
 runtime::Task<Result<bool>> LogMove::catch_up(IoThrottle& throttle) {
-  CO_TRY(co_await copy_->make_durable(true));  // so that the next start finds it
+  CO_TRY(co_await copy_->make_names_durable());  // so that the next start finds it
   if (copy_->log_start() > log_->log_start()) {
     // A crash took back a deletion that the copy had followed.
     CO_TRY(co_await copy_->truncate_fully_and_start_at(log_->log_start()));
@@ -69,7 +67,7 @@ runtime::Task<Result<>> LogMove::copy_some() {
   }
   const auto first = record::BatchView::parse(records);
   if (!first) co_return fail(ErrorCode::corrupt_message, "the log's batch cannot be read");
-  CO_TRY(co_await copy_->health().check_room(log_->environment_.disk, records.size()));
+  CO_TRY(co_await copy_->health().check_room(log_->environment().disk, records.size()));
   // The cleaner may have left nothing where the log starts: the start stays where it is (I27).
   const Offset start = std::min(first->base_offset(), from);
   if (copy_->log_end() < log_->log_start() && copy_->log_end() != start) {
@@ -107,18 +105,8 @@ runtime::Task<Result<>> LogMove::follow_truncation() {
 
 runtime::Task<Result<>> LogMove::take_over(Names names,
                                            std::function<runtime::Task<Result<>>()> before_names) {
-  PartitionLog& log = *log_;
-  const auto turn = co_await log.writer_.begin();
-  while (log.flushing_) {
-    if (!co_await log.flush_ended_.wait()) break;
-  }
-  CO_TRY(log.usable());
-  if (log.flushing_) co_return fail(ErrorCode::request_timed_out, "cancelled");
-  log.flushing_ = true;  // the files are about to be others
-  const Result<> done = co_await swap(std::move(names), std::move(before_names));
-  log.flushing_ = false;
-  log.flush_ended_.set();
-  co_return done;
+  PartitionLog::Step step = [&] { return swap(std::move(names), std::move(before_names)); };
+  co_return co_await log_->while_standing_still(std::move(step));
 }
 
 /// REQUIRES: the writer's turn, so that the log's end stands still.
@@ -126,17 +114,12 @@ runtime::Task<Result<>> LogMove::make_whole() {
   do {
     CO_TRY(co_await copy_some());  // at least once: it looks for what was cut off
   } while (!caught_up());
-  copy_->set_high_watermark(log_->high_watermark());
-  if (copy_->log_start() < log_->log_start()) copy_->set_log_start(log_->log_start());
-  copy_->epochs_ = log_->epochs_;  // an epoch in which nothing was written yet is in no batch
-  copy_->epochs_unsaved_ = true;
-  CO_TRY(co_await copy_->flush());
-  co_return co_await copy_->make_durable(true);
+  co_return co_await copy_->become_copy_of(*log_);
 }
 
 runtime::Task<Result<>> LogMove::swap(Names names,
                                       std::function<runtime::Task<Result<>>()> before_names) {
-  runtime::Disk& disk = log_->environment_.disk;
+  runtime::Disk& disk = log_->environment().disk;
   CO_TRY(co_await make_whole());
   CO_TRY(co_await before_names());
   CO_TRY(copy_->usable());
@@ -146,44 +129,11 @@ runtime::Task<Result<>> LogMove::swap(Names names,
   if (!named) co_return copy_->poison(named.error(), "the name of a moved partition");
   const std::string old_directory = log_->directory();
   DirectoryHealth& old_health = log_->health();
-  adopt(std::move(names.live));
+  log_->adopt(*copy_, std::move(names.live));
   Result<> gone = co_await disk.rename(old_directory, names.deleted);
   if (gone) gone = co_await disk.sync_directory(runtime::parent_directory(names.deleted));
   if (!gone) old_health.fail(gone.error(), "a partition that was moved away");
   co_return Result<>();
-}
-
-/// Readers that hold an old segment see that it is gone, and look again.
-void LogMove::adopt(std::string directory) {
-  PartitionLog& log = *log_;
-  PartitionLog& copy = *copy_;
-  for (const auto& segment : log.segments_) {
-    segment->deleted = true;
-    segment->close_file();
-  }
-  std::swap(log.segments_, copy.segments_);
-  log.snapshots_.adopt(copy.snapshots_);
-  log.directory_ = std::move(directory);
-  log.health_ = copy.health_;
-  log.recovery_point_.set_flushed(log.log_end_);
-  // A cut below it must lower it first.
-  log.note_checkpointed(copy.recovery_point_.checkpointed());
-  log.places_.forget();
-  log.directory_synced_ = log.metadata_synced_ = true;
-  log.epochs_unsaved_ = false;
-  log.changed_ = log.spill_due_ = true;
-  log.clean_point_.reset();
-  ++log.generation_;
-  copy.closed_ = true;
-}
-
-runtime::Task<Result<bool>> LogMove::relocate(std::shared_ptr<PartitionLog> log,
-                                              DirectoryHealth& health) {
-  const auto turn = co_await log->writer_.begin();
-  CO_TRY(log->usable());
-  const bool moves = !log->on_disk();
-  if (moves) log->health_ = &health;
-  co_return moves;
 }
 
 }  // namespace cairn::storage

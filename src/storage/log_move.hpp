@@ -40,17 +40,12 @@ class LogMove {
   const std::shared_ptr<PartitionLog>& log() const { return log_; }
   const std::shared_ptr<PartitionLog>& copy() const { return copy_; }
 
-  /// A log without files has nothing to copy: they will be made there. False: it has some.
-  static runtime::Task<Result<bool>> relocate(std::shared_ptr<PartitionLog> log,
-                                              DirectoryHealth& health);
-
  private:
   bool caught_up() const { return copy_->log_end() == log_->log_end(); }
   runtime::Task<Result<>> copy_some();
   runtime::Task<Result<>> follow_truncation();
   runtime::Task<Result<>> make_whole();
   runtime::Task<Result<>> swap(Names names, std::function<runtime::Task<Result<>>()> before_names);
-  void adopt(std::string directory);
 
   std::shared_ptr<PartitionLog> log_;
   std::shared_ptr<PartitionLog> copy_;

@@ -6,8 +6,8 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/storage/log_files.hpp>
 
-#include "pending_append.hpp"
 #include "producer_tail.hpp"
 #include "segment.hpp"
 #include "segment_walk.hpp"
@@ -15,17 +15,10 @@
 namespace cairn::storage {
 
 using log::FileKind;
-using Entries = std::vector<log::ProducerEntry>;
 
 // ---- from disk: the newest snapshot that holds, and the batches behind it ----
 
-runtime::Task<Result<>> PartitionLog::rebuild_producers(Offset end) {
-  CO_TRY(co_await rebuild(producers_, end));
-  producers_.on_high_watermark(high_watermark_);
-  co_return Result<>();
-}
-
-runtime::Task<Result<>> PartitionLog::rebuild(log::ProducerState& producers, Offset end) {
+runtime::Task<Result<>> LogFiles::rebuild(log::ProducerState& producers, Offset end) {
   for (;;) {
     const auto after = std::ranges::upper_bound(snapshots_.offsets(), end);
     if (after == snapshots_.offsets().begin()) break;
@@ -38,7 +31,7 @@ runtime::Task<Result<>> PartitionLog::rebuild(log::ProducerState& producers, Off
         std::ranges::lower_bound(segments_, at, {}, [](const auto& s) { return s->base_offset; });
     std::vector<std::shared_ptr<Segment>> before(segments_.begin(), behind);
     CO_TRY(co_await tail.read(std::move(before), at));
-    const Entries known = recall.take_entries();
+    const Producers known = recall.take_entries();
     producers.clear(at);
     producers.load(known, at, environment_.now_ms());
     co_return co_await replay(producers, at, end);
@@ -48,9 +41,8 @@ runtime::Task<Result<>> PartitionLog::rebuild(log::ProducerState& producers, Off
   co_return co_await replay(producers, start, end);
 }
 
-runtime::Task<Result<>> PartitionLog::replay(log::ProducerState& producers, Offset from,
-                                             Offset end) {
-  for (std::size_t i = segment_index(from); from < end && i < segments_.size(); ++i) {
+runtime::Task<Result<>> LogFiles::replay(log::ProducerState& producers, Offset from, Offset end) {
+  for (std::size_t i = index_of(from); from < end && i < segments_.size(); ++i) {
     const std::shared_ptr<Segment> segment = segments_[i];
     if (segment->base_offset >= end) break;
     std::uint64_t position = 0;
@@ -78,7 +70,7 @@ runtime::Task<Result<>> PartitionLog::replay(log::ProducerState& producers, Offs
 
 /// The transaction index of a segment whose file was damaged, from its abort markers: where their
 /// transactions began, the producers as of its base say, and those come from an earlier snapshot.
-runtime::Task<Result<>> PartitionLog::rebuild_aborted(std::shared_ptr<Segment> segment) {
+runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segment) {
   logging::warn("a transaction index was damaged and is made anew: file={}",
                 segment->path(directory_, FileKind::transaction_index));
   log::ProducerState producers(options_->producers);
@@ -119,43 +111,24 @@ runtime::Task<Result<>> PartitionLog::rebuild_aborted(std::shared_ptr<Segment> s
   co_return Result<>();
 }
 
-/// The scan of a recovery comes to the start of a segment, all below which was found sound. What
-/// batches no longer tell a snapshot knows; where there is none, one is taken.
-runtime::Task<Result<>> PartitionLog::pass_segment_start(Offset base) {
-  producers_.set_end_offset(base);
-  if (snapshots_.has(base) && !MUTANT("L33-snapshot")) {
-    CO_TRY(const auto entries, co_await snapshots_.read(directory_, base));
-    if (entries) {
-      producers_.load(*entries, base, environment_.now_ms());
-      // Decided, it says. Where the cleaner took a marker, the scan took the next one for it, and
-      // would hold back the last stable offset from there on.
-      producers_.on_high_watermark(base);
-    }
-  }
-  const Result<> written = co_await write_snapshot();
-  // No room for it is no reason not to start.
-  if (!written && !runtime::is_no_space(written.error())) co_return written;
-  co_return Result<>();
-}
-
 // ---- the snapshots ----
 
-runtime::Task<> PartitionLog::drop_snapshots(Offset from, Offset to) {
+runtime::Task<> LogFiles::drop_snapshots(Offset from, Offset to) {
   return snapshots_.drop(directory_, from, to);
 }
 
 /// Every clean stop leaves one; only those at the start of a segment, and the last, are of use. Who
 /// is killed in a stop may leave half of one: after an unclean one the last is read, and goes if
 /// void.
-runtime::Task<> PartitionLog::drop_stray_snapshots() {
+runtime::Task<> LogFiles::drop_stray_snapshots() {
   const std::vector<Offset> all = snapshots_.offsets();
   for (const Offset at : all) {
-    if (at == all.back() || segments_[segment_index(at)]->base_offset == at) continue;
+    if (at == all.back() || segments_[index_of(at)]->base_offset == at) continue;
     co_await drop_snapshots(at, at + 1);
   }
 }
 
-runtime::Task<Result<Entries>> PartitionLog::producers_at(Offset at) {
+runtime::Task<Result<LogFiles::Producers>> LogFiles::producers_at(Offset at) {
   if (snapshots_.has(at)) {
     CO_TRY(auto entries, co_await snapshots_.read(directory_, at));
     if (entries) co_return std::move(*entries);
@@ -165,9 +138,11 @@ runtime::Task<Result<Entries>> PartitionLog::producers_at(Offset at) {
   co_return producers.entries();
 }
 
-/// `producers`, as of a segment's start, survive a crash in a snapshot there: for whoever takes
-/// batches below it away. REQUIRES: the writer's turn.
-runtime::Task<Result<>> PartitionLog::settle_producers(Entries producers, Offset at) {
+runtime::Task<Result<>> LogFiles::write_snapshot(const log::ProducerState& producers) {
+  return snapshots_.write(directory_, producers.entries(), producers.end_offset());
+}
+
+runtime::Task<Result<>> LogFiles::settle_producers(Producers producers, Offset at) {
   CO_TRY(co_await snapshots_.write(directory_, std::move(producers), at));
   if (MUTANT("L33-snapshot-sync")) co_return Result<>();
   co_return co_await snapshots_.sync(directory_, at);

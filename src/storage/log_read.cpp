@@ -87,12 +87,12 @@ Cut cut_batches(BytesView bytes, Offset base, Offset end, Offset from, Offset bo
 runtime::Task<Result<>> LogReader::find_position(Span& span, Offset offset) {
   const Segment& segment = *span.segment;
   if (offset <= segment.base_offset || span.segment == walked_whole_) co_return Result<>();
-  if (const Position* recent = log_.places_.of_read(offset);
+  if (const Position* recent = files_.positions().of_read(offset);
       recent != nullptr && recent->segment == segment.base_offset && recent->at <= segment.size) {
     span.from = recent->at;
     co_return Result<>();
   }
-  CO_TRY(const auto indexes, co_await span.segment->indexes(log_.directory_));
+  CO_TRY(const auto indexes, co_await span.segment->indexes(files_.directory()));
   const log::OffsetPosition entry = indexes->offsets.lookup(offset);
   span.from = entry.position;
   if (entry.position > 0) span.indexed = entry.offset;
@@ -103,26 +103,27 @@ runtime::Task<Result<>> LogReader::find_position(Span& span, Offset offset) {
 /// writer's; this read goes without.
 runtime::Task<Result<>> LogReader::distrust_index(std::shared_ptr<Segment> segment) {
   logging::error("an offset index is wrong: file={}",
-                 segment->path(log_.directory_, log::FileKind::offset_index));
+                 segment->path(files_.directory(), log::FileKind::offset_index));
   walked_whole_ = segment;
-  if (segment->rolled) co_return co_await segment->renew_indexes(log_.directory_);
+  if (segment->rolled) co_return co_await segment->renew_indexes(files_.directory());
   co_return Result<>();
 }
 
 runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset bound,
                                                          ReadBound kind) {
   Span span;
-  span.segment = log_.segments_[log_.segment_index(offset)];
+  span.segment = files_.segments()[files_.index_of(offset)];
   span.bound = bound;
   CO_TRY(co_await find_position(span, offset));
   if (cut_meanwhile()) co_return fail(ErrorCode::offset_not_available, "cut");
-  const Segment& active = log_.active();
+  const Segment& active = files_.active();
   const Offset base = span.segment->base_offset;
-  const Position& mark = log_.places_.high_watermark;
+  const Position& mark = files_.positions().high_watermark;
   span.to = span.segment->size;
-  const std::size_t next = log_.segment_index(base) + 1;
-  span.end = next < log_.segments_.size() ? log_.segments_[next]->base_offset : log_.log_end_;
-  if (kind == ReadBound::log_end || bound == log_.log_end_) {
+  const std::size_t next = files_.index_of(base) + 1;
+  span.end =
+      next < files_.segments().size() ? files_.segments()[next]->base_offset : log_.log_end();
+  if (kind == ReadBound::log_end || bound == log_.log_end()) {
     span.exact = true;
   } else if (bound == mark.offset) {
     span.exact = mark.segment >= base;
@@ -137,18 +138,18 @@ runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset b
 std::unexpected<Error> LogReader::damaged(Segment& segment, std::uint64_t position, Offset offset) {
   if (std::exchange(segment.damage_reported, position) != position) {
     logging::error("damaged, not served: file={} position={} reading offset {}",
-                   segment.path(log_.directory_, log::FileKind::segment), position, offset);
+                   segment.path(files_.directory(), log::FileKind::segment), position, offset);
   }
   return fail(ErrorCode::corrupt_message, "the segment is damaged");
 }
 
 /// The cleaner leaves gaps, and nobody else. What follows is served, as by Kafka.
 void LogReader::report_gap(Segment& segment, Offset from, Offset end) const {
-  if (log_.options().cleaning.compact || log_.clean_point_) return;
+  if (log_.options().cleaning.compact || log_.clean_point()) return;
   if (!log::reaches(segment.base_offset, end - 1)) return;  // in the log that this one is a copy of
   if (std::exchange(segment.damage_reported, segment.size) == segment.size) return;
   logging::error("offsets {} to {} are missing: file={}", from, end - 1,
-                 segment.path(log_.directory_, log::FileKind::segment));
+                 segment.path(files_.directory(), log::FileKind::segment));
 }
 
 /// True: done. False: this segment holds nothing at or above the offset.
@@ -157,14 +158,14 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
   if (span.from >= span.to) co_return false;
   std::shared_ptr<runtime::File> file = span.segment->open_file();
   if (!file) {
-    CO_TRY(file, co_await span.segment->file(log_.directory_));
+    CO_TRY(file, co_await span.segment->file(files_.directory()));
   }
   const Offset bound = span.exact ? Offset(INT64_MAX) : span.bound;
   std::uint64_t from = span.from;
   std::size_t wanted = std::max(request.max_bytes, record::batch_header_size);
   for (;;) {
     wanted = static_cast<std::size_t>(std::min<std::uint64_t>(wanted, span.to - from));
-    const BufferPool::Lent buffer = log_.environment_.buffers->lend(wanted);
+    const BufferPool::Lent buffer = environment_.buffers->lend(wanted);
     CO_TRY(const std::size_t got, co_await file->read_once(from, buffer.bytes));
     if (cut_meanwhile() || span.segment->gone())
       co_return fail(ErrorCode::offset_not_available, "cut");
@@ -186,7 +187,7 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
       }
       slice.records = protocol::Records(bytes.subspan(cut.skip, cut.length), buffer.owner);
       slice.next_offset = cut.next_offset;
-      log_.places_.note_read(
+      files_.positions().note_read(
           {cut.next_offset, span.segment->base_offset, from + cut.skip + cut.length});
       co_return true;
     }
@@ -218,12 +219,12 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
 runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
   for (;;) {
     CO_TRY(log_.usable());
-    generation_ = log_.generation_;
+    generation_ = log_.generation();
     LogSlice slice;
     slice.next_offset = request.offset;
-    slice.log_start = log_.log_start_;
-    slice.log_end = log_.log_end_;
-    slice.high_watermark = log_.high_watermark_;
+    slice.log_start = log_.log_start();
+    slice.log_end = log_.log_end();
+    slice.high_watermark = log_.high_watermark();
     slice.last_stable = log_.last_stable();
     if (request.offset < slice.log_start || request.offset > slice.log_end) {
       co_return fail(ErrorCode::offset_out_of_range, "the offset lies outside the log");
@@ -255,9 +256,9 @@ runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
         co_return log_.failed_read(done.error());
       }
       if (*done) break;
-      const std::size_t next = log_.segment_index(offset) + 1;
-      if (next >= log_.segments_.size()) break;
-      const Offset behind = log_.segments_[next]->base_offset;
+      const std::size_t next = files_.index_of(offset) + 1;
+      if (next >= files_.segments().size()) break;
+      const Offset behind = files_.segments()[next]->base_offset;
       report_gap(*span->segment, offset, behind);
       offset = behind;
     }
@@ -275,8 +276,8 @@ runtime::Task<Result<LogSlice>> PartitionLog::read(LogRead request) {
 std::uint64_t PartitionLog::bytes_available(Offset offset, ReadBound bound) const {
   if (offset >= bound_of(bound)) return 0;
   std::uint64_t from = 0;
-  const Segment& segment = *segments_[segment_index(offset)];
-  const Position* recent = places_.of_read(offset);
+  const Segment& segment = *files_.segments()[files_.index_of(offset)];
+  const Position* recent = files_.positions().of_read(offset);
   if (recent != nullptr && recent->segment == segment.base_offset) from = recent->at;
   std::uint64_t bytes = segment.size - std::min(from, segment.size);
   if (&segment != &active()) bytes += active().size;
@@ -285,7 +286,7 @@ std::uint64_t PartitionLog::bytes_available(Offset offset, ReadBound bound) cons
 
 bool PartitionLog::in_older_segment(Offset offset, ReadBound bound) const {
   const Offset end = bound_of(bound);
-  return offset < end && segment_index(offset) < segment_index(end);
+  return offset < end && files_.index_of(offset) < files_.index_of(end);
 }
 
 /// A broken disk ends the log; a file that retention has just renamed does not, nor one that cannot
@@ -300,20 +301,20 @@ std::unexpected<Error> PartitionLog::failed_read(const Error& error) {
 
 runtime::Task<Result<std::optional<TimestampHit>>> LogReader::search(
     std::shared_ptr<Segment> segment, std::int64_t timestamp, Offset bound) {
-  CO_TRY(const auto indexes, co_await segment->indexes(log_.directory_));
+  CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
   const log::TimestampOffset near = indexes->times.lookup(timestamp);
   const std::uint64_t from = indexes->offsets.lookup(near.offset).position;
-  CO_TRY(auto file, co_await segment->file(log_.directory_));
-  SegmentWalk walk(log_.environment_, std::move(file), segment->base_offset, from, segment->size);
+  CO_TRY(auto file, co_await segment->file(files_.directory()));
+  SegmentWalk walk(environment_, std::move(file), segment->base_offset, from, segment->size);
   bool more = true;
   while (more) {
     while (const auto batch = walk.next()) {
       if (batch->base_offset() >= bound) co_return std::nullopt;
-      if (batch->max_timestamp() < timestamp || batch->next_offset() <= log_.log_start_) continue;
+      if (batch->max_timestamp() < timestamp || batch->next_offset() <= log_.log_start()) continue;
       CO_TRY(record::RecordReader records,
              record::RecordReader::open(*batch, record::DecompressionLimit::stored()));
       while (const auto record = records.next()) {
-        if (record->timestamp >= timestamp && record->offset >= log_.log_start_) {
+        if (record->timestamp >= timestamp && record->offset >= log_.log_start()) {
           if (record->offset >= bound) co_return std::nullopt;
           co_return TimestampHit{record->timestamp, record->offset, batch->leader_epoch()};
         }
@@ -326,11 +327,11 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::search(
 
 runtime::Task<Result<std::optional<TimestampHit>>> LogReader::first_at(std::int64_t timestamp,
                                                                        Offset bound) {
-  const std::vector<std::shared_ptr<Segment>> segments = log_.segments_;
+  const std::vector<std::shared_ptr<Segment>> segments = files_.segments();
   for (const auto& segment : segments) {
-    if (segment->base_offset >= bound && segment->base_offset > log_.log_start_) break;
+    if (segment->base_offset >= bound && segment->base_offset > log_.log_start()) break;
     if (segment->gone()) co_return fail(ErrorCode::offset_not_available, "deleted or replaced");
-    const auto largest = co_await segment->largest_timestamp(log_.directory_);
+    const auto largest = co_await segment->largest_timestamp(files_.directory());
     if (largest && (largest->timestamp < timestamp || segment->size == 0)) continue;
     auto hit = co_await search(segment, timestamp, bound);
     if (!hit || *hit) co_return hit;
@@ -339,18 +340,18 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::first_at(std::int6
 }
 
 runtime::Task<Result<std::optional<TimestampHit>>> LogReader::at_max_timestamp() {
-  const std::vector<std::shared_ptr<Segment>> segments = log_.segments_;
+  const std::vector<std::shared_ptr<Segment>> segments = files_.segments();
   std::shared_ptr<Segment> latest;
   std::int64_t timestamp = no_timestamp;
   for (const auto& segment : segments) {
-    CO_TRY(const auto largest, co_await segment->largest_timestamp(log_.directory_));
+    CO_TRY(const auto largest, co_await segment->largest_timestamp(files_.directory()));
     if (largest.timestamp > timestamp) {
       timestamp = largest.timestamp;
       latest = segment;
     }
   }
   if (!latest) co_return std::nullopt;
-  co_return co_await search(latest, timestamp, log_.log_end_);
+  co_return co_await search(latest, timestamp, log_.log_end());
 }
 
 runtime::Task<Result<std::optional<TimestampHit>>> PartitionLog::offset_for_timestamp(
@@ -381,15 +382,15 @@ runtime::Task<Result<std::optional<TimestampHit>>> PartitionLog::offset_of_max_t
 runtime::Task<Result<std::vector<log::AbortedTransaction>>> LogReader::aborted(Offset from,
                                                                                Offset upper_bound) {
   std::vector<log::AbortedTransaction> all;
-  const std::vector<std::shared_ptr<Segment>> segments = log_.segments_;
-  for (std::size_t i = log_.segment_index(from); i < segments.size(); ++i) {
+  const std::vector<std::shared_ptr<Segment>> segments = files_.segments();
+  for (std::size_t i = files_.index_of(from); i < segments.size(); ++i) {
     const Segment& segment = *segments[i];
     const SegmentIndexes* in_memory = segment.indexes_in_memory();
     if (!segment.has_transaction_index && (!in_memory || in_memory->aborted.empty())) continue;
-    CO_TRY(auto indexes, co_await segments[i]->indexes(log_.directory_));
+    CO_TRY(auto indexes, co_await segments[i]->indexes(files_.directory()));
     if (segment.transactions_lost) {
-      CO_TRY(co_await log_.rebuild_aborted(segments[i]));
-      CO_TRY(indexes, co_await segments[i]->indexes(log_.directory_));
+      CO_TRY(co_await files_.rebuild_aborted(segments[i]));
+      CO_TRY(indexes, co_await segments[i]->indexes(files_.directory()));
     }
     const auto found = log::collect_aborted(indexes->aborted, from, upper_bound);
     all.insert(all.end(), found.transactions.begin(), found.transactions.end());

@@ -11,7 +11,11 @@ namespace cairn::storage {
 
 class LogReader {
  public:
-  explicit LogReader(PartitionLog& log) : log_(log), generation_(log.generation_) {}
+  explicit LogReader(PartitionLog& log)
+      : log_(log),
+        environment_(log.environment_),
+        files_(log.files_),
+        generation_(log.generation()) {}
 
   runtime::Task<Result<LogSlice>> read(const LogRead& request);
   runtime::Task<Result<std::optional<TimestampHit>>> first_at(std::int64_t timestamp, Offset bound);
@@ -40,7 +44,7 @@ class LogReader {
     std::optional<Offset> indexed = {};
   };
 
-  bool cut_meanwhile() const { return generation_ != log_.generation_; }
+  bool cut_meanwhile() const { return generation_ != log_.generation(); }
   std::unexpected<Error> damaged(Segment& segment, std::uint64_t position, Offset offset);
   void report_gap(Segment& segment, Offset from, Offset end) const;
   runtime::Task<Result<>> find_position(Span& span, Offset offset);
@@ -51,6 +55,8 @@ class LogReader {
                                                             std::int64_t timestamp, Offset bound);
 
   PartitionLog& log_;
+  Environment& environment_;
+  LogFiles& files_;
   std::shared_ptr<Segment> walked_whole_;  // its index was found wrong
   std::uint64_t generation_;
 };

@@ -17,14 +17,26 @@ using log::FileKind;
 runtime::Task<Result<std::shared_ptr<PartitionLog>>> PartitionLog::open(Environment& environment,
                                                                         DirectoryHealth& health,
                                                                         OpenLog request) {
-  std::shared_ptr<PartitionLog> log(new PartitionLog(environment, health, request));
-  LogRecovery recovery(*log, std::move(request));
-  const Result<> opened = co_await recovery.run();
-  if (!opened) co_return std::unexpected(opened.error());
+  TopicPartition partition = request.partition;
+  LogRecovery recovery(environment, std::move(request));
+  CO_TRY(LogState state, co_await recovery.run());
+  std::shared_ptr<PartitionLog> log(
+      new PartitionLog(environment, health, std::move(partition), std::move(state)));
+  if (log->log_start_ > log->log_end_) {
+    CO_TRY(co_await log->restart_at(log->log_start_));
+  }
   co_return log;
 }
 
-runtime::Task<Result<>> LogRecovery::run() {
+LogRecovery::LogRecovery(Environment& environment, OpenLog request)
+    : environment_(environment),
+      request_(std::move(request)),
+      found_{.files = LogFiles(environment, request_.directory, request_.options),
+             .topic_id = request_.topic_id,
+             .producers = log::ProducerState(request_.options->producers),
+             .recovery_point = RecoveryPoint(request_.recovery_point)} {}
+
+runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_directory());
   CO_TRY(co_await read_partition_metadata());
   CO_TRY(co_await read_segments());
@@ -34,46 +46,56 @@ runtime::Task<Result<>> LogRecovery::run() {
   if (clean) {
     CO_TRY(clean, co_await trust_clean_end());
   }
-  log_.log_start_ = std::max(request_.log_start, log_.segments_.front()->base_offset);
-  if (clean && log_.log_start_ > log_.log_end_) {  // no stop leaves it so
+  found_.start = std::max(request_.log_start, files_.first_base());
+  if (clean && found_.start > found_.end) {  // no stop leaves it so
     logging::error("a log start behind the log's end is not believed: partition={} start={} end={}",
-                   log_.partition_, log_.log_start_, log_.log_end_);
-    log_.log_start_ = log_.segments_.front()->base_offset;
+                   request_.partition, found_.start, found_.end);
+    found_.start = files_.first_base();
   }
   if (!clean) {
     CO_TRY(co_await recover());
   }
   // Closing a log that was never written to syncs nothing.
-  const bool written = log_.log_end_ > Offset(0);
-  log_.directory_synced_ = log_.metadata_synced_ = clean && written && !made_;
+  const bool durable = clean && found_.end > Offset(0) && !made_;
+  found_.durable = {.directory = durable, .partition_metadata = durable};
   CO_TRY(check_end());
-  if (log_.log_start_ > log_.log_end_) {
-    CO_TRY(co_await log_.restart_at(log_.log_start_));
-  }
-  log_.high_watermark_ = log_.log_start_;
-  log_.epochs_unsaved_ |= log_.epochs_.truncate_from_end(log_.log_end_ + 1);
-  log_.epochs_unsaved_ |= log_.epochs_.truncate_from_start(log_.log_start_);
-  if (std::ranges::equal(log_.epochs_.entries(), saved_epochs_)) log_.epochs_unsaved_ = false;
-  cut_ = cut_ || (log_.snapshots_.last() > log_.log_end_);
-  co_await log_.drop_snapshots(log_.log_end_ + 1, Offset(INT64_MAX));
+  if (found_.start > found_.end) co_return std::move(found_);
+  epochs_.truncate_from_end(found_.end + 1);
+  epochs_.truncate_from_start(found_.start);
+  found_.epochs = EpochCheckpoint(std::move(epochs_), saved_epochs_);
+  CO_TRY(co_await drop_snapshots_beside_the_log());
+  runtime::Task<Result<>> finish = clean ? finish_trusted() : finish_scanned();
+  CO_TRY(co_await std::move(finish));
+  co_return std::move(found_);
+}
+
+runtime::Task<Result<>> LogRecovery::drop_snapshots_beside_the_log() {
+  cut_ = cut_ || (files_.snapshots().last() > found_.end);
+  co_await files_.drop_snapshots(found_.end + 1, Offset(INT64_MAX));
   // What was cut must not come back with a power loss, once other batches stand in its place.
   if (cut_) {
-    CO_TRY(co_await log_.environment_.disk.sync_directory(log_.directory_));
+    CO_TRY(co_await environment_.disk.sync_directory(files_.directory()));
   }
-  co_await log_.drop_stray_snapshots();
+  co_await files_.drop_stray_snapshots();
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> LogRecovery::finish_trusted() {
+  CO_TRY(co_await files_.rebuild(found_.producers, found_.end));
+  found_.producers.on_high_watermark(found_.start);
+  co_return co_await rebuild_missing_indexes();
+}
+
+runtime::Task<Result<>> LogRecovery::finish_scanned() {
   // Those up to the last segment's start were read or written by the scan.
-  const Offset last = log_.snapshots_.last();
-  if (!clean && last > log_.segments_.back()->base_offset) {
-    CO_TRY(co_await log_.snapshots_.read(log_.directory_, last));
+  const Offset last = files_.snapshots().last();
+  if (last > files_.active().base_offset) {
+    CO_TRY(co_await files_.snapshots().read(files_.directory(), last));
   }
-  if (clean) {
-    CO_TRY(co_await log_.rebuild_producers(log_.log_end_));
-    CO_TRY(co_await rebuild_missing_indexes());
-  } else if (as_settled_ && log_.snapshots_.has(log_.log_end_)) {
-    log_.changed_ = false;
-    log_.settled_ = true;
-    log_.segments_.back()->drop_written_indexes();
-    log_.segments_.back()->close_file();
+  if (as_settled_ && files_.snapshots().has(found_.end)) {
+    found_.settlement = Settlement::written;
+    files_.active().drop_written_indexes();
+    files_.active().close_file();
   }
   co_return Result<>();
 }
@@ -81,12 +103,12 @@ runtime::Task<Result<>> LogRecovery::run() {
 // ---- the directory ----
 
 runtime::Task<Result<>> LogRecovery::read_directory() {
-  runtime::Disk& disk = log_.environment_.disk;
-  auto entries = co_await disk.list(log_.directory_);
+  runtime::Disk& disk = environment_.disk;
+  auto entries = co_await disk.list(files_.directory());
   if (!entries) {
     if (!runtime::is_not_found(entries.error())) co_return std::unexpected(entries.error());
     made_ = true;
-    co_return co_await disk.create_directory(log_.directory_);
+    co_return co_await disk.create_directory(files_.directory());
   }
   std::vector<std::string> names;
   bool leftovers = false;
@@ -102,7 +124,7 @@ runtime::Task<Result<>> LogRecovery::read_directory() {
   if (!leftovers) co_return Result<>();
   CO_TRY(co_await finish_retention());
   CO_TRY(co_await keep_transactions());
-  co_return co_await finish_swaps(log_.environment_, log_.directory_, names_);
+  co_return co_await finish_swaps(environment_, files_.directory(), names_);
 }
 
 /// The last segment that retention was letting go when a crash came, which keeps any of its
@@ -116,14 +138,14 @@ runtime::Task<Result<Offset>> LogRecovery::last_retired() {
     const bool segment = file && file->kind == FileKind::segment;
     if (segment && file->state == log::FileState::live) live.insert(file->offset);
   }
-  if (live.empty() || log_.options_->cleaning.compact) co_return no_offset;
+  if (live.empty() || request_.options->cleaning.compact) co_return no_offset;
   for (auto above = std::prev(live.end()); above != live.begin(); --above) {
     const Offset base = *std::prev(above);
     const auto gone = let_go_.upper_bound(base);
     if (gone == let_go_.end() || *gone >= *above) continue;
     if (base < request_.clean_point.value_or(no_offset)) break;
-    std::string name = log_.path(log::file_name(base, FileKind::segment));
-    CO_TRY(const Offset end, co_await end_of_segment(log_.environment_, std::move(name), base));
+    std::string name = files_.path(log::file_name(base, FileKind::segment));
+    CO_TRY(const Offset end, co_await end_of_segment(environment_, std::move(name), base));
     if (end == *gone) co_return base;
   }
   co_return no_offset;
@@ -135,7 +157,7 @@ runtime::Task<Result<>> LogRecovery::finish_retention() {
   CO_TRY(const Offset last, co_await last_retired());
   if (last == no_offset) co_return Result<>();
   logging::warn("a deletion of old segments that a crash cut short goes on: file={}",
-                log_.path(log::file_name(last, FileKind::segment)));
+                files_.path(log::file_name(last, FileKind::segment)));
   const std::set<std::string, std::less<>> names = names_;
   for (const std::string& name : names) {
     const auto file = log::parse_file_name(name);
@@ -144,12 +166,12 @@ runtime::Task<Result<>> LogRecovery::finish_retention() {
       continue;
     }
     const std::string gone = log::file_name(file->offset, file->kind, log::FileState::deleted);
-    CO_TRY(co_await log_.environment_.disk.rename(log_.path(name), log_.path(gone)));
+    CO_TRY(co_await environment_.disk.rename(files_.path(name), files_.path(gone)));
     names_.erase(name);
     names_.insert(gone);
     let_go_.insert(file->offset);
   }
-  co_return co_await log_.environment_.disk.sync_directory(log_.directory_);
+  co_return co_await environment_.disk.sync_directory(files_.directory());
 }
 
 /// A power loss in the middle of retention may bring a segment back, and not the name of its
@@ -164,7 +186,7 @@ runtime::Task<Result<>> LogRecovery::keep_transactions() {
       continue;
     }
     const std::string live = log::file_name(file->offset, FileKind::transaction_index);
-    CO_TRY(co_await log_.environment_.disk.rename(log_.path(name), log_.path(live)));
+    CO_TRY(co_await environment_.disk.rename(files_.path(name), files_.path(live)));
     names_.erase(name);
     names_.insert(live);
   }
@@ -174,28 +196,27 @@ runtime::Task<Result<>> LogRecovery::keep_transactions() {
 runtime::Task<Result<>> LogRecovery::read_partition_metadata() {
   if (request_.identified) co_return Result<>();
   if (names_.contains(log::file_names::partition_metadata)) {
-    std::string name = log_.path(log::file_names::partition_metadata);
-    CO_TRY(const Bytes content,
-           co_await runtime::read_file(log_.environment_.disk, std::move(name)));
+    std::string name = files_.path(log::file_names::partition_metadata);
+    CO_TRY(const Bytes content, co_await runtime::read_file(environment_.disk, std::move(name)));
     if (const auto id = log::decode_partition_metadata(content)) {
       if (request_.topic_id && *request_.topic_id != *id) {
         co_return fail(ErrorCode::inconsistent_topic_id,
                        "partition.metadata holds the id of another topic");
       }
-      log_.topic_id_ = *id;
+      found_.topic_id = *id;
       co_return Result<>();
     }
   }
-  if (log_.topic_id_) co_return co_await write_partition_metadata();
+  if (found_.topic_id) co_return co_await write_partition_metadata();
   co_return Result<>();
 }
 
 runtime::Task<Result<>> LogRecovery::write_partition_metadata() {
-  std::string name = log_.path(log::file_names::partition_metadata);
-  Bytes content = log::encode_partition_metadata(*log_.topic_id_);
+  std::string name = files_.path(log::file_names::partition_metadata);
+  Bytes content = log::encode_partition_metadata(*found_.topic_id);
   made_ = true;  // it is synced with the first flush
-  co_return co_await runtime::write_file(log_.environment_.disk, std::move(name),
-                                         std::move(content), Durability::written);
+  co_return co_await runtime::write_file(environment_.disk, std::move(name), std::move(content),
+                                         Durability::written);
 }
 
 runtime::Task<Result<>> LogRecovery::read_segments() {
@@ -204,34 +225,32 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
     const auto file = log::parse_file_name(name);
     if (!file || file->state != log::FileState::live) continue;
     if (file->kind == FileKind::producer_snapshot) {
-      log_.snapshots_.note(file->offset);
+      files_.snapshots().note(file->offset);
     } else if (file->kind != FileKind::segment) {
       if (!has_file(file->offset, FileKind::segment)) orphans.push_back(name);
     } else {
-      CO_TRY(const runtime::FileStatus status,
-             co_await log_.environment_.disk.stat(log_.path(name)));
-      auto segment = std::make_shared<Segment>(log_.environment_, file->offset, status.size);
+      CO_TRY(const runtime::FileStatus status, co_await environment_.disk.stat(files_.path(name)));
+      auto segment = std::make_shared<Segment>(environment_, file->offset, status.size);
       segment->created_ms = to_timestamp(status.modified);
-      segment->jitter_ms = log::roll_jitter(log_.options_->roll, log_.environment_.random());
+      segment->jitter_ms = log::roll_jitter(request_.options->roll, environment_.random());
       segment->entry_synced = request_.clean_shutdown;
       segment->unproven = status.size;
       segment->rolled = true;
       segment->has_transaction_index = has_file(file->offset, FileKind::transaction_index);
-      log_.segments_.push_back(std::move(segment));
+      files_.add(std::move(segment));
     }
   }
-  std::ranges::sort(log_.segments_, {}, [](const auto& segment) { return segment->base_offset; });
   report_missing(orphans);
   for (const std::string& name : orphans) {
-    CO_TRY(co_await log_.environment_.disk.remove(log_.path(name)));
+    CO_TRY(co_await environment_.disk.remove(files_.path(name)));
   }
-  if (log_.segments_.empty()) {
+  if (files_.segments().empty()) {
     CO_TRY(co_await add_first_segment(request_.log_start));
   }
-  // What lay between such a snapshot and the log's first batch nobody knows any more.
-  co_await log_.drop_snapshots(Offset(0), log_.segments_.front()->base_offset);
-  log_.segments_.back()->rolled = false;
-  if (!request_.clean_shutdown) log_.segments_.back()->cuts = 1;  // perhaps, by who was killed
+  // What lay between such a snapshot and the log's first batch is no longer known.
+  co_await files_.drop_snapshots(Offset(0), files_.first_base());
+  files_.segments().back()->rolled = false;
+  if (!request_.clean_shutdown) files_.segments().back()->cuts = 1;  // perhaps, before the crash
   co_return Result<>();
 }
 
@@ -239,7 +258,7 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
 /// let go.
 void LogRecovery::report_missing(const std::vector<std::string>& orphans) const {
   Offset known = std::max(request_.recovery_point, request_.high_watermark);
-  if (!log_.segments_.empty()) known = std::max(known, log_.segments_.back()->base_offset);
+  if (!files_.segments().empty()) known = std::max(known, files_.segments().back()->base_offset);
   std::set<Offset> missing;
   for (const std::string& name : orphans) {
     const Offset base = log::parse_file_name(name)->offset;
@@ -247,66 +266,63 @@ void LogRecovery::report_missing(const std::vector<std::string>& orphans) const 
   }
   for (const Offset base : missing) {
     logging::error("a segment is missing: file={} offset={}",
-                   log_.path(log::file_name(base, FileKind::segment)), base);
+                   files_.path(log::file_name(base, FileKind::segment)), base);
   }
 }
 
-/// Somebody knew of more: the recovery point what was flushed, the high watermark what was
-/// committed, the snapshot of a clean stop where the log ended.
+/// The log reached at least so far: the recovery point says what was flushed, the high watermark
+/// what was committed, the snapshot of a clean stop where it ended.
 Offset LogRecovery::known_end() const {
   const Offset known = std::max(request_.recovery_point, request_.high_watermark);
   const bool told = request_.clean_shutdown || counts_missing();
-  return told ? std::max(known, log_.snapshots_.last()) : known;
+  return told ? std::max(known, files_.snapshots().last()) : known;
 }
 
 Result<> LogRecovery::check_end() const {
-  if (known_end_ <= std::max(log_.log_end_, log_.log_start_)) return {};
-  const Segment& last = *log_.segments_.back();
-  if (counts_missing()) return refuse_missing(last, log_.log_end_, known_end_);
+  if (known_end_ <= std::max(found_.end, found_.start)) return {};
+  const Segment& last = *files_.segments().back();
+  if (counts_missing()) return refuse_missing(last, found_.end, known_end_);
   logging::error("the log ends early: file={} offsets {} to {} are missing",
-                 last.path(log_.directory_, FileKind::segment), log_.log_end_, known_end_ - 1);
+                 last.path(files_.directory(), FileKind::segment), found_.end, known_end_ - 1);
   return {};
 }
 
 std::unexpected<Error> LogRecovery::refuse_missing(const Segment& before, Offset from,
                                                    Offset end) const {
   *request_.loss = fmt::format("{}: offsets {} to {} are missing behind it",
-                               before.path(log_.directory_, FileKind::segment), from, end - 1);
+                               before.path(files_.directory(), FileKind::segment), from, end - 1);
   return fail(ErrorCode::corrupt_message, "records are missing");
 }
 
 runtime::Task<Result<>> LogRecovery::add_first_segment(Offset base) {
-  const std::shared_ptr<Segment> fresh = log_.fresh_segment(base);
-  log_.segments_.push_back(fresh);
-  std::string name = fresh->path(log_.directory_, FileKind::segment);
-  CO_TRY(auto file,
-         co_await log_.environment_.disk.open(std::move(name), runtime::OpenMode::create));
+  const std::shared_ptr<Segment> fresh = files_.fresh_segment(base);
+  files_.add(fresh);
+  std::string name = fresh->path(files_.directory(), FileKind::segment);
+  CO_TRY(auto file, co_await environment_.disk.open(std::move(name), runtime::OpenMode::create));
   co_return co_await file->truncate(0);
 }
 
 runtime::Task<Result<>> LogRecovery::read_epochs() {
   bool known = false;
   if (names_.contains(log::file_names::leader_epochs)) {
-    std::string name = log_.path(log::file_names::leader_epochs);
-    CO_TRY(const Bytes content,
-           co_await runtime::read_file(log_.environment_.disk, std::move(name)));
+    std::string name = files_.path(log::file_names::leader_epochs);
+    CO_TRY(const Bytes content, co_await runtime::read_file(environment_.disk, std::move(name)));
     if (const auto entries = log::decode_epoch_checkpoint(content)) {
-      log_.epochs_ = log::EpochCache(*entries);
-      saved_epochs_ = *entries;
+      epochs_ = saved_epochs_ = log::EpochCache(*entries);
       known = true;
     }
   }
-  const bool empty = log_.segments_.size() == 1 && log_.segments_.front()->size == 0;
+  const bool empty = files_.segments().size() == 1 && files_.segments().front()->size == 0;
   if (known && !request_.clean_shutdown) {
     CO_TRY(known, co_await epochs_cover_start());
   }
   // They are written with the first flush; what was never flushed is scanned.
   const bool all_scanned =
-      !request_.clean_shutdown && request_.recovery_point <= log_.segments_.front()->base_offset;
+      !request_.clean_shutdown && request_.recovery_point <= files_.first_base();
   if (known || empty || all_scanned) co_return Result<>();
-  log_.epochs_.clear();
+  epochs_.clear();
   logging::warn("the leader epochs are lost and come from the batches: partition={}",
-                log_.partition_);
+                request_.partition);
   co_return co_await rebuild_epochs();
 }
 
@@ -314,20 +330,19 @@ runtime::Task<Result<>> LogRecovery::read_epochs() {
 /// and the log's first batch has no epoch. Where the cleaner took the first batches it has one,
 /// though that begins above the log start.
 runtime::Task<Result<bool>> LogRecovery::epochs_cover_start() {
-  const auto first = log_.epochs_.earliest();
-  const Offset start = std::max(request_.log_start, log_.segments_.front()->base_offset);
+  const auto first = epochs_.earliest();
+  const Offset start = std::max(request_.log_start, files_.first_base());
   if (!first || first->start_offset <= start) co_return true;
-  for (std::size_t i = log_.segment_index(start); i < log_.segments_.size(); ++i) {
-    const std::shared_ptr<Segment> segment = log_.segments_[i];
+  for (std::size_t i = files_.index_of(start); i < files_.segments().size(); ++i) {
+    const std::shared_ptr<Segment> segment = files_.segments()[i];
     if (segment->base_offset >= first->start_offset) break;
     std::uint64_t position = 0;
     if (segment->base_offset < start) {
-      CO_TRY(const auto indexes, co_await segment->indexes(log_.directory_));
+      CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
       position = indexes->offsets.lookup(start).position;
     }
-    CO_TRY(auto file, co_await segment->file(log_.directory_));
-    SegmentWalk walk(log_.environment_, std::move(file), segment->base_offset, position,
-                     segment->size);
+    CO_TRY(auto file, co_await segment->file(files_.directory()));
+    SegmentWalk walk(environment_, std::move(file), segment->base_offset, position, segment->size);
     CO_TRY(auto batch, co_await walk.next_whole());
     while (batch && batch->next_offset() <= start) {
       CO_TRY(batch, co_await walk.next_whole());
@@ -341,25 +356,24 @@ runtime::Task<Result<bool>> LogRecovery::epochs_cover_start() {
 
 /// Reads, and cuts nothing: what is flushed is not to be judged here.
 runtime::Task<Result<>> LogRecovery::rebuild_epochs() {
-  for (const auto& segment : log_.segments_) {
+  for (const auto& segment : files_.segments()) {
     if (!request_.clean_shutdown && segment->base_offset > request_.recovery_point) break;
-    CO_TRY(auto file, co_await segment->file(log_.directory_));
-    SegmentWalk walk(log_.environment_, std::move(file), segment->base_offset, 0, segment->size);
+    CO_TRY(auto file, co_await segment->file(files_.directory()));
+    SegmentWalk walk(environment_, std::move(file), segment->base_offset, 0, segment->size);
     bool more = true;
     while (more) {
       while (const auto batch = walk.next()) {
         if (batch->leader_epoch() == no_epoch) continue;
-        log_.epochs_.assign(batch->leader_epoch(), batch->base_offset());
+        epochs_.assign(batch->leader_epoch(), batch->base_offset());
       }
-      CO_TRY(co_await take_breath());
+      CO_TRY(co_await yield_or_give_up());
       CO_TRY(more, co_await walk.fill());
     }
-    if (segment != log_.segments_.back()) {
-      walk.report_damage(segment->path(log_.directory_, FileKind::segment));
+    if (segment != files_.segments().back()) {
+      walk.report_damage(segment->path(files_.directory(), FileKind::segment));
       segment->close_file();
     }
   }
-  log_.epochs_unsaved_ = !log_.epochs_.empty();
   co_return Result<>();
 }
 
@@ -367,44 +381,44 @@ runtime::Task<Result<>> LogRecovery::rebuild_epochs() {
 
 /// False: the log is not as a clean stop leaves it.
 runtime::Task<Result<bool>> LogRecovery::trust_clean_end() {
-  const std::shared_ptr<Segment> last = log_.segments_.back();
-  log_.log_end_ = last->base_offset;
+  const std::shared_ptr<Segment> last = files_.segments().back();
+  found_.end = last->base_offset;
   if (last->size > 0) {
     std::optional<log::OffsetPosition> entry;
-    if (last->size > log_.options_->index_interval_bytes) {  // else the index is empty
-      CO_TRY(const auto indexes, co_await last->indexes(log_.directory_));
+    if (last->size > request_.options->index_interval_bytes) {  // else the index is empty
+      CO_TRY(const auto indexes, co_await last->indexes(files_.directory()));
       entry = indexes->offsets.last();
     }
-    CO_TRY(auto file, co_await last->file(log_.directory_));
-    SegmentWalk walk(log_.environment_, std::move(file), last->base_offset,
-                     entry ? entry->position : 0, last->size);
+    CO_TRY(auto file, co_await last->file(files_.directory()));
+    SegmentWalk walk(environment_, std::move(file), last->base_offset, entry ? entry->position : 0,
+                     last->size);
     log::SegmentScan scan(last->base_offset, last->base_offset, no_epoch);
     walk.check_with(scan);  // a damaged offset must not become the log's end
     bool more = true;
     while (more) {
-      while (const auto batch = walk.next()) log_.log_end_ = batch->next_offset();
+      while (const auto batch = walk.next()) found_.end = batch->next_offset();
       CO_TRY(more, co_await walk.fill());
     }
-    if (walk.position() != last->size || (entry && log_.log_end_ <= entry->offset)) {
-      logging::warn("not as a clean stop leaves it: partition={}", log_.partition_);
+    if (walk.position() != last->size || (entry && found_.end <= entry->offset)) {
+      logging::warn("not as a clean stop leaves it: partition={}", request_.partition);
       co_return false;
     }
     last->drop_written_indexes();
     last->close_file();
   }
-  log_.recovery_point_.set_flushed(log_.log_end_);
+  found_.recovery_point.set_flushed(found_.end);
   co_return true;
 }
 
 runtime::Task<Result<>> LogRecovery::rebuild_missing_indexes() {
-  const std::vector<std::shared_ptr<Segment>> segments = log_.segments_;
+  const std::vector<std::shared_ptr<Segment>> segments = files_.segments();
   for (const auto& segment : segments) {
     if (segment->size == 0 || (has_file(segment->base_offset, FileKind::offset_index) &&
                                has_file(segment->base_offset, FileKind::time_index))) {
       continue;
     }
-    CO_TRY(co_await segment->indexes(log_.directory_));
-    CO_TRY(co_await segment->spill(log_.directory_, Durability::synced));
+    CO_TRY(co_await segment->indexes(files_.directory()));
+    CO_TRY(co_await segment->spill(files_.directory(), Durability::synced));
     segment->drop_written_indexes();
   }
   co_return Result<>();

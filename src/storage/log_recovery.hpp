@@ -4,7 +4,7 @@
 // cut at the first invalid byte (L39); what lies before it was flushed and is trusted. Sound
 // batches behind a cut are set aside, never deleted, and whatever is missing is an error in the
 // node's log. The metadata log is not opened without what it had flushed. Owner:
-// PartitionLog::open, in its frame; nobody else uses the log yet.
+// PartitionLog::open, in its frame, which makes the log from what this returns.
 #pragma once
 
 #include <set>
@@ -18,9 +18,10 @@ namespace cairn::storage {
 
 class LogRecovery {
  public:
-  LogRecovery(PartitionLog& log, OpenLog request) : log_(log), request_(std::move(request)) {}
+  LogRecovery(Environment& environment, OpenLog request);
 
-  runtime::Task<Result<>> run();
+  /// Once.
+  runtime::Task<Result<LogState>> run();
 
  private:
   /// Where the scan of a segment begins.
@@ -29,6 +30,9 @@ class LogRecovery {
     Offset offset;  // base of the batch there
   };
 
+  runtime::Task<Result<>> drop_snapshots_beside_the_log();
+  runtime::Task<Result<>> finish_trusted();
+  runtime::Task<Result<>> finish_scanned();
   runtime::Task<Result<>> read_directory();
   runtime::Task<Result<Offset>> last_retired();
   runtime::Task<Result<>> finish_retention();
@@ -46,6 +50,7 @@ class LogRecovery {
   runtime::Task<Result<>> rebuild_epochs();
   runtime::Task<Result<bool>> trust_clean_end();
   runtime::Task<Result<>> recover();
+  runtime::Task<Result<>> pass_segment_start(Offset base);
   bool follows(const Segment& segment) const;
   runtime::Task<Result<>> take_out_behind(std::size_t index);
   runtime::Task<Result<>> take_out(std::shared_ptr<Segment> segment);
@@ -58,7 +63,7 @@ class LogRecovery {
                                           std::uint64_t sound, std::uint64_t end);
   runtime::Task<Result<>> keep_cut_off(std::string file, std::uint64_t position);
   void note_epoch(const record::BatchView& batch);
-  runtime::Task<Result<>> take_breath();
+  runtime::Task<Result<>> yield_or_give_up();
   runtime::Task<Result<>> finish_recovered(std::shared_ptr<Segment> segment, bool last,
                                            Durability indexes);
   runtime::Task<Result<>> rebuild_missing_indexes();
@@ -67,15 +72,17 @@ class LogRecovery {
     return names_.contains(log::file_name(base, kind));
   }
 
-  PartitionLog& log_;
+  Environment& environment_;
   OpenLog request_;
+  LogState found_;
+  LogFiles& files_ = found_.files;
   std::set<std::string, std::less<>> names_;
   bool made_ = false;        // the directory did not exist
   bool cut_ = false;         // files behind the log's end were removed
   bool as_settled_ = false;  // the last segment's files are as an idle log has them
   std::set<Offset> let_go_;  // bases of .deleted segments
   Offset known_end_{0};      // below it all was flushed
-  std::vector<log::EpochEntry> saved_epochs_;
+  log::EpochCache epochs_, saved_epochs_;
   Offset next_offset_{0};
   Offset batches_end_{0};  // of those scanned; segments that were cleaned empty may follow
   Epoch epoch_ = no_epoch;

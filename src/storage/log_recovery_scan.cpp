@@ -16,46 +16,63 @@ namespace cairn::storage {
 using log::FileKind;
 
 runtime::Task<Result<>> LogRecovery::recover() {
-  log_.changed_ = !made_;
+  if (!made_) found_.settlement = Settlement::behind;
   const Offset point = request_.recovery_point;
-  const std::size_t first = log_.segment_index(point);
+  const std::size_t first = files_.index_of(point);
   std::size_t index = first;
-  const ScanStart nowhere{0, log_.segments_[index]->base_offset};
+  const ScanStart nowhere{0, files_.segments()[index]->base_offset};
   ScanStart start = nowhere;
-  if (log_.segments_[index]->base_offset < point) {
-    CO_TRY(start, co_await scan_start(log_.segments_[index]));
+  if (files_.segments()[index]->base_offset < point) {
+    CO_TRY(start, co_await scan_start(files_.segments()[index]));
   }
   // Producers as of the scan's start: a snapshot and the batches behind it.
-  CO_TRY(co_await log_.rebuild_producers(start.offset));
+  CO_TRY(co_await files_.rebuild(found_.producers, start.offset));
   next_offset_ = batches_end_ = start.offset;
-  epoch_ = log_.epochs_.epoch_of(start.offset).value_or(no_epoch);
-  if (log_.epochs_.truncate_from_end(start.offset)) log_.epochs_unsaved_ = true;
-  if (request_.progress) request_.progress->segments_left = log_.segments_.size() - first;
+  epoch_ = epochs_.epoch_of(start.offset).value_or(no_epoch);
+  epochs_.truncate_from_end(start.offset);
+  if (request_.progress) request_.progress->segments_left = files_.segments().size() - first;
   bool sound = true;
-  for (; sound && index < log_.segments_.size(); ++index) {
-    const std::shared_ptr<Segment> segment = log_.segments_[index];
+  for (; sound && index < files_.segments().size(); ++index) {
+    const std::shared_ptr<Segment> segment = files_.segments()[index];
     if (index > first) {
       if (counts_missing() && segment->base_offset > next_offset_) {
-        co_return refuse_missing(*log_.segments_[index - 1], next_offset_, segment->base_offset);
+        co_return refuse_missing(*files_.segments()[index - 1], next_offset_, segment->base_offset);
       }
       if (!follows(*segment) && !MUTANT("L39-hole")) break;
-      CO_TRY(co_await log_.pass_segment_start(segment->base_offset));
+      CO_TRY(co_await pass_segment_start(segment->base_offset));
     }
     CO_TRY(sound, co_await scan(segment, start));
-    const bool last = !sound || index + 1 == log_.segments_.size();
+    const bool last = !sound || index + 1 == files_.segments().size();
     // Entries of what was cut off must not come back, and be taken for those of what follows.
     CO_TRY(
         co_await finish_recovered(segment, last, sound ? Durability::written : Durability::synced));
     if (request_.progress) --request_.progress->segments_left;
-    if (!last) start = {0, log_.segments_[index + 1]->base_offset};
+    if (!last) start = {0, files_.segments()[index + 1]->base_offset};
   }
-  if (index < log_.segments_.size()) log_.segments_[index - 1]->rolled = false;
+  if (index < files_.segments().size()) files_.segments()[index - 1]->rolled = false;
   CO_TRY(co_await take_out_behind(index));
-  log_.log_end_ = std::max(next_offset_, log_.segments_.back()->base_offset);
-  log_.producers_.set_end_offset(log_.log_end_);
-  log_.recovery_point_.set_flushed(
-      std::min(std::max(point, log_.segments_.front()->base_offset), log_.log_end_));
-  log_.epochs_unsaved_ = !log_.epochs_.empty();
+  found_.end = std::max(next_offset_, files_.segments().back()->base_offset);
+  found_.producers.set_end_offset(found_.end);
+  found_.recovery_point.set_flushed(std::min(std::max(point, files_.first_base()), found_.end));
+  co_return Result<>();
+}
+
+/// The scan of a recovery comes to the start of a segment, all below which was found sound. What
+/// batches no longer tell a snapshot knows; where there is none, one is taken.
+runtime::Task<Result<>> LogRecovery::pass_segment_start(Offset base) {
+  found_.producers.set_end_offset(base);
+  if (files_.snapshots().has(base) && !MUTANT("L33-snapshot")) {
+    CO_TRY(const auto entries, co_await files_.snapshots().read(files_.directory(), base));
+    if (entries) {
+      found_.producers.load(*entries, base, environment_.now_ms());
+      // Decided, it says. Where the cleaner took a marker, the scan took the next one for it, and
+      // would hold back the last stable offset from there on.
+      found_.producers.on_high_watermark(base);
+    }
+  }
+  const Result<> written = co_await files_.write_snapshot(found_.producers);
+  // No room for it is no reason not to start.
+  if (!written && !runtime::is_no_space(written.error())) co_return written;
   co_return Result<>();
 }
 
@@ -66,8 +83,8 @@ runtime::Task<Result<>> LogRecovery::recover() {
 /// be served, as by Kafka.
 bool LogRecovery::follows(const Segment& segment) const {
   if (segment.base_offset <= next_offset_) return segment.base_offset == next_offset_;
-  const Segment& before = *log_.segments_[log_.segment_index(segment.base_offset - 1)];
-  if (log_.options_->cleaning.compact ||
+  const Segment& before = *files_.segments()[files_.index_of(segment.base_offset - 1)];
+  if (request_.options->cleaning.compact ||
       segment.base_offset <= request_.clean_point.value_or(no_offset) ||
       !log::reaches(before.base_offset, segment.base_offset - 1)) {
     return true;
@@ -78,38 +95,36 @@ bool LogRecovery::follows(const Segment& segment) const {
   const bool served = request_.only_copy && file_gone;
   logging::error("offsets {} to {} are missing, what follows is {}: file={}", next_offset_,
                  segment.base_offset - 1, served ? "served" : "set aside",
-                 segment.path(log_.directory_, FileKind::segment));
+                 segment.path(files_.directory(), FileKind::segment));
   return served;
 }
 
 /// All segments from `index` on, the last first. For good, before anything in front of them is cut:
 /// were the start itself cut short, the next one might take the hole for the cleaner's.
 runtime::Task<Result<>> LogRecovery::take_out_behind(std::size_t index) {
-  if (log_.segments_.size() <= index) co_return Result<>();
+  if (files_.segments().size() <= index) co_return Result<>();
   cut_ = true;
-  while (log_.segments_.size() > index) {
-    const std::shared_ptr<Segment> last = log_.segments_.back();
-    log_.segments_.pop_back();
-    CO_TRY(co_await take_out(last));
+  while (files_.segments().size() > index) {
+    CO_TRY(co_await take_out(files_.take_last()));
   }
-  co_return co_await log_.environment_.disk.sync_directory(log_.directory_);
+  co_return co_await environment_.disk.sync_directory(files_.directory());
 }
 
 /// A whole segment behind the log's end.
 runtime::Task<Result<>> LogRecovery::take_out(std::shared_ptr<Segment> segment) {
-  runtime::Disk& disk = log_.environment_.disk;
-  CO_TRY(auto file, co_await segment->file(log_.directory_));
+  runtime::Disk& disk = environment_.disk;
+  CO_TRY(auto file, co_await segment->file(files_.directory()));
   const ScanFrom before{segment->base_offset, segment->base_offset};
   CO_TRY(const std::uint64_t sound,
-         co_await find_sound_batch(log_.environment_, std::move(file), 0, segment->size, before));
+         co_await find_sound_batch(environment_, std::move(file), 0, segment->size, before));
   if (sound < segment->size) {
-    const std::string name = segment->path(log_.directory_, FileKind::segment);
+    const std::string name = segment->path(files_.directory(), FileKind::segment);
     CO_TRY(const std::string kept, co_await name_for_whole(disk, name));
     CO_TRY(co_await disk.rename(name, kept));
     logging::error("a segment behind the log's end is set aside: file={} log_end={}", kept,
                    next_offset_);
   }
-  co_return co_await log_.discard(segment);
+  co_return co_await files_.discard(segment);
 }
 
 /// In a large segment whose index was synced with the recovery point, the scan begins in the
@@ -117,22 +132,22 @@ runtime::Task<Result<>> LogRecovery::take_out(std::shared_ptr<Segment> segment) 
 runtime::Task<Result<LogRecovery::ScanStart>> LogRecovery::scan_start(
     std::shared_ptr<Segment> segment) {
   const ScanStart whole{0, segment->base_offset};
-  if (segment->size < log_.environment_.limits.scanned_whole) co_return whole;
-  const auto indexes = co_await segment->indexes(log_.directory_);
+  if (segment->size < environment_.limits.scanned_whole) co_return whole;
+  const auto indexes = co_await segment->indexes(files_.directory());
   if (!indexes) co_return whole;
   const log::OffsetPosition entry = (*indexes)->offsets.lookup(request_.recovery_point);
   // What was made anew from the batches knows nothing of the transactions in them.
   if (entry.position == 0 || (*indexes)->offsets_written == 0) co_return whole;
-  CO_TRY(auto file, co_await segment->file(log_.directory_));
-  SegmentWalk walk(log_.environment_, std::move(file), segment->base_offset, entry.position,
+  CO_TRY(auto file, co_await segment->file(files_.directory()));
+  SegmentWalk walk(environment_, std::move(file), segment->base_offset, entry.position,
                    segment->size);
   CO_TRY(const auto batch, co_await walk.next_whole());
   if (!batch || (batch->last_offset() != entry.offset && !MUTANT("L30-entry"))) co_return whole;
   co_return ScanStart{entry.position, batch->base_offset()};
 }
 
-/// Between two pieces of a scan: others have their turn, and who is no longer wanted gives up.
-runtime::Task<Result<>> LogRecovery::take_breath() {
+/// Between two pieces of a scan: other tasks run, and a recovery that is no longer wanted ends.
+runtime::Task<Result<>> LogRecovery::yield_or_give_up() {
   if (!request_.progress) co_return Result<>();
   co_await runtime::let_others();
   if (!request_.progress->abandoned && !co_await runtime::cancelled()) co_return Result<>();
@@ -152,7 +167,7 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
     segment->transactions_lost = false;
     segment->max_timestamp = {no_timestamp, segment->base_offset};
   } else {
-    CO_TRY(const auto indexes, co_await segment->indexes(log_.directory_));
+    CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
     indexes->offsets.truncate_to_position(static_cast<std::uint32_t>(start.position + 1));
     indexes->times.truncate_to(indexes->offsets.last()->offset + 1);
     log::truncate_transaction_index(indexes->aborted, start.offset);
@@ -166,17 +181,17 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
   segment->unproven = start.position;
   log::SegmentScan scan(segment->base_offset, next_offset_, epoch_);
   if (request_.loss != nullptr) scan.allow_no_gaps();
-  CO_TRY(auto file, co_await segment->file(log_.directory_));
-  SegmentWalk walk(log_.environment_, file, segment->base_offset, start.position, segment->size);
+  CO_TRY(auto file, co_await segment->file(files_.directory()));
+  SegmentWalk walk(environment_, file, segment->base_offset, start.position, segment->size);
   walk.check_with(scan);
   bool more = true;
   while (more) {
     while (const auto batch = walk.next()) {
-      segment->note_batch(*batch, walk.batch_position(), log_.options_->index_interval_bytes);
+      segment->note_batch(*batch, walk.batch_position(), request_.options->index_interval_bytes);
       note_epoch(*batch);
-      if (const auto aborted = log_.producers_.apply(*batch)) segment->note_aborted(*aborted);
+      if (const auto aborted = found_.producers.apply(*batch)) segment->note_aborted(*aborted);
     }
-    CO_TRY(co_await take_breath());
+    CO_TRY(co_await yield_or_give_up());
     CO_TRY(more, co_await walk.fill());
   }
   next_offset_ = std::max(scan.next_offset(), next_offset_);
@@ -193,27 +208,27 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
 void LogRecovery::note_epoch(const record::BatchView& batch) {
   const Offset before = std::exchange(batches_end_, batch.next_offset());
   const Epoch epoch = batch.leader_epoch();
-  const auto latest = log_.epochs_.latest();
+  const auto latest = epochs_.latest();
   if (epoch == no_epoch || (latest && latest->epoch == epoch)) return;
-  for (const log::EpochEntry& saved : saved_epochs_) {
+  for (const log::EpochEntry& saved : saved_epochs_.entries()) {
     const bool in_gap = saved.start_offset >= before && saved.start_offset <= batch.base_offset();
     const bool newer = !latest || saved.epoch > latest->epoch;
     if (in_gap && newer && saved.epoch <= epoch) {
-      log_.epochs_.assign(saved.epoch, saved.start_offset);
+      epochs_.assign(saved.epoch, saved.start_offset);
     }
   }
-  log_.epochs_.assign(epoch, batch.base_offset());
+  epochs_.assign(epoch, batch.base_offset());
 }
 
-/// The two indexes are files of their own: the offset index may have kept entries whose twins the
-/// time index lost. In front of a scan that begins in the middle nobody else would look for them.
+/// The two indexes are files of their own: the offset index may have kept entries that the time
+/// index lost. In front of a scan that begins in the middle they would stay missing.
 runtime::Task<Result<>> LogRecovery::restore_times(std::shared_ptr<Segment> segment,
                                                    std::uint64_t end) {
-  CO_TRY(const auto indexes, co_await segment->indexes(log_.directory_));
-  CO_TRY(auto file, co_await segment->file(log_.directory_));
+  CO_TRY(const auto indexes, co_await segment->indexes(files_.directory()));
+  CO_TRY(auto file, co_await segment->file(files_.directory()));
   log::TimestampOffset& largest = segment->max_timestamp;
   const std::uint64_t from = indexes->offsets.lookup(largest.offset).position;
-  SegmentWalk walk(log_.environment_, std::move(file), segment->base_offset, from, end);
+  SegmentWalk walk(environment_, std::move(file), segment->base_offset, from, end);
   bool more = true;
   while (more) {
     while (const auto batch = walk.next()) {
@@ -222,7 +237,7 @@ runtime::Task<Result<>> LogRecovery::restore_times(std::shared_ptr<Segment> segm
       if (indexes->offsets.lookup(last).offset != last) continue;
       indexes->times.maybe_append(largest.timestamp, largest.offset);
     }
-    CO_TRY(co_await take_breath());
+    CO_TRY(co_await yield_or_give_up());
     CO_TRY(more, co_await walk.fill());
   }
   co_return Result<>();
@@ -232,11 +247,11 @@ runtime::Task<Result<>> LogRecovery::restore_times(std::shared_ptr<Segment> segm
 /// what follows damage may be of any age (L39), but not for good, and that is worth an error.
 runtime::Task<Result<>> LogRecovery::cut(std::shared_ptr<Segment> segment, std::uint64_t position,
                                          log::ScanFault fault) {
-  const std::string name = segment->path(log_.directory_, FileKind::segment);
-  CO_TRY(auto file, co_await segment->file(log_.directory_));
+  const std::string name = segment->path(files_.directory(), FileKind::segment);
+  CO_TRY(auto file, co_await segment->file(files_.directory()));
   const ScanFrom before{segment->base_offset, next_offset_};
   CO_TRY(const std::uint64_t sound,
-         co_await find_sound_batch(log_.environment_, file, position, segment->size, before));
+         co_await find_sound_batch(environment_, file, position, segment->size, before));
   if (request_.loss != nullptr) {
     CO_TRY(const bool flushed, co_await was_flushed(file, position, sound, segment->size));
     if (flushed) {
@@ -253,7 +268,7 @@ runtime::Task<Result<>> LogRecovery::cut(std::shared_ptr<Segment> segment, std::
     logging::warn("cut after an unclean stop: file={} position={} offset={} bytes={} cause={}",
                   name, position, next_offset_, segment->size - position, log::to_string(fault));
   }
-  CO_TRY(co_await take_out_behind(log_.segment_index(segment->base_offset) + 1));
+  CO_TRY(co_await take_out_behind(files_.index_of(segment->base_offset) + 1));
   CO_TRY(co_await file->truncate(position));
   CO_TRY(co_await file->sync());
   segment->size = segment->allocated = position;
@@ -271,13 +286,13 @@ runtime::Task<Result<bool>> LogRecovery::was_flushed(std::shared_ptr<runtime::Fi
   // headers of a record.
   const int zeros = std::countl_zero(static_cast<std::uint64_t>(next_offset_.value())) / 8;
   CO_TRY(const bool lacks,
-         co_await lacks_write(log_.environment_, std::move(file),
+         co_await lacks_write(environment_, std::move(file),
                               from + static_cast<std::uint64_t>(zeros), sound - 1));
   co_return !lacks;
 }
 
 runtime::Task<Result<>> LogRecovery::keep_cut_off(std::string file, std::uint64_t position) {
-  runtime::Disk& disk = log_.environment_.disk;
+  runtime::Disk& disk = environment_.disk;
   CO_TRY(const std::string kept, co_await name_for_tail(disk, file, position));
   const Result<> copied = co_await keep_tail(disk, std::move(file), position, kept);
   if (copied) {
@@ -297,14 +312,14 @@ runtime::Task<Result<>> LogRecovery::finish_recovered(std::shared_ptr<Segment> s
   segment->finish_time_index();
   segment->rolled = !last;
   if (last && request_.loss == nullptr) {  // what was allocated ahead is taken still
-    CO_TRY(auto file, co_await segment->file(log_.directory_));
+    CO_TRY(auto file, co_await segment->file(files_.directory()));
     CO_TRY(co_await file->truncate(segment->size));
   }
   as_settled_ = last && indexes == Durability::written &&
-                co_await segment->files_have_indexes(log_.directory_);
+                co_await segment->files_have_indexes(files_.directory());
   if (as_settled_) co_return Result<>();
   // No room for an index is no reason not to start: it stays in memory.
-  const Result<> spilled = co_await segment->spill(log_.directory_, indexes);
+  const Result<> spilled = co_await segment->spill(files_.directory(), indexes);
   if (!spilled && !runtime::is_no_space(spilled.error())) co_return spilled;
   if (!last) segment->drop_written_indexes();
   co_return Result<>();

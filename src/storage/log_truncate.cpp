@@ -6,14 +6,9 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
-#include "pending_append.hpp"
 #include "segment.hpp"
-#include "segment_walk.hpp"
 
 namespace cairn::storage {
-
-using log::FileKind;
-using log::FileState;
 
 // ---- from the end ----
 
@@ -22,19 +17,18 @@ runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
   CO_TRY(usable());
   if (offset >= log_end_) {
     // A leader's epoch that began here and got no records: it must not be claimed as a follower.
-    const bool dropped = epochs_.truncate_from_end(log_end_);
-    if (dropped && !std::exchange(epoch_begun_, false)) epochs_unsaved_ = changed_ = true;
+    if (epochs_.drop_unused(log_end_)) settlement_ = Settlement::behind;
     co_return Result<>();
   }
   ++generation_;
   const Offset start = log_start_;
-  const std::optional<Offset> clean_point = clean_point_;
-  const Offset base = segments_[segment_index(offset)]->base_offset;
+  const std::optional<Offset> clean_point = files_.clean_point();
+  const Offset base = files_.segments()[files_.index_of(offset)]->base_offset;
   RecoveryPoint::Cut while_cut(recovery_point_, std::min(base, offset));
   CO_TRY(co_await lower_recovery_point(offset, while_cut));
   // At its very start the first segment stays, emptied: without any, a crash would forget where the
   // log begins.
-  const bool anew = offset < segments_.front()->base_offset;
+  const bool anew = offset < files_.first_base();
   Result<> done = anew ? co_await restart_at(offset) : co_await truncate_segments(offset);
   if (done) done = co_await save_lowered(start, clean_point);
   if (!done) done = poison(done.error(), "truncate");
@@ -46,8 +40,8 @@ runtime::Task<Result<>> PartitionLog::truncate_fully_and_start_at(Offset offset)
   CO_TRY(usable());
   ++generation_;
   const Offset start = log_start_;
-  const std::optional<Offset> clean_point = clean_point_;
-  const Offset base = segments_.front()->base_offset;
+  const std::optional<Offset> clean_point = files_.clean_point();
+  const Offset base = files_.first_base();
   RecoveryPoint::Cut while_cut(recovery_point_, std::min(base, offset));
   CO_TRY(co_await lower_recovery_point(base, while_cut));
   if (!on_disk_) {
@@ -82,7 +76,7 @@ runtime::Task<Result<>> PartitionLog::save_lowered(Offset start,
                                                    std::optional<Offset> clean_point) {
   Result<> saved;
   if (log_start_ < start && health_->save_log_starts) saved = co_await health_->save_log_starts();
-  if (saved && clean_point_ != clean_point && health_->save_clean_points) {
+  if (saved && files_.clean_point() != clean_point && health_->save_clean_points) {
     saved = co_await health_->save_clean_points();
   }
   if (!saved && !runtime::is_no_space(saved.error())) co_return saved;
@@ -91,45 +85,23 @@ runtime::Task<Result<>> PartitionLog::save_lowered(Offset start,
 
 runtime::Task<Result<>> PartitionLog::truncate_segments(Offset offset) {
   logging::info("truncating: partition={} from={} to={}", partition_, log_end_, offset);
-  places_.forget();
-  changed_ = true;
-  while (segments_.back()->base_offset > offset) {
-    const std::shared_ptr<Segment> last = segments_.back();
-    segments_.pop_back();
-    CO_TRY(co_await discard(last));
-  }
-  Segment& segment = active();
-  segment.rolled = false;
-  CO_TRY(const auto indexes, co_await segment.indexes(directory_));
-  CO_TRY(auto file, co_await segment.file(directory_));
-  const log::OffsetPosition near = indexes->offsets.lookup(offset);
-  SegmentWalk walk(environment_, std::move(file), segment.base_offset, near.position, segment.size);
-  std::uint64_t cut = segment.size;
-  Offset end = offset;
-  bool more = true;
-  while (more && cut == segment.size) {
-    while (const auto batch = walk.next()) {
-      if (batch->next_offset() <= offset) continue;
-      cut = walk.batch_position();
-      end = std::min(end, batch->base_offset());
-      break;
-    }
-    if (cut == segment.size) {
-      CO_TRY(more, co_await walk.fill());
-    }
-  }
-  CO_TRY(co_await segment.truncate(directory_, cut, end));
+  settlement_ = Settlement::behind;
+  CO_TRY(const Offset end, co_await files_.cut_from(offset));
   log_end_ = end;
-  places_.forget();                   // readers have noted some that are gone
   if (!MUTANT("L10")) ++generation_;  // a flush that began meanwhile saw the old end
-  if (clean_point_ && *clean_point_ > end) clean_point_ = end;
   recovery_point_.set_flushed(std::min(flushed(), end));
   high_watermark_ = std::min(high_watermark_, end);
   if (log_start_ > end) log_start_ = end;
-  if (epochs_.truncate_from_end(end)) epochs_unsaved_ = true;
-  co_await drop_snapshots(end + 1, Offset(INT64_MAX));
+  epochs_.cut_from(end);
+  co_await files_.drop_snapshots(end + 1, Offset(INT64_MAX));
   CO_TRY(co_await rebuild_producers(end));
   co_return co_await make_cut_durable();
+}
+
+runtime::Task<Result<>> PartitionLog::rebuild_producers(Offset end) {
+  CO_TRY(co_await files_.rebuild(producers_, end));
+  producers_.on_high_watermark(high_watermark_);
+  co_return Result<>();
 }
 
 /// Epochs that find no room on a full disk are written with the next flush, which waits for that;
@@ -137,32 +109,22 @@ runtime::Task<Result<>> PartitionLog::truncate_segments(Offset offset) {
 runtime::Task<Result<>> PartitionLog::make_cut_durable() {
   const Result<> made = co_await make_durable(true);
   if (made || !runtime::is_no_space(made.error())) co_return made;
-  co_return co_await environment_.disk.sync_directory(directory_);
+  co_return co_await environment_.disk.sync_directory(files_.directory());
 }
 
 runtime::Task<Result<>> PartitionLog::restart_at(Offset offset) {
   logging::info("starting anew: partition={} end={} at={}", partition_, log_end_, offset);
-  places_.forget();
-  changed_ = true;
-  // Whoever looks while the files go finds the log as it will be: never without a segment.
-  const std::shared_ptr<Segment> fresh = fresh_segment(offset);
-  const auto gone = std::exchange(segments_, {fresh});
-  epochs_.clear();
-  epochs_unsaved_ = true;
+  settlement_ = Settlement::behind;
+  // Readers that look while the files go find the log as it will be: never without a segment.
+  const std::shared_ptr<Segment> fresh = files_.fresh_segment(offset);
+  LogFiles::Segments gone = files_.begin_with(fresh);
+  epochs_.replace({});
   producers_.clear(offset);
   producers_.on_log_start(offset);
   log_start_ = log_end_ = high_watermark_ = offset;
   recovery_point_.set_flushed(offset);
   if (!MUTANT("L10")) ++generation_;
-  for (std::size_t i = gone.size(); i > 0; --i) {
-    const std::shared_ptr<Segment> last = gone[i - 1];
-    CO_TRY(co_await discard(last));
-  }
-  clean_point_.reset();  // until here settle_names() goes by it
-  CO_TRY(co_await remove_retired_files());
-  co_await drop_snapshots(Offset(0), Offset(INT64_MAX));
-  CO_TRY(auto file, co_await fresh->file(directory_, runtime::OpenMode::create));
-  CO_TRY(co_await file->truncate(0));
+  CO_TRY(co_await files_.clear(std::move(gone)));
   CO_TRY(co_await make_cut_durable());
   fresh->entry_synced = true;
   co_return Result<>();
@@ -192,25 +154,25 @@ runtime::Task<Result<std::size_t>> PartitionLog::delete_old_segments() {
 runtime::Task<Result<std::size_t>> PartitionLog::retire_segments() {
   constexpr std::int64_t unread = INT64_MAX;
   std::vector<log::SegmentAge> ages;
-  for (const auto& segment : segments_) {
+  for (const auto& segment : files_.segments()) {
     ages.push_back({.base_offset = segment->base_offset,
                     .size = static_cast<std::int64_t>(segment->size),
                     .largest_timestamp = segment->size > 0 ? unread : no_timestamp});
   }
   const auto judge = [&] {
-    return log::segments_to_delete(ages, log_start_, log_end_, high_watermark_, options_->retention,
-                                   environment_.now_ms(), options_->deletes_by_policy);
+    return log::segments_to_delete(ages, log_start_, log_end_, high_watermark_, options().retention,
+                                   environment_.now_ms(), options().deletes_by_policy);
   };
   log::Retention retention = judge();
   // After a start the ages lie on the disk, and appends wait for them: as in Kafka, none is read
   // behind the first segment that stays.
-  const bool by_age = options_->retention.retention_ms >= 0 && options_->deletes_by_policy;
+  const bool by_age = options().retention.retention_ms >= 0 && options().deletes_by_policy;
   for (std::size_t next = retention.segments;
        by_age && next < ages.size() && ages[next].largest_timestamp == unread;
        next = retention.segments) {
-    const std::int64_t kept_from = environment_.now_ms() - options_->retention.retention_ms;
+    const std::int64_t kept_from = environment_.now_ms() - options().retention.retention_ms;
     CO_TRY(const std::int64_t timestamp,
-           co_await segments_[next]->age_timestamp(directory_, kept_from));
+           co_await files_.segments()[next]->age_timestamp(files_.directory(), kept_from));
     ages[next].largest_timestamp = std::min(timestamp, unread - 1);
     retention = judge();
   }
@@ -229,89 +191,22 @@ runtime::Task<Result<std::size_t>> PartitionLog::retire_segments() {
 runtime::Task<Result<>> PartitionLog::delete_oldest(std::size_t count,
                                                     log::RetentionReason reason) {
   if (count == 0) co_return Result<>();
-  const Offset start = segments_[count]->base_offset;
+  const Offset start = files_.segments()[count]->base_offset;
   // Producers outlive their batches (KIP-360), but in no older snapshot: that may call a
   // transaction open whose marker goes now. On a full disk they go with their batches.
-  CO_TRY(auto producers, co_await producers_at(start));
-  const Result<> settled = co_await settle_producers(std::move(producers), start);
+  CO_TRY(auto producers, co_await files_.producers_at(start));
+  const Result<> settled = co_await files_.settle_producers(std::move(producers), start);
   if (!settled && !runtime::is_no_space(settled.error())) co_return settled;
-  // The segments leave together with the log start, without a turn for anybody in between: whoever
-  // reads is told the offset is gone. Then the files.
-  const std::vector<std::shared_ptr<Segment>> gone(segments_.begin(),
-                                                   segments_.begin() + std::ptrdiff_t(count));
-  segments_.erase(segments_.begin(), segments_.begin() + std::ptrdiff_t(count));
+  // The segments leave together with the log start, with no wait in between: readers are told that
+  // the offset is gone. Then the files.
+  LogFiles::Segments gone = files_.take_first(count);
   if (start > log_start_) set_log_start(start);
   static constexpr const char* names[] = {"none", "time", "size", "log start"};
   logging::info("retention: partition={} segments={} reason={} log_start={}", partition_, count,
                 names[static_cast<std::size_t>(reason)], log_start_);
-  for (const auto& segment : gone) {
-    CO_TRY(co_await let_go(segment));
-  }
-  CO_TRY(co_await environment_.disk.sync_directory(directory_));
-  for (const auto& segment : gone) remove_later(*segment);
-  co_await drop_snapshots(Offset(0), start);
+  CO_TRY(co_await files_.retire(std::move(gone)));
+  co_await files_.drop_snapshots(Offset(0), start);
   co_return Result<>();
-}
-
-namespace {
-
-constexpr FileKind segment_files[] = {FileKind::segment, FileKind::offset_index,
-                                      FileKind::time_index, FileKind::transaction_index};
-
-}  // namespace
-
-/// Renames a segment's files to ....deleted. Of the oldest segments only: recovery takes one that
-/// ends where a .deleted one begins as gone, and all before it.
-runtime::Task<Result<>> PartitionLog::let_go(std::shared_ptr<Segment> segment) {
-  segment->deleted = true;
-  for (const FileKind kind : segment_files) {
-    std::string from = segment->path(directory_, kind);
-    std::string to = segment->path(directory_, kind, FileState::deleted);
-    const Result<> renamed = co_await environment_.disk.rename(std::move(from), std::move(to));
-    if (!renamed && (kind == FileKind::segment || !runtime::is_not_found(renamed.error()))) {
-      co_return renamed;
-    }
-  }
-  segment->close_file();
-  co_return co_await settle_names();
-}
-
-void PartitionLog::remove_later(const Segment& segment) {
-  for (const FileKind kind : segment_files) {
-    environment_.deletes.add(segment.path(directory_, kind, FileState::deleted),
-                             options_->file_delete_delay);
-  }
-}
-
-/// Between two segments that go: a power loss keeps any of the changes since the last sync. A hole
-/// in a log that was ever compacted tells a start nothing, so there none may arise.
-runtime::Task<Result<>> PartitionLog::settle_names() {
-  if (!options_->cleaning.compact && !clean_point_) co_return Result<>();
-  co_return co_await environment_.disk.sync_directory(directory_);
-}
-
-/// Removes a segment that was cut off.
-runtime::Task<Result<>> PartitionLog::discard(std::shared_ptr<Segment> segment) {
-  segment->deleted = true;
-  for (const FileKind kind : segment_files) {
-    std::string name = segment->path(directory_, kind);
-    const Result<> removed = co_await environment_.disk.remove(std::move(name));
-    if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
-  }
-  segment->close_file();
-  co_return co_await settle_names();
-}
-
-/// Before the log begins anew, perhaps below what retention took.
-runtime::Task<Result<>> PartitionLog::remove_retired_files() {
-  CO_TRY(const auto entries, co_await environment_.disk.list(directory_));
-  for (const runtime::DirectoryEntry& entry : entries) {
-    const auto file = log::parse_file_name(entry.name);
-    if (!file || file->state != FileState::deleted) continue;
-    std::string name = path(entry.name);
-    CO_TRY(co_await environment_.disk.remove(std::move(name)));
-  }
-  co_return co_await environment_.disk.sync_directory(directory_);
 }
 
 }  // namespace cairn::storage

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where the log stands, flushing, rolling, closing. Appending: log_append.cpp; reading:
-// log_read.cpp; cutting: log_truncate.cpp; opening: log_recovery.cpp.
+// log_read.cpp; cutting: log_truncate.cpp; other files in the place of its own: log_exchange.cpp.
 #include <algorithm>
 
 #include <cairn/base/assert.hpp>
@@ -25,22 +25,27 @@ Durability index_durability(const Segment& active, const EnvironmentLimits& limi
 
 }  // namespace
 
-PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health, OpenLog request)
+PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health,
+                           TopicPartition partition, LogState state)
     : environment_(environment),
       health_(&health),
-      directory_(std::move(request.directory)),
-      partition_(std::move(request.partition)),
-      topic_id_(request.topic_id),
-      options_(std::move(request.options)),
-      producers_(options_->producers),
-      snapshots_(environment),
-      recovery_point_(request.recovery_point) {}
+      partition_(std::move(partition)),
+      topic_id_(state.topic_id),
+      files_(std::move(state.files)),
+      epochs_(std::move(state.epochs)),
+      producers_(std::move(state.producers)),
+      log_start_(state.start),
+      log_end_(state.end),
+      recovery_point_(state.recovery_point),
+      high_watermark_(state.start),
+      settlement_(state.settlement),
+      durable_(state.durable) {}
 
 PartitionLog::~PartitionLog() = default;
 
 void PartitionLog::configure(SharedLogOptions options) {
-  options_ = std::move(options);
-  producers_.configure(options_->producers);
+  producers_.configure(options->producers);
+  files_.configure(std::move(options));
 }
 
 // ---- where it stands ----
@@ -66,7 +71,7 @@ void PartitionLog::prefetch() const {
   __builtin_prefetch(&health_);
   __builtin_prefetch(&partition_.partition);
   __builtin_prefetch(&log_start_);
-  __builtin_prefetch(&clean_point_);
+  __builtin_prefetch(&epochs_);  // beside the clean point
 }
 
 Offset PartitionLog::last_stable() const {
@@ -93,45 +98,39 @@ void PartitionLog::set_high_watermark(Offset offset) {
   ++environment_.high_watermark_moves;
   producers_.on_high_watermark(clamped);
   if (clamped == log_end_) {
-    places_.high_watermark = {log_end_, active().base_offset, active().size};
-  } else if (clamped == places_.flushed.offset) {
-    places_.high_watermark = places_.flushed;
+    files_.positions().high_watermark = {log_end_, active().base_offset, active().size};
+  } else if (clamped == files_.positions().flushed.offset) {
+    files_.positions().high_watermark = files_.positions().flushed;
   }
 }
 
 void PartitionLog::set_log_start(Offset offset) {
   log_start_ = offset;
   if (high_watermark_ < offset) high_watermark_ = offset;
-  if (epochs_.truncate_from_start(offset)) epochs_unsaved_ = true;
+  epochs_.cut_below(offset);
   producers_.on_log_start(offset);
-  changed_ = true;
+  settlement_ = Settlement::behind;
 }
 
 std::uint64_t PartitionLog::size() const {
   std::uint64_t bytes = 0;
-  for (const auto& segment : segments_) bytes += segment->size;
+  for (const auto& segment : files_.segments()) bytes += segment->size;
   return bytes;
 }
 
 bool PartitionLog::start_is_named() const {
   if (log_start_ == Offset(0)) return true;
   // Retention drops segments before their files.
-  return !writer_.is_taken() && log_start_ <= segments_.front()->base_offset;
+  return !writer_.is_taken() && log_start_ <= files_.first_base();
 }
 
 std::vector<Offset> PartitionLog::segment_bases() const {
   std::vector<Offset> bases;
-  for (const auto& segment : segments_) bases.push_back(segment->base_offset);
+  for (const auto& segment : files_.segments()) bases.push_back(segment->base_offset);
   return bases;
 }
 
 bool PartitionLog::flush_of_old_segments_due() const { return flushed() < active().base_offset; }
-
-std::size_t PartitionLog::segment_index(Offset offset) const {
-  const auto after = std::ranges::upper_bound(
-      segments_, offset, {}, [](const auto& segment) { return segment->base_offset; });
-  return after == segments_.begin() ? 0 : static_cast<std::size_t>(after - segments_.begin()) - 1;
-}
 
 std::size_t PartitionLog::expire_producers() { return producers_.expire(environment_.now_ms()); }
 
@@ -172,13 +171,13 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
   const Offset base = active().base_offset;
   const Position end = all ? Position{log_end_, base, active().size} : Position{base, base, 0};
   const std::vector<std::shared_ptr<Segment>> dirty(
-      segments_.begin() + static_cast<std::ptrdiff_t>(segment_index(flushed())),
-      all ? segments_.end() : segments_.end() - 1);
+      files_.segments().begin() + static_cast<std::ptrdiff_t>(files_.index_of(flushed())),
+      all ? files_.segments().end() : files_.segments().end() - 1);
   bool directory_changed = false;
   Result<> result;
   for (const auto& segment : dirty) {
     const std::uint32_t cuts = segment->cuts;
-    auto file = co_await segment->file(directory_);
+    auto file = co_await segment->file(files_.directory());
     if (!file) {
       result = std::unexpected(file.error());
     } else {
@@ -204,29 +203,29 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
       ++next;
       continue;
     }
-    result = co_await segment->sync_indexes(directory_);
+    result = co_await segment->sync_indexes(files_.directory());
     if (!result && !segment->deleted) co_return poison(result.error(), "flush");
     next = dirty.begin();
   }
   for (const auto& segment : dirty) segment->entry_synced = true;
   if (generation != generation_) co_return Result<>();
   recovery_point_.set_flushed(std::max(flushed(), end.offset));
-  places_.flushed = end;
+  files_.positions().flushed = end;
   co_return Result<>();
 }
 
 /// A segment on its own, with its name. Never beside a flush: of two syncs only one is told that
 /// the disk failed, and the other would count for what is lost (L31). It waits in a cancelled task,
-/// too: whoever has the writer's turn takes an error for one of the disk.
+/// too: the writer takes an error for one of the disk.
 runtime::Task<Result<>> PartitionLog::sync_apart(std::shared_ptr<Segment> segment) {
   const auto turn = co_await flush_turn_.begin();
   const std::uint32_t cuts = segment->cuts;
-  Result<> synced = co_await segment->trim(directory_);
-  auto file = co_await segment->file(directory_);
+  Result<> synced = co_await segment->trim(files_.directory());
+  auto file = co_await segment->file(files_.directory());
   if (synced && !file) synced = std::unexpected(file.error());
   if (synced) synced = co_await (*file)->sync();
   if (synced && !segment->entry_synced) {
-    synced = co_await environment_.disk.sync_directory(directory_);
+    synced = co_await environment_.disk.sync_directory(files_.directory());
   }
   if (synced) segment->cuts_synced = cuts;
   if (!synced) co_return poison(synced.error(), "sync");
@@ -237,38 +236,38 @@ runtime::Task<Result<>> PartitionLog::sync_apart(std::shared_ptr<Segment> segmen
 /// at a time: a flush runs beside the writer, and the temporary file has one name.
 runtime::Task<Result<>> PartitionLog::make_durable(bool directory_changed) {
   const auto turn = co_await durable_turn_.begin();
-  const bool new_metadata = !metadata_synced_ && topic_id_;
+  const bool new_metadata = !durable_.partition_metadata && topic_id_;
   if (new_metadata) {
-    std::string name = path(log::file_names::partition_metadata);
+    std::string name = files_.path(log::file_names::partition_metadata);
     auto file = co_await environment_.disk.open(std::move(name), runtime::OpenMode::write);
     Result<> synced = file ? Result<>() : std::unexpected(file.error());
     if (synced) synced = co_await (*file)->sync();
     if (!synced) co_return poison(synced.error(), "flush of partition.metadata");
     directory_changed = true;
   }
-  if (epochs_unsaved_) {
-    epochs_unsaved_ = epoch_begun_ = false;
-    std::string name = path(log::file_names::leader_epochs);
-    Bytes content = log::encode_epoch_checkpoint(epochs_.entries());
+  if (epochs_.is_due()) {
+    epochs_.begin_save();
+    std::string name = files_.path(log::file_names::leader_epochs);
+    Bytes content = log::encode_epoch_checkpoint(epochs().entries());
     const Result<> saved =
         co_await runtime::replace_file(environment_.disk, std::move(name), std::move(content));
     if (!saved) {
-      epochs_unsaved_ = true;
+      epochs_.save_failed();
       if (runtime::is_no_space(saved.error())) co_return std::unexpected(saved.error());
       co_return poison(saved.error(), "leader epochs");
     }
     directory_changed = false;  // the replacement has synced the directory
   }
   if (directory_changed && !MUTANT("L28")) {
-    const Result<> synced = co_await environment_.disk.sync_directory(directory_);
+    const Result<> synced = co_await environment_.disk.sync_directory(files_.directory());
     if (!synced) co_return poison(synced.error(), "directory sync");
   }
-  if (new_metadata) metadata_synced_ = true;  // not before its name is
-  if (!directory_synced_) {
-    std::string parent = runtime::parent_directory(directory_);
+  if (new_metadata) durable_.partition_metadata = true;  // not before its name is
+  if (!durable_.directory) {
+    std::string parent = runtime::parent_directory(files_.directory());
     const Result<> synced = co_await environment_.disk.sync_directory(std::move(parent));
     if (!synced) co_return poison(synced.error(), "directory sync");
-    directory_synced_ = true;
+    durable_.directory = true;
   }
   co_return Result<>();
 }
@@ -276,9 +275,7 @@ runtime::Task<Result<>> PartitionLog::make_durable(bool directory_changed) {
 runtime::Task<Result<>> PartitionLog::assign_epoch(Epoch epoch) {
   const auto turn = co_await writer_.begin();
   CO_TRY(usable());
-  // Every start of a node begins one for each partition: only the first batch makes it worth a
-  // file.
-  if (epochs_.assign(epoch, log_end_)) epoch_begun_ = true;
+  epochs_.begin(epoch, log_end_);
   co_return Result<>();
 }
 
@@ -291,38 +288,39 @@ runtime::Task<Result<>> PartitionLog::roll() {
 }
 
 runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
-  const std::shared_ptr<Segment> old = segments_.back();
+  const std::shared_ptr<Segment> old = files_.segments().back();
   if (old->base_offset == base) co_return Result<>();  // nothing in it yet
-  changed_ = true;  // the new file's name must be flushed, also if nothing is written to it
-  CO_TRY(co_await old->indexes(directory_));
+  settlement_ =
+      Settlement::behind;  // the new file's name must be flushed, also if nothing is written to it
+  CO_TRY(co_await old->indexes(files_.directory()));
   old->finish_time_index();
   // A hole before a segment is taken for the cleaner's: a crash must not leave one. Nor may it
   // bring back what was cut off here, beside what follows, where no start scans it.
-  const bool taken = options_->cleaning.compact || base > log_end_;
+  const bool taken = options().cleaning.compact || base > log_end_;
   const bool hole = taken && flushed() < base && !MUTANT("L33-roll");
   const bool longer = flushed() >= base && old->cuts != old->cuts_synced;
   if (hole || longer) {
     CO_TRY(co_await sync_apart(old));
   }
-  if (!segments_.front()->entry_synced && !MUTANT("L28")) {
+  if (!files_.segments().front()->entry_synced && !MUTANT("L28")) {
     // Nothing but the first segment's name says where the log begins: were it lost and a later one
     // kept, the log would begin there, and have nothing to catch up on.
-    const Result<> kept = co_await environment_.disk.sync_directory(directory_);
+    const Result<> kept = co_await environment_.disk.sync_directory(files_.directory());
     if (!kept) co_return poison(kept.error(), "roll");
-    for (const auto& segment : segments_) segment->entry_synced = true;
+    for (const auto& segment : files_.segments()) segment->entry_synced = true;
   }
-  const std::shared_ptr<Segment> fresh = fresh_segment(base);
+  const std::shared_ptr<Segment> fresh = files_.fresh_segment(base);
   // The indexes are flushed with the batches, or, if those are flushed already, now: below the
   // recovery point nobody builds them anew, and a time index cut short makes a segment look older.
   const bool last_chance = flushed() >= base;
-  Result<> made =
-      co_await old->spill(directory_, last_chance ? Durability::synced : Durability::written);
-  if (made) made = co_await old->trim(directory_);
-  if (made) made = co_await write_snapshot();
+  Result<> made = co_await old->spill(files_.directory(),
+                                      last_chance ? Durability::synced : Durability::written);
+  if (made) made = co_await old->trim(files_.directory());
+  if (made) made = co_await files_.write_snapshot(producers_);
   // The file comes last: one that is left empty when the disk is full would pass for a segment at
   // the next start, and hide what the old one goes on to take.
   if (made) {
-    auto file = co_await fresh->file(directory_, runtime::OpenMode::create);
+    auto file = co_await fresh->file(files_.directory(), runtime::OpenMode::create);
     made = file ? co_await (*file)->truncate(0) : std::unexpected(file.error());
   }
   if (!made) {
@@ -331,33 +329,21 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   }
   old->rolled = true;
   if (!last_chance && flushed() >= base) {  // a flush beside this took it for the active one
-    if (const auto kept = co_await old->sync_indexes(directory_); !kept) {
+    if (const auto kept = co_await old->sync_indexes(files_.directory()); !kept) {
       co_return poison(kept.error(), "roll");
     }
   }
   old->drop_written_indexes();
-  segments_.push_back(fresh);
+  files_.add(fresh);
   co_return Result<>();
-}
-
-/// Its files are yet to be made.
-std::shared_ptr<Segment> PartitionLog::fresh_segment(Offset base) const {
-  auto fresh = std::make_shared<Segment>(environment_, base, 0);
-  fresh->created_ms = environment_.now_ms();
-  fresh->jitter_ms = log::roll_jitter(options_->roll, environment_.random());
-  fresh->set_indexes(std::make_shared<SegmentIndexes>(base));
-  return fresh;
-}
-
-runtime::Task<Result<>> PartitionLog::write_snapshot() {
-  co_return co_await snapshots_.write(directory_, producers_.entries(), producers_.end_offset());
 }
 
 // ---- housekeeping and the end ----
 
 bool PartitionLog::spill_due() const {
-  return spill_due_ || (headroom() > 0 && !options_->preallocate) ||
-         std::ranges::any_of(segments_, [](const auto& s) { return s->has_spare_indexes(); });
+  return spill_due_ || (headroom() > 0 && !options().preallocate) ||
+         std::ranges::any_of(files_.segments(),
+                             [](const auto& s) { return s->has_spare_indexes(); });
 }
 
 runtime::Task<Result<>> PartitionLog::spill_indexes() {
@@ -365,19 +351,20 @@ runtime::Task<Result<>> PartitionLog::spill_indexes() {
   Result<> done = usable();
   Segment& last = active();
   const bool idle = !std::exchange(spill_due_, false);
-  if (done && idle && !options_->preallocate) {
-    done = co_await last.trim(directory_);
+  if (done && idle && !options().preallocate) {
+    done = co_await last.trim(files_.directory());
     if (!done) done = poison(done.error(), "trim");
   }
-  if (done && changed_) {
-    const bool settles = idle && !options_->preallocate && flushed() == log_end_;
+  if (done && settlement_ == Settlement::behind) {
+    const bool settles = idle && !options().preallocate && flushed() == log_end_;
     done = settles ? co_await settle(Durability::written)
-                   : co_await last.spill(directory_, index_durability(last, environment_.limits));
+                   : co_await last.spill(files_.directory(),
+                                         index_durability(last, environment_.limits));
     if (!done && !runtime::is_no_space(done.error())) done = poison(done.error(), "index");
   }
-  for (const auto& segment : segments_) {
+  for (const auto& segment : files_.segments()) {
     if (done && segment->rolled && segment->has_indexes()) {  // made anew: a file was damaged
-      done = co_await segment->spill(directory_, Durability::synced);
+      done = co_await segment->spill(files_.directory(), Durability::synced);
     }
     if (idle || segment.get() != &last || !last.open_file()) segment->drop_written_indexes();
   }
@@ -388,49 +375,50 @@ runtime::Task<Result<>> PartitionLog::spill_indexes() {
 /// or about to be: a crash in between leaves what any recovery knows.
 runtime::Task<Result<>> PartitionLog::settle(Durability durability) {
   const bool synced = durability == Durability::synced;
-  const std::shared_ptr<Segment> last = segments_.back();
-  CO_TRY(co_await last->indexes(directory_));
+  const std::shared_ptr<Segment> last = files_.segments().back();
+  CO_TRY(co_await last->indexes(files_.directory()));
   last->finish_time_index();
   if (last->size == 0) last->stale_index_files = true;  // there may be none, and Kafka misses them
   CO_TRY(co_await last->spill(
-      directory_, synced ? Durability::synced : index_durability(*last, environment_.limits)));
-  CO_TRY(co_await last->trim(directory_));
+      files_.directory(),
+      synced ? Durability::synced : index_durability(*last, environment_.limits)));
+  CO_TRY(co_await last->trim(files_.directory()));
   if (synced && last->cuts != last->cuts_synced) {
     CO_TRY(co_await sync_apart(last));
   }
-  CO_TRY(co_await write_snapshot());
-  co_await drop_stray_snapshots();
+  CO_TRY(co_await files_.write_snapshot(producers_));
+  co_await files_.drop_stray_snapshots();
   if (synced) {
     CO_TRY(co_await make_durable(true));
   }
-  changed_ = false;
-  settled_ = !synced;
+  settlement_ = synced ? Settlement::durable : Settlement::written;
   co_return Result<>();
 }
 
 bool PartitionLog::unsettled() const {
-  return changed_ || settled_ || epochs_unsaved_ || flushed() < log_end_;
+  return settlement_ != Settlement::durable || epochs_.is_due() || flushed() < log_end_;
 }
 
 runtime::Task<> PartitionLog::prepare_close() {
   const auto turn = co_await writer_.begin();
   if (!usable() || !on_disk_) co_return;
   Result<> done;
-  if (changed_) done = co_await settle(Durability::written);
-  if (done && epochs_unsaved_) {
-    done = co_await runtime::replace_file(environment_.disk, path(log::file_names::leader_epochs),
-                                          log::encode_epoch_checkpoint(epochs_.entries()),
-                                          Durability::written);
+  if (settlement_ == Settlement::behind) done = co_await settle(Durability::written);
+  if (done && epochs_.is_due()) {
+    done = co_await runtime::replace_file(
+        environment_.disk, files_.path(log::file_names::leader_epochs),
+        log::encode_epoch_checkpoint(epochs().entries()), Durability::written);
   }
-  if (!done) changed_ = true;
+  if (!done) settlement_ = Settlement::behind;
   if (!done && !runtime::is_no_space(done.error())) poison(done.error(), "close");
 }
 
 /// What has changed since prepare_close() was perhaps not there yet when the disk was flushed.
 void PartitionLog::note_flushed() {
-  if (!usable() || changed_ || writer_.is_taken() || flushing_) return;
+  if (!usable() || settlement_ == Settlement::behind || writer_.is_taken() || flushing_) return;
   recovery_point_.set_flushed(log_end_);
-  settled_ = epochs_unsaved_ = false;
+  settlement_ = Settlement::durable;
+  epochs_.note_saved();
 }
 
 runtime::Task<Result<>> PartitionLog::close() {
@@ -443,7 +431,7 @@ runtime::Task<Result<>> PartitionLog::close() {
     if (!done && !runtime::is_no_space(done.error())) done = poison(done.error(), "close");
   }
   closed_ = true;
-  for (const auto& segment : segments_) segment->close_file();
+  files_.close();
   co_return done;
 }
 
@@ -451,7 +439,7 @@ runtime::Task<> PartitionLog::abandon() {
   closed_ = true;  // what is queued is refused from here on
   const auto turn = co_await writer_.begin();
   const auto no_flush = co_await flush_turn_.begin();
-  for (const auto& segment : segments_) segment->close_file();
+  files_.close();
 }
 
 }  // namespace cairn::storage

@@ -10,7 +10,7 @@ namespace cairn::storage {
 
 namespace {
 
-constexpr std::size_t copied_at_once = std::size_t{1} << 20;
+constexpr std::size_t set_aside_at_once = std::size_t{1} << 20;
 
 runtime::Task<Result<std::string>> free_name(runtime::Disk& disk, std::string wanted) {
   std::string name = wanted;
@@ -43,7 +43,7 @@ runtime::Task<Result<std::string>> name_for_whole(runtime::Disk& disk, std::stri
 
 runtime::Task<Result<>> copy_bytes(runtime::File& source, std::uint64_t from, std::uint64_t to,
                                    runtime::File& target, std::uint64_t at) {
-  Bytes buffer(copied_at_once);
+  Bytes buffer(set_aside_at_once);
   while (from < to) {
     const MutableBytes into =
         MutableBytes(buffer).first(std::min<std::uint64_t>(buffer.size(), to - from));

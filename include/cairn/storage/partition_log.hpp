@@ -6,19 +6,14 @@
 // offline. Owner: LogDirectories (or the controller, for the metadata log); used on one shard.
 #pragma once
 
-#include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <cairn/log/epoch_cache.hpp>
-#include <cairn/log/producer_state.hpp>
-#include <cairn/storage/environment.hpp>
-#include <cairn/storage/known_places.hpp>
 #include <cairn/storage/log_operations.hpp>
-#include <cairn/storage/producer_snapshots.hpp>
-#include <cairn/storage/recovery_point.hpp>
+#include <cairn/storage/log_state.hpp>
 #include <cairn/storage/writer_turn.hpp>
 
 namespace cairn::storage {
@@ -76,12 +71,33 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   runtime::Task<> abandon();
   void configure(SharedLogOptions options);
   /// The directory was renamed.
-  void moved_to(std::string directory) { directory_ = std::move(directory); }
+  void moved_to(std::string directory) { files_.set_directory(std::move(directory)); }
   /// Housekeeping: index entries go to their files (synced for large segments, so that recovery can
   /// begin in their middle). Idle since the last time: as close() leaves it, without spare memory.
   runtime::Task<Result<>> spill_indexes();
   bool spill_due() const;
   std::size_t expire_producers();
+  /// The disk has failed under it, or under what is done for it: its directory goes offline.
+  std::unexpected<Error> poison(const Error& error, std::string_view what);
+
+  // --- other files in the place of its own (log_exchange.cpp) ---
+
+  using Condition = std::function<Result<>()>;  // asked once the writer's turn is there
+  using Step = std::function<runtime::Task<Result<>>()>;
+  /// The producers as of a segment's start, which survive a crash from here on.
+  runtime::Task<Result<LogFiles::Producers>> keep_producers_at(Offset at, Condition unchanged);
+  /// `cleaned` takes the place of `group`; `rename` does that to their files.
+  runtime::Task<Result<>> replace_segments(LogFiles::Segments group,
+                                           std::shared_ptr<Segment> cleaned, Condition unchanged,
+                                           Step rename);
+  runtime::Task<Result<>> while_standing_still(Step step);  // nothing is written or flushed
+  runtime::Task<Result<>> make_names_durable() { return make_durable(true); }
+  /// Of a log that has all batches of `original`: takes over the rest, and makes all durable.
+  runtime::Task<Result<>> become_copy_of(const PartitionLog& original);
+  /// Goes on with the files of `copy`, which lie in `directory` now. REQUIRES: it stands still.
+  void adopt(PartitionLog& copy, std::string directory);
+  /// A log without files will make them in `to`. False: it has some, and stays.
+  runtime::Task<Result<bool>> relocate(DirectoryHealth& to);
 
   // --- readers ---
 
@@ -100,18 +116,23 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   std::uint64_t bytes_available(Offset offset, ReadBound bound) const;
   bool in_older_segment(Offset offset, ReadBound bound) const;  // than the bound, and below it
   /// Kafka's endOffsetFor (OffsetForLeaderEpoch).
-  log::EpochEnd epoch_end(Epoch epoch) const { return epochs_.end_offset_for(epoch, log_end_); }
+  log::EpochEnd epoch_end(Epoch epoch) const { return epochs().end_offset_for(epoch, log_end_); }
 
   // --- where it stands ---
 
   const TopicPartition& partition() const { return partition_; }
   std::optional<TopicId> topic_id() const { return topic_id_; }
   std::string directory() const;
-  bool on_disk() const { return on_disk_; }                // false: its directory was not made yet
-  void prefetch() const;                                   // what the checkpoints hold of it
-  const LogOptions& options() const { return *options_; }  // valid until the next configure()
-  const SharedLogOptions& shared_options() const { return options_; }
+  bool on_disk() const { return on_disk_; }  // false: its directory was not made yet
+  void prefetch() const;                     // what the checkpoints hold of it
+  const LogOptions& options() const {
+    return *files_.options();
+  }  // valid until the next configure()
+  const SharedLogOptions& shared_options() const { return files_.options(); }
   DirectoryHealth& health() const { return *health_; }
+  Environment& environment() const { return environment_; }
+  const LogFiles& files() const { return files_; }
+  Result<> usable() const;  // neither broken nor closed
   bool healthy() const { return !poisoned_ && health_->online(); }
 
   Offset log_start() const { return log_start_; }
@@ -128,11 +149,11 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// Moves the high watermark; clamped to [log start, log end].
   void set_high_watermark(Offset offset);
 
-  const log::EpochCache& epochs() const { return epochs_; }
+  const log::EpochCache& epochs() const { return epochs_.epochs(); }
   const log::ProducerState& producers() const { return producers_; }
   std::uint64_t size() const;      // bytes of all segments
   std::uint64_t headroom() const;  // allocated behind the log's end
-  std::size_t segment_count() const { return segments_.size(); }
+  std::size_t segment_count() const { return files_.segments().size(); }
   std::vector<Offset> segment_bases() const;
   /// Segments behind the active one wait for a flush (after a roll, without flush before ack).
   bool flush_of_old_segments_due() const;
@@ -142,21 +163,19 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   bool moving() const { return moving_; }
   void set_moving(bool moving) { moving_ = moving; }
   /// Where the last cleaning ended; nothing if it never was cleaned.
-  std::optional<Offset> clean_point() const { return clean_point_; }
-  /// As the checkpoint said at load; beyond the log's end it means nothing.
+  std::optional<Offset> clean_point() const { return files_.clean_point(); }
+  /// As a cleaning or the checkpoint says; beyond the log's end it means nothing.
   void set_clean_point(Offset offset) {
-    if (offset <= log_end_) clean_point_ = offset;
+    if (offset <= log_end_) files_.set_clean_point(offset);
   }
 
  private:
-  friend class CleaningRun;
-  friend class LogMove;
   friend class LogReader;
-  friend class LogRecovery;
   struct PendingAppend;
   struct Run;
 
-  PartitionLog(Environment& environment, DirectoryHealth& health, OpenLog request);
+  PartitionLog(Environment& environment, DirectoryHealth& health, TopicPartition partition,
+               LogState state);
 
   runtime::Task<Result<Appended>> enqueue(PendingAppend& append);
   runtime::Task<> write_pending(const std::vector<PendingAppend*>& pending);
@@ -169,71 +188,40 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   Result<> check_admission(PendingAppend& append, const Run& run) const;
   runtime::Task<> write_run(Run& run);
   runtime::Task<> undo_run(Run& run, Error error);
-  static std::shared_ptr<Segment> unwritten_segment(Environment& environment);
   runtime::Task<Result<>> make_files();
   runtime::Task<Result<>> roll_active(Offset base);
-  std::shared_ptr<Segment> fresh_segment(Offset base) const;
   runtime::Task<Result<>> flush_once(FlushExtent extent);
   runtime::Task<Result<>> sync_apart(std::shared_ptr<Segment> segment);
   runtime::Task<Result<>> make_durable(bool directory_changed);
   runtime::Task<Result<>> make_cut_durable();
   runtime::Task<Result<>> settle(Durability durability);
-  runtime::Task<Result<>> write_snapshot();
-  runtime::Task<> drop_snapshots(Offset from, Offset to);
-  runtime::Task<> drop_stray_snapshots();
-  // log_producers.cpp
   runtime::Task<Result<>> rebuild_producers(Offset end);
-  runtime::Task<Result<>> rebuild_aborted(std::shared_ptr<Segment> segment);
-  runtime::Task<Result<>> rebuild(log::ProducerState& producers, Offset end);
-  runtime::Task<Result<>> replay(log::ProducerState& producers, Offset from, Offset end);
-  runtime::Task<Result<>> pass_segment_start(Offset base);
-  runtime::Task<Result<std::vector<log::ProducerEntry>>> producers_at(Offset at);
-  runtime::Task<Result<>> settle_producers(std::vector<log::ProducerEntry> producers, Offset at);
   runtime::Task<Result<std::size_t>> retire_segments();
   runtime::Task<Result<>> delete_oldest(std::size_t count, log::RetentionReason reason);
-  runtime::Task<Result<>> let_go(std::shared_ptr<Segment> segment);
-  runtime::Task<Result<>> discard(std::shared_ptr<Segment> segment);
-  runtime::Task<Result<>> settle_names();
-  void remove_later(const Segment& segment);
-  runtime::Task<Result<>> remove_retired_files();
   runtime::Task<Result<>> lower_recovery_point(Offset cut, RecoveryPoint::Cut& while_cut);
   runtime::Task<Result<>> save_lowered(Offset start, std::optional<Offset> clean_point);
   runtime::Task<Result<>> truncate_segments(Offset offset);
   runtime::Task<Result<>> restart_at(Offset offset);
   void set_log_start(Offset offset);
   std::unexpected<Error> failed_read(const Error& error);
-  std::unexpected<Error> poison(const Error& error, std::string_view what);
-  Result<> usable() const;
-  std::size_t segment_index(Offset offset) const;
-  Segment& active() const { return *segments_.back(); }
-  std::string path(std::string_view name) const { return directory_ + "/" + std::string(name); }
+  Segment& active() const { return files_.active(); }
 
   Environment& environment_;
   DirectoryHealth* health_;  // of the directory it lies in; another after a move
-  std::string directory_;    // empty while nothing is on the disk
   TopicPartition partition_;
   std::optional<TopicId> topic_id_;
-  SharedLogOptions options_;
-  std::vector<std::shared_ptr<Segment>> segments_;  // by base offset; never empty once open
-  log::EpochCache epochs_;
+  LogFiles files_;
+  EpochCheckpoint epochs_;
   log::ProducerState producers_;
-  ProducerSnapshots snapshots_;
-
-  Offset log_start_{0};
-  Offset log_end_{0};
+  Offset log_start_;
+  Offset log_end_;
   RecoveryPoint recovery_point_;
-  Offset high_watermark_{0};
-  KnownPlaces places_;
-  bool poisoned_ = false, closed_ = false, moving_ = false, flushing_ = false;
-  bool spill_due_ = false;       // batches were written since spill_indexes()
-  bool changed_ = false;         // close() has files to write
-  bool settled_ = false;         // and has them to flush: settle() has written them
-  bool epochs_unsaved_ = false;  // the checkpoint is written with the next flush
-  bool epoch_begun_ = false;     // no batch is in the last one yet: it need not be saved
-  bool on_disk_ = true, directory_synced_ = false;
-  bool metadata_synced_ = false;  // partition.metadata
+  Offset high_watermark_;
+  Settlement settlement_;
+  DurableNames durable_;
+  bool poisoned_ = false, closed_ = false, moving_ = false, flushing_ = false, on_disk_ = true;
+  bool spill_due_ = false;  // batches were written since spill_indexes()
   std::uint64_t generation_ = 0;
-  std::optional<Offset> clean_point_;
   WriterTurn writer_;
   std::vector<PendingAppend*> queue_;  // appends that wait for it
   runtime::Turn durable_turn_, flush_turn_;

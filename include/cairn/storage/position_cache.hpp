@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where offsets near a log's end lie in its segments, so that who reads at the tail needs no index.
-// Invariant: whoever cuts or replaces a segment's file forgets them all. Owner: PartitionLog.
+// Where offsets near a log's end lie in its segments, so that reads at the tail need no index.
+// Invariant: all are forgotten when a segment's file is cut or replaced. Owner: LogFiles.
 #pragma once
 
 #include <vector>
@@ -15,7 +15,7 @@ struct Position {
   std::uint64_t at = 0;
 };
 
-struct KnownPlaces {
+struct PositionCache {
   Position high_watermark;
   Position flushed;
   std::vector<Position> reads;  // where the last few ended

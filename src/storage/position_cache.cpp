@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
-#include <cairn/storage/known_places.hpp>
+#include <cairn/storage/position_cache.hpp>
 
 namespace cairn::storage {
 
@@ -11,12 +11,12 @@ constexpr std::size_t kept_reads = 4;
 
 }  // namespace
 
-const Position* KnownPlaces::of_read(Offset offset) const {
+const Position* PositionCache::of_read(Offset offset) const {
   const auto found = std::ranges::find(reads, offset, &Position::offset);
   return found == reads.end() ? nullptr : &*found;
 }
 
-void KnownPlaces::note_read(const Position& end) {
+void PositionCache::note_read(const Position& end) {
   if (of_read(end.offset) != nullptr) return;
   if (reads.size() < kept_reads) {
     reads.reserve(kept_reads);

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+// The segments of a log's directory. What its files say of producers: log_producers.cpp.
+#include <algorithm>
+
+#include <cairn/storage/log_files.hpp>
+
+#include "segment.hpp"
+#include "segment_walk.hpp"
+
+namespace cairn::storage {
+
+using log::FileKind;
+using log::FileState;
+
+namespace {
+
+constexpr FileKind segment_files[] = {FileKind::segment, FileKind::offset_index,
+                                      FileKind::time_index, FileKind::transaction_index};
+
+}  // namespace
+
+Offset LogFiles::first_base() const { return segments_.front()->base_offset; }
+
+std::size_t LogFiles::index_of(Offset offset) const {
+  const auto after = std::ranges::upper_bound(
+      segments_, offset, {}, [](const auto& segment) { return segment->base_offset; });
+  return after == segments_.begin() ? 0 : static_cast<std::size_t>(after - segments_.begin()) - 1;
+}
+
+std::shared_ptr<Segment> LogFiles::fresh_segment(Offset base) const {
+  auto fresh = std::make_shared<Segment>(environment_, base, 0);
+  fresh->created_ms = environment_.now_ms();
+  fresh->jitter_ms = log::roll_jitter(options_->roll, environment_.random());
+  fresh->set_indexes(std::make_shared<SegmentIndexes>(base));
+  return fresh;
+}
+
+void LogFiles::add(std::shared_ptr<Segment> segment) {
+  const auto before = std::ranges::upper_bound(segments_, segment->base_offset, {},
+                                               [](const auto& one) { return one->base_offset; });
+  segments_.insert(before, std::move(segment));
+}
+
+LogFiles::Segments LogFiles::begin_with(std::shared_ptr<Segment> first) {
+  positions_.forget();
+  return std::exchange(segments_, {std::move(first)});
+}
+
+std::shared_ptr<Segment> LogFiles::take_last() {
+  std::shared_ptr<Segment> last = std::move(segments_.back());
+  segments_.pop_back();
+  return last;
+}
+
+LogFiles::Segments LogFiles::take_first(std::size_t count) {
+  const auto end = segments_.begin() + static_cast<std::ptrdiff_t>(count);
+  Segments first(segments_.begin(), end);
+  segments_.erase(segments_.begin(), end);
+  return first;
+}
+
+runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
+  positions_.forget();
+  while (segments_.back()->base_offset > offset) {
+    CO_TRY(co_await discard(take_last()));
+  }
+  Segment& segment = active();
+  segment.rolled = false;
+  CO_TRY(const auto indexes, co_await segment.indexes(directory_));
+  CO_TRY(auto file, co_await segment.file(directory_));
+  const log::OffsetPosition near = indexes->offsets.lookup(offset);
+  SegmentWalk walk(environment_, std::move(file), segment.base_offset, near.position, segment.size);
+  std::uint64_t cut = segment.size;
+  Offset end = offset;
+  bool more = true;
+  while (more && cut == segment.size) {
+    while (const auto batch = walk.next()) {
+      if (batch->next_offset() <= offset) continue;
+      cut = walk.batch_position();
+      end = std::min(end, batch->base_offset());
+      break;
+    }
+    if (cut == segment.size) {
+      CO_TRY(more, co_await walk.fill());
+    }
+  }
+  CO_TRY(co_await segment.truncate(directory_, cut, end));
+  positions_.forget();  // readers have noted some that are gone
+  if (clean_point_ && *clean_point_ > end) clean_point_ = end;
+  co_return end;
+}
+
+runtime::Task<Result<>> LogFiles::discard(std::shared_ptr<Segment> segment) {
+  segment->deleted = true;
+  for (const FileKind kind : segment_files) {
+    std::string name = segment->path(directory_, kind);
+    const Result<> removed = co_await environment_.disk.remove(std::move(name));
+    if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
+  }
+  segment->close_file();
+  co_return co_await settle_names();
+}
+
+runtime::Task<Result<>> LogFiles::retire(Segments oldest) {
+  for (const auto& segment : oldest) {
+    CO_TRY(co_await let_go(segment));
+  }
+  CO_TRY(co_await environment_.disk.sync_directory(directory_));
+  for (const auto& segment : oldest) {
+    for (const FileKind kind : segment_files) {
+      environment_.deletes.add(segment->path(directory_, kind, FileState::deleted),
+                               options_->file_delete_delay);
+    }
+  }
+  co_return Result<>();
+}
+
+/// Renames a segment's files to ....deleted. Of the oldest segments only: recovery takes one that
+/// ends where a .deleted one begins as gone, and all before it.
+runtime::Task<Result<>> LogFiles::let_go(std::shared_ptr<Segment> segment) {
+  segment->deleted = true;
+  for (const FileKind kind : segment_files) {
+    std::string from = segment->path(directory_, kind);
+    std::string to = segment->path(directory_, kind, FileState::deleted);
+    const Result<> renamed = co_await environment_.disk.rename(std::move(from), std::move(to));
+    if (!renamed && (kind == FileKind::segment || !runtime::is_not_found(renamed.error()))) {
+      co_return renamed;
+    }
+  }
+  segment->close_file();
+  co_return co_await settle_names();
+}
+
+/// Between two segments that go: a power loss keeps any of the changes since the last sync. A hole
+/// in a log that was ever compacted tells a start nothing, so there none may arise.
+runtime::Task<Result<>> LogFiles::settle_names() {
+  if (!options_->cleaning.compact && !clean_point_) co_return Result<>();
+  co_return co_await environment_.disk.sync_directory(directory_);
+}
+
+runtime::Task<Result<>> LogFiles::clear(Segments gone) {
+  for (std::size_t i = gone.size(); i > 0; --i) {
+    CO_TRY(co_await discard(gone[i - 1]));
+  }
+  clean_point_.reset();  // until here settle_names() goes by it
+  CO_TRY(co_await remove_retired_files());
+  co_await drop_snapshots(Offset(0), Offset(INT64_MAX));
+  CO_TRY(auto file, co_await active().file(directory_, runtime::OpenMode::create));
+  co_return co_await file->truncate(0);
+}
+
+/// Before the log begins anew, perhaps below what retention took.
+runtime::Task<Result<>> LogFiles::remove_retired_files() {
+  CO_TRY(const auto entries, co_await environment_.disk.list(directory_));
+  for (const runtime::DirectoryEntry& entry : entries) {
+    const auto file = log::parse_file_name(entry.name);
+    if (!file || file->state != FileState::deleted) continue;
+    std::string name = path(entry.name);
+    CO_TRY(co_await environment_.disk.remove(std::move(name)));
+  }
+  co_return co_await environment_.disk.sync_directory(directory_);
+}
+
+runtime::Task<> LogFiles::replace(Segments group, std::shared_ptr<Segment> cleaned) {
+  const auto first = std::ranges::find(segments_, group.front());
+  *first = std::move(cleaned);
+  segments_.erase(first + 1, first + static_cast<std::ptrdiff_t>(group.size()));
+  positions_.forget();
+  for (const auto& segment : group) {
+    segment->close_file();
+    if (segment == group.front()) continue;
+    co_await drop_snapshots(segment->base_offset, segment->base_offset + 1);
+  }
+}
+
+/// Readers that hold an old segment see that it is gone, and look again.
+void LogFiles::adopt(LogFiles& copy, std::string directory) {
+  for (const auto& segment : segments_) segment->deleted = true;
+  close();
+  std::swap(segments_, copy.segments_);
+  snapshots_.adopt(copy.snapshots_);
+  directory_ = std::move(directory);
+  positions_.forget();
+  clean_point_.reset();
+}
+
+void LogFiles::close() const {
+  for (const auto& segment : segments_) segment->close_file();
+}
+
+}  // namespace cairn::storage
