@@ -198,6 +198,21 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   co_return result;
 }
 
+Task<Result<AppendedMarkers>> Partition::append_markers(
+    std::vector<storage::LeaderAppend> markers) {
+  CO_TRY(check_leader());
+  CO_TRY(leader_->accepts_acks_all(min_isr_));
+  AppendedMarkers appended{.leader_epoch = leader_epoch_, .each = {}};
+  for (storage::LeaderAppend& marker : markers) marker.leader_epoch = leader_epoch_;
+  std::optional<LeaderAppend> under_way(std::in_place, *this);
+  appended.each = co_await log_->append_together(markers);
+  under_way.reset();
+  on_append();
+  advance_high_watermark();
+  schedule_flush();
+  co_return appended;
+}
+
 void Partition::on_append() {
   note_followers_at_rest();
   watchers_.on_move(Moved::log_end);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The way in: validate, wait for the writer's turn, admit (offsets, epochs, producers), write all
-// that waits in one go, then tell everyone. Whoever gets the turn writes for those behind it.
+// that waits in one go, then tell each. The append that gets the turn writes for those behind it.
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/record/legacy.hpp>
@@ -38,10 +39,7 @@ runtime::Task<Result<std::uint64_t>> clients_share(Environment& environment,
 // ---- validation, before the turn ----
 
 runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend append) {
-  PendingAppend pending;
-  pending.admission = append.admission;
-  pending.bytes = append.batches;
-  pending.leader_epoch = append.leader_epoch;
+  PendingAppend pending(append);
   CO_TRY(usable());
   if (append.admission.origin == record::Origin::client) {
     record::ProduceRules rules = options().rules;
@@ -69,14 +67,29 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
     pending.max_timestamp = produced.max_timestamp;
     if (log_append_time) pending.append_time = produced.max_timestamp;
   } else {
-    record::BatchIterator batches(append.batches);
-    while (const auto batch = batches.next()) {
-      pending.offsets += std::int64_t{batch->last_offset_delta()} + 1;
-      pending.max_timestamp = std::max(pending.max_timestamp, batch->max_timestamp());
-    }
-    CO_TRY(batches.status());
+    CO_TRY(pending.measure());
   }
   co_return co_await enqueue(pending);
+}
+
+runtime::Task<std::vector<Result<Appended>>> PartitionLog::append_together(
+    std::span<const LeaderAppend> appends) {
+  std::vector<PendingAppend> pending(appends.begin(), appends.end());
+  PendingAppend* last = nullptr;
+  for (PendingAppend& one : pending) {
+    ASSERT(one.admission.origin != record::Origin::client, "batches of clients are validated");
+    if (const Result<> sound = one.measure(); !sound) {
+      one.result = std::unexpected(sound.error());
+      continue;
+    }
+    if (last != nullptr) queue_.push_back(last);
+    last = &one;
+  }
+  if (last != nullptr) last->result = co_await enqueue(*last);  // and with it all before
+  std::vector<Result<Appended>> results;
+  results.reserve(pending.size());
+  for (const PendingAppend& one : pending) results.push_back(one.result);
+  co_return results;
 }
 
 runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batches) {
@@ -126,16 +139,18 @@ runtime::Task<Result<Appended>> PartitionLog::enqueue(PendingAppend& append) {
     if (append.done) co_return std::move(append.result);
   }
   const auto turn = writer_.take();
-  const std::vector<PendingAppend*> pending = std::exchange(queue_, {});
-  co_await write_pending(pending);
+  const PendingAppend::Row pending(queue_.begin(), queue_.end());
+  queue_.clear();
+  co_await write_pending({pending.data(), pending.size()});
   for (PendingAppend* written : pending) {
     written->done = true;
-    if (written != &append) written->waiter->wake(runtime::Wake::woken);
+    if (written != &append && written->waiter != nullptr)
+      written->waiter->wake(runtime::Wake::woken);
   }
   co_return std::move(append.result);
 }
 
-runtime::Task<> PartitionLog::write_pending(const std::vector<PendingAppend*>& pending) {
+runtime::Task<> PartitionLog::write_pending(std::span<PendingAppend* const> pending) {
   Run run;
   run.next_offset = log_end_;
   for (PendingAppend* append : pending) {
@@ -345,7 +360,8 @@ runtime::Task<> PartitionLog::write_run(Run& run) {
       written = std::unexpected(opened.error());
     }
   }
-  if (written) written = co_await file->write_at(segment.size, run.parts);
+  if (written)
+    written = co_await file->write_at(segment.size, {run.parts.data(), run.parts.size()});
   if (!written) {
     co_await undo_run(run, written.error());
     co_return;

@@ -3,12 +3,21 @@
 // Owner: an append is its caller's, in its frame; a run is the writer's.
 #pragma once
 
+#include <algorithm>
+
+#include <boost/container/small_vector.hpp>
+
 #include <cairn/storage/partition_log.hpp>
 
 namespace cairn::storage {
 
 struct PartitionLog::PendingAppend {
   enum class Kind : std::uint8_t { leader, follower };
+  using Row = boost::container::small_vector<PendingAppend*, 4>;  // mostly there is one
+
+  PendingAppend() = default;
+  explicit PendingAppend(const LeaderAppend& append)
+      : admission(append.admission), bytes(append.batches), leader_epoch(append.leader_epoch) {}
 
   Kind kind = Kind::leader;
   log::Admission admission;
@@ -24,14 +33,23 @@ struct PartitionLog::PendingAppend {
 
   Result<Appended> result = fail(ErrorCode::unknown_server_error, "not written");
   bool done = false;
-  runtime::Waiter* waiter = nullptr;
+  runtime::Waiter* waiter = nullptr;  // null: its caller waits for a later one
 
   BytesView view() const { return kind == Kind::leader ? BytesView(bytes) : follower_bytes; }
+  /// Of batches that this node has built: their offsets and their largest timestamp.
+  Result<> measure() {
+    record::BatchIterator batches(bytes);
+    while (const auto batch = batches.next()) {
+      offsets += std::int64_t{batch->last_offset_delta()} + 1;
+      max_timestamp = std::max(max_timestamp, batch->max_timestamp());
+    }
+    return batches.status();
+  }
 };
 
 struct PartitionLog::Run {
-  std::vector<BytesView> parts;
-  std::vector<PendingAppend*> appends;
+  boost::container::small_vector<BytesView, 4> parts;
+  PendingAppend::Row appends;
   std::vector<log::AbortedTransaction> aborted;
   std::uint64_t bytes = 0;
   Offset next_offset{0};  // behind what was admitted

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes the markers that end transactions into partitions that this broker leads, and says of each
 // whether it is committed there. Those of `__consumer_offsets` go through the group coordinator:
-// what the transaction committed can be read by then. Owner: server::Node, one a data shard.
+// what the transaction committed can be read by then. Transactions that end in the same turn of
+// the shard share one write to each partition. Owner: server::Node, one a data shard.
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include <cairn/coordinator/group_coordinator.hpp>
@@ -31,18 +33,21 @@ class MarkerWriter {
     Instant deadline;
     std::vector<ErrorCode>& outcomes;
   };
+  struct Marking;
   runtime::Task<> hand_over(MarkerWriter& owner, const Order& order,
                             std::vector<std::size_t> places);
   runtime::Task<> write_here(const Order& order, std::vector<std::size_t> places);
-  runtime::Task<> write_one(const machine::Marker& marker, const TopicPartition& to,
-                            Instant deadline, ErrorCode& outcome);
-  runtime::Task<Result<>> append(const machine::Marker& marker, const TopicPartition& to,
-                                 Instant deadline);
+  runtime::Task<> append_gathered();
+  static runtime::Task<> append_to_partition(const std::vector<Marking*>& markings);
 
   std::vector<MarkerWriter*> sharers_{this};
   runtime::Shard& shard_;
   partition::PartitionTable& partitions_;
   GroupCoordinator& groups_;
+  /// For the next write, which the first order among them makes.
+  std::map<replication::ReplicaKey, std::vector<Marking*>> gathered_;
+  std::vector<runtime::Waiter*> waiting_for_write_;
+  bool gathering_ = false;
 };
 
 }  // namespace cairn::coordinator

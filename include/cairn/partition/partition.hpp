@@ -34,6 +34,11 @@ struct PartitionAppended : storage::Appended {
   Epoch leader_epoch = no_epoch;  // to be given to wait_committed
 };
 
+struct AppendedMarkers {
+  Epoch leader_epoch;
+  std::vector<Result<storage::Appended>> each;
+};
+
 /// What a leader sent to its follower.
 struct FetchedRecords {
   Epoch epoch;        // of the leader that was asked
@@ -113,6 +118,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   /// the log's, not_enough_replicas. A gap in a producer's sequence, which ends the producer, is
   /// told only by a leader that its followers confirm.
   runtime::Task<Result<PartitionAppended>> append(PartitionAppend append);
+  /// Markers of transactions in one write, as by acks=all; their leader epoch is set here.
+  runtime::Task<Result<AppendedMarkers>> append_markers(std::vector<storage::LeaderAppend> markers);
   /// For answers from memory that must not be older than what another leader has acknowledged:
   /// returns at once if followers have fetched from this leader of late. not_leader_or_follower.
   runtime::Task<Result<>> confirm_leadership();

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// Validates, assigns offsets, stamps, writes. Errors of validate_produced and ProducerState;
   /// kafka_storage_error when the disk is full (nothing was written, the log goes on) or broken.
   runtime::Task<Result<Appended>> append_as_leader(LeaderAppend append);
+  /// Of coordinators: each is taken or refused by itself, and all go down in one write.
+  runtime::Task<std::vector<Result<Appended>>> append_together(std::span<const LeaderAppend>);
   Result<std::optional<log::TransactionGuard>> begin_transaction(const log::FirstOfTransaction&);
   /// Batches with offsets and epochs already assigned. corrupt_message if one is damaged or lies
   /// below the log's end; gaps are legal (compaction leaves them).
@@ -178,7 +181,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
                LogState state);
 
   runtime::Task<Result<Appended>> enqueue(PendingAppend& append);
-  runtime::Task<> write_pending(const std::vector<PendingAppend*>& pending);
+  runtime::Task<> write_pending(std::span<PendingAppend* const> pending);
   bool fits(const PendingAppend& append, const Run& run) const;
   runtime::Task<Result<>> make_fit(const PendingAppend& append, Run& run);
   runtime::Task<Result<>> make_room(std::uint64_t end, record::Origin origin);
