@@ -22,7 +22,7 @@ cairn_module(metadata LINK cairn_config cairn_raft)
 cairn_module(replication LINK cairn_log)
 cairn_module(machine LINK cairn_record)
 cairn_module(group LINK cairn_config cairn_machine)
-cairn_module(transaction LINK cairn_machine)
+cairn_module(transaction LINK cairn_machine Boost::headers)
 cairn_module(security LINK cairn_config OpenSSL::SSL OpenSSL::Crypto PkgConfig::re2)
 # ---- the purity line: only what follows may touch Asio, clocks, threads, files, sockets ----
 cairn_module(runtime ASIO LINK cairn_log)

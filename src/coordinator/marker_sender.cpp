@@ -54,6 +54,7 @@ struct MarkerSender::Delivery {
   BrokerId leader;
   Partitions partitions;
   Partitions done{};
+  Partitions left{};
 };
 
 std::map<BrokerId, MarkerSender::Partitions> MarkerSender::by_leader(
@@ -75,29 +76,33 @@ Task<> MarkerSender::bring(machine::Marker marker, Partitions to, CoordinatorEpo
     if (!leads_in) co_return;
     marker.coordinator_epoch = *leads_in;
     std::vector<Delivery> deliveries;
-    for (auto& [leader, partitions] : by_leader(to)) deliveries.push_back({leader, partitions});
+    for (auto& [leader, partitions] : by_leader(std::exchange(to, {}))) {
+      deliveries.push_back({leader, std::move(partitions)});
+    }
     std::vector<Task<>> works;
     for (Delivery& delivery : deliveries) works.push_back(deliver(marker, delivery));
     co_await runtime::do_all(shard_.context(), std::move(works));
     if (co_await runtime::cancelled()) co_return;
     for (const Delivery& delivery : deliveries) {
       if (!delivery.done.empty()) done(delivery.done);
-      for (const TopicPartition& one : delivery.done) std::erase(to, one);
+      to.insert(to.end(), delivery.left.begin(), delivery.left.end());
     }
-    if (!to.empty()) co_await moved_.wait_until(shard_.clock(), shard_.clock().now() + pause);
+    if (to.empty()) co_return;
+    std::ranges::sort(to);
+    co_await moved_.wait_until(shard_.clock(), shard_.clock().now() + pause);
     if (co_await runtime::cancelled()) co_return;
   }
 }
 
 Task<> MarkerSender::deliver(const machine::Marker& marker, Delivery& delivery) {
-  if (delivery.leader == no_broker) co_return;
-  if (delivery.leader == leader_of_deleted) {
-    delivery.done = delivery.partitions;
+  if (delivery.leader == no_broker || delivery.leader == leader_of_deleted) {
+    (delivery.leader == no_broker ? delivery.left : delivery.done) = delivery.partitions;
     co_return;
   }
   const std::vector<ErrorCode> errors = co_await ask(marker, delivery.leader, delivery.partitions);
+  delivery.done.reserve(errors.size());
   for (std::size_t i = 0; i < errors.size(); ++i) {
-    if (is_done(errors[i])) delivery.done.push_back(delivery.partitions[i]);
+    (is_done(errors[i]) ? delivery.done : delivery.left).push_back(delivery.partitions[i]);
     if (errors[i] != ErrorCode::transaction_coordinator_fenced) continue;
     // Another broker coordinated since, and perhaps does now: the next image tells.
     logging::warn("a marker is refused partition={} producer={} epoch={} coordinator_epoch={}: {}",
@@ -133,8 +138,8 @@ Task<std::vector<ErrorCode>> MarkerSender::ask(const machine::Marker& marker, Br
   for (const auto& topic : answer->markers.front().topics) {
     for (const auto& partition : topic.partitions) {
       const TopicPartition one{topic.name, PartitionIndex(partition.partition_index)};
-      const auto found = std::ranges::find(partitions, one);
-      if (found == partitions.end()) continue;
+      const auto found = std::ranges::lower_bound(partitions, one);
+      if (found == partitions.end() || *found != one) continue;
       errors[static_cast<std::size_t>(found - partitions.begin())] = partition.error_code;
     }
   }

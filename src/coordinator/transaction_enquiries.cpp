@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <map>
 
 #include <cairn/coordinator/transaction_enquiries.hpp>
 #include <cairn/protocol/messages/add_partitions_to_txn.hpp>
@@ -17,9 +18,9 @@ constexpr Duration pause_between_enquiries = std::chrono::milliseconds(5);
 std::vector<ErrorCode> errors_of(const transaction::Added& answer,
                                  const std::vector<TopicPartition>& partitions) {
   std::vector<ErrorCode> errors(partitions.size(), answer.error);
-  for (const TopicPartition& missing : answer.missing) {
-    const auto at = std::ranges::find(partitions, missing) - partitions.begin();
-    errors[static_cast<std::size_t>(at)] = ErrorCode::transaction_abortable;
+  const transaction::Partitions missing(answer.missing.begin(), answer.missing.end());
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    if (missing.contains(partitions[i])) errors[i] = ErrorCode::transaction_abortable;
   }
   return errors;
 }
@@ -118,15 +119,18 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_there(const metadata::Bro
   const auto answer = co_await peer->call_by(request_of(enquiry), *version, deadline);
   if (!answer) co_return errors;
   if (answer->error_code != ErrorCode::none) co_return enquiry.all(answer->error_code);
+  std::map<TopicPartition, ErrorCode> told;
   for (const auto& one : answer->results_by_transaction) {
     for (const auto& topic : one.topic_results) {
       for (const auto& partition : topic.results_by_partition) {
-        const TopicPartition id{topic.name, PartitionIndex(partition.partition_index)};
-        const auto found = std::ranges::find(enquiry.partitions, id);
-        if (found == enquiry.partitions.end()) continue;
-        errors[static_cast<std::size_t>(found - enquiry.partitions.begin())] =
+        told[{topic.name, PartitionIndex(partition.partition_index)}] =
             partition.partition_error_code;
       }
+    }
+  }
+  for (std::size_t i = 0; i < errors.size(); ++i) {
+    if (const auto found = told.find(enquiry.partitions[i]); found != told.end()) {
+      errors[i] = found->second;
     }
   }
   co_return errors;

@@ -53,11 +53,13 @@ Result<Transaction> from_value(const TransactionLogValue& value) {
                   ? record::EpochRule::raised
                   : record::EpochRule::kept};
   if (!value.transaction_partitions) return transaction;
+  Partitions::sequence_type partitions;
   for (const auto& topic : *value.transaction_partitions) {
     for (const std::int32_t partition : topic.partition_ids) {
-      transaction.partitions.insert({topic.topic, PartitionIndex(partition)});
+      partitions.push_back({topic.topic, PartitionIndex(partition)});
     }
   }
+  transaction.partitions.adopt_sequence(std::move(partitions));
   return transaction;
 }
 

@@ -116,7 +116,10 @@ TransactionMachine::Decision TransactionMachine::marked(
   if (!known || known->logged_at != decided_at || live == live_.end()) return out;
   auto& unmarked = live->second.unmarked;
   if (!unmarked) return out;
-  for (const TopicPartition& partition : partitions) unmarked->erase(partition);
+  const Partitions done(partitions.begin(), partitions.end());
+  Partitions::sequence_type left;
+  std::ranges::set_difference(*unmarked, done, std::back_inserter(left));
+  unmarked->adopt_sequence(std::move(left));
   if (unmarked->empty() && live->second.not_before <= now.instant) {
     complete(out, {{}, transactional_id, known, now});
   }

@@ -32,6 +32,7 @@ class MarkerSender {
         brokers_(shard, network, config.node_id, "markers"),
         tasks_(shard.context()) {}
 
+  /// REQUIRES: `to` is sorted.
   void send(machine::Marker marker, std::vector<TopicPartition> to, CoordinatorEpoch epoch,
             Done done) {
     tasks_.spawn(bring(marker, std::move(to), std::move(epoch), std::move(done)));

@@ -10,9 +10,10 @@
 
 #include <chrono>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
+
+#include <boost/container/flat_set.hpp>
 
 #include <cairn/base/result.hpp>
 #include <cairn/machine/decision.hpp>
@@ -21,7 +22,7 @@ namespace cairn::transaction {
 
 using machine::Outcome, machine::Producer, machine::Record;
 using Milliseconds = std::chrono::milliseconds;
-using Partitions = std::set<TopicPartition>;
+using Partitions = boost::container::flat_set<TopicPartition>;  // copied with each decision
 
 enum class State : std::int8_t {
   empty = 0,
