@@ -14,11 +14,10 @@
 namespace cairn::broker {
 namespace {
 
-using Request = protocol::DescribeLogDirsRequest;
 using Directory = protocol::DescribeLogDirsResponse::DescribeLogDirsResult;
 
 /// Nothing: all partitions.
-std::optional<std::set<TopicPartition>> wanted(const Request& request) {
+std::optional<std::set<TopicPartition>> wanted(const protocol::DescribeLogDirsRequest& request) {
   if (!request.topics) return std::nullopt;
   std::set<TopicPartition> all;
   for (const auto& topic : *request.topics) {
@@ -76,7 +75,7 @@ Directory describe(const storage::DirectoryReport& report,
 }  // namespace
 
 runtime::Task<protocol::DescribeLogDirsResponse> handle(Broker& broker, const RequestContext&,
-                                                        Request request) {
+                                                        protocol::DescribeLogDirsRequest request) {
   protocol::DescribeLogDirsResponse response;
   const auto only = wanted(request);
   const auto reports = co_await broker.partitions.directories().describe();

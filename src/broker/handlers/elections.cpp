@@ -7,7 +7,7 @@
 namespace cairn::broker {
 namespace {
 
-constexpr Duration patience = std::chrono::milliseconds(500);
+constexpr Duration patience_for_election = std::chrono::milliseconds(500);
 
 /// When to answer all the same.
 std::optional<Instant> end_of_patience(const Broker& broker) {
@@ -16,8 +16,8 @@ std::optional<Instant> end_of_patience(const Broker& broker) {
   std::optional<Instant> last;
   for (const auto& [id, since] : replication->fetchers().unreachable()) {
     const metadata::Broker* lost = broker.image()->broker(id);
-    if (lost == nullptr || lost->fenced || broker.now() >= since + patience) continue;
-    last = std::max(last.value_or(since), since + patience);
+    if (lost == nullptr || lost->fenced || broker.now() >= since + patience_for_election) continue;
+    last = std::max(last.value_or(since), since + patience_for_election);
   }
   return last;
 }
