@@ -71,6 +71,18 @@ std::optional<Bytes> from_base64(std::string_view text) {
   return data;
 }
 
+std::optional<Bytes> from_base64url(std::string_view text) {
+  std::string usual(text);
+  for (char& c : usual) {
+    const bool fits = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+    if (!fits && c != '-' && c != '_') return std::nullopt;
+    if (!fits) c = c == '-' ? '+' : '/';
+  }
+  if (usual.size() % 4 == 1) return std::nullopt;
+  usual.append((4 - usual.size() % 4) % 4, '=');
+  return from_base64(usual);
+}
+
 Bytes salted_password(Digest digest, const Secret& password, BytesView salt,
                       std::int32_t iterations) {
   Bytes salted(digest == Digest::sha_256 ? 32 : 64);

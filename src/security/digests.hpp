@@ -20,5 +20,7 @@ Bytes exclusive_or(BytesView a, BytesView b);
 std::string to_base64(BytesView data);
 /// None: it is not base64.
 std::optional<Bytes> from_base64(std::string_view text);
+/// The same in the alphabet for URLs, without padding (RFC 7515 §2).
+std::optional<Bytes> from_base64url(std::string_view text);
 
 }  // namespace cairn::security

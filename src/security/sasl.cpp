@@ -10,7 +10,8 @@ namespace cairn::security {
 namespace {
 
 constexpr Mechanism all_mechanisms[] = {Mechanism::plain, Mechanism::scram_sha_256,
-                                        Mechanism::scram_sha_512};
+                                        Mechanism::scram_sha_512, Mechanism::oauthbearer,
+                                        Mechanism::gssapi};
 
 }  // namespace
 
@@ -22,6 +23,10 @@ std::string_view to_string(Mechanism mechanism) {
       return "SCRAM-SHA-256";
     case Mechanism::scram_sha_512:
       return "SCRAM-SHA-512";
+    case Mechanism::oauthbearer:
+      return "OAUTHBEARER";
+    case Mechanism::gssapi:
+      return "GSSAPI";
   }
   return "";
 }
@@ -34,7 +39,8 @@ std::optional<Mechanism> mechanism_named(std::string_view name) {
 }
 
 Digest digest_of(Mechanism mechanism) {
-  ASSERT(mechanism != Mechanism::plain, "PLAIN hashes nothing");
+  ASSERT(mechanism == Mechanism::scram_sha_256 || mechanism == Mechanism::scram_sha_512,
+         "only SCRAM has a digest");
   return mechanism == Mechanism::scram_sha_256 ? Digest::sha_256 : Digest::sha_512;
 }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // What strangers send before they have logged in, and files that people bring for TLS: tokens of
-// SCRAM and PLAIN, JAAS lines, mapping rules, key stores. The first byte chooses.
+// SCRAM, PLAIN and OAUTHBEARER, JAAS lines, mapping rules, key stores, key sets. The first byte
+// chooses.
 #include <cairn/base/assert.hpp>
 #include <cairn/base/ip_address.hpp>
 #include <cairn/security/jaas.hpp>
+#include <cairn/security/own_login.hpp>
 #include <cairn/security/principal_rules.hpp>
 #include <cairn/security/sasl.hpp>
 #include <cairn/security/tls.hpp>
@@ -36,6 +38,26 @@ void open_store(std::string_view text) {
   static_cast<void>(TlsContext::make(TlsSide::server, std::move(settings), file, file));
 }
 
+/// No token gets in: the private half of this key is not known.
+void show_token(std::string_view text) {
+  static const KeySet known = *KeySet::parse(
+      R"({"keys":[{"kty":"OKP","crv":"Ed25519","x":"cRE2S6bzUBdJRBIGTUmtJo_gVH3f7BzWZ0AwGGbDuGs"}]})");
+  const auto verify = [](std::string_view token) -> std::expected<Bearer, std::string> {
+    ASSERT(!verify_token(token, known, {}, WallTime()), "a guess was let in");
+    return std::unexpected("refused");
+  };
+  static_cast<void>(verify(text));
+  static_cast<void>(serve_oauthbearer(verify)->take(as_bytes(text)));
+  static_cast<void>(claimed_end(text));
+}
+
+void read_of_provider(std::string_view text) {
+  static_cast<void>(KeySet::parse(text));
+  static_cast<void>(token_in_answer(text, WallTime()));
+  static_cast<void>(token_in_file(text));
+  static_cast<void>(Url::parse(text));
+}
+
 void read_names(std::string_view text) {
   if (const auto entries = parse_jaas(text)) {
     const auto again = parse_jaas(to_text(*entries));
@@ -43,6 +65,11 @@ void read_names(std::string_view text) {
   }
   static_cast<void>(parse_jaas_file(text));
   static_cast<void>(AddressRange::parse(text));
+  const auto cut = std::min(text.find('\n'), text.size());
+  if (const auto names = KerberosNames::parse(text.substr(0, cut))) {
+    const auto user = names->user_of(text.substr(std::min(cut + 1, text.size())), "HOME");
+    ASSERT(!user || (!user->empty() && !user->contains('@')), "a name is simple");
+  }
   if (const auto rules = PrincipalRules::parse(text)) {
     static_cast<void>(rules->name_of("CN=a,OU=b,O=c"));
   }
@@ -53,7 +80,7 @@ void read_names(std::string_view text) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const std::string_view text(reinterpret_cast<const char*>(data) + 1, size - 1);
-  switch (data[0] % 4) {
+  switch (data[0] % 6) {
     case 0:
       log_in(text);
       break;
@@ -66,6 +93,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       ASSERT(step.user.empty() || text.ends_with("secret"), "a guess was let in");
       break;
     }
+    case 4:
+      show_token(text);
+      break;
+    case 5:
+      read_of_provider(text);
+      break;
     default:
       read_names(text);
   }

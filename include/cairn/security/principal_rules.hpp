@@ -18,6 +18,8 @@ class RE2;
 
 namespace cairn::security {
 
+enum class LetterCase : unsigned char { kept, lower, upper };
+
 class PrincipalRules {
  public:
   /// Else what is wrong with them.
@@ -27,11 +29,10 @@ class PrincipalRules {
   std::optional<std::string> name_of(std::string_view subject) const;
 
  private:
-  enum class Case : unsigned char { kept, lower, upper };
   struct Rule {
     std::shared_ptr<const re2::RE2> pattern;  // null: DEFAULT
     std::string replacement;
-    Case letters = Case::kept;
+    LetterCase letters = LetterCase::kept;
   };
 
   std::vector<Rule> rules_;

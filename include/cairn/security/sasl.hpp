@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tokens of a login, without the requests that carry them: both sides of SASL's PLAIN and SCRAM
-// (RFC 4616, RFC 5802 with SHA-256 and SHA-512), in the dialect that Kafka and its clients speak.
-// An exchange is used once. Pure: what is random comes in as an argument. Owner: the connection
-// that logs in.
+// (RFC 4616, RFC 5802 with SHA-256 and SHA-512), in the dialect that Kafka and its clients speak;
+// OAUTHBEARER is in oauth.hpp, GSSAPI in transport/kerberos.hpp. An exchange is used once. Pure:
+// what is random comes in as an argument. Owner: the connection that logs in.
 #pragma once
 
 #include <expected>
@@ -14,12 +14,16 @@
 #include <string_view>
 
 #include <cairn/base/bytes.hpp>
+#include <cairn/base/time.hpp>
 #include <cairn/security/scram_keys.hpp>
 #include <cairn/security/secret.hpp>
 
 namespace cairn::security {
 
-enum class Mechanism : std::uint8_t { plain, scram_sha_256, scram_sha_512 };
+enum class Mechanism : std::uint8_t { plain, scram_sha_256, scram_sha_512, oauthbearer, gssapi };
+
+inline constexpr std::string_view mechanism_names =
+    "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI";
 
 std::string_view to_string(Mechanism mechanism);
 /// None: it is not served.
@@ -27,6 +31,7 @@ std::optional<Mechanism> mechanism_named(std::string_view name);
 /// REQUIRES: a SCRAM mechanism.
 Digest digest_of(Mechanism mechanism);
 
+/// For PLAIN and SCRAM.
 struct Credentials {
   Mechanism mechanism = Mechanism::plain;
   std::string user;
@@ -40,6 +45,8 @@ struct SaslStep {
   std::string user = {};     // who has logged in; empty: not yet
   std::string refusal = {};  // why the login failed, in words for the client; empty: it has not
   bool by_token = false;     // `user` is the id of a delegation token
+  std::optional<WallTime> ends = {};  // what the user has shown holds until then
+  std::string cause = {};             // of a refusal, now or to come, that the client is not told
 };
 
 class SaslServer {

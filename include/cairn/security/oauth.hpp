@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Logins by the token of an identity provider: both sides of SASL's OAUTHBEARER (RFC 7628), what
+// Kafka's sasl.oauthbearer.* keys say of them, and the words of a provider's token endpoint
+// (RFC 6749 §4.4). Pure: files and providers are asked elsewhere. Errors name the key to set.
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <cairn/security/jaas.hpp>
+#include <cairn/security/jwt.hpp>
+#include <cairn/security/sasl.hpp>
+#include <cairn/security/tls_settings.hpp>
+#include <cairn/security/url.hpp>
+
+namespace cairn::security {
+
+/// An endpoint of an identity provider, or a file in its place.
+struct ProviderEndpoint {
+  Url url;
+  TlsSettings tls;  // by the ssl.* options of the login module
+  Duration patience{};
+};
+
+/// What a listener asks of tokens.
+struct OAuthRules {
+  ProviderEndpoint keys;
+  TokenRules tokens;
+  Duration refresh{};  // of the keys
+  Duration first_retry{}, longest_retry{};
+};
+
+/// Where a client gets its tokens.
+struct OAuthLogin {
+  ProviderEndpoint tokens;
+  std::string client_id = {};
+  Secret client_secret = {};
+  std::string scope = {};
+  bool encodes_credentials = false;  // sasl.oauthbearer.header.urlencode
+  double renewed_after = 0;          // the share of a token's life
+  std::map<std::string, std::string> extensions = {};
+};
+
+std::expected<OAuthRules, std::string> read_oauth_rules(const Keys& keys, const JaasEntry& entry);
+std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const JaasEntry& entry);
+
+/// The value of the header Authorization, and the form to post.
+struct TokenRequest {
+  Secret authorization;
+  std::string form;
+};
+TokenRequest token_request(const OAuthLogin& login);
+
+struct IssuedToken {
+  Secret token;
+  std::optional<WallTime> ends;
+};
+/// Of a file's text, or of a provider's answer; else why there is no token in it.
+std::expected<IssuedToken, std::string> token_in_file(std::string_view text);
+std::expected<IssuedToken, std::string> token_in_answer(std::string_view json, WallTime now);
+
+/// Else why the token is refused.
+using VerifyToken = std::function<std::expected<Bearer, std::string>(std::string_view token)>;
+std::unique_ptr<SaslServer> serve_oauthbearer(VerifyToken verify);
+std::unique_ptr<SaslClient> log_in_by_token(Secret token,
+                                            std::map<std::string, std::string> extensions);
+
+}  // namespace cairn::security
