@@ -28,7 +28,7 @@ cairn_module(security LINK cairn_config OpenSSL::SSL OpenSSL::Crypto PkgConfig::
 cairn_module(runtime ASIO LINK cairn_log)
 cairn_module(runtime/asio ASIO LINK cairn_runtime spdlog::spdlog)
 cairn_module(storage ASIO LINK cairn_runtime cairn_metadata cairn_log)
-cairn_module(transport ASIO LINK cairn_runtime cairn_protocol cairn_security)
+cairn_module(transport ASIO LINK cairn_runtime cairn_protocol cairn_security ${CMAKE_DL_LIBS})
 cairn_module(client ASIO LINK cairn_transport cairn_record cairn_group PkgConfig::re2)
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/part.cmake)  # of somebody's program: it gets the client

@@ -16,6 +16,7 @@ pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 # Its -pthread would set its users apart from the precompiled header; Threads::Threads is linked anyway.
 set_property(TARGET PkgConfig::re2 PROPERTY INTERFACE_COMPILE_OPTIONS "")
 find_package(Snappy REQUIRED)
+find_path(CAIRN_GSSAPI_HEADERS gssapi/gssapi_ext.h REQUIRED)  # the library itself is loaded at run time
 if(PROJECT_IS_TOP_LEVEL)  # the programs' own
   find_package(CLI11 REQUIRED)
 endif()

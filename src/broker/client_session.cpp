@@ -102,6 +102,11 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
 /// A refusal comes late, so that passwords are not tried as fast as the processor allows.
 runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
   using enum Login::Step::Then;
+  if (!step.why.empty()) {
+    logging::warn("closing connection client={} listener={}: {}", to_string(peer_),
+                  service_->listener_name(), step.why);
+    service_->count_login(false);
+  }
   if (step.then == answer) {
     if (login_->is_done()) {
       principal_ = login_->principal();
@@ -109,9 +114,6 @@ runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
     }
     co_return Reply{.frame = std::move(step.frame), .close = false};
   }
-  logging::warn("closing connection client={} listener={}: {}", to_string(peer_),
-                service_->listener_name(), step.why);
-  service_->count_login(false);
   if (step.then == end_later) {
     runtime::Clock& clock = service_->broker().shard.clock();
     co_await clock.sleep_for(service_->login_rules().refusal_delay);

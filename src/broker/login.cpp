@@ -56,6 +56,12 @@ security::FindScramKeys find_keys(const security::LoginRules& rules, Mechanism m
 
 }  // namespace
 
+/// Once for a login: OAUTHBEARER knows the cause a step before it refuses.
+std::string Login::why_refused(const security::SaslStep& step) {
+  std::string why = step.cause.empty() ? step.refusal : step.cause;
+  return why.empty() || std::exchange(is_refused_, true) ? "" : why;
+}
+
 bool Login::is_overdue(Instant now) const {
   return state_ != State::done && now - opened_ > time_to_log_in;
 }
@@ -118,11 +124,17 @@ Login::Step Login::choose_mechanism(const protocol::RequestHeader& header, Bytes
   opened_wall_ = wall;
   image_ = std::move(image);
   state_ = version == 0 ? State::bare_exchange : State::exchange;
-  sasl_ = *mechanism == Mechanism::plain
-              ? security::serve_plain(rules_->plain_users)
-              : security::serve_scram(*mechanism, security::random_nonce(),
-                                      find_keys(*rules_, *mechanism, image_), find_token_keys());
+  sasl_ = begin_exchange();
   return {.then = Then::answer, .frame = std::move(frame)};
+}
+
+std::unique_ptr<security::SaslServer> Login::begin_exchange() const {
+  if (const auto own = rules_->servers.find(*mechanism_); own != rules_->servers.end()) {
+    return own->second(opened_wall_);
+  }
+  if (*mechanism_ == Mechanism::plain) return security::serve_plain(rules_->plain_users);
+  return security::serve_scram(*mechanism_, security::random_nonce(),
+                               find_keys(*rules_, *mechanism_, image_), find_token_keys());
 }
 
 /// Tokens that have expired are none, whether they are still in the metadata or not. The
@@ -142,6 +154,7 @@ security::SaslStep Login::exchange(BytesView token, Instant now) {
   if (step.user.empty()) return step;
   std::string principal = "User:" + step.user;
   std::optional<Instant> end;
+  if (step.ends) end = opened_ + (*step.ends - opened_wall_);
   if (step.by_token) {
     const metadata::Token& token = *image_->tokens.find(step.user);
     principal = token.owner;
@@ -183,18 +196,19 @@ Login::Step Login::authenticate(const protocol::RequestHeader& header, BytesView
   }
   response.auth_bytes = std::move(step.answer);
   if (is_done() && expires_) {
-    response.session_lifetime_ms =
-        std::chrono::duration_cast<std::chrono::milliseconds>(*expires_ - now).count();
+    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*expires_ - now);
+    response.session_lifetime_ms = std::max<std::int64_t>(left.count(), 1);  // 0 says: no end
   }
   return {.then = refused ? Then::end_later : Then::answer,
           .frame = detail::encode(response, version, header.correlation_id).frame,
-          .why = std::move(step.refusal)};
+          .why = why_refused(step)};
 }
 
 Login::Step Login::take_bare_token(BytesView token, Instant now) {
   security::SaslStep step = exchange(token, now);
-  if (!step.refusal.empty()) return {.then = Then::end_later, .why = std::move(step.refusal)};
-  return {.then = Then::answer, .frame = bare_frame(step.answer)};
+  if (!step.refusal.empty()) return {.then = Then::end_later, .why = why_refused(step)};
+  if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::answer};  // it is silent
+  return {.then = Then::answer, .frame = bare_frame(step.answer), .why = why_refused(step)};
 }
 
 }  // namespace cairn::broker

@@ -30,7 +30,7 @@ class Login {
     };
     Then then = Then::end;
     std::optional<protocol::OutgoingFrame> frame = {};
-    std::string why = {};  // it ends
+    std::string why = {};  // it is refused, now or at its next step
   };
 
   /// `rules` outlive it.
@@ -63,7 +63,9 @@ class Login {
                         std::shared_ptr<const metadata::Image> image, Instant now, WallTime wall);
   Step authenticate(const protocol::RequestHeader& header, BytesView body, Instant now);
   Step take_bare_token(BytesView token, Instant now);
+  std::unique_ptr<security::SaslServer> begin_exchange() const;
   security::FindScramKeys find_token_keys() const;
+  std::string why_refused(const security::SaslStep& step);
   security::SaslStep exchange(BytesView token, Instant now);
 
   const security::LoginRules* rules_;
@@ -76,6 +78,7 @@ class Login {
   WallTime opened_wall_{};                        // opened_, of the latest login
   std::string principal_;
   bool by_token_ = false;
+  bool is_refused_ = false;
   std::optional<Instant> expires_;
 };
 

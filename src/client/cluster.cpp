@@ -71,7 +71,7 @@ bool Outage::lasts(Instant began, Instant now) {
 Cluster::Cluster(runtime::Shard& shard, runtime::Network& network, ClientOptions options)
     : shard_(shard),
       options_(std::move(options)),
-      network_(network, options_.security),
+      network_(shard, network, options_.security),
       tasks_(shard.context()) {
   for (const auto& endpoint : options_.bootstrap) bootstrap_peers_.push_back(make_peer(endpoint));
 }

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <cairn/client/security.hpp>
-#include <cairn/security/jaas.hpp>
 #include <cairn/transport/tls_files.hpp>
 
 namespace cairn::client {
@@ -22,32 +21,6 @@ constexpr ProtocolParts protocols[] = {{"PLAINTEXT", false, false},
                                        {"SASL_PLAINTEXT", false, true},
                                        {"SASL_SSL", true, true}};
 
-std::expected<security::Credentials, std::string> read_credentials(const security::Keys& property) {
-  const std::string name = property("sasl.mechanism").value_or("GSSAPI");
-  const auto mechanism = security::mechanism_named(name);
-  if (!mechanism) {
-    return Refusal(fmt::format(
-        "sasl.mechanism is {}; there are PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512", name));
-  }
-  const auto text = property("sasl.jaas.config");
-  if (!text) {
-    return Refusal(
-        "sasl.jaas.config is not set; write "
-        "org.apache.kafka.common.security.plain.PlainLoginModule "
-        "(or ...scram.ScramLoginModule) required username=\"...\" password=\"...\";");
-  }
-  const auto entries = security::parse_jaas(*text);
-  if (!entries) return Refusal(fmt::format("sasl.jaas.config: {}", entries.error()));
-  security::Credentials credentials{.mechanism = *mechanism,
-                                    .user = std::string(entries->front().option("username")),
-                                    .password = {std::string(entries->front().option("password"))},
-                                    .by_token = entries->front().option("tokenauth") == "true"};
-  if (credentials.user.empty() || credentials.password.empty()) {
-    return Refusal("sasl.jaas.config needs username=\"...\" and password=\"...\"");
-  }
-  return credentials;
-}
-
 }  // namespace
 
 runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
@@ -60,9 +33,11 @@ runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_se
   }
   transport::ConnectionSecurity security;
   if (protocol->sasl) {
-    auto credentials = read_credentials(property);
-    if (!credentials) co_return Refusal(credentials.error());
-    security.login = *std::move(credentials);
+    constexpr std::string_view key = "sasl.mechanism";
+    auto login = security::read_login(property, key, property(key).value_or("GSSAPI"));
+    if (!login) co_return Refusal(login.error());
+    security.login = *std::move(login);
+    security.disk = &disk;
   }
   if (protocol->tls) {
     auto settings = security::read_tls_settings(property);

@@ -1,58 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include <cairn/security/jaas.hpp>
 #include <cairn/security/node_settings.hpp>
+
+#include "java_patterns.hpp"
+#include "key_values.hpp"
 
 namespace cairn::security {
 namespace {
 
 using Refusal = std::unexpected<std::string>;
 
-constexpr std::string_view served = "PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512";
-
-std::string lower(std::string_view text) {
-  std::string result(text);
-  std::ranges::transform(result, result.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return result;
-}
-
 std::string key_of(const std::string& listener, std::string_view key) {
-  return fmt::format("listener.name.{}.{}", lower(listener), key);
-}
-std::string key_of(const std::string& listener, Mechanism mechanism, std::string_view key) {
-  return key_of(listener, fmt::format("{}.{}", lower(to_string(mechanism)), key));
+  return fmt::format("listener.name.{}.{}", in_case(listener, LetterCase::lower), key);
 }
 
-std::int64_t number(const std::optional<std::string>& text) {
-  std::int64_t value = 0;
-  if (text) std::from_chars(text->data(), text->data() + text->size(), value);
-  return value;
+/// The values of the listener and mechanism, else of the listener, else of all.
+Keys keys_of(const config::ServerConfig& server, const std::string& listener,
+             std::string_view mechanism) {
+  const std::string prefix = in_case(std::string(mechanism), LetterCase::lower);
+  return [&server, listener, prefix](std::string_view key) {
+    const std::string own = key_of(listener, fmt::format("{}.{}", prefix, key));
+    return config::value_of(server, server.settings.contains(own) ? own : key_of(listener, key));
+  };
 }
 
-/// The entry of a mechanism; an empty one if none is configured.
-std::expected<JaasEntry, std::string> jaas_entry(const config::ServerConfig& server,
-                                                 const std::string& listener, Mechanism mechanism) {
-  // Of the listener and mechanism, of the listener, or of all.
-  std::string key = key_of(listener, mechanism, "sasl.jaas.config");
-  const std::string for_all = key_of(listener, "sasl.jaas.config");
-  if (!server.settings.contains(key) && server.settings.contains(for_all)) key = for_all;
-  const auto text = config::value_of(server, key);
-  if (!text || text->empty()) return JaasEntry{};
-  const auto entries = parse_jaas(*text);
-  if (!entries) return Refusal(fmt::format("{}: {}", key, entries.error()));
-  const std::string_view module =
-      mechanism == Mechanism::plain ? "PlainLoginModule" : "ScramLoginModule";
-  const auto own = std::ranges::find_if(
-      *entries, [&](const JaasEntry& entry) { return entry.module.ends_with(module); });
-  if (own != entries->end()) return *own;
-  return Refusal(fmt::format("{}: {} needs a {}, not {}", key, to_string(mechanism), module,
-                             entries->front().module));
+/// The error of a key that keys_of() has read.
+Refusal of_listener(const std::string& listener, std::string_view mechanism, std::string_view why) {
+  return Refusal(fmt::format("listener {} with {}: {}", listener, mechanism, why));
 }
 
 Passwords users_of(const JaasEntry& entry) {
@@ -78,6 +54,32 @@ LoginRules::ScramUsers scram_users_of(Mechanism mechanism, const JaasEntry& entr
   return users;
 }
 
+std::expected<void, std::string> add_mechanism(LoginRules& rules, Mechanism mechanism,
+                                               const Keys& keys) {
+  rules.mechanisms.push_back(mechanism);
+  const Duration longest = milliseconds_of(keys, "connections.max.reauth.ms", 0);
+  if (longest > Duration::zero()) rules.longest_session[mechanism] = longest;
+  const auto entry = login_module(keys, mechanism);
+  if (!entry) return Refusal(entry.error());
+  if (mechanism == Mechanism::oauthbearer) {
+    auto oauth = read_oauth_rules(keys, *entry);
+    if (!oauth) return Refusal(oauth.error());
+    rules.oauth = *std::move(oauth);
+  } else if (mechanism == Mechanism::gssapi) {
+    auto kerberos = read_kerberos_rules(keys, *entry);
+    if (!kerberos) return Refusal(kerberos.error());
+    rules.kerberos = *std::move(kerberos);
+  } else if (mechanism == Mechanism::plain) {
+    rules.plain_users = users_of(*entry);
+    if (rules.plain_users.empty()) {
+      return Refusal(R"(sasl.jaas.config names no user; write user_NAME="PASSWORD" in it)");
+    }
+  } else {
+    rules.scram_users[mechanism] = scram_users_of(mechanism, *entry);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::expected<LoginRules, std::string> read_login_rules(const config::ServerConfig& server,
@@ -87,35 +89,23 @@ std::expected<LoginRules, std::string> read_login_rules(const config::ServerConf
   if (!uses_sasl(protocol)) return rules;
   const std::string key = key_of(listener, "sasl.enabled.mechanisms");
   const auto names = config::split_list(config::value_of(server, key).value_or(""));
-  if (names.empty())
-    return Refusal(fmt::format("{} names no mechanism; there are {}", key, served));
+  if (names.empty()) {
+    return Refusal(fmt::format("{} names no mechanism; there are {}", key, mechanism_names));
+  }
   for (const std::string& name : names) {
     const auto mechanism = mechanism_named(name);
     if (!mechanism) {
       return Refusal(
           fmt::format("sasl.enabled.mechanisms of listener {}: {} is not served; there are {}",
-                      listener, name, served));
+                      listener, name, mechanism_names));
     }
-    rules.mechanisms.push_back(*mechanism);
-    const auto entry = jaas_entry(server, listener, *mechanism);
-    if (!entry) return Refusal(entry.error());
-    if (*mechanism == Mechanism::plain) {
-      rules.plain_users = users_of(*entry);
-      if (rules.plain_users.empty()) {
-        return Refusal(fmt::format("{} names no user; write user_NAME=\"PASSWORD\" in it",
-                                   key_of(listener, *mechanism, "sasl.jaas.config")));
-      }
-    } else {
-      rules.scram_users[*mechanism] = scram_users_of(*mechanism, *entry);
-    }
-    const auto longest =
-        number(config::value_of(server, key_of(listener, *mechanism, "connections.max.reauth.ms")));
-    if (longest > 0) rules.longest_session[*mechanism] = std::chrono::milliseconds(longest);
+    const auto added = add_mechanism(rules, *mechanism, keys_of(server, listener, name));
+    if (!added) return of_listener(listener, name, added.error());
   }
   rules.token_keys = TokenKeys(read_token_key(server));
   rules.refusal_delay = server.socket.failed_authentication_delay;
-  rules.max_request_bytes =
-      static_cast<std::size_t>(number(config::value_of(server, "sasl.server.max.receive.size")));
+  const Keys of_node = [&server](std::string_view name) { return config::value_of(server, name); };
+  rules.max_request_bytes = number_of(of_node, "sasl.server.max.receive.size", std::size_t{0});
   return rules;
 }
 
@@ -132,7 +122,7 @@ std::expected<TlsSettings, std::string> read_listener_tls(const config::ServerCo
   return settings;
 }
 
-std::expected<std::optional<Credentials>, std::string> read_own_login(
+std::expected<std::optional<OwnLogin>, std::string> read_own_login(
     const config::ServerConfig& server, Towards to) {
   const bool to_brokers = to == Towards::brokers;
   const config::SecurityProtocol protocol =
@@ -143,21 +133,10 @@ std::expected<std::optional<Credentials>, std::string> read_own_login(
   const std::string_view key =
       to_brokers ? "sasl.mechanism.inter.broker.protocol" : "sasl.mechanism.controller.protocol";
   const std::string name = config::value_of(server, key).value_or("");
-  const auto mechanism = mechanism_named(name);
-  if (!mechanism) {
-    return Refusal(fmt::format("{} is {}, which is not served; there are {}", key, name, served));
-  }
-  const auto entry = jaas_entry(server, listener, *mechanism);
-  if (!entry) return Refusal(entry.error());
-  Credentials own{.mechanism = *mechanism,
-                  .user = std::string(entry->option("username")),
-                  .password = {std::string(entry->option("password"))}};
-  if (own.user.empty() || own.password.empty()) {
-    return Refusal(fmt::format(
-        "{} needs username=\"...\" and password=\"...\": with them this node logs in to others",
-        key_of(listener, *mechanism, "sasl.jaas.config")));
-  }
-  return own;
+  auto own = read_login(keys_of(server, listener, name), key, name);
+  if (!own)
+    return of_listener(listener, name, own.error() + " (by it this node logs in to others)");
+  return *std::move(own);
 }
 
 }  // namespace cairn::security

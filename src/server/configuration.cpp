@@ -23,16 +23,6 @@ runtime::Task<std::expected<std::string, std::string>> read_referred(runtime::Di
   co_return std::string(as_text(*bytes));
 }
 
-/// Java's login configuration, which Kafka's start scripts are told of in KAFKA_OPTS; empty: none.
-std::string login_file(const Environment& environment) {
-  constexpr std::string_view option = "-Djava.security.auth.login.config=";
-  const std::string_view options = value_of(environment, "KAFKA_OPTS");
-  const auto at = options.find(option);
-  if (at == options.npos) return "";
-  const std::string_view path = options.substr(at + option.size());
-  return std::string(path.substr(0, path.find_first_of(" \t\n\"'")));
-}
-
 /// The section KafkaServer is for all listeners, NAME.KafkaServer for one. What a key says itself
 /// counts before it.
 runtime::Task<> add_login_file(runtime::Disk& disk, std::string path,
@@ -62,6 +52,15 @@ runtime::Task<> add_login_file(runtime::Disk& disk, std::string path,
 
 }  // namespace
 
+std::string java_property(const Environment& environment, std::string_view name) {
+  const std::string option = fmt::format("-D{}=", name);
+  const std::string_view options = value_of(environment, "KAFKA_OPTS");
+  const auto at = options.find(option);
+  if (at == options.npos) return "";
+  const std::string_view value = options.substr(at + option.size());
+  return std::string(value.substr(0, value.find_first_of(" \t\n\"'")));
+}
+
 std::string default_data_directory(const Environment& environment) {
   if (const auto data = value_of(environment, "CAIRN_DATA_DIRECTORY"); !data.empty()) {
     return std::string(data);
@@ -89,7 +88,8 @@ runtime::Task<std::expected<config::ServerConfig, config::Problems>> load_config
     }
   }
   settings.add(config::parse_environment(environment), problems);
-  if (std::string logins = login_file(environment); !logins.empty()) {
+  if (std::string logins = java_property(environment, "java.security.auth.login.config");
+      !logins.empty()) {
     co_await add_login_file(disk, std::move(logins), settings, problems);
   }
   settings.add(config::parse_overrides(line.overrides, problems), problems);

@@ -34,6 +34,12 @@ void complain(std::string_view line) {
   std::fprintf(stderr, "cairnd: %.*s\n", static_cast<int>(line.size()), line.data());
 }
 
+/// The system's Kerberos reads the file that Java's was told of. REQUIRES: there is one thread.
+void name_kerberos_file() {
+  const std::string file = java_property(process_environment(), "java.security.krb5.conf");
+  if (!file.empty()) ::setenv("KRB5_CONFIG", file.c_str(), /*replace=*/0);
+}
+
 /// A shard, and the seams on it.
 struct Thread {
   Thread(int index, runtime::asio::Pool& pool)
@@ -213,6 +219,7 @@ int main(int argc, char** argv) {
   const auto line = server::parse_command_line(argc, argv, exit_code);
   if (!line) return exit_code;
   runtime::asio::log_to_stderr(line->log_level);
+  server::name_kerberos_file();
   const std::size_t descriptors = runtime::asio::prepare_process();
   (void)runtime::asio::process_usage();  // the first look says when the process started
   server::Machine machine;

@@ -61,7 +61,7 @@ Node::Parts::Parts(Seams with, config::ServerConfig configured, const Descriptor
       descriptors{.for_clients = shares.clients, .for_all = shares.connections},
       shards(make_shards(seams.data, config, shares.files)),
       data(*shards.front()),
-      protection(config, data.seams, seams.control_network),
+      protection(config, seams),
       tasks(data.seams.shard.context()) {}
 
 Task<StartResult> Node::Parts::start() {
@@ -96,7 +96,7 @@ Task<StartResult> Node::Parts::take_steps() {
 Task<StartResult> Node::Parts::protect() {
   if (auto loaded = co_await protection.load(); !loaded) co_return loaded;
   introduce_self();
-  tasks.spawn(protection.watch([this] { renew_certificates(); }));
+  protection.watch(tasks, [this] { renew_certificates(); });
   co_return StartResult{};
 }
 
@@ -104,13 +104,11 @@ Task<StartResult> Node::Parts::protect() {
 void Node::Parts::introduce_self() {
   using security::Towards;
   for (const auto& side : shards) {
-    runtime::post(side->seams.shard, [&side = *side, how = protection.towards(Towards::brokers)] {
-      side.to_brokers.protect(how);
-    });
+    const auto how = protection.towards(Towards::brokers, side->seams.disk);
+    runtime::post(side->seams.shard, [&side = *side, how] { side.to_brokers.protect(how); });
   }
-  runtime::post(seams.control, [this, how = protection.towards(Towards::controllers)] {
-    protection.to_controllers.protect(how);
-  });
+  const auto how = protection.towards(Towards::controllers, seams.control_disk);
+  runtime::post(seams.control, [this, how] { protection.to_controllers.protect(how); });
 }
 
 void Node::Parts::renew_certificates() {

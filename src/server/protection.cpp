@@ -4,6 +4,7 @@
 #include <fmt/chrono.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/transport/kerberos.hpp>
 
 namespace cairn::server {
 
@@ -70,8 +71,31 @@ Task<Loaded> Protection::load() {
   for (auto& [to, use] : clients_) {
     if (auto loaded = co_await load(use); !loaded) co_return loaded;
   }
+  for (auto& [name, rules] : login_rules_) {
+    const Loaded ready = co_await prepare(rules);
+    if (!ready) co_return std::unexpected(fmt::format("listener {}: {}", name, ready.error()));
+  }
   warn_of_end();
   co_return Loaded{};
+}
+
+/// The mechanisms that rest on others: a KDC's keytab, the keys of an identity provider.
+Task<Loaded> Protection::prepare(security::LoginRules& rules) {
+  if (rules.kerberos) {
+    if (auto usable = transport::check_kerberos(*rules.kerberos); !usable) co_return usable;
+    rules.servers[security::Mechanism::gssapi] = [kerberos = *rules.kerberos](WallTime) {
+      return transport::serve_kerberos(kerberos);
+    };
+  }
+  if (!rules.oauth) co_return Loaded{};
+  const transport::ProviderSeams seams{shard_, network_, disk_};
+  SigningKeys& keys =
+      *signing_keys_.emplace_back(std::make_unique<SigningKeys>(seams, *rules.oauth));
+  rules.servers[security::Mechanism::oauthbearer] = [&keys](WallTime now) {
+    return security::serve_oauthbearer(
+        [&keys, now](std::string_view token) { return keys.verify(token, now); });
+  };
+  co_return co_await keys.load();
 }
 
 Task<Loaded> Protection::load(Use& use) {
@@ -121,7 +145,12 @@ Task<bool> Protection::renew(Use& use) {
   co_return use.context != before;
 }
 
-Task<> Protection::watch(std::function<void()> changed) {
+void Protection::watch(runtime::TaskGroup& tasks, std::function<void()> changed) {
+  for (const auto& keys : signing_keys_) tasks.spawn(keys->watch());
+  tasks.spawn(watch_certificates(std::move(changed)));
+}
+
+Task<> Protection::watch_certificates(std::function<void()> changed) {
   if (listeners_.empty() && clients_.empty()) co_return;
   while (co_await shard_.clock().sleep_for(between_looks_at_files)) {
     bool any = false;
@@ -168,8 +197,8 @@ security::LoginRules Protection::login_rules_of(const std::string& listener) con
   return found == login_rules_.end() ? security::LoginRules{} : found->second;
 }
 
-transport::ConnectionSecurity Protection::towards(Towards to) const {
-  transport::ConnectionSecurity security;
+transport::ConnectionSecurity Protection::towards(Towards to, runtime::Disk& disk) const {
+  transport::ConnectionSecurity security{.disk = &disk};
   if (const auto tls = clients_.find(to); tls != clients_.end()) security.tls = tls->second.context;
   if (const auto login = logins_.find(to); login != logins_.end()) security.login = login->second;
   return security;

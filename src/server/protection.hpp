@@ -18,13 +18,18 @@
 #include <cairn/transport/secure_network.hpp>
 #include <cairn/transport/tls_files.hpp>
 
+#include "signing_keys.hpp"
+
 namespace cairn::server {
 
 class Protection {
  public:
-  Protection(const config::ServerConfig& config, const DataSeams& seams,
-             runtime::Network& control_network)
-      : to_controllers(control_network), config_(config), shard_(seams.shard), disk_(seams.disk) {}
+  Protection(const config::ServerConfig& config, const Seams& seams)
+      : to_controllers(seams.control, seams.control_network),
+        config_(config),
+        shard_(seams.data.front().shard),
+        disk_(seams.data.front().disk),
+        network_(seams.data.front().network) {}
 
   /// Used on the controllers' shard.
   transport::SecureNetwork to_controllers;
@@ -35,14 +40,16 @@ class Protection {
   /// Null: it is in plain text.
   std::shared_ptr<const security::TlsContext> tls_of(const std::string& listener) const;
   security::LoginRules login_rules_of(const std::string& listener) const;
-  transport::ConnectionSecurity towards(security::Towards to) const;
+  /// For connections of the shard that has this disk.
+  transport::ConnectionSecurity towards(security::Towards to, runtime::Disk& disk) const;
 
   /// What was set at run time counts from the next look on, as far as it can be used.
   void configure(std::shared_ptr<const config::ServerConfig> effective) {
     effective_ = std::move(effective);
   }
-  /// Looks at the files now and then, until it is cancelled. Tells when others are in force.
-  runtime::Task<> watch(std::function<void()> changed);
+  /// Looks at files and providers now and then, until `tasks` are cancelled. Tells when other
+  /// certificates are in force.
+  void watch(runtime::TaskGroup& tasks, std::function<void()> changed);
 
  private:
   /// Something that uses TLS: a listener, or this node as a client.
@@ -58,6 +65,8 @@ class Protection {
   };
 
   std::expected<void, std::string> read_settings();
+  runtime::Task<std::expected<void, std::string>> prepare(security::LoginRules& rules);
+  runtime::Task<> watch_certificates(std::function<void()> changed);
   runtime::Task<std::vector<WallTime>> times_of(const security::TlsSettings& settings);
   runtime::Task<std::expected<void, std::string>> load(Use& use);
   void read_new_settings(Use& use);
@@ -67,10 +76,12 @@ class Protection {
   const config::ServerConfig& config_;
   runtime::Shard& shard_;
   runtime::Disk& disk_;
+  runtime::Network& network_;
   std::map<std::string, Use> listeners_;
   std::map<security::Towards, Use> clients_;
   std::map<std::string, security::LoginRules> login_rules_;
-  std::map<security::Towards, security::Credentials> logins_;
+  std::map<security::Towards, security::OwnLogin> logins_;
+  std::vector<std::unique_ptr<SigningKeys>> signing_keys_;
   std::shared_ptr<const config::ServerConfig> effective_, seen_;  // null: nothing was set
   Instant next_warning_{};
 };

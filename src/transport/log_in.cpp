@@ -22,46 +22,45 @@ constexpr std::int16_t handshake_version = 1;
 constexpr std::int16_t authenticate_version = 1;
 constexpr std::size_t longest_answer = 1 << 20;
 
-class LoginTalk {
- public:
-  explicit LoginTalk(runtime::Stream& stream) : stream_(stream) {}
+constexpr std::int64_t longest_session_ms = std::int64_t{1} << 40;  // nanoseconds must hold it
 
-  template <class Request>
-  Task<Result<typename Request::Response>> ask(Request request, std::int16_t version) {
-    protocol::Writer writer;
-    const std::size_t length = writer.reserve_length();
-    protocol::write_request_header(writer, Request::api_key, version, ++correlation_id_, "cairn");
-    write(writer, request, version);
-    writer.set_length(length);
-    const protocol::OutgoingFrame frame = std::move(writer).finish();
-    const std::vector<BytesView> parts = frame.chunks();
-    CO_TRY(co_await stream_.write(parts));
-    CO_TRY(const Frame answer, co_await next_frame());
-    protocol::Reader reader(answer.bytes);
-    CO_TRY(protocol::read_response_header(reader, Request::api_key, version));
-    co_return protocol::decode<typename Request::Response>(reader.rest(), version);
-  }
-
- private:
-  Task<Result<Frame>> next_frame() {
-    for (;;) {
-      CO_TRY(std::optional<Frame> frame, frames_.next());
-      if (frame) co_return *std::move(frame);
-      const MutableBytes space = frames_.space();
-      CO_TRY(const std::size_t size, co_await stream_.read_some(space));
-      if (size == 0) {
-        co_return fail(
-            ErrorCode::sasl_authentication_failed,
-            "the node closed the connection amid the login; does its listener use SASL?");
-      }
-      frames_.filled(size);
+Task<Result<Frame>> call_alone(runtime::Stream& stream, protocol::ApiKey key, std::int16_t version,
+                               Bytes body) {
+  protocol::Writer writer;
+  const std::size_t length = writer.reserve_length();
+  protocol::write_request_header(writer, key, version, 0, "cairn");
+  writer.write_bytes(body);
+  writer.set_length(length);
+  const protocol::OutgoingFrame request = std::move(writer).finish();
+  const std::vector<BytesView> parts = request.chunks();
+  CO_TRY(co_await stream.write(parts));
+  FrameBuffer frames(longest_answer);
+  for (;;) {
+    CO_TRY(std::optional<Frame> frame, frames.next());
+    if (frame) {
+      protocol::Reader reader(frame->bytes);
+      CO_TRY(protocol::read_response_header(reader, key, version));
+      co_return Frame{reader.rest(), std::move(frame->owner)};
     }
+    const MutableBytes space = frames.space();
+    CO_TRY(const std::size_t size, co_await stream.read_some(space));
+    if (size == 0) {
+      co_return fail(ErrorCode::sasl_authentication_failed,
+                     "the node closed the connection amid the login; does its listener use SASL?");
+    }
+    frames.filled(size);
   }
+}
 
-  runtime::Stream& stream_;
-  FrameBuffer frames_{longest_answer};
-  std::int32_t correlation_id_ = 0;
-};
+template <class Request>
+Task<Result<typename Request::Response>> ask_in_login(const LoginCall& call, Request request,
+                                                      std::int16_t version) {
+  protocol::Writer writer(protocol::Writer::never_splice);
+  write(writer, request, version);
+  Bytes body = std::move(writer).finish_contiguous();
+  CO_TRY(const Frame answer, co_await call(Request::api_key, version, std::move(body)));
+  co_return protocol::decode<typename Request::Response>(answer.bytes, version);
+}
 
 std::unexpected<Error> refused(ErrorCode code, const std::string& why) {
   return fail(code, lasting_text(why));
@@ -69,32 +68,40 @@ std::unexpected<Error> refused(ErrorCode code, const std::string& why) {
 
 }  // namespace
 
-Task<Result<>> log_in(runtime::Stream& stream, security::Credentials credentials) {
-  const std::string mechanism(to_string(credentials.mechanism));
-  LoginTalk talk(stream);
+LoginCall calls_on(runtime::Stream& stream) {
+  return [&stream](protocol::ApiKey key, std::int16_t version, Bytes body) {
+    return call_alone(stream, key, version, std::move(body));
+  };
+}
+
+Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism mechanism,
+                                             security::SaslClient& client) {
   protocol::SaslHandshakeRequest choice;
-  choice.mechanism = mechanism;
-  CO_TRY(const auto offered, co_await talk.ask(std::move(choice), handshake_version));
+  choice.mechanism = to_string(mechanism);
+  CO_TRY(const auto offered, co_await ask_in_login(call, std::move(choice), handshake_version));
   if (offered.error_code == ErrorCode::illegal_sasl_state) {
     co_return refused(offered.error_code, "the node asks for no login at this listener");
   }
   if (offered.error_code != ErrorCode::none) {
     co_return refused(offered.error_code,
-                      fmt::format("the node does not take {}; it offers {}", mechanism,
+                      fmt::format("the node does not take {}; it offers {}", to_string(mechanism),
                                   fmt::join(offered.mechanisms, ", ")));
   }
-  const auto client = security::log_in_as(std::move(credentials), security::random_nonce());
-  Bytes token = client->first();
+  Bytes token = client.first();
   for (;;) {
     protocol::SaslAuthenticateRequest request;
     request.auth_bytes = std::move(token);
-    CO_TRY(const auto answer, co_await talk.ask(std::move(request), authenticate_version));
+    CO_TRY(const auto answer,
+           co_await ask_in_login(call, std::move(request), authenticate_version));
     if (answer.error_code != ErrorCode::none) {
       co_return refused(answer.error_code, answer.error_message.value_or("the login was refused"));
     }
-    auto next = client->next(answer.auth_bytes);
+    auto next = client.next(answer.auth_bytes);
     if (!next) co_return refused(ErrorCode::sasl_authentication_failed, next.error());
-    if (!*next) co_return Result<>{};
+    if (!*next) {
+      if (answer.session_lifetime_ms <= 0) co_return std::nullopt;
+      co_return std::chrono::milliseconds(std::min(answer.session_lifetime_ms, longest_session_ms));
+    }
     token = **std::move(next);
   }
 }

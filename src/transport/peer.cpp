@@ -2,7 +2,10 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/runtime/until.hpp>
 #include <cairn/transport/peer.hpp>
+
+#include "log_in.hpp"
 
 namespace cairn::transport {
 
@@ -44,7 +47,9 @@ struct Peer::Pending {
 
 struct Peer::Link {
   explicit Link(std::unique_ptr<runtime::Stream> connected, std::size_t max_response_bytes)
-      : stream(std::move(connected)), frames(max_response_bytes) {}
+      : stream(std::move(connected)),
+        login(dynamic_cast<LoggedInStream*>(stream.get())),
+        frames(max_response_bytes) {}
 
   /// Its number: it has left once `written` is that.
   std::uint64_t send(protocol::OutgoingFrame frame) {
@@ -54,6 +59,7 @@ struct Peer::Link {
   }
 
   std::unique_ptr<runtime::Stream> stream;
+  LoggedInStream* login;  // the same; null: it has none, or one without end
   FrameBuffer frames;
   std::map<std::int32_t, Pending*> pending;  // by correlation id; null: abandoned
   std::vector<protocol::OutgoingFrame> unsent;
@@ -134,40 +140,19 @@ void Peer::note_dial(const Result<>& dialled) {
   options_.on_lost();
 }
 
-namespace {
-
-struct Attempt {
-  Result<std::unique_ptr<runtime::Stream>> stream = std::unexpected(Error{});
-  runtime::Latch done;
-};
-
-Task<> attempt_to_connect(runtime::Network& network, runtime::Endpoint to, Attempt& attempt) {
-  attempt.stream = co_await network.connect(std::move(to));
-  attempt.done.set();
-}
-
-}  // namespace
-
 Task<Result<>> Peer::connect() {
   const Duration limit = std::max(options_.connect_timeout, options_.connect_timeout_limit);
   const Duration patience = std::clamp(patience_, options_.connect_timeout, limit);
   patience_ = patience * 2;
-  Attempt attempt;
-  {
-    runtime::TaskGroup connecting(shard_.context());
-    connecting.spawn(attempt_to_connect(network_, endpoint_, attempt));
-    const Instant deadline = shard_.clock().now() + patience;
-    const bool in_time = co_await attempt.done.wait_until(shard_.clock(), deadline);
-    if (!in_time) connecting.cancel();
-    co_await connecting.join();
-    if (!in_time) co_return not_connected();
-  }
+  const Instant deadline = shard_.clock().now() + patience;
+  auto stream = co_await runtime::until(shard_, deadline, network_.connect(endpoint_));
+  if (!stream) co_return not_connected();
   if (stopped_) co_return stopped();
-  if (!attempt.stream) {
+  if (!*stream) {
     patience_ = patience;  // it did answer
-    co_return std::unexpected(attempt.stream.error());
+    co_return std::unexpected(stream->error());
   }
-  link_ = std::make_shared<Link>(*std::move(attempt.stream), options_.max_response_bytes);
+  link_ = std::make_shared<Link>(**std::move(stream), options_.max_response_bytes);
   const std::shared_ptr<Link> link = link_;
   tasks_.spawn(read_loop(link));
   tasks_.spawn(write_loop(link));
@@ -286,6 +271,11 @@ Task<> Peer::write_loop(std::shared_ptr<Link> link) {
       if (!co_await link->has_unsent.wait()) break;
       continue;
     }
+    if (link->login != nullptr && shard_.clock().now() >= link->login->due()) {
+      LoginCall call = std::bind_front(&Peer::call_in_login, this, link);
+      const Result<> renewed = co_await link->login->renew(std::move(call));
+      if (!renewed) co_return break_link(link, renewed.error());
+    }
     leaving.swap(link->unsent);
     for (const protocol::OutgoingFrame& frame : leaving) frame.append_chunks(parts);
     const Result<> written = co_await link->stream->write(parts);
@@ -298,6 +288,26 @@ Task<> Peer::write_loop(std::shared_ptr<Link> link) {
     leaving.clear();
     parts.clear();
   }
+}
+
+/// For write_loop(), which writes nothing else meanwhile. The answer comes behind those of earlier
+/// requests, and their callers end a connection that is silent for too long.
+Task<Result<Frame>> Peer::call_in_login(std::shared_ptr<Link> link, protocol::ApiKey key,
+                                        std::int16_t version, Bytes body) {
+  const auto write = [](protocol::Writer& to, const void* bytes, std::int16_t) {
+    to.write_bytes(*static_cast<const Bytes*>(bytes));
+  };
+  CO_TRY(const Sealed request, seal({key, {version, version}, &body, write}, version));
+  if (link->broken) co_return not_connected();
+  Pending pending(key, version);
+  link->pending.emplace(request.correlation_id, &pending);
+  const std::vector<BytesView> parts = request.frame.chunks();
+  const Result<> written = co_await link->stream->write(parts);
+  if (!written) break_link(link, written.error());
+  while (!pending.done) {
+    if (!co_await pending.ended.wait()) break_link(link, stopped().error());
+  }
+  co_return std::move(pending.reply);
 }
 
 Task<> Peer::read_loop(std::shared_ptr<Link> link) {

@@ -102,14 +102,14 @@ def what_has_no_effect_is_named_when_it_is_set_and_at_start(node):
     def named():
         return [line.split("no effect: ")[1] for line in node.log.read_text().splitlines() if "no effect: " in line]
 
-    change(node, 1, "sasl.kerberos.service.name=kafka")
+    change(node, 1, "sasl.kerberos.kinit.cmd=/bin/kinit")
     change(node, "default", "num.io.threads=12")
     change(node, "default", "message.max.bytes=2000000")
-    said = ["sasl.kerberos.service.name (broker 1)", "num.io.threads (all brokers)"]
+    said = ["sasl.kerberos.kinit.cmd (broker 1)", "num.io.threads (all brokers)"]
     wait_until(lambda: named() == said, 5, "a line for each")
     node.stop(), node.start()
-    assert named() == [*said, "num.io.threads (all brokers), sasl.kerberos.service.name (broker 1)"], named()
-    change(node, 1, unset=["sasl.kerberos.service.name"])
+    assert named() == [*said, "num.io.threads (all brokers), sasl.kerberos.kinit.cmd (broker 1)"], named()
+    change(node, 1, unset=["sasl.kerberos.kinit.cmd"])
     change(node, "default", unset=["num.io.threads", "message.max.bytes"])
 
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// From Kafka's client properties (security.protocol, ssl.*, sasl.mechanism, sasl.jaas.config) to
-// ClientOptions::security. The files that they name are read here, once.
+// From Kafka's client properties (security.protocol, ssl.*, sasl.*) to
+// ClientOptions::security. Key stores are read here, once; a token is read or asked for when a
+// connection needs one, through `disk`, which outlives the clients and is that of their shard.
 #pragma once
 
 #include <expected>

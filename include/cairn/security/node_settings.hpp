@@ -6,7 +6,9 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,8 +16,7 @@
 #include <cairn/base/time.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/security/delegation_tokens.hpp>
-#include <cairn/security/sasl.hpp>
-#include <cairn/security/tls_settings.hpp>
+#include <cairn/security/own_login.hpp>
 
 namespace cairn::security {
 
@@ -38,6 +39,11 @@ struct LoginRules {
   /// they get in before the metadata that holds the users is known.
   std::map<Mechanism, ScramUsers> scram_users;
   TokenKeys token_keys;
+  std::optional<OAuthRules> oauth;
+  std::optional<KerberosRules> kerberos;
+  /// Begins an exchange of those two, at this time. They need what a provider or the system has, so
+  /// the node that reads the rules sets these.
+  std::map<Mechanism, std::function<std::unique_ptr<SaslServer>(WallTime)>> servers;
   std::map<Mechanism, Duration> longest_session;  // connections.max.reauth.ms; none: without end
   Duration refusal_delay{};                       // connection.failed.authentication.delay.ms
   std::size_t max_request_bytes = 0;              // sasl.server.max.receive.size
@@ -55,7 +61,7 @@ std::expected<TlsSettings, std::string> read_listener_tls(const config::ServerCo
 
 enum class Towards : std::uint8_t { brokers, controllers };
 /// How this node says who it is; none: the listener asks for no login.
-std::expected<std::optional<Credentials>, std::string> read_own_login(
+std::expected<std::optional<OwnLogin>, std::string> read_own_login(
     const config::ServerConfig& server, Towards to);
 
 }  // namespace cairn::security

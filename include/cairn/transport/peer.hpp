@@ -3,7 +3,8 @@
 // ApiVersions, pipelines requests, matches replies by correlation id, and after a failure connects
 // again, later and later. Every call ends: with its reply, with REQUEST_TIMED_OUT, or with
 // NETWORK_EXCEPTION when the connection breaks (nothing is sent twice; whether to try again is the
-// caller's to know). Owner: whoever calls; stop() it before it dies.
+// caller's to know). A login that runs out is made anew on the same connection, while requests
+// wait. Owner: the caller; stop() it before it dies.
 #pragma once
 
 #include <cstdint>
@@ -136,6 +137,8 @@ class Peer {
   void note_dial(const Result<>& dialled);
   runtime::Task<> read_loop(std::shared_ptr<Link> link);
   runtime::Task<> write_loop(std::shared_ptr<Link> link);
+  runtime::Task<Result<Frame>> call_in_login(std::shared_ptr<Link> link, protocol::ApiKey key,
+                                             std::int16_t version, Bytes body);
   void break_link(std::shared_ptr<Link> link, Error error);
   std::int32_t next_correlation_id() { return next_correlation_id_++ & 0x7fffffff; }
 

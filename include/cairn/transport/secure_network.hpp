@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Network whose connections are ready to use once they are made: TLS is agreed upon and the login
 // done, as far as the node at the other end asks for them. All else is the network below. It
-// outlives the making of its connections. Owner: the client or node that connects.
+// outlives its connections. Owner: the client or node that connects.
 #pragma once
 
 #include <memory>
 #include <optional>
 
+#include <cairn/runtime/disk.hpp>
 #include <cairn/runtime/network.hpp>
-#include <cairn/security/sasl.hpp>
+#include <cairn/runtime/shard.hpp>
+#include <cairn/security/own_login.hpp>
 #include <cairn/security/tls.hpp>
 
 namespace cairn::transport {
@@ -16,13 +18,16 @@ namespace cairn::transport {
 /// How a client protects its connections and says who it is.
 struct ConnectionSecurity {
   std::shared_ptr<const security::TlsContext> tls = {};  // null: plain text
-  std::optional<security::Credentials> login = {};       // none: it does not log in
+  std::optional<security::OwnLogin> login = {};          // none: it does not log in
+  runtime::Disk* disk = nullptr;  // of the shard that connects; OAUTHBEARER and GSSAPI need it
 };
+
+class Logins;
 
 class SecureNetwork : public runtime::Network {
  public:
-  explicit SecureNetwork(runtime::Network& below, ConnectionSecurity security = {})
-      : below_(below), security_(std::move(security)) {}
+  SecureNetwork(runtime::Shard& shard, runtime::Network& below, ConnectionSecurity security = {});
+  ~SecureNetwork() override;
 
   /// Without any of that.
   runtime::Network& below() { return below_; }
@@ -46,6 +51,7 @@ class SecureNetwork : public runtime::Network {
 
   runtime::Network& below_;
   ConnectionSecurity security_;
+  std::unique_ptr<Logins> logins_;
 };
 
 }  // namespace cairn::transport

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// Both sides of SASL's GSSAPI (RFC 4752) without a security layer, as Kafka has it, by the system's
+// MIT Kerberos. The library is loaded when it is first needed, so nothing else depends on it; it
+// reads krb5.conf (KRB5_CONFIG) and keytabs by itself. From any thread; an exchange by one at a
+// time.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+
+#include <cairn/security/kerberos.hpp>
+#include <cairn/security/sasl.hpp>
+
+namespace cairn::transport {
+
+/// Else why no login could succeed: the library is missing, or the keytab lacks the principal.
+std::expected<void, std::string> check_kerberos(const security::KerberosRules& rules);
+/// Its steps read the keytab and note tickets in the replay cache; they ask no other host.
+std::unique_ptr<security::SaslServer> serve_kerberos(security::KerberosRules rules);
+
+/// Gets the ticket for the service at `host`, and may wait long for the KDC: not on a shard.
+std::expected<std::unique_ptr<security::SaslClient>, std::string> log_in_by_kerberos(
+    const security::KerberosLogin& login, const std::string& host);
+
+}  // namespace cairn::transport

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "signing_keys.hpp"
+
+#include <algorithm>
+
+#include <cairn/base/log.hpp>
+#include <cairn/base/text_encoding.hpp>
+
+namespace cairn::server {
+
+using runtime::Task;
+
+namespace {
+
+constexpr Duration between_looks_at_keys = std::chrono::milliseconds(250);
+constexpr Duration between_reads_of_a_file = std::chrono::seconds(3);
+/// Strangers may name any key: so often at most is the provider asked for their sake.
+constexpr Duration between_searches = std::chrono::seconds(5);
+constexpr Duration trusted_when_overdue = std::chrono::hours(1);
+
+}  // namespace
+
+Task<std::expected<void, std::string>> SigningKeys::load() {
+  const auto first = co_await read();
+  if (first || is_file()) co_return first;
+  note_failure(first.error());
+  co_return std::expected<void, std::string>{};
+}
+
+Task<> SigningKeys::watch() {
+  runtime::Clock& clock = seams_.shard.clock();
+  while (co_await clock.sleep_for(between_looks_at_keys)) {
+    const bool searches = one_is_missed_ && clock.now() >= asked_ + between_searches;
+    if (!searches && clock.now() < due_) continue;
+    const auto again = co_await read();
+    if (!again && !co_await runtime::cancelled()) note_failure(again.error());
+  }
+}
+
+Task<std::expected<void, std::string>> SigningKeys::read() {
+  const std::string& url = rules_.keys.url.text;
+  const auto unusable = [&url](std::string_view why) {
+    return std::unexpected(fmt::format("sasl.oauthbearer.jwks.endpoint.url {}: {}", url, why));
+  };
+  one_is_missed_ = false;
+  asked_ = seams_.shard.clock().now();
+  auto answer = co_await transport::ask_provider(seams_, rules_.keys, std::nullopt);
+  if (!answer) co_return unusable(answer.error());
+  if (answer->status != answer->ok) co_return unusable(fmt::format("HTTP {}", answer->status));
+  auto text = decode_text(answer->body);
+  if (!text) co_return unusable(text.error());
+  if (*text != text_ || keys_.load() == nullptr) {
+    auto keys = security::KeySet::parse(*text);
+    if (!keys) co_return unusable(keys.error());
+    const std::size_t count = keys->keys().size();
+    logging::log(count == 0 ? logging::Level::error : logging::Level::info,
+                 "{} keys that sign tokens from {}{}", count, url,
+                 count == 0 ? ": there is none of RSA from 2048 bits, ECDSA or Ed25519" : "");
+    keys_ = std::make_shared<const security::KeySet>(*std::move(keys));
+    text_ = *std::move(text);
+  }
+  due_ = asked_ + (is_file() ? std::min(rules_.refresh, between_reads_of_a_file) : rules_.refresh);
+  trusted_until_ = due_ + trusted_when_overdue;
+  pause_ = {};
+  trouble_.clear();
+  co_return std::expected<void, std::string>{};
+}
+
+void SigningKeys::note_failure(const std::string& why) {
+  const Instant now = seams_.shard.clock().now();
+  pause_ = std::min(std::max(2 * pause_, rules_.first_retry), rules_.longest_retry);
+  due_ = now + pause_;
+  if (now > trusted_until_) keys_ = std::shared_ptr<const security::KeySet>();
+  const std::string trouble =
+      fmt::format("{}; {}", why,
+                  keys_.load() != nullptr ? "the keys in use stay, for an hour"
+                                          : "no token gets in until then");
+  if (std::exchange(trouble_, trouble) != trouble) {
+    logging::error("the keys that sign tokens will be asked for again: {}", trouble);
+  }
+}
+
+std::expected<security::Bearer, std::string> SigningKeys::verify(std::string_view token,
+                                                                 WallTime now) {
+  const auto keys = keys_.load();
+  if (keys == nullptr) return std::unexpected("there are no keys from " + rules_.keys.url.text);
+  auto bearer = security::verify_token(token, *keys, rules_.tokens, now);
+  if (bearer) return *std::move(bearer);
+  if (bearer.error().lacks_key) one_is_missed_ = true;
+  return std::unexpected(std::move(bearer.error().why));
+}
+
+}  // namespace cairn::server

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "logins.hpp"
+
+#include <fmt/format.h>
+
+#include <cairn/base/assert.hpp>
+#include <cairn/transport/kerberos.hpp>
+#include <cairn/transport/lasting_text.hpp>
+
+namespace cairn::transport {
+
+using runtime::Task;
+
+namespace {
+
+/// Of a session. Later than a token is renewed, so that the new login has a new one.
+constexpr double logs_in_again_after = 0.85;
+
+}  // namespace
+
+Task<Result<Instant>> Logins::log_in_at(std::string host, ConnectionSecurity security,
+                                        LoginCall call) {
+  CO_TRY(const auto client, co_await begin(host, security));
+  const Instant began = shard_.clock().now();
+  const auto holds = co_await log_in(std::move(call), mechanism_of(*security.login), *client);
+  if (!holds) {
+    // The provider may have taken its key back: the next attempt asks for another token.
+    if (holds.error().code == ErrorCode::sasl_authentication_failed) held_.reset();
+    co_return std::unexpected(holds.error());
+  }
+  if (!*holds) co_return Instant::max();
+  co_return began + std::chrono::duration_cast<Duration>(**holds * logs_in_again_after);
+}
+
+Task<Logins::Begun> Logins::begin(const std::string& host, const ConnectionSecurity& security) {
+  if (const auto* credentials = std::get_if<security::Credentials>(&*security.login)) {
+    co_return security::log_in_as(*credentials, security::random_nonce());
+  }
+  ASSERT(security.disk != nullptr, "a login by token or ticket comes with a disk");
+  if (const auto* oauth = std::get_if<security::OAuthLogin>(&*security.login)) {
+    CO_TRY(security::Secret token, co_await token_for(*oauth, *security.disk));
+    co_return security::log_in_by_token(std::move(token), oauth->extensions);
+  }
+  std::expected<std::unique_ptr<security::SaslClient>, std::string> client;
+  const auto& kerberos = std::get<security::KerberosLogin>(*security.login);
+  co_await security.disk->compute([&] { client = log_in_by_kerberos(kerberos, host); });
+  if (!client) co_return fail(ErrorCode::sasl_authentication_failed, lasting_text(client.error()));
+  co_return *std::move(client);
+}
+
+Task<Result<security::Secret>> Logins::token_for(const security::OAuthLogin& login,
+                                                 runtime::Disk& disk) {
+  const auto turn = co_await asking_.begin();
+  const WallTime now = shard_.clock().wall();
+  if (held_ && now < held_->renewal) co_return held_->token;
+  auto issued = co_await new_token(login, disk);
+  if (!issued) {
+    if (held_ && shard_.clock().wall() < held_->ends) co_return held_->token;
+    co_return std::unexpected(issued.error());
+  }
+  // A file is read each time: what writes it knows when there is a new token.
+  if (issued->ends && login.tokens.url.scheme != security::Url::Scheme::file) {
+    const auto kept = (*issued->ends - now) * login.renewed_after;
+    held_ = {issued->token, now + std::chrono::duration_cast<std::chrono::milliseconds>(kept),
+             *issued->ends};
+  }
+  co_return std::move(issued->token);
+}
+
+Task<Result<security::IssuedToken>> Logins::new_token(const security::OAuthLogin& login,
+                                                      runtime::Disk& disk) {
+  const security::Url& url = login.tokens.url;
+  const bool is_file = url.scheme == security::Url::Scheme::file;
+  const auto none = [&url](bool for_now, std::string_view why) {
+    return fail(for_now ? ErrorCode::network_exception : ErrorCode::sasl_authentication_failed,
+                lasting_text(fmt::format("no token from {}: {}", url.text, why)));
+  };
+  const ProviderSeams seams{shard_, plain_, disk};
+  const auto answer = co_await ask_provider(seams, login.tokens, token_request(login));
+  if (!answer) co_return none(!is_file, answer.error());
+  auto issued = is_file ? security::token_in_file(answer->body)
+                        : security::token_in_answer(answer->body, shard_.clock().wall());
+  if (issued && answer->status == ProviderAnswer::ok) co_return *std::move(issued);
+  if (is_file) co_return none(false, issued.error());
+  constexpr unsigned too_many_requests = 429, first_of_servers = 500;
+  co_return none(
+      answer->status == too_many_requests || answer->status >= first_of_servers,
+      fmt::format("HTTP {}, {}", answer->status, issued ? "no success" : issued.error()));
+}
+
+}  // namespace cairn::transport
