@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <string>
+
 #include <cairn/base/log_level.hpp>
 
 namespace cairn::logging {
@@ -10,6 +13,9 @@ struct {
   void* context = nullptr;
   int lowest = static_cast<int>(Level::info);  // threads read it while it changes
 } target;
+
+/// Clients choose their names: with these they could write lines of their own, or steer a terminal.
+bool is_control(unsigned char c) { return c < ' ' || c == 0x7f; }
 
 }  // namespace
 
@@ -27,7 +33,13 @@ void set_lowest_level(Level lowest) {
 bool enabled(Level level) { return target.sink != nullptr && level >= lowest_level(); }
 
 void write(Level level, std::string_view line) {
-  if (enabled(level)) target.sink(target.context, level, line);
+  if (!enabled(level)) return;
+  if (std::ranges::none_of(line, is_control)) return target.sink(target.context, level, line);
+  std::string plain;
+  for (const char c : line) {
+    plain += is_control(c) ? fmt::format("\\x{:02x}", static_cast<int>(c)) : std::string(1, c);
+  }
+  target.sink(target.context, level, plain);
 }
 
 }  // namespace cairn::logging
