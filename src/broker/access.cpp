@@ -3,7 +3,7 @@
 
 #include <initializer_list>
 
-#include <cairn/base/log.hpp>
+#include "audit.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -29,11 +29,12 @@ bool Access::is_limited() const {
 
 bool Access::may(AclOperation operation, AclResource type, std::string_view name) const {
   const auto verdict = metadata::judge(config_.authorizer, *image_, asker(), operation, type, name);
-  if (!verdict.allowed) {
-    logging::info("denied client_id={}: {}", caller().client_id,
-                  metadata::explain(verdict, asker(), operation, type, name));
-  }
-  return verdict.allowed;
+  if (verdict.allowed) return true;
+  const std::string sentence = metadata::explain(verdict, asker(), operation, type, name);
+  const std::string key = std::to_string(std::hash<std::string>()(sentence));  // names may be long
+  const auto count = told_ != nullptr ? told_->to_log(key, cluster_denied, now_) : 1;
+  if (count) tell_denial(context_, {operation, type, name, sentence, *count});
+  return false;
 }
 
 bool Access::might(AclOperation operation, AclResource type, std::string_view name) const {

@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include <cairn/broker/refusals.hpp>
 #include <cairn/broker/request_context.hpp>
 #include <cairn/metadata/authorizer.hpp>
 
@@ -23,6 +24,11 @@ class Access {
          const RequestContext& context, DecidedBy by)
       : config_(config), image_(std::move(image)), context_(context), by_(by) {}
 
+  /// Clients ask again and again: with this a denial gets a line now and then, not each time.
+  void count_denials_in(Refusals& told, Instant now) {
+    told_ = &told;
+    now_ = now;
+  }
   /// False: it may do everything.
   bool is_limited() const;
 
@@ -60,6 +66,8 @@ class Access {
   std::shared_ptr<const metadata::Image> image_;
   const RequestContext& context_;
   DecidedBy by_;
+  Refusals* told_ = nullptr;
+  Instant now_{};
 };
 
 }  // namespace cairn::broker

@@ -103,8 +103,7 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
 runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
   using enum Login::Step::Then;
   if (!step.why.empty()) {
-    logging::warn("closing connection client={} listener={}: {}", to_string(peer_),
-                  service_->listener_name(), step.why);
+    tell_refused_login(context_of({}).caller, step.why);
     service_->count_login(false);
   }
   if (step.then == answer) {

@@ -15,6 +15,7 @@
 #include <cairn/protocol/messages/produce.hpp>
 #include <cairn/transport/session.hpp>
 
+#include "audit.hpp"
 #include "client_account.hpp"
 #include "parts.hpp"
 #include "permits.hpp"
@@ -154,6 +155,7 @@ runtime::Task<typename Request::Response> answer_caller(Broker& broker,
   if constexpr (PermittedByBroker<Request>) {
     if (broker.config.authorizer.enabled) {
       Access access(broker.config, broker.image(), context, DecidedBy::broker);
+      access.count_denials_in(broker.refusals, broker.now());
       if (access.is_limited()) {
         return answer_permitted(broker, std::move(access), context, std::move(request));
       }
@@ -200,11 +202,16 @@ runtime::Task<Result<Served>> serve(Broker& broker, const RequestContext& contex
     }
     detail::bound(request, account);
   }
+  Acts acts;
+  if constexpr (Administrative<Request>) {
+    if (tells_of_acts(broker.config, context.caller)) acts = acts_to_tell(request);
+  }
   typename Request::Response response = co_await answer_caller(broker, context, std::move(request));
   Served served;
   if (wanted || detail::failed(response)) {
     served = detail::encode(response, context.version, context.correlation_id);
   }
+  if constexpr (Administrative<Request>) tell_acts(context, std::move(acts), served.errors);
   served.from_follower = from_follower;
   settle(broker, context, counts, response, served);
   if (!wanted && served.frame) {

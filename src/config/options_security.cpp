@@ -14,6 +14,8 @@ std::span<const Option> security() {
        "", "Whether what no ACL names is allowed."},
       {"authorizer.class.name", Type::string, "", any, read_only, listed, honoured, "",
        "Authorizer that decides what a principal may do; empty means that everything is allowed."},
+      {"cairn.audit.log", Type::string, "", any, read_only, internal, honoured, "",
+       "File that gets refusals and administrative acts as JSON lines; - is standard output."},
       {"connection.failed.authentication.delay.ms", Type::int32, "100", at_least(0), read_only,
        listed, honoured, "", "Wait before a connection that failed to authenticate is closed."},
       {"connections.max.reauth.ms", Type::int64, "0", any, read_only, listed, honoured, "",

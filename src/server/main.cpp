@@ -163,6 +163,13 @@ void tell_harnesses(BrokerId id) {
 }
 
 runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
+  if (const std::string file = config::value_of(config, "cairn.audit.log").value_or("");
+      !file.empty()) {
+    if (const auto kept = runtime::asio::audit_to(file); !kept) {
+      complain(fmt::format("cairn.audit.log {} cannot be written: {}", file, kept.error()));
+      co_return 1;
+    }
+  }
   machine.data.network.configure(socket_options(config));
   machine.start_data(config.data_shards);
   const bool broker = config.broker_role;

@@ -11,6 +11,7 @@
 // spawn() in its shard().tasks().
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -180,5 +181,7 @@ void run_until_done(const std::function<Task<>(Shard&)>& make);
 
 /// Sends log lines to standard error, through spdlog. "[time] [level] line".
 void log_to_stderr(logging::Level lowest);
+/// Adds the lines of the audit log to a file, or to standard output for "-". Else why it cannot.
+std::expected<void, std::string> audit_to(const std::string& file);
 
 }  // namespace cairn::runtime::asio

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "audit.hpp"
+
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include <cairn/base/audit.hpp>
+#include <cairn/base/log.hpp>
+#include <cairn/protocol/api_table.hpp>
+
+namespace cairn::broker {
+
+using namespace protocol;
+
+namespace {
+
+// A request may be as large as 100 MiB; its line may not.
+constexpr std::size_t longest_told = 1'000, most_acts_audited = 1'000, most_acts_logged = 10;
+
+std::string_view shortened(std::string_view text) { return text.substr(0, longest_told); }
+
+std::vector<audit::Field> fields_of(const Caller& caller) {
+  return {{"host", caller.host}, {"listener", caller.listener}};
+}
+
+std::vector<audit::Field> fields_of(const RequestContext& context) {
+  std::vector<audit::Field> fields = fields_of(context.caller);
+  fields.push_back({"principal", context.caller.principal});
+  fields.push_back({"client_id", shortened(context.caller.client_id)});
+  fields.push_back({"api", api_entry(context.api_key).name});
+  return fields;
+}
+
+template <class Range, class Describe>
+Acts act_for_each(const Range& range, Describe describe) {
+  Acts acts;
+  for (const auto& one : range) acts.push_back(std::invoke(describe, one));
+  return acts;
+}
+
+std::string_view type_of_resource(std::int8_t type) {
+  switch (config::ResourceType(type)) {
+    case config::ResourceType::topic:
+      return "topic";
+    case config::ResourceType::broker:
+      return "broker";
+    case config::ResourceType::broker_logger:
+      return "logger";
+    case config::ResourceType::group:
+      return "group";
+    default:
+      return "resource";
+  }
+}
+
+template <class Request>
+Acts acts_on_configs(const Request& request) {
+  return act_for_each(request.resources, [](const auto& resource) {
+    const Acts keys = act_for_each(resource.configs, [](const auto& one) { return one.name; });
+    return fmt::format("{} {}: {}", type_of_resource(resource.resource_type),
+                       resource.resource_name, fmt::join(keys, ", "));
+  });
+}
+
+std::string act_on_rule(const CreateAclsRequest::AclCreation& rule) {
+  using metadata::AclPermission;
+  const auto permission = AclPermission(rule.permission_type);
+  const bool is_prefix =
+      metadata::AclPattern(rule.resource_pattern_type) == metadata::AclPattern::prefixed;
+  return fmt::format("{} {} of {} from {} on {}{}:{}",
+                     permission == AclPermission::allow  ? "ALLOW"
+                     : permission == AclPermission::deny ? "DENY"
+                                                         : "ANY",
+                     to_string(AclOperation(rule.operation)), rule.principal, rule.host,
+                     is_prefix ? "the prefix " : "", to_string(AclResource(rule.resource_type)),
+                     rule.resource_name);
+}
+
+}  // namespace
+
+void tell_denial(const RequestContext& context, const Denial& denial) {
+  logging::info("denied client_id={} count={}: {}", shortened(context.caller.client_id),
+                denial.count, shortened(denial.sentence));
+  if (!audit::is_kept()) return;
+  std::vector<audit::Field> fields = fields_of(context);
+  fields.push_back({"operation", to_string(denial.operation)});
+  fields.push_back({"resource", to_string(denial.type)});
+  fields.push_back({"name", shortened(denial.name)});
+  fields.push_back({"reason", shortened(denial.sentence)});
+  fields.push_back({"count", denial.count});
+  audit::write("denied", fields);
+}
+
+void tell_refused_login(const Caller& caller, std::string_view why) {
+  logging::warn("closing connection client={} listener={}: {}",
+                to_string(runtime::Endpoint{caller.host, caller.port}), caller.listener,
+                shortened(why));
+  std::vector<audit::Field> fields = fields_of(caller);
+  fields.push_back({"reason", shortened(why)});
+  audit::write("login_refused", fields);
+}
+
+bool tells_of_acts(const config::ServerConfig& config, const Caller& caller) {
+  return !caller.forwarded && (config.authorizer.enabled || audit::is_kept());
+}
+
+void tell_acts(const RequestContext& context, Acts acts, std::span<const ErrorCode> errors) {
+  if (acts.empty()) return;
+  const auto count = static_cast<std::int64_t>(acts.size());
+  acts.resize(std::min(acts.size(), most_acts_audited));
+  for (std::string& act : acts) act.resize(shortened(act).size());
+  std::set<ErrorCode> codes(errors.begin(), errors.end());
+  codes.erase(ErrorCode::none);
+  Acts names = act_for_each(codes, [](ErrorCode code) { return std::string(to_string(code)); });
+  logging::info("{} by {} from {} count={} errors={}: {}", api_entry(context.api_key).name,
+                context.caller.principal, context.caller.host, count,
+                names.empty() ? "none" : fmt::format("{}", fmt::join(names, ",")),
+                fmt::join(std::span(acts).first(std::min(acts.size(), most_acts_logged)), "; "));
+  std::vector<audit::Field> fields = fields_of(context);
+  fields.push_back({"acts", std::move(acts)});
+  fields.push_back({"count", count});
+  fields.push_back({"errors", std::move(names)});
+  audit::write("administration", fields);
+}
+
+Acts acts_of(const CreateTopicsRequest& request) {
+  return act_for_each(request.topics, &CreateTopicsRequest::CreatableTopic::name);
+}
+Acts acts_of(const DeleteTopicsRequest& request) {
+  if (request.topics.empty()) return request.topic_names;
+  return act_for_each(request.topics, [](const auto& topic) {
+    return topic.topic_id.is_zero() ? topic.name.value_or("") : "id " + topic.topic_id.text();
+  });
+}
+Acts acts_of(const CreatePartitionsRequest& request) {
+  return act_for_each(request.topics, [](const auto& topic) {
+    return fmt::format("{} to {} partitions", topic.name, topic.count);
+  });
+}
+Acts acts_of(const DeleteRecordsRequest& request) {
+  Acts acts;
+  for (const auto& topic : request.topics) {
+    for (const auto& one : topic.partitions) {
+      acts.push_back(
+          fmt::format("{:.250}-{} below {}", topic.name, one.partition_index, one.offset));
+    }
+  }
+  return acts;
+}
+Acts acts_of(const AlterConfigsRequest& request) { return acts_on_configs(request); }
+Acts acts_of(const IncrementalAlterConfigsRequest& request) { return acts_on_configs(request); }
+
+Acts acts_of(const CreateAclsRequest& request) {
+  return act_for_each(request.creations, act_on_rule);
+}
+Acts acts_of(const DeleteAclsRequest& request) {
+  return act_for_each(request.filters, [](const auto& filter) {
+    return act_on_rule({.resource_type = filter.resource_type_filter,
+                        .resource_name = filter.resource_name_filter.value_or("(any)"),
+                        .resource_pattern_type = filter.pattern_type_filter,
+                        .principal = filter.principal_filter.value_or("(any)"),
+                        .host = filter.host_filter.value_or("(any)"),
+                        .operation = filter.operation,
+                        .permission_type = filter.permission_type});
+  });
+}
+Acts acts_of(const AlterUserScramCredentialsRequest& request) {
+  Acts acts = act_for_each(request.deletions, [](const auto& one) { return "remove " + one.name; });
+  for (const auto& one : request.upsertions) acts.push_back("set " + one.name);
+  return acts;
+}
+Acts acts_of(const AlterClientQuotasRequest& request) {
+  return act_for_each(request.entries, [](const auto& entry) {
+    const Acts whose = act_for_each(entry.entity, [](const auto& part) {
+      return part.entity_type + " " + part.entity_name.value_or("(default)");
+    });
+    const Acts what = act_for_each(entry.ops, [](const auto& one) {
+      return one.remove ? "no " + one.key : fmt::format("{}={}", one.key, one.value);
+    });
+    return fmt::format("{}: {}", fmt::join(whose, ", "), fmt::join(what, ", "));
+  });
+}
+
+Acts acts_of(const CreateDelegationTokenRequest& request) {
+  const std::string owner = request.owner_principal_name.value_or("");
+  return {owner.empty() ? "a token of its own" : "a token of " + owner};
+}
+// They name the token by its secret.
+Acts acts_of(const RenewDelegationTokenRequest&) { return {"a token"}; }
+Acts acts_of(const ExpireDelegationTokenRequest&) { return {"a token"}; }
+
+Acts acts_of(const DeleteGroupsRequest& request) { return request.groups_names; }
+Acts acts_of(const OffsetDeleteRequest& request) {
+  return act_for_each(request.topics, [&](const auto& topic) {
+    return fmt::format("group {:.250}: {}", request.group_id, topic.name);
+  });
+}
+
+Acts acts_of(const ElectLeadersRequest& request) {
+  const std::string kind = request.election_type == 0 ? "preferred" : "unclean";
+  if (!request.topic_partitions) return {kind + ": all partitions"};
+  return act_for_each(*request.topic_partitions, [&](const auto& topic) {
+    return fmt::format("{}: {} {}", kind, topic.topic, topic.partitions);
+  });
+}
+Acts acts_of(const AlterPartitionReassignmentsRequest& request) {
+  Acts acts;
+  for (const auto& topic : request.topics) {
+    for (const auto& one : topic.partitions) {
+      acts.push_back(fmt::format("{:.250}-{} {}", topic.name, one.partition_index,
+                                 one.replicas ? fmt::format("to {}", *one.replicas) : "cancelled"));
+    }
+  }
+  return acts;
+}
+Acts acts_of(const AlterReplicaLogDirsRequest& request) {
+  Acts acts;
+  for (const auto& directory : request.dirs) {
+    for (const auto& topic : directory.topics) {
+      acts.push_back(fmt::format("{} {} to {:.250}", topic.name, topic.partitions, directory.path));
+    }
+  }
+  return acts;
+}
+Acts acts_of(const UpdateFeaturesRequest& request) {
+  return act_for_each(request.feature_updates, [](const auto& one) {
+    return fmt::format("{}={}", one.feature, one.max_version_level);
+  });
+}
+
+Acts acts_of(const UnregisterBrokerRequest& request) {
+  return {fmt::format("broker {}", request.broker_id)};
+}
+Acts acts_of(const UnregisterControllerRequest& request) {
+  return {fmt::format("controller {}", request.controller_id)};
+}
+Acts acts_of(const AddRaftVoterRequest& request) {
+  return {fmt::format("controller {}", request.voter_id)};
+}
+Acts acts_of(const RemoveRaftVoterRequest& request) {
+  return {fmt::format("controller {}", request.voter_id)};
+}
+
+}  // namespace cairn::broker
