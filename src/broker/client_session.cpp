@@ -110,6 +110,7 @@ runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
     if (login_->is_done()) {
       principal_ = login_->principal();
       service_->count_login(true);
+      if (tell_of_login_) std::exchange(tell_of_login_, nullptr)();
     }
     co_return Reply{.frame = std::move(step.frame), .close = false};
   }

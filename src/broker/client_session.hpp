@@ -34,6 +34,10 @@ class ClientSession : public transport::Session {
   std::size_t max_request_bytes() const override {
     return login_ ? login_->max_request_bytes() : SIZE_MAX;
   }
+  void after_login(const std::function<void()>& done) override {
+    if (!login_) return done();
+    tell_of_login_ = done;
+  }
   bool is_overdue(Instant now) const override { return login_ && login_->is_overdue(now); }
   std::size_t memory_for(BytesView begun, std::size_t size) const override;
   bool may_overlap(const transport::Frame& request) const override;
@@ -56,7 +60,8 @@ class ClientSession : public transport::Session {
   runtime::Endpoint peer_;
   ClientSoftware software_;
   std::string principal_ = "User:ANONYMOUS";
-  std::optional<Login> login_;  // none: the listener asks for none
+  std::optional<Login> login_;           // none: the listener asks for none
+  std::function<void()> tell_of_login_;  // empty after the first
   KeptOverShards kept_;
   ClientAccount account_;
   Instant answered_{};  // the latest request

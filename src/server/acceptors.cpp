@@ -58,6 +58,8 @@ transport::AcceptorLimits limits_of(const config::ServerConfig& config,
   }
   limits.connection.max_request_bytes = static_cast<std::size_t>(socket.request_max_bytes);
   limits.connection.max_idle = socket.connections_max_idle;
+  const auto before_login = config::value_of(config, "cairn.max.connections.before.login.per.ip");
+  limits.connection.max_before_login = std::stoul(before_login.value_or("1"));
   return limits;
 }
 

@@ -65,6 +65,7 @@ class WatchedSession : public transport::Session {
 
   void introduce(std::string principal) override { inner_->introduce(std::move(principal)); }
   std::size_t max_request_bytes() const override { return inner_->max_request_bytes(); }
+  void after_login(const std::function<void()>& done) override { inner_->after_login(done); }
   bool is_overdue(Instant now) const override { return inner_->is_overdue(now); }
   std::size_t memory_for(BytesView begun, std::size_t size) const override {
     return inner_->memory_for(begun, size);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include <cairn/base/log.hpp>
 #include <cairn/transport/connection_host.hpp>
 #include <cairn/transport/tls_stream.hpp>
@@ -11,6 +13,7 @@ namespace {
 
 constexpr Duration sweep_interval = std::chrono::seconds(1);
 constexpr Duration longest_handshake = std::chrono::seconds(10);
+constexpr Duration between_complaints = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -22,6 +25,39 @@ struct ConnectionHost::Entering : runtime::Hook<InHost> {
   Instant since;
 };
 
+/// Counts a connection until it has logged in. It lives in the frame of its task.
+class ConnectionHost::Stranger {
+ public:
+  Stranger(ConnectionHost& host, const std::string& address)
+      : all_(host.strangers_), own_(all_.try_emplace(address).first) {
+    ++own_->second;
+  }
+  Stranger(const Stranger&) = delete;
+  Stranger& operator=(const Stranger&) = delete;
+  ~Stranger() {
+    if (--own_->second == 0) all_.erase(own_);
+  }
+
+ private:
+  std::map<std::string, std::size_t>& all_;
+  std::map<std::string, std::size_t>::iterator own_;
+};
+
+/// Without this bound a host that cannot log in could take all descriptors from those that can.
+bool ConnectionHost::has_room_for(const std::string& address) {
+  const auto found = strangers_.find(address);
+  const std::size_t shards = std::max<std::size_t>(all_.size(), 1);  // they get connections in turn
+  if (found == strangers_.end() || found->second * shards < limits_.max_before_login) return true;
+  if (const Instant now = shard_.clock().now(); now >= next_complaint_) {
+    next_complaint_ = now + between_complaints;
+    logging::warn(
+        "refused connections latest={}: as many of the address have not logged in yet as "
+        "cairn.max.connections.before.login.per.ip allows",
+        address);
+  }
+  return false;
+}
+
 void ConnectionHost::take(ArrivingConnection connection) {
   runtime::post(shard_, [this, connection = std::move(connection)]() mutable {
     if (!std::exchange(sweeping_, true)) tasks_.spawn(sweep());
@@ -32,12 +68,15 @@ void ConnectionHost::take(ArrivingConnection connection) {
 Task<> ConnectionHost::serve(ArrivingConnection arriving) {
   auto stream = TlsStream::arrived(network_, std::move(arriving.stream));
   const bool is_new = arriving.session == nullptr;
+  if (is_new && !has_room_for(stream->peer().host)) co_return arriving.on_end();
   auto session = is_new ? service_.open_session(stream->peer())
                         : service_.take_over(std::move(arriving.session));
-  if (is_new && tls_ != nullptr) stream = co_await enter(std::move(stream), *session);
-  if (stream == nullptr) {
-    arriving.on_end();
-    co_return;
+  std::optional<Stranger> stranger;
+  if (is_new) {
+    stranger.emplace(*this, stream->peer().host);
+    if (tls_ != nullptr) stream = co_await enter(std::move(stream), *session);
+    if (stream == nullptr) co_return arriving.on_end();
+    session->after_login([&stranger] { stranger.reset(); });  // it moves to no other shard before
   }
   Connection connection(shard_, tasks_, std::move(stream), std::move(session), memory_, limits_);
   connection.put(std::exchange(arriving.begun, {}));

@@ -28,6 +28,7 @@ struct ConnectionLimits {
   std::size_t max_requests_in_flight = 64;
   std::size_t max_pipelined_bytes = 8 * 1024 * 1024;  // a single larger request is let through
   Duration max_idle = std::chrono::minutes(10);       // connections.max.idle.ms; negative: no end
+  std::size_t max_before_login = SIZE_MAX;  // of one address, over all shards of the listener
 };
 
 /// A connection on its way to a shard.

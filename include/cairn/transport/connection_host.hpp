@@ -5,7 +5,9 @@
 // the others; it outlives the Acceptor.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include <cairn/runtime/shard.hpp>
@@ -44,10 +46,12 @@ class ConnectionHost {
 
  private:
   struct Entering;
+  class Stranger;
 
   runtime::Task<> serve(ArrivingConnection connection);
   runtime::Task<std::unique_ptr<runtime::Stream>> enter(std::unique_ptr<runtime::Stream> plain,
                                                         Session& session);
+  bool has_room_for(const std::string& address);
   runtime::Task<> sweep();
 
   runtime::Shard& shard_;
@@ -59,6 +63,8 @@ class ConnectionHost {
   std::shared_ptr<const security::TlsContext> tls_;
   runtime::List<Entering, runtime::Hook<InHost>> entering_;
   runtime::List<Connection, runtime::Hook<InHost>> open_;
+  std::map<std::string, std::size_t> strangers_;  // connections that have not logged in, by address
+  Instant next_complaint_{};
   bool draining_ = false;
   bool sweeping_ = false;
   runtime::TaskGroup tasks_;

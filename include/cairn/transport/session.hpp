@@ -5,6 +5,7 @@
 // come. Owner: the Connection owns its Session; the Service outlives all of them.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -42,6 +43,8 @@ class Session {
   virtual void introduce([[maybe_unused]] std::string principal) {}
   /// A larger request ends the connection: a peer that has not logged in may send little.
   virtual std::size_t max_request_bytes() const { return SIZE_MAX; }
+  /// Calls `done` once the peer has logged in: at once where no login is asked for.
+  virtual void after_login(const std::function<void()>& done) { done(); }
   /// Whether the peer has taken too long to log in.
   virtual bool is_overdue([[maybe_unused]] Instant now) const { return false; }
 
