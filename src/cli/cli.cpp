@@ -143,11 +143,15 @@ bool is_controller(const transport::Peer& peer) {
 /// What --command-config says holds for all that the command connects to.
 runtime::Task<int> run_protected(Session& session, Globals& globals, Command command) {
   const std::string& file = globals.client_properties;
-  if (!file.empty()) {
-    auto properties = co_await kafka::load_properties(session, file, {});
+  if (!file.empty() || !globals.more_properties.empty()) {
+    kafka::Properties over = kafka::read_properties(globals.more_properties);
+    auto properties = co_await kafka::load_properties(session, file, std::move(over));
     if (!properties) co_return refuse(fmt::format("--command-config: {}", properties.error()));
     auto security = co_await kafka::load_security(session, *std::move(properties));
-    if (!security) co_return refuse(fmt::format("--command-config {}: {}", file, security.error()));
+    if (!security) {
+      const std::string from = file.empty() ? "--command-property" : "--command-config " + file;
+      co_return refuse(fmt::format("{}: {}", from, security.error()));
+    }
     globals.security = *std::move(security);
   }
   co_return co_await command(session);
@@ -221,6 +225,9 @@ void declare(CLI::App& app, Program& program) {
   app.add_option("--command-config", globals.client_properties,
                  "A file of Kafka's client properties: security.protocol, ssl.*, sasl.*; also "
                  "CAIRN_COMMAND_CONFIG");
+  app.add_option("-X,--command-property", globals.more_properties,
+                 "One of those properties, key=value; it counts before the file's")
+      ->check(key_value);
   app.add_option("--timeout", globals.timeout_seconds, "Seconds to try for, at most")
       ->check(positive)
       ->capture_default_str();

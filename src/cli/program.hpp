@@ -15,7 +15,8 @@ namespace cairn::cli {
 struct Globals {
   std::string bootstrap = "127.0.0.1:9092";
   std::string client_properties;  // a file that says how to connect; empty: plain text, no login
-  transport::ConnectionSecurity security;  // what it says
+  std::vector<std::string> more_properties;  // key=value, over those of the file
+  transport::ConnectionSecurity security;    // what they say
   bool json = false;
   bool verbose = false;
   double timeout_seconds = 15;
