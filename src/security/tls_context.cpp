@@ -39,7 +39,11 @@ Checked choose_versions(SSL_CTX* context, const std::vector<std::string>& names)
 
 /// Java and IANA have one name for a suite, OpenSSL another for those before TLS 1.3.
 Checked choose_suites(SSL_CTX* context, const std::vector<std::string>& names) {
-  if (names.empty()) return {};
+  if (names.empty()) {  // OpenSSL's own, but the cheapest first
+    SSL_CTX_set_ciphersuites(
+        context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+    return {};
+  }
   std::string newer;
   std::string older;
   const auto add = [](std::string& list, std::string_view name) {
@@ -113,6 +117,7 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
       context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(context, 1);
   SSL_CTX_set_dh_auto(context, 1);
   constexpr std::string_view session_context = "cairn";
   SSL_CTX_set_session_id_context(context,

@@ -101,7 +101,7 @@ struct TlsEngine::Session : Channel {
 
   std::size_t give(MutableBytes into) override {
     const std::size_t size = std::min(into.size(), engine.end_ - engine.begin_);
-    std::copy_n(engine.input_.data() + engine.begin_, size, into.data());
+    std::copy_n(engine.input_.get() + engine.begin_, size, into.data());
     engine.begin_ += size;
     return size;
   }
@@ -168,8 +168,13 @@ std::optional<CertificateFacts> TlsEngine::peer_certificate() const {
 
 MutableBytes TlsEngine::space(std::size_t size) {
   if (begin_ == end_) begin_ = end_ = 0;
-  if (input_.size() < end_ + size) input_.resize(end_ + size);
-  return MutableBytes(input_).subspan(end_);
+  if (input_size_ < end_ + size) {
+    input_size_ = end_ + size;
+    auto larger = std::make_unique_for_overwrite<std::byte[]>(input_size_);
+    std::copy_n(input_.get(), end_, larger.get());
+    input_ = std::move(larger);
+  }
+  return {input_.get() + end_, input_size_ - end_};
 }
 
 void TlsEngine::filled(std::size_t size) { end_ += size; }
@@ -178,20 +183,20 @@ bool TlsEngine::has_input() const { return begin_ != end_ || SSL_pending(session
 
 void TlsEngine::release() {
   ASSERT(begin_ == end_, "what has arrived is read before its memory goes");
-  input_ = {};
-  begin_ = end_ = 0;
+  input_.reset();
+  input_size_ = begin_ = end_ = 0;
 }
 
 Result<std::optional<std::size_t>> TlsEngine::read(MutableBytes into) {
   SSL* ssl = session_->ssl.get();
   std::size_t total = 0;
+  ERR_clear_error();
   while (total < into.size()) {  // a call gives a record at most
-    ERR_clear_error();
     std::size_t size = 0;
     const int done = SSL_read_ex(ssl, into.data() + total, into.size() - total, &size);
     total += size;
     if (done == 1) continue;
-    if (total > 0) break;
+    if (total > 0) break;  // what has ended it comes again at the next call
     switch (SSL_get_error(ssl, done)) {
       case SSL_ERROR_WANT_READ:
         return std::nullopt;

@@ -12,8 +12,9 @@ using security::TlsEngine;
 
 namespace {
 
-constexpr std::size_t record_size = 16 * 1024;         // the largest of TLS
-constexpr std::size_t least_read = record_size + 512;  // with what goes around it
+constexpr std::size_t record_size = 16 * 1024;  // the largest of TLS
+constexpr std::size_t around_record = 512;
+constexpr std::size_t least_read = record_size + around_record;
 constexpr std::size_t most_read = 128 * 1024;
 constexpr std::size_t output_at_once = 256 * 1024;
 
@@ -141,8 +142,12 @@ Task<Result<>> TlsStream::wait_readable() {
 }
 
 Task<Result<>> TlsStream::write(std::span<const BytesView> parts) {
+  std::size_t size = 0;
+  for (const BytesView part : parts) size += part.size();
+  size = std::min(size, output_at_once + record_size);
   Place place;
   while (place.part < parts.size()) {
+    engine_->expect_output(size + (size / record_size + 1) * around_record);
     CO_TRY(encrypt_some(*engine_, parts, place));
     CO_TRY(co_await send_output());
   }

@@ -80,6 +80,8 @@ class TlsEngine {
   Result<std::optional<std::size_t>> read(MutableBytes into);
   /// Adds the text to what take_output() has.
   Result<> write(BytesView text);
+  /// So much output is to come before it is taken.
+  void expect_output(std::size_t size) { output_.reserve(size); }
   /// Says that nothing more comes.
   void end();
   /// What is to be sent, and was not taken yet.
@@ -93,7 +95,8 @@ class TlsEngine {
 
   std::shared_ptr<const TlsContext> context_;
   std::string host_;
-  Bytes input_;
+  std::unique_ptr<std::byte[]> input_;
+  std::size_t input_size_ = 0;
   std::size_t begin_ = 0;  // of the input that was not read yet
   std::size_t end_ = 0;
   Bytes output_;
