@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "cluster_commands.hpp"
+#include "cluster_status.hpp"
 #include "copying.hpp"
 #include "health_report.hpp"
 #include "output.hpp"
-#include "sighting.hpp"
 #include "trouble.hpp"
 
 namespace cairn::cli {
@@ -34,7 +34,7 @@ std::vector<Copying> catching_up(const std::vector<Problem>& problems) {
 }
 
 /// Looks for transactions, too, where nothing else is wrong.
-Task<Result<Sighting>> look(Session& session, Globals globals, Admin& admin) {
+Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
   auto seen = co_await look_at(session, std::move(globals), admin);
   if (seen && judge(*seen).empty()) co_await add_open_transactions(admin, *seen);
   co_return seen;

@@ -89,24 +89,24 @@ client::PartitionMetadata without(client::PartitionMetadata partition, const Sil
   return partition;
 }
 
-void judge_partition(const Sighting& sighting, const std::string& topic,
+void judge_partition(const ClusterStatus& status, const std::string& topic,
                      const client::PartitionMetadata& partition, std::vector<Problem>& problems) {
   const TopicPartition id{topic, partition.index};
-  const auto move = sighting.moves.find(id);
+  const auto move = status.moves.find(id);
   const auto missing =
-      missing_replicas(partition, move == sighting.moves.end() ? nullptr : &move->second);
-  const auto wanted = sighting.min_isr.find(topic);
-  const std::int32_t min_isr = wanted == sighting.min_isr.end() ? 1 : wanted->second;
+      missing_replicas(partition, move == status.moves.end() ? nullptr : &move->second);
+  const auto wanted = status.min_isr.find(topic);
+  const std::int32_t min_isr = wanted == status.min_isr.end() ? 1 : wanted->second;
   Problem problem;
   problem.subject = fmt::format("{}", id);
   if (partition.leader == no_broker) {
     problem.what = why_offline(partition);
-  } else if (sighting.silent.contains(partition.leader)) {
+  } else if (status.silent.contains(partition.leader)) {
     problem.what = fmt::format(
         "is offline: its leader {} cannot be reached, and nobody elects "
         "another",
         partition.leader);
-  } else if (const auto there = without(partition, sighting.silent);
+  } else if (const auto there = without(partition, status.silent);
              under_min_isr(there, min_isr) && !under_min_isr(partition, min_isr)) {
     problem.kind = Kind::under_min_isr;
     problem.what = fmt::format(
@@ -144,7 +144,7 @@ void judge_open(const OpenTransaction& open, std::vector<Problem>& problems) {
 
 }  // namespace
 
-bool Sighting::is_as_last_known() const {
+bool ClusterStatus::is_as_last_known() const {
   if (code_of(quorum) == ErrorCode::unsupported_version) return false;
   return !quorum || quorum->leader == no_broker || !describe_lost_majority(*quorum).empty();
 }
@@ -221,30 +221,30 @@ bool under_min_isr(const client::PartitionMetadata& partition, std::int32_t min_
   return partition.isr.size() < wanted;
 }
 
-std::vector<Problem> judge(const Sighting& sighting) {
+std::vector<Problem> judge(const ClusterStatus& status) {
   std::vector<Problem> problems;
-  judge_quorum(sighting.quorum, problems);
-  for (const auto& broker : sighting.cluster.fenced) {
+  judge_quorum(status.quorum, problems);
+  for (const auto& broker : status.cluster.fenced) {
     problems.push_back(on_node(
         Kind::fenced_broker, fmt::format("broker {}", broker.id),
         fmt::format("is fenced: it does not serve (registered at {})", to_string(broker.endpoint)),
         broker.id));
   }
-  for (const auto& [id, why] : sighting.silent) {
+  for (const auto& [id, why] : status.silent) {
     problems.push_back(on_node(Kind::silent_broker, fmt::format("broker {}", id),
                                fmt::format("cannot be reached ({})", why), id));
   }
-  for (const auto& topic : sighting.topics) {
+  for (const auto& topic : status.topics) {
     if (topic.error != ErrorCode::none) {
       problems.push_back(on_node(Kind::unknown_topic, topic.name,
                                  fmt::format("cannot be described: {}", to_string(topic.error)),
                                  no_broker));
     }
     for (const auto& partition : topic.partitions) {
-      judge_partition(sighting, topic.name, partition, problems);
+      judge_partition(status, topic.name, partition, problems);
     }
   }
-  for (const auto& open : sighting.open) judge_open(open, problems);
+  for (const auto& open : status.open) judge_open(open, problems);
   std::ranges::sort(problems, {}, [](const Problem& problem) {
     return std::tuple(problem.kind, problem.node, problem.partition, problem.subject);
   });

@@ -30,7 +30,7 @@ struct EndingCertificate {
   security::CertificateFacts facts;
 };
 
-struct Sighting {
+struct ClusterStatus {
   client::ClusterDescription cluster;
   std::vector<client::TopicMetadata> topics;
   std::map<std::string, std::int32_t> min_isr;  // of a topic
@@ -80,6 +80,6 @@ struct Problem {
 };
 
 /// Worst first; empty: healthy.
-std::vector<Problem> judge(const Sighting& sighting);
+std::vector<Problem> judge(const ClusterStatus& status);
 
 }  // namespace cairn::cli

@@ -15,9 +15,9 @@ namespace {
 
 using Kind = Problem::Kind;
 
-std::int64_t partitions_of(const Sighting& sighting) {
+std::int64_t partitions_of(const ClusterStatus& status) {
   std::int64_t count = 0;
-  for (const auto& topic : sighting.topics) {
+  for (const auto& topic : status.topics) {
     count += static_cast<std::int64_t>(topic.partitions.size());
   }
   return count;
@@ -100,19 +100,19 @@ std::string sums_of(std::span<const Problem> problems) {
 
 }  // namespace
 
-std::string health_as_text(const Sighting& sighting, const std::vector<Problem>& problems,
+std::string health_as_text(const ClusterStatus& status, const std::vector<Problem>& problems,
                            Detail detail) {
   constexpr std::ptrdiff_t few = 10;
   std::string out = fmt::format(
       "{}  cluster {}  brokers {}  partitions {}{}\n", problems.empty() ? "healthy" : "NOT healthy",
-      sighting.cluster.cluster_id, sighting.cluster.brokers.size(), partitions_of(sighting),
-      sighting.moves.empty() ? "" : fmt::format("  being moved {}", sighting.moves.size()));
+      status.cluster.cluster_id, status.cluster.brokers.size(), partitions_of(status),
+      status.moves.empty() ? "" : fmt::format("  being moved {}", status.moves.size()));
   const auto rest = std::ranges::find_if_not(problems, is_about_node);
   for (const auto& problem : std::span(problems.begin(), rest)) out += line_of(problem);
-  if (sighting.is_as_last_known()) {
+  if (status.is_as_last_known()) {
     out += "  What follows is as last known: without a leader nobody notices changes.\n";
   }
-  for (const auto& [broker, facts] : sighting.ending) {
+  for (const auto& [broker, facts] : status.ending) {
     out += fmt::format("  broker {}: its certificate {} ends on {:%F %R} UTC\n", broker,
                        facts.subject, facts.expires);
   }
@@ -124,16 +124,16 @@ std::string health_as_text(const Sighting& sighting, const std::vector<Problem>&
   return out;
 }
 
-std::string health_as_json(const Sighting& sighting, const std::vector<Problem>& problems) {
+std::string health_as_json(const ClusterStatus& status, const std::vector<Problem>& problems) {
   Json json;
   json.begin_object().field("healthy", problems.empty());
-  json.field("cluster_id", sighting.cluster.cluster_id);
-  json.field("brokers", static_cast<std::int64_t>(sighting.cluster.brokers.size()));
-  json.field("partitions", partitions_of(sighting));
-  json.field("moves", static_cast<std::int64_t>(sighting.moves.size()));
-  json.field("as_last_known", sighting.is_as_last_known());
+  json.field("cluster_id", status.cluster.cluster_id);
+  json.field("brokers", static_cast<std::int64_t>(status.cluster.brokers.size()));
+  json.field("partitions", partitions_of(status));
+  json.field("moves", static_cast<std::int64_t>(status.moves.size()));
+  json.field("as_last_known", status.is_as_last_known());
   json.key("ending_certificates").begin_array();
-  for (const auto& [broker, facts] : sighting.ending) {
+  for (const auto& [broker, facts] : status.ending) {
     json.begin_object().field("broker", broker.value()).field("subject", facts.subject);
     json.field("ends",
                fmt::format("{:%FT%TZ}", std::chrono::floor<std::chrono::seconds>(facts.expires)));

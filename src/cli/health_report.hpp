@@ -12,9 +12,9 @@ namespace cairn::cli {
 enum class Detail : std::uint8_t { ten, all };
 
 /// REQUIRES: the problems are in the order of judge().
-std::string health_as_text(const Sighting& sighting, const std::vector<Problem>& problems,
+std::string health_as_text(const ClusterStatus& status, const std::vector<Problem>& problems,
                            Detail detail);
 /// All of them.
-std::string health_as_json(const Sighting& sighting, const std::vector<Problem>& problems);
+std::string health_as_json(const ClusterStatus& status, const std::vector<Problem>& problems);
 
 }  // namespace cairn::cli

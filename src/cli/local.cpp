@@ -2,11 +2,11 @@
 // cairn local start|stop|status; start is in local_start.cpp.
 #include <fmt/format.h>
 
+#include "cluster_status.hpp"
 #include "health_report.hpp"
 #include "local_commands.hpp"
 #include "local_security.hpp"
 #include "output.hpp"
-#include "sighting.hpp"
 
 namespace cairn::cli {
 

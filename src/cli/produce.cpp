@@ -161,7 +161,7 @@ class Producing {
   Task<> explain_delay();
   Task<> explain_silence();
   Task<> await_answers();
-  Task<> hurry();
+  Task<> flush_all();
   std::optional<Instant> waits_since() const;
   int conclude(Result<> sent, const Result<>& committed);
 
@@ -378,7 +378,7 @@ Task<> Producing::show_progress() {
   }
 }
 
-Task<> Producing::hurry() {
+Task<> Producing::flush_all() {
   static_cast<void>(co_await producer_.flush());
   all_settled_.set();
 }
@@ -387,7 +387,7 @@ Task<> Producing::hurry() {
 Task<> Producing::await_answers() {
   auto& clock = session_.shard.clock();
   const Duration patience = globals_.client_options().api_timeout;
-  tasks_.spawn(hurry());
+  tasks_.spawn(flush_all());
   for (std::uint64_t before = 0; !all_settled_.is_set();) {
     reap();
     before = delivered_ + missed();

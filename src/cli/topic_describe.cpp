@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cluster_status.hpp"
 #include "output.hpp"
-#include "sighting.hpp"
 #include "topic_commands.hpp"
 
 namespace cairn::cli {

@@ -7,7 +7,7 @@
 
 #include <cairn/protocol/messages/describe_cluster.hpp>
 
-#include "sighting.hpp"
+#include "cluster_status.hpp"
 
 namespace cairn::cli {
 
@@ -85,7 +85,7 @@ Task<std::string> why_unacknowledged(Session& session, Globals globals, std::str
   auto topics = co_await admin.describe_topics(names);
   auto min_isr = co_await min_isr_of(admin, names);
   co_await admin.stop();
-  Sighting seen;
+  ClusterStatus seen;
   seen.quorum = fail(ErrorCode::unsupported_version);  // it is not asked for
   if (topics) seen.topics = *std::move(topics);
   if (min_isr) seen.min_isr = *std::move(min_isr);

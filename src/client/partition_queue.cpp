@@ -58,7 +58,7 @@ PartitionQueue::Appended PartitionQueue::append(const RecordToSend& record, Inst
           .closed_batch = closed || batch->full};
 }
 
-std::optional<Instant> PartitionQueue::ready_at(Hurry hurry) const {
+std::optional<Instant> PartitionQueue::ready_at(Linger linger) const {
   if (waiting_.empty() || (broken_ && !must_settle())) return std::nullopt;
   const auto& front = *waiting_.front();
   // A leader takes any sequence as the first of a producer that it does not know (KIP-360): until
@@ -74,7 +74,7 @@ std::optional<Instant> PartitionQueue::ready_at(Hurry hurry) const {
     // Sent again it goes alone, or a batch behind it could arrive before it.
     return in_flight_.empty() ? std::optional(front.not_before) : std::nullopt;
   }
-  if (front.full || hurry == Hurry::yes || waiting_.size() > 1) return front.created;
+  if (front.full || linger == Linger::no || waiting_.size() > 1) return front.created;
   return front.created + options_.linger;
 }
 

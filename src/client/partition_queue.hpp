@@ -91,13 +91,11 @@ class PartitionQueue {
   /// Bytes of the batch that would be taken next, uncompressed. REQUIRES: has_waiting().
   std::size_t front_size() const { return waiting_.front()->builder.uncompressed_size(); }
 
-  enum class Hurry : std::uint8_t {
-    no,
-    yes
-  };  // yes: do not linger (flush, close, memory is short)
+  /// A batch does not linger during a flush or a close, or while memory is short.
+  enum class Linger : std::uint8_t { yes, no };
   /// When the first batch may be taken: `now` or earlier means at once. Nothing if none waits, or
   /// the queue waits for an answer or for a new identity.
-  std::optional<Instant> ready_at(Hurry hurry) const;
+  std::optional<Instant> ready_at(Linger linger) const;
 
   /// The topic's id, as it is known now. One that was created anew knows no producer.
   void set_topic(const TopicId& id) {

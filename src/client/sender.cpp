@@ -95,7 +95,7 @@ std::optional<Instant> Producer::Sender::gather(Instant now,
     PartitionQueue& queue = *active_[(turn_ + i) % count];
     tend(queue, now);
     next = earlier(next, queue.expires_at());
-    const auto ready = queue.ready_at(hurry());
+    const auto ready = queue.ready_at(may_linger());
     if (!ready) continue;
     if (*ready > now) {
       next = earlier(next, ready);
@@ -108,7 +108,7 @@ std::optional<Instant> Producer::Sender::gather(Instant now,
     }
     if (transactions_ && transactions_->transaction().must_add(queue.partition())) continue;
     queue.set_topic(cluster_.metadata().topic(queue.partition().topic)->id);
-    if (!queue.ready_at(hurry())) continue;  // made anew, while batches are under way
+    if (!queue.ready_at(may_linger())) continue;  // made anew, while batches are under way
     auto found = shipments.find(leader);
     if (found == shipments.end()) {
       if (requests_in_flight_[leader] >= options_.max_in_flight || !reaches(leader)) continue;
@@ -141,8 +141,8 @@ void Producer::Sender::expire(PartitionQueue& queue, Instant now) {
   if (ended.failed > 0) spoil(why);
 }
 
-Producer::Sender::Hurry Producer::Sender::hurry() const {
-  return flushing_ > 0 || closing_ || waiting_for_room_ > 0 ? Hurry::yes : Hurry::no;
+Producer::Sender::Linger Producer::Sender::may_linger() const {
+  return flushing_ > 0 || closing_ || waiting_for_room_ > 0 ? Linger::no : Linger::yes;
 }
 
 /// Without a connection batches stay in their queues: another may lead before there is one.

@@ -37,7 +37,7 @@ class Producer::Sender {
   Cluster& cluster() { return cluster_; }
 
  private:
-  using Hurry = PartitionQueue::Hurry;
+  using Linger = PartitionQueue::Linger;
   using Answer = protocol::ProduceResponse::PartitionProduceResponse;
 
   struct Topic {
@@ -84,7 +84,7 @@ class Producer::Sender {
   std::optional<Instant> gather(Instant now, std::map<BrokerId, Shipment>& shipments);
   void tend(PartitionQueue& queue, Instant now);
   void expire(PartitionQueue& queue, Instant now);
-  Hurry hurry() const;
+  Linger may_linger() const;
   bool reaches(BrokerId broker);
   runtime::Task<> dial(BrokerId broker);
   runtime::Task<> ship(Shipment shipment);

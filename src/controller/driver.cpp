@@ -369,7 +369,7 @@ runtime::Task<Result<>> Controller::Core::commit(Offset high_watermark) {
   const auto& voters = node->voters_below(committed()->offset + 1).voters();
   if (!std::ranges::equal(node->voters_below(before).voters(), voters, {}, &raft::Voter::key,
                           &raft::Voter::key)) {
-    snapshots.hurry();
+    snapshots.force();
   }
   publisher.publish(committed());
   resign_wanted = resign_wanted || raft::is_removed_leader(*node);

@@ -5,7 +5,7 @@ namespace cairn::controller {
 
 void SnapshotSchedule::start_anew(Instant now) {
   bytes_ = 0;
-  hurried_ = false;
+  forced_ = false;
   last_ = now;
 }
 
@@ -20,7 +20,7 @@ std::optional<Instant> SnapshotSchedule::deadline() const {
 }
 
 bool SnapshotSchedule::is_due(Instant now) const {
-  if (running_ || hurried_) return !running_;
+  if (running_ || forced_) return !running_;
   if (bytes_ == 0) return false;
   const std::int64_t most = limits_.max_record_bytes_between_snapshots;
   if (most > 0 && bytes_ >= static_cast<std::uint64_t>(most)) return true;

@@ -19,7 +19,7 @@ class SnapshotSchedule {
 
   void note_written(std::uint64_t bytes) { bytes_ += bytes; }
   /// What was written must not wait for size or age.
-  void hurry() { hurried_ = true; }
+  void force() { forced_ = true; }
   /// A snapshot holds all that was written up to now.
   void start_anew(Instant now);
 
@@ -34,7 +34,7 @@ class SnapshotSchedule {
   const config::MetadataLogConfig& limits_;
   std::uint64_t bytes_ = 0;  // since the last one began
   Instant last_{};
-  bool hurried_ = false;
+  bool forced_ = false;
   bool running_ = false;
 };
 

@@ -327,7 +327,7 @@ ErrorCode PartitionTable::why_missing(const TopicId& topic, PartitionIndex index
   const auto i = static_cast<std::size_t>(index.value());
   if (i >= found->second.partitions.size()) return ErrorCode::unknown_topic_or_partition;
   if (found->second.broken[i]) return ErrorCode::kafka_storage_error;
-  directories_.hurry({topic, index});
+  directories_.prioritize_recovery({topic, index});
   return ErrorCode::not_leader_or_follower;
 }
 

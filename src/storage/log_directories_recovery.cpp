@@ -33,7 +33,7 @@ void LogDirectories::start_recovery(LogDirectory& directory, std::vector<Found> 
   for (Found& one : found) {
     const LogKey key = one.key;
     if (const auto at = recovering_.find(key); at != recovering_.end()) {
-      at->second->twins.push_back({&directory, std::move(one)});
+      at->second->other_copies.push_back({&directory, std::move(one)});
       continue;
     }
     const bool coordinates = one.partition.topic.starts_with("__");  // many wait for these
@@ -70,15 +70,16 @@ runtime::Task<> LogDirectories::recover_logs(LogDirectory& directory, std::size_
     const LogKey key = directory.recovery->queue.front();
     directory.recovery->queue.pop_front();
     const auto at = recovering_.find(key);
-    if (at == recovering_.end() || at->second->thread) continue;  // given up, or was hurried
-    Recovering& recovering = *at->second;                         // stays until this task erases it
+    if (at == recovering_.end() || at->second->thread)
+      continue;                            // given up, or went ahead of the queue
+    Recovering& recovering = *at->second;  // stays until this task erases it
     recovering.thread = thread;
     const auto progress = recovering.progress;
     directory.recovery->threads[thread] = progress;
     const bool left = co_await recover_log(recovering);
     directory.recovery->threads[thread].reset();
     if (!left) co_return;  // what the checkpoints said of it is still to be kept
-    for (const FoundCopy& twin : recovering.twins) count_recovered(*twin.directory);
+    for (const FoundCopy& copy : recovering.other_copies) count_recovered(*copy.directory);
     recovering_.erase(key);
     count_recovered(directory);
     recovered_.set();
@@ -88,9 +89,9 @@ runtime::Task<> LogDirectories::recover_logs(LogDirectory& directory, std::size_
   }
 }
 
-void LogDirectories::hurry(const LogKey& key) {
+void LogDirectories::prioritize_recovery(const LogKey& key) {
   const auto at = recovering_.find(key);
-  if (at == recovering_.end() || std::exchange(at->second->hurried, true)) return;
+  if (at == recovering_.end() || std::exchange(at->second->prioritized, true)) return;
   at->second->directory->recovery->queue.push_front(key);
 }
 
@@ -100,9 +101,9 @@ runtime::Task<bool> LogDirectories::recover_log(Recovering& recovering) {
   Result<> loaded = co_await load_log(*recovering.directory, recovering.found, progress);
   if (!loaded && stopping_) co_return false;
   // By number: another directory may still add one while it is listed.
-  for (std::size_t i = 0; i < recovering.twins.size() && !progress->abandoned; ++i) {
-    FoundCopy twin = recovering.twins[i];
-    loaded = co_await load_log(*twin.directory, twin.found, progress);
+  for (std::size_t i = 0; i < recovering.other_copies.size() && !progress->abandoned; ++i) {
+    FoundCopy copy = recovering.other_copies[i];
+    loaded = co_await load_log(*copy.directory, copy.found, progress);
     if (!loaded && stopping_) co_return false;
   }
   co_return true;
@@ -153,8 +154,8 @@ runtime::Task<> LogDirectories::stop_recovery() {
   for (const auto& [key, recovering] : recovering_) {
     const bool touched = recovering->thread.has_value();
     recovering->directory->loaded &= recovering->directory->clean && !touched;
-    for (const FoundCopy& twin : recovering->twins) {
-      twin.directory->loaded &= twin.directory->clean && !touched;
+    for (const FoundCopy& copy : recovering->other_copies) {
+      copy.directory->loaded &= copy.directory->clean && !touched;
     }
   }
   // Copies that still wait for their log: no marker may vouch for what a crash has left of them.
@@ -166,7 +167,7 @@ runtime::Task<> LogDirectories::stop_recovery() {
 runtime::Task<> LogDirectories::give_up_recovery(LogKey key) {
   const auto at = recovering_.find(key);
   if (at == recovering_.end()) co_return;
-  std::vector<FoundCopy> all = at->second->twins;
+  std::vector<FoundCopy> all = at->second->other_copies;
   all.push_back({at->second->directory, at->second->found});
   at->second->progress->abandoned = true;
   if (!at->second->thread) {
@@ -202,8 +203,8 @@ void LogDirectories::add_recovering(const LogDirectory& directory, Checkpoint ki
     const auto ready = logs_.find(key);
     const LogDirectory* done = ready == logs_.end() ? nullptr : directory_of(*ready->second);
     if (recovering->directory != done) keep(recovering->directory, recovering->found.partition);
-    for (const FoundCopy& twin : recovering->twins) {
-      if (twin.directory != done) keep(twin.directory, twin.found.partition);
+    for (const FoundCopy& copy : recovering->other_copies) {
+      if (copy.directory != done) keep(copy.directory, copy.found.partition);
     }
   }
 }

@@ -29,10 +29,10 @@ struct LogDirectories::Recovering {
   LogDirectory* directory = nullptr;
   std::shared_ptr<RecoveryProgress> progress = std::make_shared<RecoveryProgress>();
   std::optional<std::size_t> thread = {};
-  bool hurried = false;  // somebody asked for it
+  bool prioritized = false;  // a request waits for it
   /// The same partition in other directories: a crash came between the two renames of a move. They
   /// are opened one after another, and none is ready before it is clear which one counts.
-  std::vector<FoundCopy> twins = {};
+  std::vector<FoundCopy> other_copies = {};
 };
 
 }  // namespace cairn::storage

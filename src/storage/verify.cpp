@@ -25,22 +25,22 @@ bool any_damage(const std::vector<Finding>& findings) {
       findings, [](const Finding& finding) { return finding.severity == Severity::damage; });
 }
 
-/// What the files beside a partition's directory say of it.
-struct Beside {
+/// What the checkpoints of its log directory say of a partition.
+struct Checkpointed {
   bool stopped_clean = false;
   bool cleaned = false;  // by the cleaner, so that holes are no sign of a loss
   Offset end{0};         // what was flushed or committed once
 };
 
 /// The checkpoints of a log directory, and whether it was stopped cleanly.
-class BesideAll {
+class Checkpoints {
  public:
   runtime::Task<> read(runtime::Disk& disk, std::string directory) {
     for (const log::Checkpoint kind :
          {log::Checkpoint::recovery_point, log::Checkpoint::high_watermark}) {
       for (const auto& [partition, offset] : co_await entries_of(disk, directory, kind)) {
-        Beside& beside = of_[log::directory_name(partition)];
-        beside.end = std::max(beside.end, offset);
+        Checkpointed& checkpointed = of_[log::directory_name(partition)];
+        checkpointed.end = std::max(checkpointed.end, offset);
       }
     }
     for (const auto& entry : co_await entries_of(disk, directory, log::Checkpoint::clean_point)) {
@@ -51,13 +51,14 @@ class BesideAll {
     stopped_clean_ = marker && marker->exists;
   }
 
-  Beside of(const std::string& partition_directory) const {
+  Checkpointed of(const std::string& partition_directory) const {
     const auto at = of_.find(partition_directory.substr(partition_directory.rfind('/') + 1));
-    Beside beside = at == of_.end() ? Beside() : at->second;
-    // The metadata log is recovered at every start, and closed by nobody who leaves a marker.
-    beside.stopped_clean =
+    Checkpointed checkpointed = at == of_.end() ? Checkpointed() : at->second;
+    // The metadata log is recovered at every start, and the marker of a clean stop says nothing of
+    // it.
+    checkpointed.stopped_clean =
         stopped_clean_ && !partition_directory.ends_with(log::metadata_log_directory);
-    return beside;
+    return checkpointed;
   }
 
  private:
@@ -71,7 +72,7 @@ class BesideAll {
     co_return entries ? *std::move(entries) : std::vector<log::PartitionOffset>();
   }
 
-  std::map<std::string, Beside, std::less<>> of_;
+  std::map<std::string, Checkpointed, std::less<>> of_;
   bool stopped_clean_ = false;
 };
 
@@ -79,15 +80,15 @@ class BesideAll {
 struct PartitionCheck {
   Environment& environment;
   PartitionFindings& report;
-  Beside beside;
+  Checkpointed checkpointed;
   std::set<std::string> names;
   std::vector<Offset> bases, snapshots;
   std::set<Offset> orphans, let_go;  // bases of indexes without a .log, and of .deleted segments
   std::vector<Loss> gaps;            // between segments
   VerifyState state;
 
-  PartitionCheck(Environment& with, PartitionFindings& into, Beside known)
-      : environment(with), report(into), beside(known) {}
+  PartitionCheck(Environment& with, PartitionFindings& into, Checkpointed known)
+      : environment(with), report(into), checkpointed(known) {}
 
   bool of_metadata() const { return report.directory.ends_with(log::metadata_log_directory); }
   std::string path(std::string_view name) const {
@@ -227,7 +228,7 @@ runtime::Task<> PartitionCheck::check_segments() {
 void PartitionCheck::check_orphans() {
   for (const Offset base : orphans) {
     const std::string name = log::file_name(base, FileKind::segment);
-    if (let_go.contains(base) || (base > bases.back() && !beside.stopped_clean)) {
+    if (let_go.contains(base) || (base > bases.back() && !checkpointed.stopped_clean)) {
       say(name, Severity::note, "has indexes, and is not there");
       continue;
     }
@@ -241,7 +242,7 @@ void PartitionCheck::check_orphans() {
 /// The first leader epoch begins where the log does, or behind, once all is on the disk.
 void PartitionCheck::check_start() {
   const auto first = state.epochs ? state.epochs->earliest() : std::nullopt;
-  if (!beside.stopped_clean || !first || first->start_offset >= bases.front()) return;
+  if (!checkpointed.stopped_clean || !first || first->start_offset >= bases.front()) return;
   say(log::file_name(bases.front(), FileKind::segment), Severity::damage,
       fmt::format("is the first segment, but the leader epochs begin at offset {}: those before it "
                   "are missing",
@@ -252,7 +253,7 @@ void PartitionCheck::check_start() {
 /// Only a log that was never compacted has none. One that its segment could not have filled is
 /// compaction's, too.
 void PartitionCheck::judge_gaps() {
-  if (state.compacted || beside.cleaned) return;
+  if (state.compacted || checkpointed.cleaned) return;
   for (const Loss& gap : gaps) {
     if (!log::reaches(gap.segment, gap.next - 1)) continue;
     report.findings.push_back(
@@ -269,7 +270,7 @@ void PartitionCheck::judge_gaps() {
 
 void PartitionCheck::check_end() {
   // The metadata log has flushed what is below one, whatever ended its last life.
-  const bool certain = beside.stopped_clean || of_metadata();
+  const bool certain = checkpointed.stopped_clean || of_metadata();
   for (const Offset at : snapshots) {
     if (at <= report.log_end) continue;
     say(log::file_name(at, FileKind::producer_snapshot),
@@ -295,11 +296,12 @@ bool DirectoryFindings::damaged() const {
 namespace {
 
 runtime::Task<Result<PartitionFindings>> check_partition(Environment& environment,
-                                                         std::string directory, Beside beside) {
+                                                         std::string directory,
+                                                         Checkpointed checkpointed) {
   PartitionFindings report;
   report.directory = directory;
   CO_TRY(const auto entries, co_await environment.disk.list(directory));
-  PartitionCheck check(environment, report, beside);
+  PartitionCheck check(environment, report, checkpointed);
   for (const runtime::DirectoryEntry& entry : entries) {
     if (entry.is_directory) {
       check.say(entry.name, Severity::note, "is a directory, which no log has");
@@ -330,9 +332,9 @@ runtime::Task<Result<PartitionFindings>> check_partition(Environment& environmen
 
 runtime::Task<Result<PartitionFindings>> verify_partition(Environment& environment,
                                                           std::string directory) {
-  BesideAll beside;
-  co_await beside.read(environment.disk, runtime::parent_directory(directory));
-  const Beside known = beside.of(directory);
+  Checkpoints checkpoints;
+  co_await checkpoints.read(environment.disk, runtime::parent_directory(directory));
+  const Checkpointed known = checkpoints.of(directory);
   CO_TRY(PartitionFindings report, co_await check_partition(environment, directory, known));
   if (report.log_end != no_offset && known.end > report.log_end) {
     report.findings.push_back(
@@ -452,8 +454,8 @@ runtime::Task<Result<DirectoryFindings>> verify_log_directory(Environment& envir
   DirectoryFindings report;
   CO_TRY(const auto entries, co_await environment.disk.list(directory));
   DirectoryCheck check{environment, directory, report};
-  BesideAll beside;
-  co_await beside.read(environment.disk, directory);
+  Checkpoints checkpoints;
+  co_await checkpoints.read(environment.disk, directory);
   co_await check.check_identity();
   for (const runtime::DirectoryEntry& entry : entries) {
     if (!entry.is_directory || entry.name == "remote-log-index-cache" ||
@@ -467,7 +469,8 @@ runtime::Task<Result<DirectoryFindings>> verify_log_directory(Environment& envir
       check.say(entry.name, Severity::note, "is deleted, set aside or not complete: not looked at");
     } else {
       CO_TRY(PartitionFindings partition,
-             co_await check_partition(environment, check.path(entry.name), beside.of(entry.name)));
+             co_await check_partition(environment, check.path(entry.name),
+                                      checkpoints.of(entry.name)));
       report.partitions.push_back(std::move(partition));
     }
   }

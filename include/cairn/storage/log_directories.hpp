@@ -67,8 +67,8 @@ class LogDirectories : private Cleaner::Logs {
   void on_retained(std::function<void(const PartitionLog&)> tell) { tell_retained_ = tell; }
   /// Whether the log was found and is not ready yet.
   bool recovering(const LogKey& key) const { return recovering_.contains(key); }
-  /// Somebody waits for this log: if it recovers, it is the next to do so.
-  void hurry(const LogKey& key);
+  /// A request waits for this log: if it recovers, it is the next to do so.
+  void prioritize_recovery(const LogKey& key);
   std::size_t recovering_count() const { return recovering_.size(); }
   /// Until all have recovered. False: the task was cancelled.
   runtime::Task<bool> wait_recovered();

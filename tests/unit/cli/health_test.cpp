@@ -36,8 +36,9 @@ client::QuorumReplica voter(int id, std::int64_t end, std::int64_t caught_up) {
 }
 
 /// Three brokers that are also the voters, one topic.
-Sighting sighting(std::vector<client::PartitionMetadata> partitions, std::int32_t min_isr = 2) {
-  Sighting out;
+ClusterStatus status_of(std::vector<client::PartitionMetadata> partitions,
+                        std::int32_t min_isr = 2) {
+  ClusterStatus out;
   for (int id = 1; id <= 3; id++) {
     out.cluster.brokers.push_back({BrokerId(id), {"h", 9092}, std::nullopt});
   }
@@ -56,28 +57,28 @@ Sighting sighting(std::vector<client::PartitionMetadata> partitions, std::int32_
   return out;
 }
 
-std::vector<Kind> kinds(const Sighting& seen) {
+std::vector<Kind> kinds(const ClusterStatus& seen) {
   std::vector<Kind> out;
   for (const auto& problem : judge(seen)) out.push_back(problem.kind);
   return out;
 }
 
 TEST(Health, is_good_if_all_replicas_are_in_sync) {
-  const auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3}), partition(2, {2, 3}, {3, 2})});
+  const auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3}), partition(2, {2, 3}, {3, 2})});
   EXPECT_THAT(judge(seen), IsEmpty());
   EXPECT_THAT(health_as_text(seen, {}, Detail::ten), HasSubstr("healthy"));
   EXPECT_THAT(health_as_json(seen, {}), HasSubstr("\"healthy\":true"));
 }
 
 TEST(Health, misses_no_quorum_where_there_can_be_none) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3})});
   seen.quorum = fail(ErrorCode::unsupported_version, "the node does not have this API");
   EXPECT_THAT(judge(seen), IsEmpty());
 }
 
 TEST(Health, names_a_partition_once_by_the_worst_that_is_true_of_it) {
-  const auto seen = sighting({partition(1, {1, 2, 3}, {1, 2}), partition(1, {1, 2, 3}, {1}),
-                              partition(-1, {1, 2, 3}, {1})});
+  const auto seen = status_of({partition(1, {1, 2, 3}, {1, 2}), partition(1, {1, 2, 3}, {1}),
+                               partition(-1, {1, 2, 3}, {1})});
   const auto problems = judge(seen);
   EXPECT_THAT(kinds(seen), ElementsAre(Kind::offline, Kind::under_min_isr, Kind::under_replicated));
   EXPECT_EQ(problems[0].subject, "orders-2");
@@ -88,11 +89,11 @@ TEST(Health, names_a_partition_once_by_the_worst_that_is_true_of_it) {
 }
 
 TEST(Health, asks_of_a_partition_no_more_in_sync_than_it_has_replicas) {
-  EXPECT_THAT(kinds(sighting({partition(1, {1}, {1})}, 2)), IsEmpty());
+  EXPECT_THAT(kinds(status_of({partition(1, {1}, {1})}, 2)), IsEmpty());
 }
 
 TEST(Health, does_not_miss_replicas_that_a_move_is_adding) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2})});
   client::Reassignment move;
   move.adding = brokers({3});
   seen.moves[{"orders", PartitionIndex(0)}] = move;
@@ -100,7 +101,7 @@ TEST(Health, does_not_miss_replicas_that_a_move_is_adding) {
 }
 
 TEST(Health, names_fenced_brokers_and_topics_that_cannot_be_described) {
-  auto seen = sighting({});
+  auto seen = status_of({});
   seen.cluster.fenced.push_back({BrokerId(4), {"h4", 9092}, std::nullopt});
   seen.topics.front().error = ErrorCode::kafka_storage_error;
   EXPECT_THAT(kinds(seen), ElementsAre(Kind::fenced_broker, Kind::unknown_topic));
@@ -118,7 +119,7 @@ OpenTransaction open_transaction(OpenTransaction::Fate fate) {
 }
 
 TEST(Health, names_a_transaction_that_nobody_ends_and_what_ends_it) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3})});
   seen.open = {open_transaction(OpenTransaction::Fate::hanging)};
   EXPECT_THAT(kinds(seen), ElementsAre(Kind::stuck));
   const auto text = health_as_text(seen, judge(seen), Detail::ten);
@@ -129,14 +130,14 @@ TEST(Health, names_a_transaction_that_nobody_ends_and_what_ends_it) {
 }
 
 TEST(Health, tells_a_transaction_that_only_lost_its_end_from_one_left_open) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3})});
   seen.open = {open_transaction(OpenTransaction::Fate::hanging)};
   seen.open.front().outcome = machine::Outcome::commit;
   EXPECT_THAT(judge(seen).front().what, HasSubstr("committed a transaction whose end is missing"));
 }
 
 TEST(Health, names_the_transactional_id_whose_time_is_over) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3})});
   seen.open = {open_transaction(OpenTransaction::Fate::overdue)};
   seen.open.front().owner.emplace().id = "pay's";
   const auto text = health_as_text(seen, judge(seen), Detail::ten);
@@ -144,14 +145,14 @@ TEST(Health, names_the_transactional_id_whose_time_is_over) {
 }
 
 TEST(Health, leaves_a_transaction_to_its_coordinator_while_that_will_end_it) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3})});
   seen.open = {open_transaction(OpenTransaction::Fate::awaited),
                open_transaction(OpenTransaction::Fate::unknown)};
   EXPECT_THAT(kinds(seen), IsEmpty());
 }
 
 TEST(Health, wants_a_quorum_with_a_leader) {
-  auto seen = sighting({});
+  auto seen = status_of({});
   seen.quorum = fail(ErrorCode::request_timed_out, "no answer in time");
   EXPECT_THAT(kinds(seen), ElementsAre(Kind::no_quorum_leader));
   client::QuorumDescription leaderless;
@@ -160,7 +161,7 @@ TEST(Health, wants_a_quorum_with_a_leader) {
 }
 
 TEST(Health, names_voters_that_are_behind_for_seconds_or_were_not_heard_of) {
-  auto seen = sighting({});
+  auto seen = status_of({});
   seen.quorum->voters[1] = voter(2, 99, 990'000);
   seen.quorum->voters[2] = voter(3, -1, no_timestamp);
   const auto problems = judge(seen);
@@ -171,7 +172,7 @@ TEST(Health, names_voters_that_are_behind_for_seconds_or_were_not_heard_of) {
 }
 
 TEST(Health, names_controllers_that_do_not_vote_and_not_brokers) {
-  auto seen = sighting({});
+  auto seen = status_of({});
   seen.quorum->voters = {voter(1, 100, 1'000'000)};
   seen.quorum->observers = {voter(2, 100, 1'000'000), voter(3, 100, 1'000'000),
                             voter(9, 100, 1'000'000)};
@@ -188,7 +189,7 @@ TEST(Health, names_controllers_that_do_not_vote_and_not_brokers) {
 }
 
 TEST(Health, sees_the_loss_of_a_majority_before_the_leader_does) {
-  auto seen = sighting({});
+  auto seen = status_of({});
   seen.quorum->voters[1].last_fetch = seen.quorum->voters[2].last_fetch = 997'900;
   const auto problems = judge(seen);
   EXPECT_EQ(problems[0].kind, Kind::no_quorum_leader);
@@ -199,7 +200,7 @@ TEST(Health, sees_the_loss_of_a_majority_before_the_leader_does) {
 }
 
 TEST(Health, without_a_leader_counts_with_those_that_answer) {
-  auto seen = sighting({partition(1, {1, 2, 3}, {1, 2, 3}), partition(2, {2, 3}, {3, 2})});
+  auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3}), partition(2, {2, 3}, {3, 2})});
   seen.quorum->leader = no_broker;
   seen.quorum->why_leaderless = "no leader: controllers 2 and 3 cannot be reached";
   seen.silent = {{BrokerId(2), "no answer"}, {BrokerId(3), "no answer"}};
@@ -214,7 +215,7 @@ TEST(Health, without_a_leader_counts_with_those_that_answer) {
 TEST(Health, of_many_partitions_gives_causes_and_sums_and_ten) {
   std::vector<client::PartitionMetadata> partitions(40, partition(1, {1, 2, 3}, {1, 2}));
   partitions.push_back(partition(-1, {1, 2, 3}, {}));
-  auto seen = sighting(std::move(partitions));
+  auto seen = status_of(std::move(partitions));
   seen.cluster.fenced.push_back({BrokerId(3), {"h", 9092}, std::nullopt});
   const auto problems = judge(seen);
   const auto lines = [&](Detail detail) {
@@ -229,7 +230,7 @@ TEST(Health, of_many_partitions_gives_causes_and_sums_and_ten) {
 }
 
 TEST(Health, does_not_ask_voters_to_be_at_the_end_at_every_instant) {
-  auto seen = sighting({});
+  auto seen = status_of({});
   seen.quorum->voters[1] = voter(2, 50, 998'000);
   EXPECT_THAT(kinds(seen), IsEmpty());
   seen.quorum->voters[1] = voter(2, 100, 900'000);  // nothing new was written since

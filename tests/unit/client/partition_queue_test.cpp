@@ -6,7 +6,7 @@
 namespace cairn::client {
 namespace {
 
-using Hurry = PartitionQueue::Hurry;
+using Linger = PartitionQueue::Linger;
 
 class PartitionQueueTest : public ::testing::Test {
  protected:
@@ -36,8 +36,8 @@ class PartitionQueueTest : public ::testing::Test {
     if (!queue_) queue_.emplace(TopicPartition{"t", PartitionIndex(0)}, options);
     return *queue_;
   }
-  bool ready(Hurry hurry = Hurry::no) {
-    const auto at = queue().ready_at(hurry);
+  bool ready(Linger linger = Linger::yes) {
+    const auto at = queue().ready_at(linger);
     return at && *at <= now;
   }
   void acknowledge(PendingBatch& batch, std::int64_t offset) {
@@ -62,7 +62,7 @@ class PartitionQueueTest : public ::testing::Test {
 TEST_F(PartitionQueueTest, lingers_with_a_batch_that_is_not_full) {
   add();
   EXPECT_FALSE(ready());
-  EXPECT_TRUE(ready(Hurry::yes));
+  EXPECT_TRUE(ready(Linger::no));
   now += milliseconds(5);
   EXPECT_TRUE(ready());
 }
@@ -129,16 +129,16 @@ TEST_F(PartitionQueueTest, has_at_most_five_batches_under_way_with_idempotence) 
     ASSERT_TRUE(ready());
     queue().take(identity);
   }
-  EXPECT_FALSE(queue().ready_at(Hurry::yes));
+  EXPECT_FALSE(queue().ready_at(Linger::no));
 }
 
 TEST_F(PartitionQueueTest, has_one_batch_under_way_without_idempotence) {
   options.idempotent = false;
   add_batches(3);
   PendingBatch& first = queue().take({});
-  EXPECT_FALSE(queue().ready_at(Hurry::yes));
+  EXPECT_FALSE(queue().ready_at(Linger::no));
   acknowledge(first, 0);
-  EXPECT_TRUE(ready(Hurry::yes));
+  EXPECT_TRUE(ready(Linger::no));
 }
 
 TEST_F(PartitionQueueTest, sends_again_in_order_and_alone) {
@@ -147,7 +147,7 @@ TEST_F(PartitionQueueTest, sends_again_in_order_and_alone) {
   PendingBatch& second = queue().take(identity);
   PendingBatch& third = queue().take(identity);
   retry(second);
-  EXPECT_FALSE(queue().ready_at(Hurry::yes)) << "the first and third are still unanswered";
+  EXPECT_FALSE(queue().ready_at(Linger::no)) << "the first and third are still unanswered";
   retry(first);
   retry(third);
   for (const std::int32_t sequence : {0, 3, 6}) {
@@ -155,7 +155,7 @@ TEST_F(PartitionQueueTest, sends_again_in_order_and_alone) {
     PendingBatch& again = queue().take(identity);
     EXPECT_EQ(again.base_sequence, sequence);
     if (sequence < 6) {
-      EXPECT_FALSE(queue().ready_at(Hurry::yes)) << "one after another";
+      EXPECT_FALSE(queue().ready_at(Linger::no)) << "one after another";
     }
     acknowledge(again, sequence);
   }
@@ -249,7 +249,7 @@ TEST_F(PartitionQueueTest, needs_a_new_identity_after_giving_up_what_may_be_in_t
   PendingBatch& first = queue().take(identity);
   held -= queue().failed(first, {ErrorCode::request_timed_out, ""}, Outcome::unknown, now).freed;
   EXPECT_TRUE(queue().needs_identity());
-  EXPECT_FALSE(queue().ready_at(Hurry::yes));
+  EXPECT_FALSE(queue().ready_at(Linger::no));
   const Identity fresh{ProducerId(9), ProducerEpoch(1)};
   queue().renew(fresh);
   const PendingBatch& next = queue().take(fresh);

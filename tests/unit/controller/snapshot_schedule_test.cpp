@@ -52,11 +52,11 @@ TEST(SnapshotSchedule, is_not_due_while_one_is_written_but_counts_for_the_next) 
   EXPECT_TRUE(schedule.is_due(start));
 }
 
-TEST(SnapshotSchedule, is_due_at_once_when_it_is_hurried) {
+TEST(SnapshotSchedule, is_due_at_once_when_it_is_forced) {
   const auto config = limits();
   SnapshotSchedule schedule(config);
   schedule.begin(start);
-  schedule.hurry();
+  schedule.force();
   EXPECT_FALSE(schedule.is_due(start)) << "one at a time";
   schedule.end();
   EXPECT_TRUE(schedule.is_due(start));

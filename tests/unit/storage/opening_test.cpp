@@ -64,8 +64,8 @@ TEST_F(Opening, begins_with_the_log_that_is_asked_for) {
   ASSERT_TRUE(node.begin());
   const LogKey last = key_of(count - 1);
   ASSERT_TRUE(node->recovering(last));
-  node->hurry(last);
-  node->hurry(last);
+  node->prioritize_recovery(last);
+  node->prioritize_recovery(last);
   ASSERT_TRUE(node.stage.world().run_until([&] { return !node->recovering(last); }));
   EXPECT_NE(node->find(last), nullptr);
   EXPECT_GE(node->recovering_count(), 3u);

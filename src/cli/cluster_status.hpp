@@ -8,11 +8,12 @@
 
 namespace cairn::cli {
 
-/// Fails if no broker answers; a quorum that does not answer is part of the sighting.
-runtime::Task<Result<Sighting>> look_at(Session& session, Globals globals, client::Admin& admin);
+/// Fails if no broker answers; a quorum that does not answer is part of the status.
+runtime::Task<Result<ClusterStatus>> look_at(Session& session, Globals globals,
+                                             client::Admin& admin);
 
 /// Asks for what holds up readers of committed records. Adds nothing where brokers do not tell.
-runtime::Task<> add_open_transactions(client::Admin& admin, Sighting& sighting);
+runtime::Task<> add_open_transactions(client::Admin& admin, ClusterStatus& status);
 
 /// The moves under way; none of a broker that knows no moves.
 runtime::Task<Result<std::map<TopicPartition, client::Reassignment>>> moves_under_way(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sighting.hpp"
+#include "cluster_status.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -85,32 +85,32 @@ Task<Result<Moves>> ask_moves(Session& session, Globals globals) {
 
 }  // namespace
 
-Task<Result<Sighting>> look_at(Session& session, Globals globals, Admin& admin) {
-  Sighting sighting;
-  CO_TRY(sighting.cluster, co_await admin.describe_cluster());
-  CO_TRY(sighting.topics, co_await admin.list_topics());
+Task<Result<ClusterStatus>> look_at(Session& session, Globals globals, Admin& admin) {
+  ClusterStatus status;
+  CO_TRY(status.cluster, co_await admin.describe_cluster());
+  CO_TRY(status.topics, co_await admin.list_topics());
   std::vector<std::string> names;
-  for (const auto& topic : sighting.topics) names.push_back(topic.name);
-  CO_TRY(sighting.min_isr, co_await min_isr_of(admin, std::move(names)));
+  for (const auto& topic : status.topics) names.push_back(topic.name);
+  CO_TRY(status.min_isr, co_await min_isr_of(admin, std::move(names)));
   // The rest is the controller's to know: without one, that is what is wrong.
-  sighting.quorum = co_await admin.describe_quorum_as_known();
-  if (sighting.is_as_last_known()) co_return sighting;
+  status.quorum = co_await admin.describe_quorum_as_known();
+  if (status.is_as_last_known()) co_return status;
   auto moves = co_await ask_moves(session, globals);
   if (!moves && is_retriable(moves.error().code)) {  // has it lost its majority meanwhile?
-    sighting.quorum = co_await admin.describe_quorum_as_known();
-    if (sighting.is_as_last_known()) co_return sighting;
+    status.quorum = co_await admin.describe_quorum_as_known();
+    if (status.is_as_last_known()) co_return status;
     moves = co_await ask_moves(session, std::move(globals));
   }
-  CO_TRY(sighting.moves, std::move(moves));
-  sighting.ending =
-      co_await ending_certificates(session, admin.cluster().options(), sighting.cluster.brokers);
-  co_return sighting;
+  CO_TRY(status.moves, std::move(moves));
+  status.ending =
+      co_await ending_certificates(session, admin.cluster().options(), status.cluster.brokers);
+  co_return status;
 }
 
-Task<> add_open_transactions(Admin& admin, Sighting& sighting) {
-  if (sighting.is_as_last_known()) co_return;
-  auto found = co_await find_open_transactions(admin, by_leader(sighting.topics));
-  if (found) sighting.open = std::move(found->all);
+Task<> add_open_transactions(Admin& admin, ClusterStatus& status) {
+  if (status.is_as_last_known()) co_return;
+  auto found = co_await find_open_transactions(admin, by_leader(status.topics));
+  if (found) status.open = std::move(found->all);
 }
 
 }  // namespace cairn::cli
