@@ -8,6 +8,7 @@
 #include <cairn/base/audit.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/protocol/api_table.hpp>
+#include <cairn/runtime/network.hpp>
 
 namespace cairn::broker {
 
