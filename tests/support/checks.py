@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+import traceback
 
 
 def run_checks(*checks):
@@ -17,6 +18,7 @@ def run_checks(*checks):
                 print(f"ok {check.__name__}", flush=True)
             except (AssertionError, OSError, KeyError, subprocess.SubprocessError) as error:
                 failed += 1
-                print(f"FAILED {check.__name__}: {error!r}", flush=True)
+                where = traceback.extract_tb(error.__traceback__)[-1]
+                print(f"FAILED {check.__name__} at {pathlib.Path(where.filename).name}:{where.lineno}: {error!r}", flush=True)
     print(f"{len(chosen)} checks, {failed} failed")
     sys.exit(1 if failed or not chosen else 0)
