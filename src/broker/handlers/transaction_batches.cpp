@@ -3,34 +3,10 @@
 
 #include <cairn/record/batch.hpp>
 
+#include "transaction_errors.hpp"
+
 namespace cairn::broker {
 namespace {
-
-constexpr std::int16_t first_produce_that_adds = 12;
-constexpr std::int16_t first_produce_with_abortable = 11;
-
-/// What a client understands. An old one repeats a batch without asking who leads after one error
-/// alone: NOT_ENOUGH_REPLICAS.
-ErrorCode told_to_producer(ErrorCode error, std::int16_t version) {
-  switch (error) {
-    case ErrorCode::concurrent_transactions:
-      return version >= first_produce_that_adds ? error : ErrorCode::not_enough_replicas;
-    case ErrorCode::network_exception:
-    case ErrorCode::request_timed_out:
-    case ErrorCode::coordinator_load_in_progress:
-    case ErrorCode::coordinator_not_available:
-    case ErrorCode::not_coordinator:
-      return ErrorCode::not_enough_replicas;
-    case ErrorCode::producer_fenced:
-      return ErrorCode::invalid_producer_epoch;
-    case ErrorCode::transaction_abortable:
-      return version >= first_produce_with_abortable ? error : ErrorCode::invalid_txn_state;
-    case ErrorCode::cluster_authorization_failed:
-      return ErrorCode::invalid_txn_state;
-    default:
-      return error;
-  }
-}
 
 const char* why_refused(ErrorCode error) {
   switch (error) {

@@ -4,6 +4,7 @@
 // topics by id. Partitions that do not exist are refused here.
 #include <cairn/coordinator/group_coordinator.hpp>
 
+#include "transaction_errors.hpp"
 #include "transactions.hpp"
 
 namespace cairn::broker {
@@ -13,8 +14,6 @@ using protocol::TxnOffsetCommitRequest;
 using protocol::TxnOffsetCommitResponse;
 
 constexpr std::int16_t first_txn_commit_by_id = 6;
-constexpr std::int16_t first_that_knows_loading = 2;
-constexpr std::int16_t first_that_knows_abortable = 4;
 constexpr std::int16_t first_that_adds = 5;
 
 /// Takes out of the request what does not exist, with its answer.
@@ -43,22 +42,6 @@ TxnOffsetCommitResponse refuse_missing(const metadata::Image& image, std::int16_
   return refused;
 }
 
-ErrorCode told_as(ErrorCode error, std::int16_t version) {
-  switch (error) {
-    case ErrorCode::producer_fenced:
-      return ErrorCode::invalid_producer_epoch;
-    case ErrorCode::transaction_abortable:
-      return version >= first_that_knows_abortable ? error : ErrorCode::invalid_txn_state;
-    case ErrorCode::network_exception:
-      error = ErrorCode::coordinator_load_in_progress;
-      [[fallthrough]];
-    case ErrorCode::coordinator_load_in_progress:
-      return version >= first_that_knows_loading ? error : ErrorCode::coordinator_not_available;
-    default:
-      return error;
-  }
-}
-
 }  // namespace
 
 runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestContext& context,
@@ -71,7 +54,11 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
       .rule =
           context.version >= first_that_adds ? record::EpochRule::raised : record::EpochRule::kept,
       .partitions = {}};
-  auto confirm = [&broker, &enquiry, &image](TopicPartition partition) -> runtime::Task<ErrorCode> {
+  const bool asks = enquiry.rule == record::EpochRule::raised ||
+                    broker.effective_config()->transaction.verifies_partitions;
+  auto confirm = [&broker, &enquiry, &image,
+                  asks](TopicPartition partition) -> runtime::Task<ErrorCode> {
+    if (!asks) co_return ErrorCode::none;
     coordinator::Enquiry asked = enquiry;
     asked.partitions.push_back(std::move(partition));
     const std::vector<ErrorCode> errors = co_await broker.enquiries.ask(image, std::move(asked));
@@ -85,7 +72,7 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
     for (const auto& partition : committed.topics[i].partitions) {
       auto& one = response.topics[i].partitions.emplace_back();
       one.partition_index = partition.partition_index;
-      one.error_code = told_as(partition.error_code, context.version);
+      one.error_code = told_to_committer(partition.error_code, context.version);
     }
   }
   co_return response;
