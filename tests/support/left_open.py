@@ -4,9 +4,8 @@ and one that none does, as brokers before KIP-890 could be left with."""
 import struct
 import time
 
-from wire import FIND_COORDINATOR, INIT_PRODUCER_ID, PRODUCE, Client, array, record_batch, string
+from wire import ADD_PARTITIONS_TO_TXN, FIND_COORDINATOR, INIT_PRODUCER_ID, PRODUCE, Client, array, record_batch, string
 
-ADD_PARTITIONS_TO_TXN = 24
 TRANSACTIONAL = 0x10  # among a batch's attributes
 PASSES = (14, 15, 16, 51)  # coordinators that load, are made or are busy
 AN_HOUR_MS = 3_600_000

@@ -13,6 +13,8 @@ DESCRIBE_GROUPS, DELETE_RECORDS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_CONFIGS, CREA
 DESCRIBE_LOG_DIRS, INCREMENTAL_ALTER_CONFIGS, DESCRIBE_TOPIC_PARTITIONS, UNREGISTER_CONTROLLER = 35, 44, 75, 94
 DESCRIBE_ACLS, DELETE_ACLS, DESCRIBE_CLIENT_QUOTAS, DESCRIBE_USER_SCRAM_CREDENTIALS, LIST_TRANSACTIONS = 29, 31, 48, 50, 66
 CREATE_DELEGATION_TOKEN, ENVELOPE, DESCRIBE_CLUSTER = 38, 58, 60
+SASL_HANDSHAKE, SASL_AUTHENTICATE, CREATE_ACLS, DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS = 17, 36, 30, 61, 65
+ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, WRITE_TXN_MARKERS, TXN_OFFSET_COMMIT = 24, 25, 26, 27, 28
 NOT_LEADER_OR_FOLLOWER = 6
 GZIP = 1  # among a batch's attributes
 FIRST_FLEXIBLE = {PRODUCE: 9, FETCH: 12, LIST_OFFSETS: 6, METADATA: 9, API_VERSIONS: 3, CREATE_TOPICS: 5,
@@ -20,7 +22,8 @@ FIRST_FLEXIBLE = {PRODUCE: 9, FETCH: 12, LIST_OFFSETS: 6, METADATA: 9, API_VERSI
                   JOIN_GROUP: 6, HEARTBEAT: 4, SYNC_GROUP: 4, DESCRIBE_GROUPS: 5, DELETE_RECORDS: 2,
                   OFFSET_FOR_LEADER_EPOCH: 4, DESCRIBE_CONFIGS: 4, CREATE_PARTITIONS: 2, INCREMENTAL_ALTER_CONFIGS: 1,
                   DESCRIBE_TOPIC_PARTITIONS: 0, DESCRIBE_LOG_DIRS: 2, UNREGISTER_CONTROLLER: 0, DESCRIBE_ACLS: 2, DELETE_ACLS: 2,
-                  DESCRIBE_CLIENT_QUOTAS: 1, DESCRIBE_USER_SCRAM_CREDENTIALS: 0, LIST_TRANSACTIONS: 0, DESCRIBE_CLUSTER: 0, ENVELOPE: 0}
+                  DESCRIBE_CLIENT_QUOTAS: 1, DESCRIBE_USER_SCRAM_CREDENTIALS: 0, LIST_TRANSACTIONS: 0, DESCRIBE_CLUSTER: 0, ENVELOPE: 0,
+                  END_TXN: 3, WRITE_TXN_MARKERS: 1, TXN_OFFSET_COMMIT: 3, DESCRIBE_PRODUCERS: 0, DESCRIBE_TRANSACTIONS: 0}
 
 
 CRC_TABLE = []
@@ -175,9 +178,9 @@ class Cursor:
 class Client:
     """One connection."""
 
-    def __init__(self, bootstrap, seconds=10):
+    def __init__(self, bootstrap, seconds=10, source=None):
         host, port = bootstrap.rsplit(":", 1)
-        self.socket = socket.create_connection((host, int(port)), seconds)
+        self.socket = socket.create_connection((host, int(port)), seconds, source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.correlation = 0
 
@@ -213,6 +216,19 @@ class Client:
         correlation, cursor = self.receive(key, version)
         assert correlation == sent, f"answer {correlation} to request {sent}"
         return cursor
+
+    def choose_mechanism(self, name):
+        assert self.call(SASL_HANDSHAKE, 1, string(name)).number("h") == 0
+
+    def authenticate(self, token):
+        """(error code, its text, the server's token, ms that the session lasts)"""
+        answer = self.call(SASL_AUTHENTICATE, 1, data(token))
+        return answer.number("h"), answer.string(), answer.take(answer.number("i")), answer.number("q")
+
+    def log_in(self, user, password):
+        self.choose_mechanism("PLAIN")
+        assert self.authenticate(f"\0{user}\0{password}".encode())[0] == 0
+        return self
 
     def create_topic(self, name, partitions=1, replicas=1, **configs):
         body = struct.pack(">i", 1) + string(name) + struct.pack(">ih", partitions, replicas) + struct.pack(">i", 0)

@@ -58,6 +58,26 @@ TEST(Transactions, are_listed_in_order_of_their_first_offsets) {
   EXPECT_EQ(aborted.back().first_offset, Offset(1));
 }
 
+TEST(Transactions, are_followed_from_their_middle_S5) {
+  Stage stage;
+  ASSERT_TRUE(stage.open());
+  record::BatchBuilder builder({.producer_id = writer,
+                                .producer_epoch = ProducerEpoch(2),
+                                .base_sequence = 40,
+                                .transactional = true});
+  builder.append(1, std::nullopt, as_bytes("x"));
+  Bytes batches[] = {builder.build(), record::build_marker_batch({}, writer, ProducerEpoch(2), 5)};
+  Offset next(0);
+  for (Bytes& batch : batches) {
+    record::stamp_base_offset(batch, next);
+    record::stamp_leader_epoch(batch, Epoch(0));
+    ASSERT_TRUE(stage.run(stage.log()->append_as_follower(batch)));
+    next = stage.log()->log_end();
+  }
+  expect_all_decided(stage);
+  EXPECT_EQ(aborted_in(stage).size(), 1u);
+}
+
 TEST(Transactions, are_listed_once_aborted_and_hold_back_what_is_undecided) {
   Stage stage;
   ASSERT_TRUE(stage.open());

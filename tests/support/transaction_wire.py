@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The requests of a transactional producer of transaction.version 2 and of its readers, one at a time and with their
+error codes as they come."""
+import struct
+
+from left_open import TRANSACTIONAL, Producer
+from wire import (END_TXN, FETCH, FIND_COORDINATOR, LIST_OFFSETS, OFFSET_FETCH, PRODUCE, TXN_OFFSET_COMMIT, WRITE_TXN_MARKERS, array,
+                  compact, compact_array, record_batch, string)
+
+READ_UNCOMMITTED, READ_COMMITTED = 0, 1
+
+
+def coordinator_of(client, name, kind):
+    """(error code, node); `kind` is 0 for a group, 1 for a transactional id."""
+    answer = client.call(FIND_COORDINATOR, 1, string(name) + bytes([kind]))
+    _, code, _ = answer.number("i"), answer.number("h"), answer.string()
+    return code, answer.number("i")
+
+
+class Owner:
+    """Of a transactional id. It counts its sequences, and takes the epoch that each end gives it."""
+
+    def __init__(self, bootstrap, id_):
+        producer = Producer(bootstrap)
+        self.id, self.client, self.sequences = id_, producer.client, {}
+        self.producer, self.epoch = producer.own(id_)
+
+    def produce_body(self, topic, values, partition=0, timestamp=None, attributes=TRANSACTIONAL):
+        sequence = self.sequences.get((topic, partition), 0)
+        self.sequences[topic, partition] = sequence + len(values)
+        batch = record_batch(values, timestamp, (self.producer, self.epoch, sequence), attributes)
+        one = compact(topic) + compact_array([struct.pack(">i", partition) + compact(batch) + b"\0"]) + b"\0"
+        return compact(self.id) + struct.pack(">hi", -1, 10000) + compact_array([one]) + b"\0"
+
+    @staticmethod
+    def produce_answer(answer):
+        """(error code, base offset)"""
+        answer.uvarint(), answer.compact(), answer.uvarint(), answer.take(4)
+        return answer.number("h"), answer.number("q")
+
+    def write(self, topic, *values, **how):
+        return self.produce_answer(self.client.call(PRODUCE, 12, self.produce_body(topic, values, **how)))
+
+    def end(self, commits):
+        body = compact(self.id) + struct.pack(">qh?", self.producer, self.epoch, commits) + b"\0"
+        answer = self.client.call(END_TXN, 5, body)
+        answer.take(4)
+        code = answer.number("h")
+        if code == 0:
+            self.producer, self.epoch, self.sequences = answer.number("q"), answer.number("h"), {}
+        return code
+
+    def commit_offset(self, group, topic, offset):
+        one = compact(topic) + compact_array([struct.pack(">iqi", 0, offset, -1) + b"\0\0"]) + b"\0"
+        body = compact(self.id) + compact(group) + struct.pack(">qhi", self.producer, self.epoch, -1) + compact("") + b"\0"
+        answer = self.client.call(TXN_OFFSET_COMMIT, 5, body + compact_array([one]) + b"\0")
+        answer.take(4), answer.uvarint(), answer.compact(), answer.uvarint(), answer.take(4)
+        return answer.number("h")
+
+
+def write_markers(client, markers):
+    """Aborts, each (producer, epoch, topic). The error code of each."""
+    each = [struct.pack(">qh?", producer, epoch, False) + compact_array([compact(topic) + compact_array([bytes(4)]) + b"\0"]) +
+            struct.pack(">i", 0) + b"\0" for producer, epoch, topic in markers]
+    answer = client.call(WRITE_TXN_MARKERS, 1, compact_array(each) + b"\0")
+    codes = []
+    for _ in range(answer.uvarint() - 1):
+        answer.take(8), answer.uvarint(), answer.compact(), answer.uvarint(), answer.take(4)
+        codes.append(answer.number("h"))
+        answer.take(3)
+    return codes
+
+
+def stable_offset(client, group, topic):
+    """(error code, offset) that a group has committed."""
+    wanted = compact_array([compact(topic) + compact_array([bytes(4)]) + b"\0"])
+    answer = client.call(OFFSET_FETCH, 7, compact(group) + wanted + b"\1\0")
+    answer.take(4)
+    if answer.uvarint() == 1:
+        return answer.number("h"), -1
+    answer.compact(), answer.uvarint(), answer.take(4)
+    offset, _, _ = answer.number("q"), answer.take(4), answer.compact()
+    return answer.number("h"), offset
+
+
+def ask_fetch(client, topic, offset, isolation=READ_COMMITTED, wait_ms=0):
+    wanted = array([string(topic) + array([struct.pack(">iqqi", 0, offset, -1, 1 << 20)])])
+    client.send(FETCH, 6, struct.pack(">iiiib", -1, wait_ms, 1, 1 << 20, isolation) + wanted)
+
+
+class Fetched:
+    """The answer to ask_fetch(); `aborted` is None, or (producer, first offset) of each transaction."""
+
+    def __init__(self, client):
+        _, answer = client.receive()
+        answer.take(8), answer.string(), answer.take(8)
+        self.code, self.high_watermark, self.last_stable = answer.number("h"), answer.number("q"), answer.number("q")
+        answer.take(8)
+        count = answer.number("i")
+        self.aborted = None if count < 0 else [(answer.number("q"), answer.number("q")) for _ in range(count)]
+        self.data = answer.take(max(answer.number("i"), 0))
+
+
+def fetch(client, topic, offset, isolation=READ_COMMITTED):
+    ask_fetch(client, topic, offset, isolation)
+    return Fetched(client)
+
+
+def offset_at(client, topic, timestamp, isolation):
+    wanted = array([string(topic) + array([struct.pack(">iq", 0, timestamp)])])
+    answer = client.call(LIST_OFFSETS, 2, struct.pack(">ib", -1, isolation) + wanted)
+    answer.take(8), answer.string(), answer.take(8)
+    assert answer.number("h") == 0
+    answer.take(8)
+    return answer.number("q")
