@@ -11,10 +11,10 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from cairn_process import CAIRN, CAIRND, Cairn, CairnCluster, wait_until  # noqa: E402
+from cairn_process import CAIRN, CAIRND, Cairn, run, wait_until  # noqa: E402
 from checks import run_checks  # noqa: E402
-from protection import (add_all_kinds, cairn_as, client_settings, issue, secure_everywhere,  # noqa: E402
-                        write_properties)
+from protection import (add_all_kinds, cairn_as, carries_records_over_a_kill, client_settings, issue,  # noqa: E402
+                        secure_cluster, write_properties)
 
 
 @contextlib.contextmanager
@@ -142,34 +142,19 @@ def a_new_certificate_needs_no_restart(folder):
 
 def a_cluster_with_logins_between_its_nodes_survives_a_kill(folder):
     for mechanism in ("SCRAM-SHA-512", "PLAIN"):
-        place = folder / f"cluster-{mechanism}"
-        place.mkdir()
-        tls = issue(place, "node", "127.0.0.1")
-        cluster = CairnCluster(place)
-        for node in cluster.nodes:
-            secure_everywhere(node, tls, mechanism)
-        try:
-            cluster.start()
-            properties = write_properties(place / "client.properties", client_settings("SASL_SSL", mechanism, tls))
-            def ask(*words, at=cluster.bootstrap, as_=properties, stdin=None):
-                code, out, err = cairn_as(as_, at, *words, stdin=stdin)
-                assert code == 0, (words, out, err)
-                return out
-            ask("topic", "create", "t", "--partitions", 3)
-            ask("produce", "t", stdin="".join(f"{i}\n" for i in range(100)))
-            cluster.nodes[0].kill()
-            ask("produce", "t", stdin="".join(f"{i}\n" for i in range(100, 200)))
-            cluster.nodes[0].start()
-            read = ask("consume", "t", "--from-beginning", "--exit").split()
-            assert sorted(map(int, read)) == list(range(200)), len(read)
+        with secure_cluster(folder / f"cluster-{mechanism}", mechanism) as cluster:
+            settings = client_settings("SASL_SSL", mechanism, cluster.trust)
+            carries_records_over_a_kill(cluster, write_properties(folder / "client.properties", settings))
             for node in cluster.nodes:
                 node.stop()
-        except AssertionError:
-            for node in cluster.nodes:
-                sys.stderr.write(f"--- {node.directory.name}\n{node.log_tail(12)}\n")
-            raise
-        finally:
-            cluster.kill()
+
+
+def properties_may_be_options(folder):
+    with node_of_all_kinds(folder / "options") as node:
+        words = [word for key, value in client_settings("SASL_SSL", "PLAIN", node.trust).items() for word in ("-X", f"{key}={value}")]
+        run(CAIRN, "-b", node.ports["SASL_SSL"], "topic", "create", *words, "t")
+        wrong = write_properties(folder / "wrong.properties", client_settings("SASL_SSL", "PLAIN", node.trust, password="guess"))
+        assert cairn_as(wrong, node.ports["SASL_SSL"], "--command-property", words[5], "topic", "list")[0] == 0
 
 
 def a_local_cluster_is_secure_with_one_word(folder):
@@ -235,7 +220,7 @@ def settings_that_cannot_protect_are_refused(folder):
     assert "RULE:" in refusal(**good, ssl_principal_mapping_rules="RULE:x")
     sasl = {"listeners": "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
             "security.inter.broker.protocol": "SASL_PLAINTEXT"}
-    assert "GSSAPI is not served" in refusal(**sasl)
+    assert "needs a Krb5LoginModule" in refusal(**sasl)
     assert "names no user" in refusal(**sasl, sasl_enabled_mechanisms="PLAIN")
     bad = {"listener.name.sasl_plaintext.plain.sasl.jaas.config": 'a.PlainLoginModule required password="secret"'}
     words = {key: value for key, value in (sasl | {"sasl.enabled.mechanisms": "PLAIN"} | bad).items()}
@@ -253,6 +238,7 @@ def main():
                clients_are_known_by_their_certificates,
                a_new_certificate_needs_no_restart,
                a_cluster_with_logins_between_its_nodes_survives_a_kill,
+               properties_may_be_options,
                a_local_cluster_is_secure_with_one_word,
                the_first_user_comes_with_the_formatted_directory,
                settings_that_cannot_protect_are_refused)

@@ -275,7 +275,7 @@ def variables_of_bitnamis_image_count(folder):
     assert configured(**cluster)["node.id"] == "2"
     login = {"KAFKA_CFG_LISTENERS": "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
              "KAFKA_CFG_SECURITY_INTER_BROKER_PROTOCOL": "SASL_PLAINTEXT"}
-    assert "GSSAPI is not served" in refused(environment=login)
+    assert "needs a Krb5LoginModule" in refused(environment=login)
 
 
 def values_may_be_elsewhere(folder):

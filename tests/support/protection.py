@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates and the settings of nodes and clients for TLS and SASL, as people write them."""
+import contextlib
 import pathlib
 import subprocess
+import sys
 
-from cairn_process import CAIRN, free_port, run
+from cairn_process import CAIRN, CairnCluster, free_port, run
 
 ADMIN, PASSWORD = "admin", "admin-secret"
 MODULES = {"PLAIN": "org.apache.kafka.common.security.plain.PlainLoginModule",
@@ -53,8 +55,8 @@ def add_all_kinds(node, folder):
             {key: node.settings[key] for key in ("ssl.truststore.type", "ssl.truststore.location")})
 
 
-def secure_everywhere(node, ssl, mechanism="SCRAM-SHA-512"):
-    """TLS and a login at both listeners of a node; it logs in to others as ADMIN."""
+def secure_everywhere(node, ssl, mechanism="SCRAM-SHA-512", module=None):
+    """TLS and a login at both listeners of a node; it logs in to others as ADMIN, or as its login module says."""
     node.settings.update(ssl)
     node.settings.update({
         "listeners": f"SASL_SSL://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{node.controller_port}",
@@ -63,7 +65,51 @@ def secure_everywhere(node, ssl, mechanism="SCRAM-SHA-512"):
         "sasl.mechanism.inter.broker.protocol": mechanism, "sasl.mechanism.controller.protocol": mechanism})
     users = {ADMIN: PASSWORD} if mechanism == "PLAIN" else {}
     for listener in ("sasl_ssl", "controller"):
-        node.settings[f"listener.name.{listener}.{mechanism.lower()}.sasl.jaas.config"] = jaas(mechanism, **users)
+        node.settings[f"listener.name.{listener}.{mechanism.lower()}.sasl.jaas.config"] = module or jaas(mechanism, **users)
+
+
+@contextlib.contextmanager
+def running(*nodes, start=None):
+    """Started, and gone afterwards; with the ends of their logs where a check fails."""
+    try:
+        (start or nodes[0].start)()
+        yield nodes[0]
+    except BaseException:
+        for node in nodes:
+            sys.stderr.write(f"--- {node.directory.name}\n{node.log_tail()}\n")
+        raise
+    finally:
+        for node in nodes:
+            node.kill()
+
+
+@contextlib.contextmanager
+def secure_cluster(folder, mechanism, module=None, **settings):
+    """Three running nodes with TLS and this login everywhere; `trust` is what clients need for their certificate."""
+    folder.mkdir()
+    tls = issue(folder, "node", "127.0.0.1", "localhost")
+    cluster = CairnCluster(folder)
+    cluster.trust = {key: tls[key] for key in ("ssl.truststore.type", "ssl.truststore.location")}
+    for node in cluster.nodes:
+        secure_everywhere(node, tls, mechanism, module)
+        node.settings.update(settings)
+    with running(*cluster.nodes, start=cluster.start):
+        yield cluster
+
+
+def carries_records_over_a_kill(cluster, properties):
+    """`cairn` writes to all nodes, one is killed and comes back, and all is read."""
+    def ask(*words, stdin=None):
+        code, out, err = cairn_as(properties, cluster.bootstrap, *words, stdin=stdin)
+        assert code == 0, (words, out, err)
+        return out
+    ask("topic", "create", "t", "--partitions", 3)
+    ask("produce", "t", stdin="".join(f"{i}\n" for i in range(100)))
+    cluster.nodes[0].kill()
+    ask("produce", "t", stdin="".join(f"{i}\n" for i in range(100, 200)))
+    cluster.nodes[0].start()
+    read = ask("consume", "t", "--from-beginning", "--exit").split()
+    assert sorted(map(int, read)) == list(range(200)), len(read)
 
 
 def cairn_as(properties, bootstrap, *words, stdin=None):
