@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that others wrote, over TLS and each SASL mechanism: kcat, confluent-kafka, kafka-python, and Kafka's own
+"""Clients that others wrote, over TLS and each SASL mechanism: kcat, confluent-kafka, kafka-python, franz-go, and Kafka's own
 tools, which make the users of SCRAM and bring key stores in Java's formats. `cairn` enters a real Kafka, too."""
 import contextlib
 import pathlib
@@ -8,10 +8,10 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "support"))
-from cairn_process import PYTHON, Cairn, need_clients, run  # noqa: E402
+from cairn_process import CACHE, PYTHON, Cairn, need_clients, run  # noqa: E402
 from checks import run_checks  # noqa: E402
 from kafka_process import TOOLS, kafka, java, need_jars, tool  # noqa: E402
-from protection import ADMIN, PASSWORD, add_all_kinds, cairn_as, client_settings, write_properties  # noqa: E402
+from protection import ADMIN, PASSWORD, add_all_kinds, cairn_as, client_settings, secure_cluster, write_properties  # noqa: E402
 
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")
 STORE_PASSWORD = "store-secret"
@@ -44,6 +44,33 @@ def python_clients_and_kcat_get_in(folder):
                 settings |= {"sasl.mechanisms": mechanism, "sasl.username": ADMIN, "sasl.password": PASSWORD}
             words = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
             assert "broker 1 at" in run("kcat", "-b", at, *words, "-L"), (protocol, mechanism)
+
+
+def they_go_on_while_a_node_of_three_is_killed(folder):
+    for number, mechanism in enumerate(MECHANISMS):
+        with secure_cluster(folder / f"three-{mechanism}", mechanism) as cluster:
+            authority = cluster.trust["ssl.truststore.location"]
+            settings = {"security.protocol": "SASL_SSL", "ssl.ca.location": authority, "sasl.mechanisms": mechanism,
+                        "sasl.username": ADMIN, "sasl.password": PASSWORD}
+            kcat = ["kcat", "-b", cluster.bootstrap, "-t", "t", *[word for one in settings.items() for word in ("-X", "=".join(one))]]
+            run(*kcat, "-P", stdin="before\n")
+            run(*kcat, "-G", "makes-the-offsets-topic", "-e", "-q", "t")
+            cluster.nodes[number].kill()
+            run(*kcat, "-P", stdin="after\n")
+            cluster.nodes[number].start()
+            run(PYTHON, HERE / "python/secure_clients.py", cluster.bootstrap, "SASL_SSL", mechanism, authority, ADMIN, PASSWORD)
+            assert run(*kcat, "-C", "-e", "-q").split() == ["before", "after"]
+
+
+def the_tests_of_franz_go_pass_with_scram_and_over_tls(folder):
+    with protected_node(folder / "franz-go") as node:
+        for bits, chosen in ((256, "TestSCRAM|TestTxnEtl/sticky"), (512, "TestSCRAM")):
+            environment = {"KGO_SEEDS": node.addresses["SSL"], "KGO_TEST_TLS": f"ca:{node.trust['ssl.truststore.location']}",
+                           "KGO_TEST_SCRAM_SEEDS": node.addresses["SASL_PLAINTEXT"], "KGO_TEST_SCRAM": f"{ADMIN}:{PASSWORD}:{bits}",
+                           "KGO_TEST_RF": "1", "KGO_TEST_RECORDS": "2000", "KGO_LOG_LEVEL": "none"}
+            said = run(CACHE / "kgo.test", "-test.v", f"-test.run={chosen}", env=environment, seconds=240)
+            for name in ("TestSCRAMAuth", "TestSCRAMAuthBadCredentials", *["TestTxnEtl/"] * (bits == 256)):
+                assert f"--- PASS: {name}" in said, said[-2000:]
 
 
 def kafkas_tools_make_users_that_log_in(folder):
@@ -133,9 +160,10 @@ def cairn_enters_a_real_kafka(folder):
 
 
 def main():
-    need_clients(PYTHON)
+    need_clients(PYTHON, CACHE / "kgo.test")
     need_jars()
-    run_checks(python_clients_and_kcat_get_in, kafkas_tools_make_users_that_log_in, stores_of_java_work_on_both_sides,
+    run_checks(python_clients_and_kcat_get_in, they_go_on_while_a_node_of_three_is_killed,
+               the_tests_of_franz_go_pass_with_scram_and_over_tls, kafkas_tools_make_users_that_log_in, stores_of_java_work_on_both_sides,
                cairn_enters_a_real_kafka)
 
 

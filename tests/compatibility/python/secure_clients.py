@@ -1,21 +1,40 @@
 # SPDX-License-Identifier: Apache-2.0
-"""confluent-kafka and kafka-python over TLS and SASL: secure_clients.py BOOTSTRAP PROTOCOL MECHANISM CA USER PASSWORD.
-Each writes and reads; a wrong password is refused, and soon."""
+"""confluent-kafka and kafka-python over TLS and SASL: secure_clients.py BOOTSTRAP PROTOCOL MECHANISM CA USER PASSWORD
+[TOKEN_URL], where user and password are those of a client of that identity provider. Each writes and reads; a wrong password is refused, and soon."""
+import base64
+import json
 import sys
 import time
+import urllib.request
 
 from confluent_kafka import Consumer, KafkaException, Producer
 from kafka import KafkaConsumer, KafkaProducer
 from kafka.errors import KafkaError
+from kafka.net.sasl.oauth import AbstractTokenProvider
 
-bootstrap, protocol, mechanism, authority, user, password = sys.argv[1:]
+bootstrap, protocol, mechanism, authority, user, password, *token_url = sys.argv[1:]
+
+
+class Tokens(AbstractTokenProvider):
+    def __init__(self, secret):
+        self.secret = secret
+
+    def token(self):
+        if self.secret != password:
+            return "made.up.token"
+        login = base64.b64encode(f"{user}:{password}".encode()).decode()
+        request = urllib.request.Request(*token_url, b"grant_type=client_credentials", {"Authorization": f"Basic {login}"})
+        return json.load(urllib.request.urlopen(request))["access_token"]
 
 
 def confluent(secret):
     settings = {"bootstrap.servers": bootstrap, "security.protocol": protocol}
     if authority:
         settings["ssl.ca.location"] = authority
-    if mechanism:
+    if token_url:
+        settings |= {"sasl.mechanism": mechanism, "sasl.oauthbearer.method": "oidc", "sasl.oauthbearer.client.id": user,
+                     "sasl.oauthbearer.client.secret": secret, "sasl.oauthbearer.token.endpoint.url": token_url[0]}
+    elif mechanism:
         settings |= {"sasl.mechanism": mechanism, "sasl.username": user, "sasl.password": secret}
     return settings
 
@@ -24,12 +43,14 @@ def python(secret):
     settings = {"bootstrap_servers": bootstrap, "security_protocol": protocol}
     if authority:
         settings["ssl_cafile"] = authority
-    if mechanism:
+    if token_url:
+        settings |= {"sasl_mechanism": mechanism, "sasl_oauth_token_provider": Tokens(secret)}
+    elif mechanism:
         settings |= {"sasl_mechanism": mechanism, "sasl_plain_username": user, "sasl_plain_password": secret}
     return settings
 
 
-topic = f"clients-{protocol}-{mechanism}"
+topic = f"clients-{protocol}-{mechanism}-{time.monotonic_ns()}"
 producer = Producer(confluent(password))
 failures = []
 for i in range(100):
