@@ -68,6 +68,11 @@ class Rules(unittest.TestCase):
         self.assertIn("there is no docs/STYLE.md", self.findings(src__log__a_cpp=text))
         self.assertEqual(self.findings(src__log__a_cpp=text, **{"docs/STYLE.md": "# Style\n"}), "")
 
+    def test_known_bugs_name_tests_that_are_here(self):
+        listed = {"tests/known_bugs/a.txt": "# Bugs\nC1 | KAFKA-1 | ~Log.holds\nC2 | KAFKA-2 | - does not apply\n"}
+        self.assertIn("there is no test Log.holds", self.findings(**listed))
+        self.assertEqual(self.findings(tests__unit__a_test_cpp=SOURCE + "TEST(Log, holds) {}\n", **listed), "")
+
     def test_dead_headers_and_private_headers(self):
         self.assertIn("nothing includes", self.findings(include__cairn__log__a_hpp=HEADER))
         self.assertIn("own folder", self.findings(src__log__a_cpp=SOURCE + '#include "elsewhere.hpp"\n'))

@@ -225,7 +225,21 @@ def scripts(root, files):
             yield f"scripts/{path.name}", 1, "the SPDX line is missing"
 
 
-WHOLE_TREE = [dead_headers, documentation, named_documents, includes, class_sizes, scripts]
+def known_bugs(root, files):
+    tests = {f"{suite}.{name}" for file in files for suite, name in re.findall(r"TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", file.text)}
+    for path in root.glob("tests/*/*_test.py"):
+        tests.update(f"{path.stem}.{name}" for name in re.findall(r"^def (\w+)\(", path.read_text(), re.MULTILINE))
+    for path in sorted(root.glob("tests/known_bugs/*.txt")):
+        for number, line in enumerate(path.read_text().splitlines(), 1):
+            named = line.rpartition("| ")[2]
+            if line.startswith("#") or named.startswith("- "):
+                continue
+            for name in named.replace("~", "").split():
+                if name not in tests:
+                    yield str(path.relative_to(root)), number, f"there is no test {name}: name the one that took its place"
+
+
+WHOLE_TREE = [dead_headers, documentation, named_documents, includes, class_sizes, scripts, known_bugs]
 
 
 def check(root):
