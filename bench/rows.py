@@ -23,9 +23,14 @@ class Row:
     bound: str = ""          # what is to be reached where it is not that ratio alone
 
 
+# The goal of a row where a large ratio to Kafka would lie beyond the floor of the machine.
+NEAR_THE_FLOOR = "90 % of the floor"
+
+
 def bulk(name, goal, *more, floor=None):
     return Row(name, ["produce", "--bytes", "2000000000", "--warm-bytes", "3000000000", *LAZY, *more],
-               "server_cpu_s_per_gb", "CPU-s/GB", goal, also=[("mb_per_s", "MB/s")], floor=floor)
+               "server_cpu_s_per_gb", "CPU-s/GB", goal, also=[("mb_per_s", "MB/s")], floor=floor,
+               bound=NEAR_THE_FLOOR if floor else "")
 
 
 IDEAL = "ideal_produce_server"
@@ -50,7 +55,7 @@ ROWS = [
     Row("cached catch-up fetch, 1 MiB",
         ["fetch", "--topic", "filled", "--bytes", "4000000000"],
         "server_cpu_s_per_gb", "CPU-s/GB", 2, also=[("mb_per_s", "MB/s")],
-        floor=("file_out", 1048576, 1, "server_cpu_s_per_gb")),
+        floor=("file_out", 1048576, 1, "server_cpu_s_per_gb"), bound=NEAR_THE_FLOOR),
     Row("50 MB/s with three tailing consumers: CPU",
         ["tail", "--rate", "50", "--consumers", "3", "--partitions", "1", "--batch-bytes", "16384",
          "--seconds", "15", *LAZY],
@@ -59,7 +64,7 @@ ROWS = [
     Row("1,000 msg/s open loop, linger 0, acks=1: CPU",
         ["latency", "--rate", "1000", "--partitions", "1", "--record-bytes", "100", "--seconds", "15",
          *LAZY],
-        "server_us_per_record", "µs CPU a message", 8, bound="8x; p50 0.3, p99 1.5, p99.9 5 ms",
+        "server_us_per_record", "µs CPU a message", 8, bound=f"{NEAR_THE_FLOOR}; p50 0.3, p99 1.5, p99.9 5 ms",
         also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")],
         floor=("paced_server", 100, 1, "server_us_per_request")),
     Row("acks=all and flushed before the ack, 50 producers",
