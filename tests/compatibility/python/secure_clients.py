@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """confluent-kafka and kafka-python over TLS and SASL: secure_clients.py BOOTSTRAP PROTOCOL MECHANISM CA USER PASSWORD
-[TOKEN_URL], where user and password are those of a client of that identity provider. Each writes and reads; a wrong password is refused, and soon."""
+[TOKEN_URL], where user and password are those of a client of that identity provider. Each writes and reads; a wrong
+password is refused, and soon."""
 import base64
 import json
 import sys
