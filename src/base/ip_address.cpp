@@ -44,11 +44,17 @@ std::optional<Bytes> parse_four(std::string_view text) {
   return bytes;
 }
 
-/// Groups of four hexadecimal digits; nothing for an empty text.
-std::optional<Bytes> parse_groups(std::string_view text) {
+/// Groups of four hexadecimal digits; nothing for an empty text. The last two of an address may be
+/// written as an IPv4 address.
+std::optional<Bytes> parse_groups(std::string_view text, bool ends_address) {
   Bytes bytes;
   if (text.empty()) return bytes;
-  for (const std::string_view part : split(text, ':')) {
+  const auto parts = split(text, ':');
+  for (const std::string_view& part : parts) {
+    if (const auto last = parse_four(part); last && ends_address && &part == &parts.back()) {
+      append(bytes, *last);
+      break;
+    }
     const auto value = number(part, 16, 0xffff);
     if (!value) return std::nullopt;
     bytes.push_back(static_cast<std::byte>(*value >> 8));
@@ -61,11 +67,11 @@ std::optional<Bytes> parse_sixteen(std::string_view text) {
   text = text.substr(0, text.find('%'));  // a zone means nothing elsewhere
   const auto gap = text.find("::");
   if (gap == std::string_view::npos) {
-    auto bytes = parse_groups(text);
+    auto bytes = parse_groups(text, true);
     return bytes && bytes->size() == sixteen ? bytes : std::nullopt;
   }
-  auto head = parse_groups(text.substr(0, gap));
-  const auto tail = parse_groups(text.substr(gap + 2));
+  auto head = parse_groups(text.substr(0, gap), false);
+  const auto tail = parse_groups(text.substr(gap + 2), true);
   if (!head || !tail || head->size() + tail->size() > sixteen - 2) return std::nullopt;
   head->resize(sixteen - tail->size());
   append(*head, *tail);
