@@ -71,7 +71,7 @@ TEST(Placeholders, that_stand_for_nothing_are_told_with_their_place) {
 
 TEST(Placeholders, of_keys_without_effect_may_stay) {
   const std::string value = "${vault:secret/broker:password}";
-  EXPECT_EQ(replaced("sasl.oauthbearer.client.credentials.client.secret", value), value);
+  EXPECT_EQ(replaced("sasl.oauthbearer.assertion.private.key.passphrase", value), value);
 }
 
 TEST(Placeholders, say_which_files_are_to_be_read) {
