@@ -2,13 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """What clients may do, by rules that change while they work: records, groups, transactions, on one node and on three."""
 import pathlib
+import ssl
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from cairn_process import CAIRN, Cairn, CairnCluster, wait_until  # noqa: E402
 from checks import run_checks  # noqa: E402
-from protection import add_authorizer, cairn_as, client_settings, write_properties  # noqa: E402
+from protection import ADMIN, PASSWORD, add_authorizer, cairn_as, client_settings, secure_cluster, write_properties  # noqa: E402
+from wire import METADATA, Client, array, string  # noqa: E402
 
 
 class People:
@@ -121,7 +123,21 @@ def a_cluster_works_by_its_rules(folder):
 
 
 def main():
-    run_checks(rules_open_what_they_name, who_reads_stops_when_the_rule_goes, a_cluster_works_by_its_rules)
+    run_checks(rules_open_what_they_name, who_reads_stops_when_the_rule_goes, a_cluster_works_by_its_rules,
+               each_broker_makes_topics_in_its_own_name)
+
+
+def each_broker_makes_topics_in_its_own_name(folder):
+    """Also those that have to ask another node's controller, where ANONYMOUS may do nothing."""
+    rules = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": f"User:{ADMIN}"}
+    with secure_cluster(folder / "closed", "PLAIN", **rules) as cluster:
+        trust = ssl.create_default_context(cafile=cluster.trust["ssl.truststore.location"])
+        for number, node in enumerate(cluster.nodes):
+            client = Client(node.bootstrap)
+            client.socket = trust.wrap_socket(client.socket, server_hostname="localhost")
+            client.log_in(ADMIN, PASSWORD)
+            client.call(METADATA, 4, array([string(f"asked-of-{number}")]) + b"\1")
+            wait_until(lambda: client.partitions(f"asked-of-{number}"), 10, "the topic")
 
 
 if __name__ == "__main__":

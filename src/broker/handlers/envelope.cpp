@@ -54,9 +54,8 @@ protocol::EnvelopeRequest make_envelope(const RequestContext& context, Bytes req
   write(writer, principal, principal_version);
   protocol::EnvelopeRequest envelope;
   envelope.request_data = std::move(request);
-  if (!context.caller.is_this_node) {
-    envelope.request_principal = flatten(std::move(writer).finish());
-  }
+  envelope.request_principal = flatten(std::move(writer).finish());
+  if (context.caller.is_this_node) envelope.request_principal.reset();
   envelope.client_host_address = parse_address(context.caller.host).value_or(Bytes(of_ipv4));
   return envelope;
 }
