@@ -290,11 +290,11 @@ config.providers.dir.class={provider}DirectoryConfigProvider
 log.dirs=${{env:VOLUME}}/data
 node.id=${{file:{folder}/ids.properties:id}}
 broker.rack=${{dir:{folder}:zone}}
-sasl.oauthbearer.client.credentials.client.secret=${{env:VOLUME}}
+sasl.oauthbearer.assertion.private.key.passphrase=${{env:VOLUME}}
 """)
     found = configured("--config", folder / "elsewhere.properties", VOLUME="/mnt")
     assert (found["log.dirs"], found["node.id"], found["broker.rack"]) == ("/mnt/data", "7", "north"), found
-    assert found["sasl.oauthbearer.client.credentials.client.secret"] == "[hidden]"
+    assert found["sasl.oauthbearer.assertion.private.key.passphrase"] == "[hidden]"
     assert "the environment has no VOLUME" in refused("--config", folder / "elsewhere.properties")
 
 
