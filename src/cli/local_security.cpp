@@ -77,16 +77,16 @@ Task<std::expected<std::string, std::string>> protect_local_cluster(Session& ses
   co_return fmt::format(
       "listener.security.protocol.map: SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL\n"
       "inter.broker.listener.name: SASL_SSL\n"
-      "ssl.keystore.type: PEM\n"
       "ssl.keystore.location: {0}\n"
-      "ssl.truststore.type: PEM\n"
       "ssl.truststore.location: {1}\n"
       "sasl.enabled.mechanisms: SCRAM-SHA-512\n"
       "sasl.mechanism.inter.broker.protocol: SCRAM-SHA-512\n"
       "sasl.mechanism.controller.protocol: SCRAM-SHA-512\n"
       "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config: '{2}'\n"
-      "listener.name.controller.scram-sha-512.sasl.jaas.config: '{2}'\n",
-      files.key_store(node_name), files.trust_store(), jaas_line(*password));
+      "listener.name.controller.scram-sha-512.sasl.jaas.config: '{2}'\n"
+      "authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
+      "super.users: User:{3}\n",
+      files.key_store(node_name), files.trust_store(), jaas_line(*password), administrator);
 }
 
 Task<std::expected<Globals, std::string>> globals_of(Session& session, Globals globals,

@@ -68,6 +68,8 @@ const char* meaning_of(ErrorCode code) {
       return "not allowed on this group";
     case cluster_authorization_failed:
       return "not allowed on this cluster";
+    case security_disabled:
+      return "the cluster has no access rules (authorizer.class.name)";
     case delegation_token_auth_disabled:
       return "the cluster has no delegation tokens (delegation.token.secret.key)";
     case delegation_token_not_found:

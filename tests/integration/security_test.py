@@ -172,6 +172,10 @@ def a_local_cluster_is_secure_with_one_word(folder):
         nobody = subprocess.run([CAIRN, "-b", bootstrap, "--timeout", "3", "topic", "list"], capture_output=True, text=True,
                                 timeout=30)
         assert nobody.returncode != 0, nobody.stdout
+        explained = cairn_as(exports["CAIRN_COMMAND_CONFIG"], bootstrap, "acl", "explain", "--principal", "alice", "--operation", "Read",
+                             "--topic", "t")
+        assert "User:alice may not Read Topic:t" in explained[1], explained
+        assert "no effect" not in (place / "node-1/cairnd.log").read_text()
         for secret in ("client.properties", "node-1/cairn.yaml", "certificates/node.pem", "certificates/authority-key.pem"):
             assert (place / secret).stat().st_mode & 0o77 == 0, f"others can read {secret}"
         assert local("status").returncode == 0
