@@ -45,8 +45,9 @@ class Nodes:
         return [process.pid for process in self.processes.values()]
 
     @property
-    def data(self):
-        return self.directory
+    def places(self):
+        """What rows name in braces."""
+        return {"data": self.directory}
 
     @property
     def bootstrap(self):

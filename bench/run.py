@@ -90,7 +90,7 @@ class Bench:
 
     def half(self, row, server):
         """One measurement of one server; None if it failed. `noisy` tells a disturbed one."""
-        words = [word.replace("{data}", server.data) for word in shortened(row.arguments, self.options)]
+        words = [word.format_map(server.places) for word in shortened(row.arguments, self.options)]
         for _ in range(1 if self.options.rough else 4):
             self.runs += 1
             topic = [] if "--topic" in words else ["--topic", f"bench-{self.runs}"]
@@ -253,7 +253,8 @@ def document(options, floors, lines, standing):
         "# Benchmarks",
         "",
         "One node. Three of them: [BENCHMARKS_CLUSTER.md](BENCHMARKS_CLUSTER.md); transactions:",
-        "[BENCHMARKS_TRANSACTIONS.md](BENCHMARKS_TRANSACTIONS.md); data shards: [BENCHMARKS_CORES.md](BENCHMARKS_CORES.md).",
+        "[BENCHMARKS_TRANSACTIONS.md](BENCHMARKS_TRANSACTIONS.md); data shards: [BENCHMARKS_CORES.md](BENCHMARKS_CORES.md);",
+        "TLS and logins: [BENCHMARKS_SECURITY.md](BENCHMARKS_SECURITY.md).",
         "",
         *head(options),
         *work_table("one node, replication factor 1", lines),

@@ -39,14 +39,16 @@ class Cairn(Server):
         os.makedirs(self.directory, exist_ok=True)
         self.port, controller = free_port(), free_port()
         self.bootstrap = f"127.0.0.1:{self.port}"
-        listeners = f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{controller}"
-        overrides = [f"log.dirs={self.data}", f"listeners={listeners}",
-                     "cairn.http.listener=", f"log.flush.interval.messages={NEVER}",
-                     f"cairn.data.shards={shards}"]
+        self.listeners = f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{controller}"
+        self.places = {"data": self.data}  # what rows name in braces
         self.command = ["build/release/bin/cairnd"]
-        for override in overrides:
-            self.command += ["--override", override]
+        self.configure({"log.dirs": self.data, "listeners": self.listeners, "cairn.http.listener": "",
+                        "log.flush.interval.messages": NEVER, "cairn.data.shards": str(shards)})
         self.process = None
+
+    def configure(self, settings: dict[str, str]) -> None:
+        for key, value in settings.items():
+            self.command += ["--override", f"{key}={value}"]
 
     def start(self):
         with open(os.path.join(self.directory, "log"), "ab") as log:
@@ -70,7 +72,12 @@ class Kafka(Server):
         self.bootstrap = f"127.0.0.1:{self.port}"
         self.environment = dict(os.environ, KAFKA_PORT=str(self.port),
                                 KAFKA_HEAP_OPTS="-Xms1G -Xmx1G")
+        self.listeners = f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{self.port + 1}"
+        self.places = {"data": self.data}
         self.command = None
+
+    def configure(self, settings: dict[str, str]) -> None:
+        self.environment["KAFKA_EXTRA_PROPERTIES"] = "".join(f"{key}={value}\n" for key, value in settings.items())
 
     def start(self):
         subprocess.run([self.tool, "start", self.directory], env=self.environment, check=True,

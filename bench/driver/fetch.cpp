@@ -40,7 +40,7 @@ void measure_fetch(const Options& options) {
         static_cast<std::int32_t>(i % static_cast<std::size_t>(options.partitions));
     lanes.push_back(std::make_unique<CatchUpLane>(options.topic, partition, shape, received));
     // One request at a time: where the next one begins is known from the answer.
-    pump.add(connect_to(cluster.address().host, cluster.address().port), 1, *lanes.back());
+    pump.add(Channel::to(cluster.address(), options.tls), 1, *lanes.back());
   }
   pump.run([&] { return received >= options.bytes / 2; });  // what was cold is cached by then
   received = 0;

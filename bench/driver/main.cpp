@@ -15,11 +15,13 @@ double CpuWatch::server() const { return process_cpu(pids_) - server_; }
 double CpuWatch::own() const { return own_cpu() - own_; }
 double CpuWatch::others() const { return busy_cpu() - busy_ - server() - own(); }
 
-Cluster::Configs configs_of(const Options& options) {
+Cluster::Configs configs_of(const Options& options) { return keys_and_values(options.configs); }
+
+Cluster::Configs keys_and_values(const std::vector<std::string>& pairs) {
   Cluster::Configs configs;
-  for (const std::string& config : options.configs) {
+  for (const std::string& config : pairs) {
     const auto equals = config.find('=');
-    if (equals == std::string::npos) give_up("a topic's config is key=value, not " + config);
+    if (equals == std::string::npos) give_up("expected key=value, not " + config);
     configs[config.substr(0, equals)] = config.substr(equals + 1);
   }
   return configs;
@@ -51,11 +53,15 @@ constexpr Measurement measurements[] = {
     {"start", "from exec of the command after -- to the first acknowledged record", measure_start},
     {"memory", "resident memory, and what --connections idle connections add", measure_memory},
     {"create", "1,000 partitions in 100 topics and in one", measure_create},
+    {"connect", "new connections for --seconds, with the TLS and login of --property",
+     measure_connect},
     {"checks", "of permissions, with rules for --resources; needs no server", measure_checks},
 };
 
 void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--bootstrap", options.bootstrap, "host:port of the server");
+  app.add_option("--tls", options.tls, "host:port with TLS, for the load of produce and fetch");
+  app.add_option("--property", options.properties, "key=value of the client of connect");
   app.add_option("--name", options.name, "name of the row");
   app.add_option("--pid", options.pids, "processes whose CPU and memory are measured");
   app.add_option("--topic", options.topic);

@@ -14,8 +14,10 @@ namespace cairn::bench {
 
 struct Options {
   std::string bootstrap = "127.0.0.1:9092";
-  std::string name;         // of the row; the measurement's if empty
-  std::vector<pid_t> pids;  // of the server, or of all its nodes; none: not measured
+  std::string tls;  // host:port of a listener with TLS, for the load of produce, acks and fetch
+  std::vector<std::string> properties;  // key=value of a client, for connect
+  std::string name;                     // of the row; the measurement's if empty
+  std::vector<pid_t> pids;              // of the server, or of all its nodes; none: not measured
   std::string topic = "bench";
   std::int32_t partitions = 12;
   bool own_partition = false;        // each connection writes to one of them alone
@@ -60,6 +62,8 @@ void measure_transactions(const Options& options);
 void measure_memory(const Options& options);
 /// 1,000 partitions: in 100 topics, a request each; in one topic.
 void measure_create(const Options& options);
+/// `connections` clients, each with one new connection after another, as far as its first answer.
+void measure_connect(const Options& options);
 /// Whether a user may read a topic, over and over, with rules for as many `resources`.
 void measure_checks(const Options& options);
 
@@ -79,6 +83,7 @@ class CpuWatch {
 };
 
 Cluster::Configs configs_of(const Options& options);
+Cluster::Configs keys_and_values(const std::vector<std::string>& pairs);
 std::string row_name(const Options& options, const char* measurement);
 
 }  // namespace cairn::bench

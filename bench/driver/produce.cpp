@@ -104,8 +104,7 @@ void connect_lanes(Lanes& lanes, Cluster& cluster, const Options& options, std::
     if (options.idempotent) shape.producer = cluster.init_producer_id();
     lanes.lanes.push_back(std::make_unique<ProduceLane>(
         frames_for(options, shape, i), options.idempotent, options.acks != 0, progress));
-    lanes.pump.add(connect_to(cluster.address().host, cluster.address().port), window,
-                   *lanes.lanes.back());
+    lanes.pump.add(Channel::to(cluster.address(), options.tls), window, *lanes.lanes.back());
   }
 }
 

@@ -3,11 +3,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 
-#include <fcntl.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 
 #include "cluster.hpp"
 
@@ -19,7 +16,7 @@ constexpr std::size_t first_buffer = std::size_t{256} << 10;
 }  // namespace
 
 struct Pump::Connection {
-  Descriptor socket;
+  Channel socket;
   std::size_t window;
   Lane& lane;
   Bytes* current = nullptr;  // being sent
@@ -35,8 +32,7 @@ Pump::Pump(Waiting waiting) : waiting_(waiting), epoll_(epoll_create1(EPOLL_CLOE
 
 Pump::~Pump() = default;
 
-void Pump::add(Descriptor socket, std::size_t window, Lane& lane) {
-  fcntl(socket.number(), F_SETFL, fcntl(socket.number(), F_GETFL) | O_NONBLOCK);
+void Pump::add(Channel socket, std::size_t window, Lane& lane) {
   auto connection = std::make_unique<Connection>(Connection{std::move(socket), window, lane});
   epoll_event event{.events = EPOLLIN, .data = {.ptr = connection.get()}};
   epoll_ctl(epoll_.number(), EPOLL_CTL_ADD, connection->socket.number(), &event);
@@ -103,10 +99,9 @@ void Pump::flush(Connection& connection) {
   if (connection.current == nullptr) return;
   BytesView rest = BytesView(*connection.current).subspan(connection.sent);
   while (!rest.empty()) {
-    const ssize_t sent = send(connection.socket.number(), rest.data(), rest.size(), MSG_NOSIGNAL);
-    if (sent < 0 && errno != EAGAIN) give_up("send");
-    if (sent < 0) break;
-    rest = rest.subspan(static_cast<std::size_t>(sent));
+    const auto sent = connection.socket.send(rest);
+    if (!sent) break;
+    rest = rest.subspan(*sent);
   }
   connection.sent = connection.current->size() - rest.size();
   if (rest.empty()) {
@@ -122,16 +117,13 @@ void Pump::flush(Connection& connection) {
 }
 
 void Pump::receive(Connection& connection) {
-  const MutableBytes room = MutableBytes(connection.buffer).subspan(connection.received);
-  const ssize_t got = recv(connection.socket.number(), room.data(), room.size(), 0);
-  if (got < 0 && errno == EAGAIN) return;
-  if (got < 0) give_up("receive");
-  if (got == 0) {
-    errno = 0;
-    give_up("the server closed a connection");
-  }
-  connection.received += static_cast<std::size_t>(got);
-  hand_over(connection);
+  do {
+    const auto got =
+        connection.socket.receive(MutableBytes(connection.buffer).subspan(connection.received));
+    if (!got) return;
+    connection.received += *got;
+    hand_over(connection);
+  } while (connection.socket.holds_more());
 }
 
 void Pump::hand_over(Connection& connection) {

@@ -8,8 +8,8 @@
 #include <memory>
 #include <optional>
 
+#include "channel.hpp"
 #include "common/measure.hpp"
-#include "common/socket.hpp"
 
 namespace cairn::bench {
 
@@ -38,7 +38,7 @@ class Pump {
   explicit Pump(Waiting waiting = Waiting::spinning);
   ~Pump();
 
-  void add(Descriptor socket, std::size_t window, Lane& lane);
+  void add(Channel socket, std::size_t window, Lane& lane);
   /// Runs until done() is true and, if `drain`, nothing is in flight; done is asked once a round.
   void run(const std::function<bool()>& done, bool drain = true);
   void run_for(double seconds, bool drain = true);
