@@ -2,11 +2,13 @@
 """Runs TLS and logins on Cairn and on Kafka in turn (A B B A) and writes docs/BENCHMARKS_SECURITY.md.
 
 Both have the same certificate (ECDSA P-256) and choose their own cipher. The floor of TLS is plain text and the cipher
-alone, as `openssl speed` measures it."""
+alone, as `openssl speed` measures it. A handshake costs what its key exchange costs, and that is chosen by the
+machine's openssl.cnf: secp384r1 takes several times as long as X25519."""
 
 import dataclasses
 import os
 import pathlib
+import re
 import statistics
 import subprocess
 import sys
@@ -58,10 +60,17 @@ def bulk_lines(bench: Bench) -> list[str]:
     return lines
 
 
+def key_exchange(address: str) -> str:
+    said = subprocess.run(["openssl", "s_client", "-connect", address], input="", capture_output=True, text=True).stdout
+    found = re.search(r"Temp Key: (?:ECDH, )?(\w+)", said)
+    return found[1] if found else "an unknown group"
+
+
 def connection_lines(bench: Bench, certificates: dict[str, str]) -> list[str]:
     trust = {"ssl.truststore.location": certificates["ssl.truststore.location"]}
+    group = key_exchange(bench.servers[0].places["SSL"])
     lines = []
-    for row in (connecting("new TLS connections, none resumed", "SSL", trust, "1,000 a second"),
+    for row in (connecting(f"new TLS connections by {group}, none resumed", "SSL", trust, "1,000 a second"),
                 connecting("SCRAM-SHA-512 logins; the client's hashing bounds their rate", "SASL_PLAINTEXT",
                            {"sasl.mechanism": "SCRAM-SHA-512", "sasl.jaas.config": SCRAM}, "—")):
         for server in bench.servers:
