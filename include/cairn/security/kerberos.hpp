@@ -50,7 +50,7 @@ struct KerberosRules {
   KerberosNames names;
 };
 
-/// Who a client is, and whom it expects.
+/// A client's Kerberos identity, and the service that it logs in to.
 struct KerberosLogin {
   std::string service;       // at the host that it connects to
   std::string principal;     // empty: that of the tickets
