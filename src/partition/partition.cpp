@@ -183,7 +183,7 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   under_way.reset();
   if (!appended) {
     if (appended.error().code == ErrorCode::out_of_order_sequence_number) {
-      CO_TRY(co_await confirm_leadership_since(shard_.clock().now(), epoch));
+      CO_TRY(co_await confirm_gap(append.batches, epoch));
     }
     co_return std::unexpected(appended.error());
   }
@@ -217,6 +217,19 @@ void Partition::on_append() {
   note_followers_at_rest();
   watchers_.on_move(Moved::log_end);
   if (leader_ && leader_->has_followers() && !isr_watched_) watch_followers();
+}
+
+/// At OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka begins a new producer epoch and sends again what may
+/// be stored already: a gap that may be none, or may close, is refused as a passing error.
+Task<Result<>> Partition::confirm_gap(BytesView batches, Epoch epoch) {
+  const auto producer = log_->producers().entry(record::BatchView::trusted(batches).producer_id());
+  const Instant now = shard_.clock().now();
+  if (leader_ && producer &&
+      leader_->awaits_missing_batches(producer->id, producer->last_offset(), now)) {
+    co_return fail(ErrorCode::not_leader_or_follower,
+                   "the leader is new, and earlier batches of this producer have not come yet");
+  }
+  co_return co_await confirm_leadership_since(now, epoch);
 }
 
 /// A broker that was frozen or cut off may think that it leads, and lack what its successor took.

@@ -34,6 +34,13 @@ std::vector<BrokerId> LeaderState::maximal_isr() const {
 
 bool LeaderState::has_in_sync(BrokerId id) const { return contains(leadership_.isr, id); }
 
+bool LeaderState::awaits_missing_batches(ProducerId producer, Offset last_written, Instant now) {
+  const bool follows_another =
+      has_followers() && last_written != no_offset && last_written < epoch_start_;
+  if (!follows_another) return false;
+  return now - first_gaps_.try_emplace(producer, now).first->second < patience_with_gap;
+}
+
 std::optional<IsrProposal> LeaderState::committed_by(const Leadership& newer) const {
   if (!proposal_ || newer.leader_epoch != epoch()) return std::nullopt;
   if (newer.partition_epoch <= leadership_.partition_epoch) return std::nullopt;

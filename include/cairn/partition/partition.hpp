@@ -116,7 +116,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   /// Appends as the leader. A flush follows by itself where acks need it. Errors: check_leader's,
   /// the log's, not_enough_replicas. A gap in a producer's sequence, which ends the producer, is
-  /// told only by a leader that its followers confirm.
+  /// told only by a leader that its followers confirm, and not at once by a new one.
   runtime::Task<Result<PartitionAppended>> append(PartitionAppend append);
   /// Markers of transactions in one write, as by acks=all; their leader epoch is set here.
   runtime::Task<Result<AppendedMarkers>> append_markers(std::vector<storage::LeaderAppend> markers);
@@ -201,6 +201,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void watch_followers();
   replication::IsrRules isr_rules() const;
   void advance_high_watermark();
+  runtime::Task<Result<>> confirm_gap(BytesView batches, Epoch epoch);
   runtime::Task<Result<>> confirm_leadership_since(Instant asked, Epoch epoch);
   void schedule_flush();
   void start_flush(storage::FlushExtent extent);

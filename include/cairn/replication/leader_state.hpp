@@ -79,6 +79,11 @@ class LeaderState {
   /// not_enough_replicas while acks=all must be refused.
   Result<> accepts_acks_all(std::int32_t min_isr) const;
 
+  /// Whether the batches that are missing before one of this producer's may yet come. A producer
+  /// that turns from a silent leader to this one can send a later batch first, while an earlier one
+  /// waits for its retry. `last_written`: the producer's last offset in this log.
+  bool awaits_missing_batches(ProducerId producer, Offset last_written, Instant now);
+
   // --- changes of the ISR ---
 
   const std::optional<IsrProposal>& proposal() const { return proposal_; }
@@ -99,6 +104,8 @@ class LeaderState {
 
  private:
   static constexpr Duration after_refusal = std::chrono::milliseconds(100);
+  /// Twice the longest pause before a retry (retry.backoff.max.ms).
+  static constexpr Duration patience_with_gap = std::chrono::seconds(2);
 
   bool may_join(BrokerId follower, Offset high_watermark, const IsrRules& rules) const;
   IsrProposal make_proposal(std::vector<BrokerId> isr, const EligibleEpoch& eligible) const;
@@ -108,6 +115,7 @@ class LeaderState {
   std::optional<IsrProposal> proposal_;
   Instant no_proposal_before_{};
   std::map<BrokerId, FollowerProgress> followers_;
+  std::map<ProducerId, Instant> first_gaps_;  // of producers that wrote before this epoch only
 };
 
 }  // namespace cairn::replication

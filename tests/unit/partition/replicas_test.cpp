@@ -39,14 +39,38 @@ TEST_F(ReplicasTest, commits_what_all_in_sync_have_flushed) {
 }
 
 /// A frozen broker wakes up and does not know yet that another has taken records since.
+Task<ErrorCode> append_sequence(std::shared_ptr<Partition> to, int producer, int sequence) {
+  Bytes batch = make_batch(
+      {.producer = ProducerId(producer), .epoch = ProducerEpoch(0), .sequence = sequence});
+  const PartitionAppend append{.batches = batch};
+  co_return code_of(co_await to->append(append));
+}
+
+/// librdkafka's request to a frozen leader has timed out; its next batch reaches the new one first.
+TEST_F(ReplicasTest, gives_a_producer_time_to_close_a_gap_after_a_change_of_leaders) {
+  lead(5, {self});
+  for (const int producer : {8, 9}) {
+    ASSERT_EQ(stage.run(append_sequence(partition, producer, 0)), ErrorCode::none);
+  }
+  lead(7, {self});
+  stage.world().run_for(30s);
+  EXPECT_EQ(stage.run(append_sequence(partition, 8, 2)), ErrorCode::not_leader_or_follower);
+  EXPECT_EQ(stage.run(append_sequence(partition, 8, 1)), ErrorCode::none);
+  EXPECT_EQ(stage.run(append_sequence(partition, 8, 2)), ErrorCode::none);
+  EXPECT_EQ(stage.run(append_sequence(partition, 8, 9)), ErrorCode::out_of_order_sequence_number)
+      << "it has written to this leader";
+
+  stage.world().run_for(30s);
+  EXPECT_EQ(stage.run(append_sequence(partition, 9, 4)), ErrorCode::not_leader_or_follower);
+  stage.world().run_for(2s);
+  EXPECT_EQ(stage.run(append_sequence(partition, 9, 4)), ErrorCode::out_of_order_sequence_number)
+      << "what is missing is lost";
+}
+
 TEST_F(ReplicasTest, tells_of_a_gap_in_a_sequence_only_while_it_is_followed) {
-  const auto append_gap = [](std::shared_ptr<Partition> to) -> Task<ErrorCode> {
-    const auto batch = [](std::int32_t sequence) {
-      return make_batch(
-          {.producer = ProducerId(8), .epoch = ProducerEpoch(0), .sequence = sequence});
-    };
-    static_cast<void>(co_await append_owned(to, batch(0)));
-    co_return code_of(co_await append_owned(to, batch(7)));
+  auto append_gap = [producer = 0](std::shared_ptr<Partition> to) mutable -> Task<ErrorCode> {
+    static_cast<void>(co_await append_sequence(to, ++producer, 0));
+    co_return co_await append_sequence(to, producer, 7);
   };
   lead(5, {self});
   EXPECT_EQ(stage.run(append_gap(partition)), ErrorCode::out_of_order_sequence_number)
