@@ -3,6 +3,7 @@
 
 #include "handlers/elections.hpp"
 #include "handlers/session.hpp"
+#include "produce_order.hpp"
 
 namespace cairn::broker {
 
@@ -11,6 +12,11 @@ using transport::Reply;
 namespace {
 
 constexpr std::int16_t first_flexible_produce = 9;
+
+bool is_produce(BytesView begun) {
+  return begun.size() >= sizeof(std::int16_t) &&
+         protocol::ApiKey(load_big_endian<std::int16_t>(begun.data())) == protocol::ApiKey::produce;
+}
 
 /// Whether a produce request asks for acks=all, read from its front.
 bool asks_for_all(BytesView frame) {
@@ -29,10 +35,7 @@ bool asks_for_all(BytesView frame) {
 
 /// The records of a produce stay in its frame; all else is copied.
 std::size_t ClientSession::memory_for(BytesView begun, std::size_t size) const {
-  const bool is_produce =
-      begun.size() >= sizeof(std::int16_t) &&
-      protocol::ApiKey(load_big_endian<std::int16_t>(begun.data())) == protocol::ApiKey::produce;
-  return is_produce ? size : size + protocol::request_memory(size);
+  return is_produce(begun) ? size : size + protocol::request_memory(size);
 }
 
 /// A produce waits for its commit after its append; who leads may be known only after an election.
@@ -52,6 +55,11 @@ bool ClientSession::may_overlap(const transport::Frame& request) const {
     default:
       return false;
   }
+}
+
+bool ClientSession::may_go_ahead(const transport::Frame& request) const {
+  if (kept_.produce_order == nullptr || (login_ && !login_->is_done())) return false;
+  return kept_.produce_order->crossed_lately() && is_produce(request.bytes);
 }
 
 RequestContext ClientSession::context_of(const protocol::RequestHeader& header) const {
@@ -137,6 +145,11 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
     }
     Served refusal = detail::encode(unsupported_api_versions(), 0, header->correlation_id);
     co_return Reply{.frame = std::move(refusal.frame), .close = false};
+  }
+
+  ProduceOrder* const order = kept_.produce_order.get();
+  if (order != nullptr && api.key != protocol::ApiKey::produce && !order->are_all_appended()) {
+    if (!co_await order->wait_all_appended()) co_return Reply::closing();
   }
 
   const Instant begun = service_->broker().now();

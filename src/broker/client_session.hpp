@@ -41,6 +41,7 @@ class ClientSession : public transport::Session {
   bool is_overdue(Instant now) const override { return login_ && login_->is_overdue(now); }
   std::size_t memory_for(BytesView begun, std::size_t size) const override;
   bool may_overlap(const transport::Frame& request) const override;
+  bool may_go_ahead(const transport::Frame& request) const override;
   runtime::Task<transport::Reply> serve(transport::Frame request,
                                         runtime::Latch& next_may_start) override;
   std::optional<int> better_shard() const override {

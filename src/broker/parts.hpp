@@ -78,12 +78,15 @@ runtime::Task<typename Request::Response> send_out(Broker& here, const RequestCo
 }
 
 template <class Request>
+bool stays(const Broker& here, const Parts<Request>& parts) {
+  return parts.size() == 1 && parts.front().shard == here.share.index;
+}
+
+template <class Request>
 runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
                                                           const RequestContext& context,
                                                           Parts<Request> parts) {
-  if (parts.size() == 1 && parts.front().shard == here.share.index) {
-    return handle(here, context, std::move(parts.front().request));
-  }
+  if (stays(here, parts)) return handle(here, context, std::move(parts.front().request));
   const auto send = [&here](Part<Request> part, RequestContext own,
                             typename Request::Response& answer) {
     return cross(here, std::move(part), std::move(own), answer);
@@ -95,6 +98,11 @@ runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
 /// (fetch_in_parts.cpp).
 runtime::Task<protocol::FetchResponse> fetch_in_parts(Broker& here, const RequestContext& context,
                                                       protocol::FetchRequest request);
+
+/// The next request may start before it has appended (produce_order.hpp).
+runtime::Task<protocol::ProduceResponse> produce_in_parts(Broker& here,
+                                                          const RequestContext& context,
+                                                          protocol::ProduceRequest request);
 
 /// So that the connection is served where it asks for most.
 template <class Request>
@@ -108,6 +116,8 @@ runtime::Task<typename Request::Response> answer(Broker& broker, const RequestCo
                                                  Request request) {
   if constexpr (std::same_as<Request, protocol::FetchRequest>) {
     if (broker.shards.size() > 1) return fetch_in_parts(broker, context, std::move(request));
+  } else if constexpr (std::same_as<Request, protocol::ProduceRequest>) {
+    if (broker.shards.size() > 1) return produce_in_parts(broker, context, std::move(request));
   } else if constexpr (Divided<Request>) {
     if (broker.shards.size() > 1) {
       const ShardOwners owners(broker.share, broker.image());

@@ -162,7 +162,8 @@ Task<bool> Connection::serve_frames() {
     if (reserved_ == 0) memory_.take(reserved_ = memory_for(exchange.request.bytes, bytes));
     exchange.reserved = std::exchange(reserved_, 0);
     exchange.request.on_release = [this, &exchange] { release(exchange); };
-    if (session_->may_overlap(exchange.request)) {
+    if (session_->may_overlap(exchange.request) ||
+        (!frames_.empty() && session_->may_go_ahead(exchange.request))) {
       ++overlapping_;
       tasks_.spawn(serve_overlapping(exchange));
       if (!co_await exchange.next_may_start.wait()) co_return false;

@@ -46,6 +46,7 @@ struct KeptOnShard {
   log::RefusedBatches refused;
 };
 
+class ProduceOrder;
 class SharedFetchSession;
 class Charge;
 
@@ -53,6 +54,7 @@ class Charge;
 struct KeptOverShards {
   std::vector<KeptOnShard> on;  // each, by its number
   ShardPreference preference;
+  std::shared_ptr<ProduceOrder> produce_order;        // null before the first produce that crosses
   std::shared_ptr<SharedFetchSession> fetch_session;  // null before the first fetch
   /// The access rules by which all that its fetch session names was permitted; none: it never was.
   std::optional<std::shared_ptr<const void>> fetches_permitted_by = {};

@@ -56,6 +56,9 @@ class Session {
   /// Whether the request may let the next one start before its reply is ready. Such a request runs
   /// in a task of its own.
   virtual bool may_overlap(const Frame& request) const = 0;
+  /// The same of a request that others have arrived behind, and that is likely to be served by
+  /// another thread.
+  virtual bool may_go_ahead([[maybe_unused]] const Frame& request) const { return false; }
   /// `next_may_start` is for requests that may overlap: set it once the order of what they did is
   /// fixed. It is set for them when serve returns. Both arguments live until then.
   virtual runtime::Task<Reply> serve(Frame request, runtime::Latch& next_may_start) = 0;
