@@ -69,7 +69,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(self.findings(src__log__a_cpp=text, **{"docs/STYLE.md": "# Style\n"}), "")
 
     def test_known_bugs_name_tests_that_are_here(self):
-        listed = {"tests/known_bugs/a.txt": "# Bugs\nC1 | KAFKA-1 | ~Log.holds\nC2 | KAFKA-2 | - does not apply\n"}
+        listed = {"tests/known_bugs/a.txt": "# Bugs\nC1 | KAFKA-1 | Log.holds\nC2 | KAFKA-2 | - does not apply\n"}
         self.assertIn("there is no test Log.holds", self.findings(**listed))
         self.assertEqual(self.findings(tests__unit__a_test_cpp=SOURCE + "TEST(Log, holds) {}\n", **listed), "")
 

@@ -234,7 +234,7 @@ def known_bugs(root, files):
             named = line.rpartition("| ")[2]
             if line.startswith("#") or named.startswith("- "):
                 continue
-            for name in named.replace("~", "").split():
+            for name in named.split():
                 if name not in tests:
                     yield str(path.relative_to(root)), number, f"there is no test {name}: name the one that took its place"
 

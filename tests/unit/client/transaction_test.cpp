@@ -57,6 +57,15 @@ TEST(Transaction, an_error_says_whether_to_try_again_to_abort_or_to_give_up) {
   }
 }
 
+TEST(Transaction, takes_an_old_epoch_from_a_coordinator_for_being_fenced_O11) {
+  for (const Version version : {Version::v1, Version::v2}) {
+    for (const Step step : {Step::init, Step::add, Step::offsets, Step::commit, Step::abort}) {
+      EXPECT_EQ(remedy_of(invalid_producer_epoch, step, version),
+                remedy_of(producer_fenced, step, version));
+    }
+  }
+}
+
 TEST(Transaction, takes_records_only_while_it_is_open) {
   Transaction transaction;
   EXPECT_EQ(code_of(transaction.accepts()), invalid_txn_state);

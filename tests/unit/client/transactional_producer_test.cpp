@@ -228,6 +228,36 @@ TEST(TransactionalProducer, a_record_that_fails_lets_its_transaction_only_be_abo
   in_both(refused);
 }
 
+Task<> unclear_end(Scene& scene) {
+  int refusals = 2;
+  scene.transactions.refuse = [&](const std::string& note) -> std::optional<ErrorCode> {
+    if (!note.starts_with("end") || refusals-- <= 0) return std::nullopt;
+    return ErrorCode::unknown_server_error;
+  };
+  EXPECT_TRUE(co_await scene.write("a"));
+  scene.transactions.refuse = nullptr;
+  EXPECT_EQ(scene.count("end commit/4") + scene.count("end commit/5"), 3);
+  EXPECT_EQ(scene.transactions.committed(0), Strings{"a"});
+}
+TEST(TransactionalProducer, repeats_a_commit_that_meets_an_unknown_error_R7) {
+  in_both(unclear_end);
+}
+
+/// The coordinator may have added the partition, though it took no record.
+Task<> all_refused(Scene& scene) {
+  scene.transactions.refuse = [&](const std::string& note) -> std::optional<ErrorCode> {
+    if (!note.starts_with("produce")) return std::nullopt;
+    return ErrorCode::message_too_large;
+  };
+  EXPECT_FALSE(co_await scene.write("a"));
+  scene.transactions.refuse = nullptr;
+  EXPECT_TRUE(co_await scene.producer.abort());
+  EXPECT_EQ(scene.count("end abort/4") + scene.count("end abort/5"), 1);
+}
+TEST(TransactionalProducer, ends_a_transaction_whose_records_were_all_refused_R9) {
+  in_both(all_refused);
+}
+
 Task<> not_taken(Scene& scene) {
   EXPECT_TRUE(co_await scene.producer.begin());
   EXPECT_TRUE(co_await scene.send("a"));

@@ -32,6 +32,27 @@ class GroupCoordinatorTest : public testing::GroupStage {
   }
 };
 
+TEST_F(GroupCoordinatorTest, refuses_offsets_of_a_member_that_left_while_they_were_verified_V8) {
+  start();
+  const auto joined = join("g", "i");
+  ASSERT_TRUE(world().run_until([&] { return joined->has_value(); }));
+  protocol::TxnOffsetCommitRequest commit;
+  commit.group_id = "g";
+  commit.producer_id = 7;
+  commit.generation_id_or_member_epoch = (*joined)->generation_id;
+  commit.member_id = (*joined)->member_id;
+  commit.topics.emplace_back().partitions.emplace_back().committed_offset = 7;
+  protocol::LeaveGroupRequest leave;
+  leave.group_id = "g";
+  leave.members.emplace_back().member_id = commit.member_id;
+  const auto leave_meanwhile = [&](TopicPartition) -> runtime::Task<ErrorCode> {
+    const auto left = co_await groups->leave(leave);
+    co_return left.members.at(0).error_code;
+  };
+  const auto answer = node.stage().run(groups->commit_in_transaction(5, commit, leave_meanwhile));
+  EXPECT_EQ(answer.topics.at(0).partitions.at(0).error_code, ErrorCode::unknown_member_id);
+}
+
 // Java consumers older than 3.9 take COORDINATOR_NOT_AVAILABLE for the end.
 TEST_F(GroupCoordinatorTest, sends_an_offset_fetch_elsewhere_that_waits_too_long_for_a_commit) {
   start({1, 2});

@@ -171,6 +171,16 @@ TEST(ProducerState, markers_are_fenced_by_producer_and_coordinator_epoch) {
   EXPECT_EQ(code(3, 7), ErrorCode::none);
 }
 
+TEST(ProducerState, the_age_of_an_old_epoch_does_not_expire_the_new_one_M10) {
+  constexpr std::int64_t day = 86'400'000;
+  ProducerLog log;
+  log.produce({.epoch = 0, .timestamp = 1000}).value();
+  log.produce({.epoch = 1, .timestamp = day}).value();
+  EXPECT_EQ(log.state.expire(day + 2000), 0u);
+  EXPECT_EQ(log.code({.epoch = 0, .sequence = 1}), ErrorCode::invalid_producer_epoch);
+  EXPECT_EQ(log.code({.epoch = 1, .sequence = 1}), ErrorCode::none);
+}
+
 TEST(ProducerState, an_open_transaction_refuses_other_writes_and_never_expires) {
   ProducerLog log;
   log.produce({.sequence = 0, .transactional = true}).value();

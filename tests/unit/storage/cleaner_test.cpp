@@ -333,6 +333,59 @@ TEST(Cleaner, holds_no_reader_back_by_a_marker_that_it_took_I8) {
   EXPECT_GE(stage.log()->last_stable(), Offset(2));
 }
 
+/// Whether a reader of committed records would take a record of the transactional writer for one.
+bool shows_aborted_data(Stage& stage) {
+  const Offset end = stage.log()->log_end();
+  const auto aborted = stage.run(stage.log()->aborted_transactions(Offset(0), end)).value();
+  for (Offset at{0}; at < end;) {
+    const LogSlice slice = stage.read(at).value();
+    record::BatchIterator batches(slice.records.view());
+    while (const auto batch = batches.next()) {
+      if (!batch->is_transactional() || batch->is_control() || batch->record_count() == 0) continue;
+      const auto covers = [offset = batch->base_offset()](const log::AbortedTransaction& one) {
+        return one.first_offset <= offset && offset <= one.last_offset;
+      };
+      if (std::ranges::none_of(aborted, covers)) return true;
+    }
+    at = slice.next_offset;
+  }
+  return false;
+}
+
+TEST(Cleaner, knows_an_aborted_transaction_in_every_group_of_segments_S12) {
+  Stage stage;
+  stage.options = compacted();
+  ASSERT_TRUE(stage.open());
+  for (std::int32_t sequence = 0; sequence < 3; ++sequence) {
+    ASSERT_TRUE(stage.append(data_of_transaction(sequence)));
+    ASSERT_TRUE(stage.run(stage.log()->roll()));
+  }
+  abort_it(stage);
+  fill(stage, stage.log());
+  stage.options.roll.segment_bytes = 100;  // no two segments fit into one
+  stage.log()->configure(stage.options);
+  const auto report = stage.run(clean_now(stage.environment(), stage.log()));
+  ASSERT_TRUE(report);
+  EXPECT_EQ(report->counts.records_kept, 3) << "the marker, a and b";
+  EXPECT_FALSE(shows_aborted_data(stage));
+}
+
+TEST(Cleaner, keeps_what_is_aborted_behind_a_map_that_fills_in_a_segment_S13) {
+  Stage stage;
+  stage.options = compacted();
+  ASSERT_TRUE(stage.open());
+  for (const std::string_view key : {"x", "y", "z"}) {
+    ASSERT_TRUE(stage.append(keyed_batch({{key, "1"}})));
+  }
+  ASSERT_TRUE(stage.append(data_of_transaction(0)));
+  abort_it(stage);
+  fill(stage, stage.log());
+  const auto report = stage.run(clean_now(stage.environment(), stage.log(), {.load_factor = 0}));
+  ASSERT_TRUE(report);
+  ASSERT_LT(report->to, Offset(3)) << "the transaction is in the rest of the segment";
+  EXPECT_FALSE(shows_aborted_data(stage));
+}
+
 // ---- all logs ----
 
 /// Log directories with a few compacted partitions.

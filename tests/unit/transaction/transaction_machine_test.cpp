@@ -352,6 +352,32 @@ TEST(TransactionExpiry, forgets_idle_ids_C35_P4) {
   EXPECT_NE(world.take_over(producer).producer.id, producer.id);
 }
 
+TEST(TransactionExpiry, goes_on_past_an_id_whose_first_record_was_refused_C22) {
+  World world;
+  world.log.emplace_back().records.push_back(to_record("idle", {.updated = 0}, 2));
+  world.log_end = Offset(1);
+  world.crash();
+  world.refuses = true;
+  world.ask(TakeOver{.timeout = 60s, .fresh = ProducerId(1)});
+  world.refuses = false;
+  world.advance(2h);
+  EXPECT_TRUE(world.machine.transactions().empty());
+}
+
+TEST(TransactionExpiry, lets_no_transaction_begin_behind_a_tombstone_under_way_C23) {
+  World world;
+  const Producer producer = world.take_over().producer;
+  world.holds_commits = true;
+  world.advance(std::chrono::days(7) + 1h);
+  const std::size_t with_tombstone = world.log.size();
+  const RequestId add = world.ask(AddPartitions{producer, {t0}, EpochRule::raised});
+  world.commit_all();
+  EXPECT_EQ(world.told<Added>(add).error, invalid_producer_id_mapping);
+  EXPECT_EQ(world.log.size(), with_tombstone);
+  world.crash();
+  EXPECT_TRUE(world.machine.transactions().empty());
+}
+
 // [KAFKA-13099]
 TEST(TransactionExpiry, of_very_many_ids_comes_in_parts_C21) {
   World world;
