@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Programs that copy the topic of chaos_test.py exactly once while all around them breaks, and they themselves are
 killed. Each kind is a group of its own and writes to a topic of its own."""
+import contextlib
 import os
 import time
 
 import copiers
+from transaction_wire import stable_offset
 from wire import Client
 
 # Of `copiers`; each is a program or two more, and some 100 MB where it is a JVM.
@@ -30,6 +32,15 @@ class Copies:
     def kill(self):
         for program in self.programs:
             program.kill()
+
+    def position(self):
+        """What the group has committed of the first partition; None while no node says."""
+        for node in self.cluster.nodes:
+            with contextlib.suppress(OSError), contextlib.closing(Client(node.bootstrap, 1)) as client:
+                code, offset = stable_offset(client, f"{self.kind}-copiers", self.cluster.topic, require_stable=False)
+                if code == 0:
+                    return offset
+        return None
 
     def read(self):
         return copiers.committed(self.cluster.bootstrap, self.target, self.cluster.partitions, seconds=self.patience)

@@ -145,7 +145,8 @@ class Chaos:
                 self.deck += pile
         return self.deck.pop()
 
-    def round(self, producers):
+    def round(self):
+        """Returns when it began."""
         faults = Faults(self.cluster, self.dice)
         undo, texts, began = [], [], time.monotonic()
         for kind in [self.draw()] + ([self.draw()] if self.dice.random() < 0.3 else []):
@@ -171,7 +172,7 @@ class Chaos:
         self.cluster.start(faults.down)
         for copies in self.copies:
             copies.keep()
-        self.rest(began, producers)
+        return began
 
     def rest(self, began, producers):
         """A breath, or until all is well."""
@@ -189,6 +190,28 @@ class Chaos:
 def longest_pause(instants, since, until):
     marks = [since, *(at for at in instants[-20000:] if since <= at <= until), until]
     return max(after - before for before, after in zip(marks, marks[1:]))
+
+
+def tell_who_goes_on(producers, groups, copies):
+    """Seconds from now until each has an acknowledgement, has read a record, has committed a transaction."""
+    began = time.monotonic()
+    positions = {f"producer {one.identity}": lambda one=one: len(one.instants) for one in producers}
+    positions |= {f"group {name}": lambda members=members: sum(sum(map(len, one.assignments)) for one in members)
+                  for name, members in groups.items()}
+    positions |= {f"copier {one.kind}": one.position for one in copies}
+    first, took = {}, {}
+
+    def all_went_on():
+        for one in copies:
+            one.keep()
+        for name in positions.keys() - took.keys():
+            position = positions[name]()
+            if position is not None and position > first.setdefault(name, position):
+                took[name] = time.monotonic() - began
+        return len(took) == len(positions) or time.sleep(0.1)
+
+    wait_until(all_went_on, PATIENCE, "all clients go on")
+    print("after the last fault went on:", ", ".join(f"{name} in {took[name]:.1f} s" for name in positions), flush=True)
 
 
 def begin(cluster, ended_with_it):
@@ -253,10 +276,13 @@ def chaos(cluster, ended_with_it):
     producers, groups, copies = begin(cluster, ended_with_it)
     play = Chaos(cluster, copies, random.Random(SEED))
     try:
+        began = play.round()
         while time.monotonic() - play.began < SECONDS:
-            play.round(producers)
+            play.rest(began, producers)
+            began = play.round()
             for client in [producers[-1], *groups["natives"], *groups["javas"]]:
                 client.check_alive()
+        tell_who_goes_on(producers, groups, copies)
         cluster.wait_until_healthy()
         for producer in producers:
             producer.end()

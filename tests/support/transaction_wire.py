@@ -71,10 +71,10 @@ def write_markers(client, markers):
     return codes
 
 
-def stable_offset(client, group, topic):
+def stable_offset(client, group, topic, require_stable=True):
     """(error code, offset) that a group has committed."""
     wanted = compact_array([compact(topic) + compact_array([bytes(4)]) + b"\0"])
-    answer = client.call(OFFSET_FETCH, 7, compact(group) + wanted + b"\1\0")
+    answer = client.call(OFFSET_FETCH, 7, compact(group) + wanted + bytes([require_stable, 0]))
     answer.take(4)
     if answer.uvarint() == 1:
         return answer.number("h"), -1
