@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "append_file.hpp"
 
+#include <cstdlib>
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -12,9 +14,7 @@ constexpr std::uint64_t allocation_step = std::uint64_t{32} << 20;
 }  // namespace
 
 AppendFile::AppendFile(const std::string& directory, Space space)
-    : path_(directory + "/.cairn-floor"),
-      space_(space),
-      file_(open(path_.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) {
+    : path_(directory + "/.cairn-floor-XXXXXX"), space_(space), file_(mkstemp(path_.data())) {
   if (file_.number() < 0) give_up("open " + path_);
 }
 

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include <poll.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -31,17 +32,23 @@ std::size_t receive_some(int socket, MutableBytes into) {
 class FromFile {
  public:
   explicit FromFile(const Exchange& exchange)
-      : file_(exchange.file), size_(exchange.file_size), response_(exchange.response_size) {}
+      : by_sendfile_(exchange.by_sendfile),
+        file_(exchange.file),
+        size_(exchange.file_size),
+        response_(exchange.response_size) {}
 
-  BytesView next() {
+  void send_next(int socket) {
     if (at_ + response_.size() > size_) at_ = 0;
-    const ssize_t got = pread(file_, response_.data(), response_.size(), static_cast<off_t>(at_));
-    if (got != static_cast<ssize_t>(response_.size())) give_up("read");
+    auto from = static_cast<off_t>(at_);
     at_ += response_.size();
-    return response_;
+    const ssize_t moved = by_sendfile_ ? sendfile(socket, file_, &from, response_.size())
+                                       : pread(file_, response_.data(), response_.size(), from);
+    if (moved != static_cast<ssize_t>(response_.size())) give_up("read");
+    if (!by_sendfile_) send_all(socket, response_);
   }
 
  private:
+  bool by_sendfile_;
   int file_;
   std::uint64_t size_;
   std::uint64_t at_ = 0;
@@ -65,7 +72,7 @@ void serve(int socket, const Exchange& exchange, const Work& work, double& cpu) 
     if (frames == 0) continue;
     const std::size_t whole = frames * exchange.request_size;
     work(BytesView(buffer).first(whole));
-    for (; exchange.file >= 0 && frames > 0; --frames) send_all(socket, from_file.next());
+    for (; exchange.file >= 0 && frames > 0; --frames) from_file.send_next(socket);
     while (frames > 0) {
       const std::size_t now = std::min(frames, most_gathered);
       send_all(socket, BytesView(responses).first(now * exchange.response_size));

@@ -17,6 +17,8 @@ struct Exchange {
   std::uint64_t requests = 0;
   int file = -1;  // responses are read from this file, piece after piece; -1: from memory
   std::uint64_t file_size = 0;
+  bool by_sendfile =
+      false;  // else the file's bytes pass through the server's memory, as Cairn's do
 };
 
 struct ExchangeResult {

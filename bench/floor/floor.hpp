@@ -24,5 +24,7 @@ void measure_memory(const FloorOptions& options);
 void measure_produce_server(const FloorOptions& options);
 /// A broker's system calls for one message each millisecond, and nothing else.
 void measure_paced_server(const FloorOptions& options);
+/// The same of a leader and two followers together, without and with flushes.
+void measure_paced_cluster(const FloorOptions& options);
 
 }  // namespace cairn::bench

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn_floor [network] [disk] [memory] [produce] [paced]: prints a JSON line for each floor; all
-// if none is named. Run it on an otherwise idle machine.
+// cairn_floor [network] [disk] [memory] [produce] [paced] [cluster]: prints a JSON line for each
+// floor; all if none is named. Run it on an otherwise idle machine.
 #include <algorithm>
 
 #include <CLI/CLI.hpp>
@@ -11,7 +11,7 @@ int main(int count, char** words) {
   CLI::App app("Measures what this machine can do, to compare Cairn with.");
   cairn::bench::FloorOptions options;
   std::vector<std::string> names;
-  app.add_option("floors", names, "network, disk, memory, produce, paced; none: all");
+  app.add_option("floors", names, "network, disk, memory, produce, paced, cluster; none: all");
   app.add_option("--directory", options.directory, "where files are written");
   app.add_option("--bytes", options.bytes, "bytes moved by each bulk measurement");
   app.add_option("--warm-bytes", options.warm_bytes, "memory touched before disk work");
@@ -24,4 +24,5 @@ int main(int count, char** words) {
   if (wanted("disk")) cairn::bench::measure_disk(options);
   if (wanted("produce")) cairn::bench::measure_produce_server(options);
   if (wanted("paced")) cairn::bench::measure_paced_server(options);
+  if (wanted("cluster")) cairn::bench::measure_paced_cluster(options);
 }

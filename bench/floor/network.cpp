@@ -34,12 +34,14 @@ void measure_file_out(const FloorOptions& options) {
   const Bytes piece(std::size_t{1} << 20, std::byte{'f'});
   while (file.size() < std::max(options.bytes, std::uint64_t{64} << 20)) file.append(piece);
   for (const std::size_t size : {65536U, 1048576U}) {
-    const Exchange exchange{.request_size = 64,
-                            .response_size = size,
-                            .requests = requests_for(2 * options.bytes, size),
-                            .file = file.number(),
-                            .file_size = file.size()};
+    Exchange exchange{.request_size = 64,
+                      .response_size = size,
+                      .requests = requests_for(2 * options.bytes, size),
+                      .file = file.number(),
+                      .file_size = file.size()};
     report("file_out", exchange, run_exchange(exchange, [](BytesView) {}), size);
+    exchange.by_sendfile = true;
+    report("file_out_sendfile", exchange, run_exchange(exchange, [](BytesView) {}), size);
   }
 }
 

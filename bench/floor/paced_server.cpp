@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// One small message each millisecond: mostly the price of waking up. The server makes the system
+// One small message each millisecond: mostly the price of waking up. The leader makes the system
 // calls that a broker cannot do without: it receives the message, appends it, acknowledges it,
-// reads it back, sends it to a consumer and receives that one's next request.
+// reads it back, sends it to a consumer and receives that one's next request. With followers it
+// first sends the message to them; each appends it and asks for the next, which acknowledges it.
 #include <array>
+#include <numeric>
 #include <thread>
+#include <vector>
 
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -23,6 +26,12 @@ constexpr std::size_t message_size = 100;
 constexpr std::size_t produce_size = 220, batch_size = 170, acknowledgement_size = 56;
 constexpr std::size_t fetch_size = 96, fetched_size = 234;
 
+struct Replication {
+  const char* name;
+  std::size_t followers = 0;
+  bool flushed = false;  // by every replica, before it acknowledges
+};
+
 struct Ends {
   Descriptor server, client;
 };
@@ -32,66 +41,115 @@ Ends connected(const Descriptor& listener) {
   return {accept_one(listener), std::move(client)};
 }
 
-void serve(int producer, int consumer, const FloorOptions& options, double& cpu) {
+struct Connections {
+  Ends producer, consumer;
+  std::vector<Ends> followers;
+};
+
+void send_batch(const AppendFile& file, const Ends& to) {
+  std::array<std::byte, fetched_size> answer{};
+  const auto at = static_cast<off_t>(file.size() - batch_size);
+  if (pread(file.number(), answer.data(), batch_size, at) != batch_size) give_up("read");
+  send_all(to.server.number(), answer);
+}
+
+/// Returns its processor time.
+double lead(const Connections& all, const Replication& replication, const FloorOptions& options) {
   AppendFile file(options.directory, Space::allocated);
   const Descriptor ready(epoll_create1(0));
-  for (const int socket : {producer, consumer}) {
-    epoll_event event{.events = EPOLLIN, .data = {.fd = socket}};
-    if (epoll_ctl(ready.number(), EPOLL_CTL_ADD, socket, &event) != 0) give_up("epoll_ctl");
-  }
+  const auto watch = [&](const Ends& ends) {
+    epoll_event event{.events = EPOLLIN, .data = {.fd = ends.server.number()}};
+    if (epoll_ctl(ready.number(), EPOLL_CTL_ADD, event.data.fd, &event) != 0) give_up("epoll_ctl");
+  };
+  watch(all.producer);
+  watch(all.consumer);
+  for (const Ends& follower : all.followers) watch(follower);
   std::array<std::byte, produce_size> request{};
-  std::array<std::byte, fetched_size> answer{};
+  std::size_t replicas = 0;  // that have the last message
   const double before = thread_cpu();
   for (std::size_t served = 0; served < requests;) {
     epoll_event event{};
     if (epoll_wait(ready.number(), &event, 1, -1) != 1) continue;
-    if (event.data.fd == consumer) {
-      if (recv(consumer, request.data(), request.size(), 0) <= 0) give_up("receive");
-      continue;
+    if (recv(event.data.fd, request.data(), request.size(), 0) <= 0) give_up("receive");
+    if (event.data.fd == all.consumer.server.number()) continue;
+    if (event.data.fd == all.producer.server.number()) {
+      file.append(BytesView(request).first(batch_size));
+      for (const Ends& follower : all.followers) send_batch(file, follower);
+      if (replication.flushed) file.sync();
     }
-    if (!receive_all(producer, request)) give_up("receive");
-    const auto at = static_cast<off_t>(file.size());
-    file.append(BytesView(request).first(batch_size));
-    send_all(producer, BytesView(answer).first(acknowledgement_size));
-    if (pread(file.number(), answer.data(), batch_size, at) != batch_size) give_up("read");
-    send_all(consumer, answer);
+    if (++replicas <= replication.followers) continue;
+    send_all(all.producer.server.number(), BytesView(request).first(acknowledgement_size));
+    send_batch(file, all.consumer);
+    replicas = 0;
     ++served;
   }
-  cpu = thread_cpu() - before;
+  return thread_cpu() - before;
 }
 
-void follow(int socket) {
+/// Fetches every message and hands it to `take`. Returns its processor time.
+template <class Take>
+double fetch_all(const Ends& leader, Take take) {
   const std::array<std::byte, fetch_size> fetch{};
   std::array<std::byte, fetched_size> fetched{};
-  for (std::size_t i = 0; i < requests && receive_all(socket, fetched); ++i) {
-    send_all(socket, fetch);
+  const double before = thread_cpu();
+  for (std::size_t i = 0; i < requests && receive_all(leader.client.number(), fetched); ++i) {
+    take(BytesView(fetched).first(batch_size));
+    send_all(leader.client.number(), fetch);
   }
+  return thread_cpu() - before;
 }
 
-}  // namespace
+double follow(const Ends& leader, const Replication& replication, const FloorOptions& options) {
+  AppendFile file(options.directory, Space::allocated);
+  return fetch_all(leader, [&](BytesView batch) {
+    file.append(batch);
+    if (replication.flushed) file.sync();
+  });
+}
 
-void measure_paced_server(const FloorOptions& options) {
-  const Descriptor listener = listen_on_loopback();
-  const Ends producer = connected(listener), consumer = connected(listener);
-  double cpu = 0;
-  std::thread serving(
-      [&] { serve(producer.server.number(), consumer.server.number(), options, cpu); });
-  std::thread following([&] { follow(consumer.client.number()); });
+void produce(const Ends& leader) {
   const std::array<std::byte, produce_size> request{};
   std::array<std::byte, acknowledgement_size> acknowledged{};
   std::int64_t due = now_ns();
   for (std::size_t i = 0; i < requests; ++i) {
     sleep_until_ns(due += period);
-    send_all(producer.client.number(), request);
-    if (!receive_all(producer.client.number(), acknowledged)) give_up("receive");
+    send_all(leader.client.number(), request);
+    if (!receive_all(leader.client.number(), acknowledged)) give_up("receive");
   }
-  serving.join();
-  following.join();
-  Row("paced_server")
+}
+
+void measure_paced(const Replication& replication, const FloorOptions& options) {
+  const Descriptor listener = listen_on_loopback();
+  Connections all{connected(listener), connected(listener), {}};
+  for (std::size_t i = 0; i < replication.followers; ++i) {
+    all.followers.push_back(connected(listener));
+  }
+  std::vector<double> cpu(1 + replication.followers);
+  std::vector<std::thread> threads;
+  threads.emplace_back([&] { cpu.back() = lead(all, replication, options); });
+  threads.emplace_back([&] { fetch_all(all.consumer, [](BytesView) {}); });
+  for (std::size_t i = 0; i < replication.followers; ++i) {
+    threads.emplace_back([&, i] { cpu[i] = follow(all.followers[i], replication, options); });
+  }
+  produce(all.producer);
+  for (std::thread& thread : threads) thread.join();
+  Row(replication.name)
       .count("bytes", message_size)
       .count("in_flight", 1)
-      .number("server_us_per_request", cpu * 1e6 / static_cast<double>(requests))
+      .number("server_us_per_request",
+              std::reduce(cpu.begin(), cpu.end()) * 1e6 / static_cast<double>(requests))
       .print();
+}
+
+}  // namespace
+
+void measure_paced_server(const FloorOptions& options) {
+  measure_paced({.name = "paced_server"}, options);
+}
+
+void measure_paced_cluster(const FloorOptions& options) {
+  measure_paced({.name = "paced_cluster", .followers = 2}, options);
+  measure_paced({.name = "paced_cluster_flushed", .followers = 2, .flushed = true}, options);
 }
 
 }  // namespace cairn::bench
