@@ -2,8 +2,8 @@
 """Runs TLS and logins on Cairn and on Kafka in turn (A B B A) and writes docs/BENCHMARKS_SECURITY.md.
 
 Both have the same certificate (ECDSA P-256) and choose their own cipher. The floor of TLS is plain text and the cipher
-alone, as `openssl speed` measures it. A handshake costs what its key exchange costs, and that is chosen by the
-machine's openssl.cnf: secp384r1 takes several times as long as X25519."""
+alone, as `openssl speed` measures it. A handshake costs what its key exchange costs: these are OpenSSL's defaults.
+Where a machine's openssl.cnf prefers secp384r1, it takes about five times as long."""
 
 import dataclasses
 import os
@@ -102,6 +102,7 @@ def check_lines(tool: str | None) -> list[str]:
 
 def main() -> None:
     options = arguments("docs/BENCHMARKS_SECURITY.md")
+    os.environ["OPENSSL_CONF"] = os.devnull  # of the processes started here, so that machines can be compared
     root = tempfile.mkdtemp(prefix="cairn-bench-")
     servers: list[Cairn | Kafka] = [Cairn(root), *([Kafka(root, options.with_kafka)] if options.with_kafka else [])]
     try:

@@ -165,24 +165,29 @@ void measure_transactions(const Options& options) {
   const Work plain = measured(options, Kind::plain);
   const CpuWatch watch(options.pids);
   const Work work = measured(options, Kind::transactional);
+  const double server_cpu = watch.server();
+  const double others_cpu = watch.others();
+  // A machine slows down as its page cache fills: so the rate without is taken on both sides.
+  const Work plain_after = options.transaction_ms > 0 ? measured(options, Kind::plain) : plain;
   const auto count = static_cast<double>(work.times.count());
   const auto rate = [](const Work& of) { return static_cast<double>(of.records) / of.seconds; };
+  const double plain_rate = (rate(plain) + rate(plain_after)) / 2;
   const auto median = [](const Samples& of) {
     return static_cast<double>(of.percentile(0.5)) / 1000;
   };
   Row(row_name(options, "transactions"))
       .number("transactions_per_s", count / work.seconds)
       .number("records_per_s", rate(work))
-      .number("plain_records_per_s", rate(plain))
-      .number("of_plain_rate", rate(work) / rate(plain))
+      .number("plain_records_per_s", plain_rate)
+      .number("of_plain_rate", rate(work) / plain_rate)
       .number("plain_p50_us", median(plain.times))
       .number("times_plain_p50", median(work.times) / median(plain.times))
       .number("commit_p50_us", median(work.commits))
       .number("commit_times_plain_p50", median(work.commits) / median(plain.times))
       .number("longest_pause_ms", static_cast<double>(work.longest_pause_ns) / 1e6)
       .number("server_us_per_transaction",
-              watch.server() * 1e6 / static_cast<double>(work.with_warm_up))
-      .number("others_cpu_s", watch.others())
+              server_cpu * 1e6 / static_cast<double>(work.with_warm_up))
+      .number("others_cpu_s", others_cpu)
       .latency(work.times)
       .print();
 }
