@@ -15,10 +15,13 @@ endif()
 set(CAIRN_DEFINITIONS BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
   BOOST_ASIO_DISABLE_BOOST_COROUTINE SPDLOG_FMT_EXTERNAL)
 # Coroutine frames come from Asio's cache of two blocks, and from aligned_alloc behind it, which is slow.
-# A request has about ten frames alive at once. The sanitizers are better off without a cache.
+# A request has about ten frames alive at once. The sanitizers are better off without a cache, and so is
+# the simulator: Asio makes the cache anew for each of its steps.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  list(APPEND CAIRN_DEFINITIONS BOOST_ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16
-    BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC)
+  list(APPEND CAIRN_DEFINITIONS BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC)
+endif()
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)
+  list(APPEND CAIRN_DEFINITIONS BOOST_ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16)
 endif()
 if(CAIRN_MUTANTS)
   list(APPEND CAIRN_DEFINITIONS CAIRN_MUTANTS)
@@ -35,6 +38,10 @@ set(CMAKE_EXE_LINKER_FLAGS_THREADS "-fsanitize=thread -Wno-unused-command-line-a
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -march=x86-64-v2 -mtune=generic")
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
   set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+endif()
+if(PROJECT_IS_TOP_LEVEL)  # templates make many functions alike, and each program needs a part of the modules
+  set(CMAKE_EXE_LINKER_FLAGS_RELEASE "-Wl,--gc-sections,--icf=safe")
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -ffunction-sections -fdata-sections")
 endif()
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
   message(FATAL_ERROR "Choose a preset: cmake --preset dev, or cmake --preset release")

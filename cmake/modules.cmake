@@ -17,6 +17,9 @@ set(CAIRN_FUZZED protocol record log config security)
 # A clean build shall not take long. Modules that each record passes through are compiled as well as can be. The
 # others hardly inline: coroutines and codecs are thousands of functions. Those at the edge are optimised less, too.
 set(CAIRN_HOT base record log runtime runtime/asio storage transport partition broker)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # what each transaction passes through
+  list(APPEND CAIRN_HOT machine transaction coordinator replication client)
+endif()
 set(CAIRN_EDGE config http server cli)
 set(CAIRN_LESS_INLINING "SHELL:-mllvm -inline-threshold=10")
 set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
