@@ -80,7 +80,7 @@ bool OffsetMap::put(BytesView key, Offset offset) {
   const Hash hashed = hash(key);
   Slot* slot = &slot_of(hashed);
   if (slot->offset_and_one == 0) {
-    if (size_ == capacity_of(slots_)) {
+    while (size_ == capacity_of(slots_)) {  // a small load factor may leave a larger map full, too
       if (slots_ == most_slots_) return false;
       grow();
       slot = &slot_of(hashed);

@@ -113,7 +113,7 @@ TEST(Cleaner, cleans_a_key_at_a_time_where_its_map_may_not_fill) {
   fill(stage, stage.log());
   const auto report = stage.run(clean_now(stage.environment(), stage.log(), {.load_factor = 0}));
   ASSERT_TRUE(report);
-  EXPECT_GT(report->to, Offset(0));
+  EXPECT_EQ(report->to, Offset(1));
 }
 
 TEST(Cleaner, leaves_a_clean_log_alone) {
