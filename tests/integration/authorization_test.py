@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What clients may do, by rules that change while they work: records, groups, transactions, on one node and on three."""
+import contextlib
 import pathlib
 import ssl
 import subprocess
@@ -127,6 +128,12 @@ def main():
                each_broker_makes_topics_in_its_own_name)
 
 
+def knows(client, topic):
+    """A topic that is made on demand is unknown for a moment, as at Kafka."""
+    with contextlib.suppress(AssertionError):
+        return client.partitions(topic)
+
+
 def each_broker_makes_topics_in_its_own_name(folder):
     """Also those that have to ask another node's controller, where ANONYMOUS may do nothing."""
     rules = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": f"User:{ADMIN}"}
@@ -137,7 +144,7 @@ def each_broker_makes_topics_in_its_own_name(folder):
             client.socket = trust.wrap_socket(client.socket, server_hostname="localhost")
             client.log_in(ADMIN, PASSWORD)
             client.call(METADATA, 4, array([string(f"asked-of-{number}")]) + b"\1")
-            wait_until(lambda: client.partitions(f"asked-of-{number}"), 10, "the topic")
+            wait_until(lambda: knows(client, f"asked-of-{number}"), 10, "the topic")
 
 
 if __name__ == "__main__":
