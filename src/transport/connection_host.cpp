@@ -103,6 +103,7 @@ Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<run
   const std::string client = to_string(secured->peer());
   const Result<> agreed = co_await secured->shake_hands();
   if (!agreed) {
+    if (secured->was_asked_for_sign()) co_return nullptr;
     logging::warn("closing connection client={}: no TLS: {}", client, agreed.error().why);
     co_return nullptr;
   }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <array>
+#include <ranges>
 
 #include <cairn/protocol/header.hpp>
 #include <cairn/protocol/messages/api_versions.hpp>
@@ -50,6 +52,13 @@ Task<> ask(runtime::Network& network, runtime::Endpoint at, const std::function<
 }
 
 }  // namespace
+
+bool asks_for_sign(BytesView begun) {
+  const protocol::OutgoingFrame frame = question();
+  std::vector<BytesView> parts;
+  frame.append_chunks(parts);
+  return std::ranges::equal(begun, std::views::join(parts));
+}
 
 Task<> ask_for_sign(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
                     Duration patience, std::function<void(Sign)> tell) {

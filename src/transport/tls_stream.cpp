@@ -3,6 +3,7 @@
 #include <array>
 
 #include <cairn/transport/lasting_text.hpp>
+#include <cairn/transport/sign_of_life.hpp>
 #include <cairn/transport/tls_stream.hpp>
 
 namespace cairn::transport {
@@ -105,6 +106,7 @@ Task<Result<>> TlsStream::shake_hands() {
       co_return fail(ErrorCode::network_exception,
                      "the connection was closed before both sides had agreed on TLS");
     }
+    asked_for_sign_ = asks_for_sign(space.first(size));
     engine_->filled(size);
   }
   open_ = true;

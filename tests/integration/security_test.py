@@ -147,6 +147,7 @@ def a_cluster_with_logins_between_its_nodes_survives_a_kill(folder):
             carries_records_over_a_kill(cluster, write_properties(folder / "client.properties", settings))
             for node in cluster.nodes:
                 node.stop()
+                assert "wrong version number" not in node.log.read_text(), "nodes that ask for a sign of life are no strangers"
 
 
 def properties_may_be_options(folder):

@@ -14,6 +14,10 @@ namespace cairn::transport {
 /// Nothing listens there; the connection was taken; the process has answered.
 enum class Sign : std::uint8_t { refused, accepted, answered };
 
+/// Whether the first bytes of a connection are that question, which is in plain text at every
+/// listener.
+bool asks_for_sign(BytesView begun);
+
 /// Tells each sign as it comes, and none where there is silence. Returns after the answer, or when
 /// `patience` is over.
 runtime::Task<> ask_for_sign(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,

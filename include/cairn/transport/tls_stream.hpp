@@ -23,7 +23,9 @@ class TlsStream : public runtime::Stream {
 
   /// First of all, and once. Fails with why the two do not agree.
   runtime::Task<Result<>> shake_hands();
-  /// After that: the subject of the peer's certificate; empty if it showed none.
+  /// After it has failed: the peer was a node that asked whether this one lives (sign_of_life.hpp).
+  bool was_asked_for_sign() const { return asked_for_sign_; }
+  /// After it has succeeded: the subject of the peer's certificate; empty if it showed none.
   std::string peer_subject() const { return engine_->peer_subject(); }
   std::optional<security::CertificateFacts> peer_certificate() const {
     return engine_->peer_certificate();
@@ -44,6 +46,7 @@ class TlsStream : public runtime::Stream {
 
   std::unique_ptr<runtime::Stream> inner_;
   std::unique_ptr<security::TlsEngine> engine_;
+  bool asked_for_sign_ = false;
   bool writing_ = false;
   bool open_ = false;  // both have agreed, and neither has closed
 };
