@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A start finds less than there was: it says what is missing, serves what it can vouch for, and
 // deletes nothing that is sound.
+#include <cairn/log/checkpoint.hpp>
+
 #include "damaged_log.hpp"
 
 namespace cairn::storage::testing::missing {
