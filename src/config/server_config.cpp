@@ -35,6 +35,8 @@ void keys_without_effect(const ServerConfig& server, std::vector<std::string>& l
   std::vector<std::string> keys;
   for (const auto& [key, setting] : server.settings.all()) {
     const auto* option = find(Scope::broker, key);
+    // A store is read in the format that it has, which is what these two ask for.
+    if (option->name == "ssl.keystore.type" || option->name == "ssl.truststore.type") continue;
     if (option->effect == Effect::none && setting.origin != Origin::derived) keys.push_back(key);
   }
   if (!keys.empty()) {

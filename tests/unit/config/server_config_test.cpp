@@ -321,6 +321,11 @@ TEST(ServerConfig, reports_keys_without_effect_in_one_line) {
                                           "background.threads, num.io.threads"));
 }
 
+TEST(ServerConfig, does_not_warn_of_the_store_types_that_cairn_certificate_prints) {
+  const auto node = server({{"ssl.keystore.type", "PEM"}, {"ssl.truststore.type", "PEM"}});
+  EXPECT_TRUE(node.notices().empty());
+}
+
 TEST(ServerConfig, reads_log_directories_of_either_key) {
   EXPECT_THAT(server({{"log.dir", "/x"}}).log.dirs, ElementsAre("/x"));
   const auto node = server({{"log.dirs", "/a, /b"}, {"metadata.log.dir", "/m"}});
