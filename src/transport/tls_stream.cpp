@@ -90,11 +90,13 @@ std::unique_ptr<runtime::Departed> TlsStream::depart() {
 }
 
 Task<Result<>> TlsStream::shake_hands() {
+  BytesView last_read;  // stays in the engine until it is offered more
   for (;;) {
     const TlsEngine::Handshake step = engine_->shake_hands();
     const bool silent = engine_->output_size() == 0;
     const Result<> sent = co_await send_output();
     if (step == TlsEngine::Handshake::failed) {
+      asked_for_sign_ = asks_for_sign(last_read);
       if (silent) inner_->close_after(speaks_no_tls);
       co_return fail(ErrorCode::network_exception, lasting_text(engine_->trouble()));
     }
@@ -106,7 +108,7 @@ Task<Result<>> TlsStream::shake_hands() {
       co_return fail(ErrorCode::network_exception,
                      "the connection was closed before both sides had agreed on TLS");
     }
-    asked_for_sign_ = asks_for_sign(space.first(size));
+    last_read = space.first(size);
     engine_->filled(size);
   }
   open_ = true;
