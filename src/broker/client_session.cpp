@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client_session.hpp"
 
+#include "frame_key.hpp"
 #include "handlers/elections.hpp"
 #include "handlers/session.hpp"
 #include "produce_order.hpp"
@@ -12,11 +13,6 @@ using transport::Reply;
 namespace {
 
 constexpr std::int16_t first_flexible_produce = 9;
-
-bool is_produce(BytesView begun) {
-  return begun.size() >= sizeof(std::int16_t) &&
-         protocol::ApiKey(load_big_endian<std::int16_t>(begun.data())) == protocol::ApiKey::produce;
-}
 
 /// Whether a produce request asks for acks=all, read from its front.
 bool asks_for_all(BytesView frame) {
@@ -35,15 +31,15 @@ bool asks_for_all(BytesView frame) {
 
 /// The records of a produce stay in its frame; all else is copied.
 std::size_t ClientSession::memory_for(BytesView begun, std::size_t size) const {
-  return is_produce(begun) ? size : size + protocol::request_memory(size);
+  const bool is_produce = key_of(begun) == protocol::ApiKey::produce;
+  return is_produce ? size : size + protocol::request_memory(size);
 }
 
 /// A produce waits for its commit after its append; who leads may be known only after an election.
 /// All others are served one by one, which costs no task of their own.
 bool ClientSession::may_overlap(const transport::Frame& request) const {
-  if (request.bytes.size() < sizeof(std::int16_t)) return false;
   if (login_ && !login_->is_done()) return false;
-  switch (protocol::ApiKey(load_big_endian<std::int16_t>(request.bytes.data()))) {
+  switch (key_of(request.bytes)) {
     case protocol::ApiKey::produce:
       return asks_for_all(request.bytes);
     case protocol::ApiKey::add_partitions_to_txn:  // brokers send those of many producers
@@ -59,7 +55,8 @@ bool ClientSession::may_overlap(const transport::Frame& request) const {
 
 bool ClientSession::may_go_ahead(const transport::Frame& request) const {
   if (kept_.produce_order == nullptr || (login_ && !login_->is_done())) return false;
-  return kept_.produce_order->crossed_lately() && is_produce(request.bytes);
+  return kept_.produce_order->crossed_lately() &&
+         key_of(request.bytes) == protocol::ApiKey::produce;
 }
 
 RequestContext ClientSession::context_of(const protocol::RequestHeader& header) const {

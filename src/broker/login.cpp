@@ -9,6 +9,7 @@
 #include <cairn/protocol/messages/sasl_handshake.hpp>
 #include <cairn/security/delegation_tokens.hpp>
 
+#include "frame_key.hpp"
 #include "route.hpp"
 
 namespace cairn::broker {
@@ -21,11 +22,6 @@ using Then = Login::Step::Then;
 constexpr Duration time_to_log_in = std::chrono::seconds(30);
 constexpr Duration between_logins = std::chrono::seconds(1);
 constexpr int most_requests_before = 5;  // clients ask for ApiVersions again in a lower version
-
-ApiKey key_of(BytesView frame) {
-  return frame.size() < sizeof(std::int16_t) ? ApiKey{-1}
-                                             : ApiKey{load_big_endian<std::int16_t>(frame.data())};
-}
 
 /// Length and bytes, without a header: the answer to a bare token.
 protocol::OutgoingFrame bare_frame(BytesView bytes) {
