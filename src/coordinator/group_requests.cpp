@@ -168,7 +168,7 @@ runtime::Task<std::vector<Machine::FetchedGroup>> GroupCoordinator::fetch_offset
   }
   // A coordinator that was replaced without hearing of it would let a transaction begin where
   // another has ended.
-  partition::LeadershipCheck leadership;
+  partition::LeadershipCheck leadership(shard_.clock());
   for (std::size_t i = 0; wanted == Stability::stable && i < fetched.size(); ++i) {
     auto& [led, last] = rest_on[i];
     if (!led.actor) continue;

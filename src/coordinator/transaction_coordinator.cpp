@@ -4,6 +4,7 @@
 #include <cairn/coordinator/shard_owners.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
 #include <cairn/metadata/features.hpp>
+#include <cairn/partition/leadership_check.hpp>
 
 namespace cairn::coordinator {
 
@@ -19,6 +20,15 @@ ActorOptions transaction_actor_options(const config::ServerConfig& server) {
   options.load_bytes = static_cast<std::size_t>(server.transaction.load_buffer_size);
   options.commit_timeout = server.offsets.commit_timeout;
   return options;
+}
+
+/// Whether a client will rely on the reply. A leader's question (Verify) is no promise: its guard
+/// and the producer's epoch stand between a stale yes and the log.
+bool promises(const Request& request, const Reply& reply) {
+  if (const auto* granted = std::get_if<Granted>(&reply)) return granted->error == ErrorCode::none;
+  const auto* added = std::get_if<Added>(&reply);
+  return added != nullptr && added->error == ErrorCode::none &&
+         !std::holds_alternative<Verify>(request);
 }
 
 /// A refusal in the answer's own words.
@@ -129,7 +139,14 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
                                      Machine& machine, RequestId id, Now now, Random&) {
       return machine.ask(id, transactional_id, request, now, patience);
     };
+    const Offset end_before = led.partition->log().log_end();
     CO_TRY(Reply reply, co_await actor->perform(std::move(input)));
+    // A commit since the request came shows that this broker leads. Without one, a coordinator that
+    // was replaced unawares would take the request for a repeat of the last that it saw.
+    if (!led.partition->is_committed(end_before) && promises(request, reply) && !MUTANT("T10")) {
+      partition::LeadershipCheck leadership(shard_.clock());
+      CO_TRY(co_await leadership.confirm(*led.partition));
+    }
     const auto* const needs = std::get_if<NeedsProducerId>(&reply);
     if (!needs) co_return reply;
     CO_TRY(const ProducerId fresh, co_await fresh_());

@@ -13,8 +13,13 @@ FetchWait::~FetchWait() {
 }
 
 runtime::Task<bool> FetchWait::wait_until(runtime::Clock& clock, Instant deadline) {
-  if (session_.any_moved()) co_return true;
-  co_return co_await moved_.wait_until(clock, deadline);
+  const bool moved = session_.any_moved() || co_await moved_.wait_until(clock, deadline);
+  co_return moved && !prompted_;
+}
+
+void FetchWait::on_prompt() {
+  prompted_ = true;
+  moved_.set();
 }
 
 }  // namespace cairn::partition

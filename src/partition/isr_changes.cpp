@@ -130,6 +130,16 @@ bool IsrChanges::settle(const Pending& sent, const AlterPartitionResponse& respo
   return !again && answered == sent.size();
 }
 
+Task<bool> IsrChanges::is_in_force(ReplicaKey key, IsrProposal present) {
+  const Pending one{{key, Submitted{nullptr, std::move(present)}}};
+  const auto response = co_await controller_.alter_partition(make_request(one));
+  if (!response || response->error_code != ErrorCode::none || response->topics.empty()) {
+    co_return false;
+  }
+  const auto& answers = response->topics.front().partitions;
+  co_return !answers.empty() && answers.front().error_code == ErrorCode::none;
+}
+
 void IsrChanges::count(const IsrProposal& committed) {
   (committed.expands ? expands_ : shrinks_).add();
 }

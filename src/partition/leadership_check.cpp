@@ -1,11 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <cairn/base/mutant.hpp>
 #include <cairn/partition/leadership_check.hpp>
 
 namespace cairn::partition {
 
-runtime::Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
-  if (leads_) leads_ = co_await partition.confirm_leadership();
-  co_return leads_;
+using runtime::Task;
+
+namespace {
+constexpr Duration first_look_for_fetches = std::chrono::milliseconds(1);
+constexpr Duration longest_between_looks = std::chrono::milliseconds(50);
+constexpr Duration longest_doubt = std::chrono::seconds(5);
+}  // namespace
+
+Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
+  CO_TRY(partition.check_leader());
+  if (!asked_) asked_ = clock_.now();
+  const Epoch epoch = partition.leader_epoch();
+  const auto leads = [&] { return partition.leads() && partition.leader_epoch() == epoch; };
+  const Instant deadline = clock_.now() + longest_doubt;
+  Duration pause = first_look_for_fetches;
+  while (!gave_up_ && leads()) {
+    const bool confirmed = co_await is_confirmed(partition);
+    if (confirmed && leads()) co_return Result<>{};
+    gave_up_ = clock_.now() >= deadline || !co_await clock_.sleep_for(pause);
+    pause = std::min(2 * pause, longest_between_looks);
+  }
+  co_return fail(ErrorCode::not_leader_or_follower, "another broker may lead by now");
+}
+
+Task<bool> LeadershipCheck::is_confirmed(Partition& partition) {
+  const replication::LeaderState& leader = *partition.leader_state();
+  // Below min.insync.replicas those who left the ISR can be elected, too (KIP-966), and they do not
+  // fetch: only the controller knows.
+  if (!leader.accepts_acks_all(partition.min_isr()) && !MUTANT("L42-eligible")) {
+    co_return co_await partition.is_leader_for_controller();
+  }
+  partition.note_followers_at_rest();
+  const std::vector<BrokerId> silent = leader.not_following_since(*asked_);
+  for (const BrokerId follower : silent) partition.watchers().prompt(follower);
+  co_return silent.empty() || (MUTANT("L42") && silent.size() + 1 < leader.isr_size());
 }
 
 }  // namespace cairn::partition

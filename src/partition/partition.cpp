@@ -2,6 +2,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/metadata/topics.hpp>
+#include <cairn/partition/leadership_check.hpp>
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/replication.hpp>
 
@@ -13,11 +14,6 @@ using storage::ReadBound;
 
 namespace {
 constexpr Duration pause_of_full_disk = std::chrono::milliseconds(500);
-constexpr Duration look_for_followers = std::chrono::milliseconds(20);
-constexpr Duration longest_doubt = std::chrono::seconds(5);
-/// Idle followers fetch twice a second; another leads only when this one has been silent for
-/// longer.
-constexpr Duration soonest_successor = std::chrono::milliseconds(800);
 }  // namespace
 
 /// One acks=all append that waits for the high watermark. Lives in wait_committed's frame.
@@ -183,7 +179,7 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   under_way.reset();
   if (!appended) {
     if (appended.error().code == ErrorCode::out_of_order_sequence_number) {
-      CO_TRY(co_await confirm_gap(append.batches, epoch));
+      CO_TRY(co_await confirm_gap(append.batches));
     }
     co_return std::unexpected(appended.error());
   }
@@ -221,7 +217,7 @@ void Partition::on_append() {
 
 /// At OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka begins a new producer epoch and sends again what may
 /// be stored already: a gap that may be none, or may close, is refused as a passing error.
-Task<Result<>> Partition::confirm_gap(BytesView batches, Epoch epoch) {
+Task<Result<>> Partition::confirm_gap(BytesView batches) {
   const auto producer = log_->producers().entry(record::BatchView::trusted(batches).producer_id());
   const Instant now = shard_.clock().now();
   if (leader_ && producer &&
@@ -229,25 +225,8 @@ Task<Result<>> Partition::confirm_gap(BytesView batches, Epoch epoch) {
     co_return fail(ErrorCode::not_leader_or_follower,
                    "the leader is new, and earlier batches of this producer have not come yet");
   }
-  co_return co_await confirm_leadership_since(now, epoch);
-}
-
-/// A broker that was frozen or cut off may think that it leads, and lack what its successor took.
-Task<Result<>> Partition::confirm_leadership_since(Instant asked, Epoch epoch) {
-  const Instant began = shard_.clock().now();
-  while (leader_ && leader_epoch_ == epoch) {
-    note_followers_at_rest();
-    if (leader_->is_confirmed_since(asked)) co_return Result<>{};
-    const bool late = shard_.clock().now() - began > longest_doubt;
-    if (late || !co_await shard_.clock().sleep_for(look_for_followers)) break;
-  }
-  co_return fail(ErrorCode::not_leader_or_follower, "another broker may lead by now");
-}
-
-Task<Result<>> Partition::confirm_leadership() {
-  CO_TRY(check_leader());
-  const Instant lately = shard_.clock().now() - soonest_successor;
-  co_return co_await confirm_leadership_since(lately, leader_epoch_);
+  LeadershipCheck leadership(shard_.clock());
+  co_return co_await leadership.confirm(*this);
 }
 
 Task<Result<>> Partition::wait_committed(Offset last, Epoch epoch, Instant deadline) {

@@ -70,6 +70,12 @@ bool Partition::shrink_isr() {
   return isr_watched_;
 }
 
+Task<bool> Partition::is_leader_for_controller() {
+  if (replication_ == nullptr) co_return true;
+  const IsrProposal same = leader_->present_isr(replication_->eligible());
+  co_return co_await replication_->isr_changes().is_in_force(key(), same);
+}
+
 bool Partition::holds_back(BrokerId follower) const {
   if (!throttled_.leader || !leader_ || replication_ == nullptr) return false;
   const std::vector<BrokerId>& isr = leader_->leadership().isr;

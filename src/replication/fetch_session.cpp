@@ -48,6 +48,15 @@ void FetchWatchers::on_move(Moved what) {
   for (SessionPartition* one : all_) one->session_.on_move(*one, what);
 }
 
+void FetchWatchers::prompt(BrokerId follower) {
+  for (const SessionPartition* one : all_) {
+    const FetchSession& session = one->session_;
+    if (session.reader_.replica == follower && session.listener_ != nullptr) {
+      session.listener_->on_prompt();
+    }
+  }
+}
+
 void FetchWatchers::release() {
   on_move(Moved::state);
   while (!all_.empty()) all_.front()->leave();

@@ -35,9 +35,8 @@ std::vector<BrokerId> LeaderState::maximal_isr() const {
 bool LeaderState::has_in_sync(BrokerId id) const { return contains(leadership_.isr, id); }
 
 bool LeaderState::awaits_missing_batches(ProducerId producer, Offset last_written, Instant now) {
-  const bool follows_another =
-      has_followers() && last_written != no_offset && last_written < epoch_start_;
-  if (!follows_another) return false;
+  const bool wrote_in_earlier_epoch = last_written != no_offset && last_written < epoch_start_;
+  if (!has_followers() || !wrote_in_earlier_epoch) return false;
   return now - first_gaps_.try_emplace(producer, now).first->second < patience_with_gap;
 }
 
@@ -98,12 +97,13 @@ const FollowerProgress* LeaderState::follower(BrokerId id) const {
   return found == followers_.end() ? nullptr : &found->second;
 }
 
-bool LeaderState::is_confirmed_since(Instant then) const {
-  if (leadership_.isr.size() < 2) return true;
-  return std::ranges::any_of(leadership_.isr, [&](BrokerId member) {
+std::vector<BrokerId> LeaderState::not_following_since(Instant then) const {
+  std::vector<BrokerId> members = maximal_isr();
+  std::erase_if(members, [&](BrokerId member) {
     const FollowerProgress* progress = follower(member);
-    return progress != nullptr && progress->followed() > then;
+    return member == leadership_.self || (progress != nullptr && progress->followed() > then);
   });
+  return members;
 }
 
 Offset LeaderState::low_watermark(Offset own_start, std::int32_t min_isr,

@@ -95,6 +95,9 @@ constexpr std::array all_mutants{
     Mutant{"L40-pause", RunKind::silence, "a controller counts no time in which it stood still"},
     Mutant{"L40-late", RunKind::silence, "a session that seems over is looked at twice"},
     Mutant{"L41", RunKind::other, "a broker that stood still learns who leads, then takes records"},
+    Mutant{"L42", RunKind::other, "all of the ISR confirm a leader that answers from memory"},
+    Mutant{"L42-eligible", RunKind::other,
+           "below the minimal ISR the controller confirms a leader"},
     Mutant{"S1", RunKind::cluster, "a checkpoint says what all data shards have"},
     Mutant{"S2", RunKind::cluster, "a request goes to the data shard that owns what it names"},
     Mutant{"S3", RunKind::other,
@@ -108,6 +111,7 @@ constexpr std::array all_mutants{
     Mutant{"T7", RunKind::transactions, "a transaction can be read once its marker is committed"},
     Mutant{"T8", RunKind::transactions, "a partition takes no transaction that is not confirmed"},
     Mutant{"T9", RunKind::transactions, "offsets of an aborted transaction do not count"},
+    Mutant{"T10", RunKind::other, "a coordinator that writes nothing makes sure that it leads"},
 };
 
 std::string clean_once(std::uint64_t seed) {

@@ -118,6 +118,9 @@ GUARDS = {
     "L40-pause": Guard("the time in which the controller stood still counts for nobody", "metadata",
         "FailureDetection.the_time_in_which_it_stood_still*_L40"),
     "L41": Guard("who was frozen learns who leads before it answers", "quorum", "Awakened.*_L41"),
+    "L42": Guard("all of the ISR confirm a leader that answers from memory", "quorum", "Deposed.a_follower*_L42"),
+    "L42-eligible": Guard("below the minimal ISR the controller confirms a leader", "quorum",
+        "Deposed.a_leader_alone*_L42"),
     "S1": Guard("a checkpoint says what all data shards have", "storage", "SharedLogDirectories.have_one_checkpoint*",
         "37 (cluster)"),
     "S2": Guard("a request goes to the data shard that owns what it names", "broker", "Divide.gives_each_shard*", "1 (cluster)"),
@@ -140,6 +143,7 @@ GUARDS = {
         "GuardedLog.takes_the_first_batch_with_its_guard_and_the_next_without"),
     "T9": Guard("offsets of an aborted transaction do not count", "group",
         "TransactionalOffsets.are_gone_when_it_aborts", "1 (transactions)"),
+    "T10": Guard("a coordinator that writes nothing makes sure that it leads", "quorum", "Deposed.*_T10"),
 }
 
 

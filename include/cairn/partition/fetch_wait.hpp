@@ -17,17 +17,19 @@ class FetchWait : private replication::FetchListener {
   FetchWait& operator=(const FetchWait&) = delete;
   ~FetchWait() override;
 
-  /// Returns when something has moved (session.take_moved()), or at the deadline, or when the task
-  /// is cancelled (both false).
+  /// Returns when something has moved (session.take_moved()), or at the deadline, when prompted, or
+  /// when the task is cancelled (all false).
   runtime::Task<bool> wait_until(runtime::Clock& clock, Instant deadline);
   /// Makes wait_until() return true.
   void wake() { moved_.set(); }
 
  private:
   void on_move() override { moved_.set(); }
+  void on_prompt() override;
 
   replication::FetchSession& session_;
   runtime::Event moved_;
+  bool prompted_ = false;
 };
 
 }  // namespace cairn::partition

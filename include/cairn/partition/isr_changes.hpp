@@ -33,6 +33,9 @@ class IsrChanges {
 
   /// Sends the proposal until its fate is known or the partition has dropped it.
   void submit(std::shared_ptr<Partition> partition, replication::IsrProposal proposal);
+  /// Whether the controller takes a proposal that changes nothing; false also if it does not
+  /// answer.
+  runtime::Task<bool> is_in_force(replication::ReplicaKey key, replication::IsrProposal present);
   /// Its followers may fall behind from now on. Ends by itself when they have everything.
   void watch(std::shared_ptr<Partition> partition);
   void unwatch(const replication::ReplicaKey& key);

@@ -120,9 +120,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   runtime::Task<Result<PartitionAppended>> append(PartitionAppend append);
   /// Markers of transactions in one write, as by acks=all; their leader epoch is set here.
   runtime::Task<Result<AppendedMarkers>> append_markers(std::vector<storage::LeaderAppend> markers);
-  /// For answers from memory that must not be older than what another leader has acknowledged:
-  /// returns at once if followers have fetched from this leader of late. not_leader_or_follower.
-  runtime::Task<Result<>> confirm_leadership();
   /// Waits until `last` is below the high watermark. request_timed_out, not_leader_or_follower if
   /// another broker led since `epoch`, not_enough_replicas_after_append, kafka_storage_error.
   runtime::Task<Result<>> wait_committed(Offset last, Epoch epoch, Instant deadline);
@@ -162,6 +159,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   bool holds_back(BrokerId follower) const;
   /// What was sent to a follower, in or out of sync: it counts against the rate.
   void count_sent(std::size_t bytes);
+  /// Asks the active controller whether this broker leads, with this ISR. REQUIRES: leads().
+  runtime::Task<bool> is_leader_for_controller();
   bool proposes(const replication::IsrProposal& proposal) const;
   replication::IsrOutcome on_isr_answer(const replication::IsrProposal& proposal,
                                         const replication::IsrAnswer& answer);
@@ -201,8 +200,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void watch_followers();
   replication::IsrRules isr_rules() const;
   void advance_high_watermark();
-  runtime::Task<Result<>> confirm_gap(BytesView batches, Epoch epoch);
-  runtime::Task<Result<>> confirm_leadership_since(Instant asked, Epoch epoch);
+  runtime::Task<Result<>> confirm_gap(BytesView batches);
   void schedule_flush();
   void start_flush(storage::FlushExtent extent);
   runtime::Task<> flush_until_done(storage::FlushExtent extent);

@@ -115,6 +115,8 @@ class FetchWatchers {
 
   void add(SessionPartition& one);
   void on_move(Moved what);
+  /// Has that follower's waiting fetch answered at once, so that it sends the next.
+  void prompt(BrokerId follower);
   /// The partition ends: its fetchers look for another.
   void release();
   /// Calls visit(BrokerId, Instant at, Instant answer_before) for followers at whose last request
@@ -133,6 +135,8 @@ class FetchListener {
  public:
   virtual ~FetchListener() = default;
   virtual void on_move() = 0;
+  /// The request is to be answered though nothing has moved.
+  virtual void on_prompt() = 0;
 };
 
 /// A fetch without a session is one of its own, with id 0, that ends with its answer.

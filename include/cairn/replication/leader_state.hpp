@@ -65,9 +65,9 @@ class LeaderState {
   /// FollowerProgress::on_fetch_at_rest, if it is one of the ISR: others are asked about each time.
   void on_fetch_at_rest(BrokerId follower, Instant at, Instant answer_before);
   const FollowerProgress* follower(BrokerId id) const;
-  /// Whether one of the ISR still took this broker for the leader after `then`; true if no other is
-  /// in it, for then no other can lead.
-  bool is_confirmed_since(Instant then) const;
+  /// Those of the maximal ISR that are not known to have taken this broker for the leader after
+  /// `then`: any of them may lead by now.
+  std::vector<BrokerId> not_following_since(Instant then) const;
 
   /// The high watermark that follows from `own_end` (flushed, where that is what counts) and the
   /// followers; never below `current`. `joining`: wait for those who are about to join, too.
@@ -87,6 +87,10 @@ class LeaderState {
   // --- changes of the ISR ---
 
   const std::optional<IsrProposal>& proposal() const { return proposal_; }
+  /// A proposal that changes nothing.
+  IsrProposal present_isr(const EligibleEpoch& eligible) const {
+    return make_proposal(leadership_.isr, eligible);
+  }
   /// The proposal, where metadata that has not been taken over yet shows that it is in force: it
   /// may be here before the controller's answer.
   std::optional<IsrProposal> committed_by(const Leadership& newer) const;

@@ -13,7 +13,7 @@ namespace cairn::broker {
 runtime::Task<protocol::OffsetForLeaderEpochResponse> handle(
     Broker& broker, const RequestContext&, protocol::OffsetForLeaderEpochRequest request) {
   protocol::OffsetForLeaderEpochResponse response;
-  partition::LeadershipCheck leadership;
+  partition::LeadershipCheck leadership(broker.shard.clock());
   for (const auto& topic : request.topics) {
     auto& answered = response.topics.emplace_back();
     answered.topic = topic.topic;

@@ -45,7 +45,8 @@ PartitionReader::PartitionReader(const Broker& broker, const RequestContext& con
                     (replica_ == consumer && context.version < first_version_from_followers)),
       may_redirect_(broker.names_near_replicas && replica_ == consumer && !only_leaders_ &&
                     !request.rack_id.empty()),
-      bound_(bound_of(replica_, request)) {}
+      bound_(bound_of(replica_, request)),
+      leadership_(broker.shard.clock()) {}
 
 Result<> PartitionReader::check(const FetchedPartition& one) const {
   const Epoch current = one.what.current_leader_epoch;

@@ -99,10 +99,11 @@ class NearReplicaTest : public testing::DataStage {
     request.max_wait_ms = 0;
     answer_to(ask(std::move(request)));
   }
-  /// It has this leader's last answer, which was sent a moment ago.
-  void follow_as(std::int32_t follower, std::int64_t offset) {
+  /// Both followers fetch a moment later, each with an answer that this leader has just sent.
+  void be_followed() {
+    run_for(100ms);
     context.answer_before = broker->now();
-    fetch_as(follower, offset);
+    for (const std::int32_t follower : {2, 3}) fetch_as(follower, 2);
   }
   std::int32_t sent_to(const std::string& rack, std::int64_t offset = 0) {
     FetchRequest request = question(offset);
@@ -144,9 +145,9 @@ TEST_F(NearReplicaTest, sends_nobody_to_a_replica_out_of_sync) {
 
 /// A leader that was replaced without hearing of it: its successor may have the offset.
 TEST_F(NearReplicaTest, calls_an_offset_out_of_range_only_while_a_leader_is_followed) {
-  follow_as(2, 2);
-  EXPECT_EQ(answer_to(ask(question(9))).error_code, ErrorCode::offset_out_of_range);
-  run_for(10s);
+  const auto confirmed = ask(question(9));
+  be_followed();
+  EXPECT_EQ(answer_to(confirmed).error_code, ErrorCode::offset_out_of_range);
   const auto asked = ask(question(9));
   run_for(10s);
   EXPECT_EQ(answer_to(asked).error_code, ErrorCode::not_leader_or_follower);
@@ -154,7 +155,6 @@ TEST_F(NearReplicaTest, calls_an_offset_out_of_range_only_while_a_leader_is_foll
 
 /// The same with what it wrote in vain: the epoch of the successor is what it lacks.
 TEST_F(NearReplicaTest, denies_an_epoch_only_while_a_leader_is_followed) {
-  follow_as(2, 2);
   FetchRequest fetch = question(1);
   fetch.topics[0].partitions[0].last_fetched_epoch = 1;
   protocol::OffsetForLeaderEpochRequest where;
@@ -164,8 +164,11 @@ TEST_F(NearReplicaTest, denies_an_epoch_only_while_a_leader_is_followed) {
     run_for(10s);
     return response_to(std::move(asked)).topics.at(0).partitions.at(0);
   };
-  EXPECT_EQ(answer_to(ask(fetch)).error_code, ErrorCode::offset_out_of_range);
-  const auto denied = end_of(ask(where));
+  const auto fetched_first = ask(fetch);
+  const auto asked_first = ask(where);
+  be_followed();
+  EXPECT_EQ(answer_to(fetched_first).error_code, ErrorCode::offset_out_of_range);
+  const auto denied = end_of(asked_first);
   EXPECT_EQ(denied.error_code, ErrorCode::none);
   EXPECT_EQ(denied.end_offset, -1);
   const auto fetched = ask(fetch);

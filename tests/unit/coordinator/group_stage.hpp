@@ -33,15 +33,17 @@ class GroupStage : public ::testing::Test {
     return std::make_shared<const metadata::Image>(node.metadata().image);
   }
   Instant now() { return node.shard().clock().now(); }
-  /// Broker 2 takes this one for the leader, and has nothing.
-  void hear_of_follower() {
-    const auto heard = node.find(topic)->on_follower_fetch(
-        BrokerId(2), {.fetch_offset = Offset(0),
-                      .follower_log_start = Offset(0),
-                      .leader_end_before = node.find(topic)->log().log_end(),
-                      .at = now(),
-                      .answer_before = now()});
-    ASSERT_TRUE(heard);
+  /// In a moment broker 2 fetches from this one, and has nothing.
+  void hear_of_follower() { node.stage().start(fetch_soon()); }
+  runtime::Task<Result<>> fetch_soon() {
+    co_await node.shard().clock().sleep_for(std::chrono::milliseconds(10));
+    const auto partition = node.find(topic);
+    co_return partition->on_follower_fetch(BrokerId(2),
+                                           {.fetch_offset = Offset(0),
+                                            .follower_log_start = Offset(0),
+                                            .leader_end_before = partition->log().log_end(),
+                                            .at = now(),
+                                            .answer_before = now()});
   }
   /// Begun, whether or not it can be committed.
   void commit_offset(const std::string& group) {

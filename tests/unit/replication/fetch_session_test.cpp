@@ -218,7 +218,8 @@ class RestingPartitionsTest : public FetchSessionsTest {
 
   struct Waiting : FetchListener {
     void on_move() override { ++woken; }
-    int woken = 0;
+    void on_prompt() override { ++prompted; }
+    int woken = 0, prompted = 0;
   } waiting;
 
   std::array<FetchWatchers, 3> logs;
@@ -252,6 +253,16 @@ TEST_F(RestingPartitionsTest, wake_a_follower_when_the_log_grows_only) {
   EXPECT_EQ(waiting.woken, 2);
   EXPECT_EQ(moved(), std::vector{2});
   EXPECT_EQ(due(*session), (std::vector{0, 1, 2}));
+}
+
+TEST_F(RestingPartitionsTest, prompt_the_follower_that_is_named_and_stay_at_rest) {
+  open_as(a_follower);
+  session->set_listener(&waiting);
+  logs[0].prompt(BrokerId(a_follower.replica.value() + 1));
+  EXPECT_EQ(waiting.prompted, 0);
+  logs[0].prompt(a_follower.replica);
+  EXPECT_EQ(waiting.prompted, 1);
+  EXPECT_TRUE(session->due().empty());
 }
 
 TEST_F(RestingPartitionsTest, wake_a_consumer_when_records_are_committed) {

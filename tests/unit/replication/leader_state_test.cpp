@@ -316,8 +316,9 @@ TEST(LeaderState, counts_a_member_as_caught_up_that_asks_and_lacks_nothing) {
   leader.on_fetch_at_rest(second, began + 60s, began + 50s);
   leader.on_fetch_at_rest(third, began + 60s, began + 60s);
   EXPECT_FALSE(leader.propose_leaving(rules(10, began + 90s)));
-  EXPECT_TRUE(leader.is_confirmed_since(began + 49s));
-  EXPECT_FALSE(leader.is_confirmed_since(began + 50s)) << "the request may be older than it looks";
+  EXPECT_TRUE(leader.not_following_since(began + 49s).empty());
+  EXPECT_EQ(leader.not_following_since(began + 50s), std::vector{second})
+      << "the request may be older than it looks";
   EXPECT_EQ(leader.follower(third)->last_fetch(), began) << "it is not in sync";
   EXPECT_TRUE(leader.propose_leaving(rules(10, began + 91s)));
 }

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+// Coordinators that were replaced without hearing of it, and that clients still reach: what they
+// remember is old, and none of it may be told as current.
+#include <cairn/coordinator/group_coordinator.hpp>
+#include <cairn/coordinator/transaction_coordinator.hpp>
+#include <cairn/protocol/messages/end_txn.hpp>
+#include <cairn/protocol/messages/find_coordinator.hpp>
+#include <cairn/protocol/messages/init_producer_id.hpp>
+#include <cairn/transport/peer.hpp>
+
+#include "quorum_scene.hpp"
+
+namespace cairn::simulation {
+namespace deposed_test {
+
+using namespace std::chrono_literals;
+using coordinator::offsets_topic;
+using coordinator::transactions_topic;
+
+/// Node 1 is the controller; brokers 2 to 4 hold one partition of each internal topic.
+class Deposed : public ::testing::Test {
+ protected:
+  void start(int min_isr) {
+    const std::string least = std::to_string(min_isr);
+    scene_.emplace(
+        150, std::vector{Roles::controller, Roles::broker, Roles::broker, Roles::broker},
+        std::map<std::string, std::string>{{"offsets.topic.num.partitions", "1"},
+                                           {"offsets.topic.replication.factor", "3"},
+                                           {"transaction.state.log.num.partitions", "1"},
+                                           {"transaction.state.log.replication.factor", "3"},
+                                           {"transaction.state.log.min.isr", least},
+                                           {"min.insync.replicas", least}});
+    client_ = &scene_->world.start("client");
+    cluster().start_all();
+    ASSERT_TRUE(scene_->all_ready());
+    for (const int kind : {0, 1}) {
+      protocol::FindCoordinatorRequest find;
+      find.key_type = static_cast<std::int8_t>(kind);
+      find.coordinator_keys = {"a"};
+      ask(2, std::move(find));
+    }
+    const auto in_sync = [this] { return isr(offsets_topic) == 3 && isr(transactions_topic) == 3; };
+    ASSERT_TRUE(cluster().run_until(in_sync, 30s));
+    cluster().run_for(2s);
+  }
+
+  template <class Request>
+  runtime::Task<> call(int at, Request request, std::optional<typename Request::Response>& answer) {
+    transport::Peer peer(client_->shard(), client_->network(), cluster().node(at).endpoint(),
+                         {.request_timeout = 1min});
+    EXPECT_TRUE(co_await peer.ready(client_->clock().now() + 1s));
+    auto reply = co_await peer.call(std::move(request));
+    co_await peer.stop();
+    if (reply) answer = *std::move(reply);
+  }
+  template <class Request>
+  Request::Response ask(int at, Request request) {
+    std::optional<typename Request::Response> answer;
+    client_->shard().tasks().spawn(call(at, std::move(request), answer));
+    EXPECT_TRUE(cluster().run_until([&] { return answer.has_value(); }, 2min));
+    return answer.value();
+  }
+  ErrorCode stable_offsets_at(int broker) {
+    protocol::OffsetFetchRequest request;
+    request.require_stable = true;
+    request.groups.emplace_back().group_id = "a";
+    return ask(broker, std::move(request)).groups.at(0).error_code;
+  }
+
+  QuorumCluster& cluster() { return scene_->cluster; }
+  const metadata::Partition* state(std::string_view name) {
+    const metadata::Topic* topic = cluster().newest_image()->topic(name);
+    return topic == nullptr ? nullptr : topic->partition(PartitionIndex(0));
+  }
+  std::size_t isr(std::string_view topic) { return state(topic) ? state(topic)->isr.size() : 0; }
+  int leader(std::string_view topic) { return state(topic)->leader.value(); }
+  static int next(int broker) { return broker == 4 ? 2 : broker + 1; }
+  bool is_replaced(std::string_view topic, int old) {
+    return cluster().run_until([&] { return leader(topic) > 0 && leader(topic) != old; }, 1min);
+  }
+  /// Returns once the leader knows that it is alone in the ISR.
+  void cut_off_followers(int of) {
+    for (const int follower : {next(of), next(next(of))}) {
+      cluster().isolate(follower);
+      cluster().run_for(15s);
+    }
+    ASSERT_EQ(isr(offsets_topic), 1u);
+  }
+
+  std::optional<Scene> scene_;
+  world::Process* client_ = nullptr;
+};
+
+TEST_F(Deposed, a_leader_is_confirmed_without_waiting_for_idle_followers) {
+  start(2);
+  for (int i = 0; i < 5; ++i) {
+    const Instant asked = scene_->world.now();
+    EXPECT_EQ(stable_offsets_at(leader(offsets_topic)), ErrorCode::none);
+    EXPECT_LT(scene_->world.now() - asked, 50ms);
+    cluster().run_for(130ms);
+  }
+}
+
+TEST_F(Deposed, a_follower_that_is_cut_off_with_its_leader_confirms_nothing_L42) {
+  start(1);
+  const int old = leader(offsets_topic);
+  for (const int lost : {old, next(old)}) {
+    for (const int other : {1, next(next(old))}) {
+      scene_->world.fabric().cut(QuorumCluster::host(lost), QuorumCluster::host(other));
+    }
+  }
+  ASSERT_TRUE(cluster().run_until([&] { return leader(offsets_topic) == next(next(old)); }, 1min));
+  EXPECT_EQ(stable_offsets_at(old), ErrorCode::not_coordinator);
+}
+
+TEST_F(Deposed, a_leader_alone_in_its_isr_is_confirmed_by_the_controller_L42) {
+  start(2);
+  const int old = leader(offsets_topic);
+  cut_off_followers(old);
+  EXPECT_EQ(stable_offsets_at(old), ErrorCode::none) << "consumers go on below the minimum";
+  cluster().heal();
+  cluster().isolate(old);
+  ASSERT_TRUE(is_replaced(offsets_topic, old));
+  EXPECT_EQ(stable_offsets_at(old), ErrorCode::not_coordinator);
+}
+
+/// Before transaction.version 2 the end of the next transaction looks like a repeat of the last.
+TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
+  start(2);
+  const int old = leader(transactions_topic);
+  protocol::InitProducerIdRequest init;
+  init.transactional_id = "a";
+  init.transaction_timeout_ms = 60'000;
+  const auto granted = ask(old, std::move(init));
+  ASSERT_EQ(granted.error_code, ErrorCode::none);
+  protocol::EndTxnRequest end;
+  end.transactional_id = "a";
+  end.producer_id = granted.producer_id;
+  end.producer_epoch = granted.producer_epoch;
+  ASSERT_EQ(ask(old, end).error_code, ErrorCode::none);
+  cluster().run_for(1s);
+  EXPECT_EQ(ask(old, end).error_code, ErrorCode::none) << "a repeat";
+  cluster().isolate(old);
+  ASSERT_TRUE(is_replaced(transactions_topic, old));
+  EXPECT_EQ(ask(old, end).error_code, ErrorCode::not_coordinator);
+}
+
+}  // namespace deposed_test
+}  // namespace cairn::simulation
