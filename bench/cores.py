@@ -29,11 +29,16 @@ class Work:
     cost_unit: str = "µs"
     rate: str = "requests_per_s"
     rate_unit: str = "/s"
+    apart: bool = False  # also on two nodes of one shard, which share nothing: the floor of a second shard
 
 
 WORKS = [
     Work("small requests, 16 connections with a partition each",
-         ["produce", "--bytes", "50000000", "--partitions", "16", "--connections", "16", "--own-partition", *SMALL]),
+         ["produce", "--bytes", "50000000", "--partitions", "16", "--connections", "16", "--own-partition", *SMALL],
+         apart=True),
+    Work("the same, one request at a time",
+         ["acks", "--seconds", "6", "--partitions", "16", "--connections", "16", "--own-partition", "--batch-bytes", "1",
+          "--record-bytes", "100", *LAZY], apart=True),
     Work("small requests, 10 connections with 100 partitions each",
          ["produce", "--bytes", "50000000", "--partitions", "100", "--connections", "10", *SMALL]),
     Work("1,000 connections with 100 partitions each, one small request at a time",
@@ -50,10 +55,10 @@ WORKS = [
 ]
 
 
-def thread_seconds(pid: int) -> dict[str, float]:
+def thread_seconds(nodes: list[Cairn]) -> dict[str, float]:
     """Processor time of each thread that serves data, by its id."""
     seconds = {}
-    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+    for task in (task for node in nodes for task in pathlib.Path(f"/proc/{node.pid}/task").iterdir()):
         name = (task / "comm").read_text().strip()
         if name.startswith(("data-", "cairnd")):
             fields = (task / "stat").read_text().rsplit(")", 1)[1].split()
@@ -61,54 +66,60 @@ def thread_seconds(pid: int) -> dict[str, float]:
     return seconds
 
 
+def cell(work: Work, found: list[dict[str, float]]) -> str:
+    cost, rate, busiest = (statistics.median(good(found, key)) for key in (work.cost, work.rate, "busiest"))
+    noisy = CLIENTS == 1 and any(one["others"] > MOST_OTHERS * one["seconds"] for one in found)
+    return (f"{figure(cost)} {work.cost_unit}; {figure(rate)}{'' if work.rate_unit == '/s' else ' '}"
+            f"{work.rate_unit}; {100 * busiest:.0f} %{' (~)' if noisy else ''}")
+
+
 class Cores(Bench):
-    def run_clients(self, work: Work, server: Cairn) -> dict[str, float]:
-        """What all clients saw together."""
-        before = thread_seconds(server.pid)
+    def run_clients(self, work: Work, nodes: list[Cairn]) -> dict[str, float]:
+        """What all clients saw together, of one node or of two that take the connections in turn."""
+        before = thread_seconds(nodes)
+        second = ["--second", nodes[1].bootstrap] if len(nodes) > 1 else []
         clients = []
         for _ in range(CLIENTS):
             self.runs += 1
             topic = [] if "--topic" in work.arguments else ["--topic", f"bench-{self.runs}"]
-            command = [DRIVER, *shortened(work.arguments, self.options), *topic, "--bootstrap", server.bootstrap,
-                       "--pid", str(server.pid)]
+            command = [DRIVER, *shortened(work.arguments, self.options), *topic, "--bootstrap", nodes[0].bootstrap, *second,
+                       "--pid", *(str(node.pid) for node in nodes)]
             clients.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
         said = [json.loads(client.communicate(timeout=300)[0]) for client in clients]
-        spent = [seconds - before.get(thread, 0) for thread, seconds in thread_seconds(server.pid).items()]
+        spent = [seconds - before.get(thread, 0) for thread, seconds in thread_seconds(nodes).items()]
         # Each client divides all that the server spent by its own requests.
         return {work.cost: 1 / sum(1 / one[work.cost] for one in said), work.rate: sum(one[work.rate] for one in said),
                 "busiest": max(spent) / sum(spent), "others": min(one["others_cpu_s"] for one in said),
                 "seconds": sum(spent)}
 
-    def compare(self, work: Work) -> str:
-        results: dict[str, list[dict[str, float]]] = {server.label: [] for server in self.servers}
+    def compare(self, work: Work, columns: list[list[Cairn]]) -> list[str]:
+        results: list[list[dict[str, float]]] = [[] for _ in columns]
+        order = list(zip(columns, results))
         for turn in range(self.options.pairs):
-            for server in self.servers if turn % 2 == 0 else self.servers[::-1]:
-                results[server.label].append(self.run_clients(work, server))
-        cells = [work.name]
-        for found in results.values():
-            cost, rate, busiest = (statistics.median(good(found, key)) for key in (work.cost, work.rate, "busiest"))
-            noisy = CLIENTS == 1 and any(one["others"] > MOST_OTHERS * one["seconds"] for one in found)
-            cells.append(f"{figure(cost)} {work.cost_unit}; {figure(rate)}{'' if work.rate_unit == '/s' else ' '}"
-                         f"{work.rate_unit}; {100 * busiest:.0f} %{' (~)' if noisy else ''}")
-        return "| " + " | ".join(cells) + " |"
+            for nodes, found in order if turn % 2 == 0 else order[::-1]:
+                found.append(self.run_clients(work, nodes))
+        return [cell(work, found) for found in results]
 
 
 def main() -> None:
     options = arguments("docs/BENCHMARKS_CORES.md")
     root = tempfile.mkdtemp(prefix="cairn-bench-")
     counts = [1 << power for power in range(7) if 1 << power <= max(2, os.cpu_count() or 1)]
-    servers = [Cairn(root, shards) for shards in counts]
+    sharded = [Cairn(root, shards) for shards in counts]
+    two_nodes = [sharded[0], Cairn(os.path.join(root, "second"), 1)]
+    servers = [*sharded, two_nodes[1]]
     bench = Cores(options, root, servers)
     try:
         bench.start()
-        for server in servers:
+        for server in sharded:
             words = ["produce", "--topic", "shared", "--bytes", "1000000000", "--partitions", "4", *LAZY]
             subprocess.run([DRIVER, *shortened(words, options), "--bootstrap", server.bootstrap], check=True,
                            stdout=subprocess.DEVNULL)
         lines = []
         for work in WORKS:
             if not options.only or options.only in work.name:
-                lines.append(bench.compare(work))
+                cells = bench.compare(work, [[server] for server in sharded] + ([two_nodes] if work.apart else []))
+                lines.append("| " + " | ".join([work.name, *cells, *([] if work.apart else ["—"])]) + " |")
                 print(lines[-1], file=sys.stderr)
     finally:
         for server in servers:
@@ -116,9 +127,13 @@ def main() -> None:
         remove(root)
     text = ["# Benchmarks of data shards", "", *head(options),
             f"Each cell: processor time of the server, throughput, and the busiest shard's part of the time of all. "
-            f"Clients: {CLIENTS}.", "",
-            "| Work (one node) | " + " | ".join(f"{count} shard{'s' if count > 1 else ''}" for count in counts) + " |",
-            "|---|" + "---|" * len(counts), *lines, ""]
+            f"Clients: {CLIENTS}.",
+            "Two nodes share nothing: what they cost more than one, this machine charges for a second thread. Each wakes more",
+            "often for fewer requests, and waits for a processor where there are too few. A request that crosses to another shard",
+            "wakes a thread on its way there and back. Up to two processors the default is one shard.",
+            *([] if counts[-1] >= 8 else ["Not measured, for lack of processors: that eight shards serve six times the small requests of one."]), "",
+            "| Work (one node) | " + " | ".join(f"{count} shard{'s' if count > 1 else ''}" for count in counts)
+            + " | two nodes of 1 shard |", "|---|" + "---|" * (len(counts) + 1), *lines, ""]
     if options.only:
         print(*text[-len(lines) - 3:], sep="\n")
         return

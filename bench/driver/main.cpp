@@ -60,6 +60,8 @@ constexpr Measurement measurements[] = {
 
 void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--bootstrap", options.bootstrap, "host:port of the server");
+  app.add_option("--second", options.second,
+                 "host:port that gets every other connection of produce");
   app.add_option("--tls", options.tls, "host:port with TLS, for the load of produce and fetch");
   app.add_option("--property", options.properties, "key=value of the client of connect");
   app.add_option("--name", options.name, "name of the row");

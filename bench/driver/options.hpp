@@ -14,7 +14,8 @@ namespace cairn::bench {
 
 struct Options {
   std::string bootstrap = "127.0.0.1:9092";
-  std::string tls;  // host:port of a listener with TLS, for the load of produce, acks and fetch
+  std::string tls;     // host:port of a listener with TLS, for the load of produce, acks and fetch
+  std::string second;  // host:port of another server, for every other connection of produce
   std::vector<std::string> properties;  // key=value of a client, for connect
   std::string name;                     // of the row; the measurement's if empty
   std::vector<pid_t> pids;              // of the server, or of all its nodes; none: not measured

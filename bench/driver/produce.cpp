@@ -97,14 +97,21 @@ struct Lanes {
   Pump pump;
 };
 
-void connect_lanes(Lanes& lanes, Cluster& cluster, const Options& options, std::size_t window,
-                   Progress& progress) {
+/// Makes the topic on each server, and gives them the connections in turn.
+void connect_lanes(Lanes& lanes, const Options& options, std::size_t window, Progress& progress) {
+  std::vector<Cluster> servers;
+  servers.emplace_back(options.bootstrap);
+  if (!options.second.empty()) servers.emplace_back(options.second);
+  for (Cluster& server : servers) {
+    server.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
+  }
   for (std::size_t i = 0; i < options.connections; ++i) {
+    Cluster& server = servers[i % servers.size()];
     BatchShape shape = options.shape;
-    if (options.idempotent) shape.producer = cluster.init_producer_id();
+    if (options.idempotent) shape.producer = server.init_producer_id();
     lanes.lanes.push_back(std::make_unique<ProduceLane>(
         frames_for(options, shape, i), options.idempotent, options.acks != 0, progress));
-    lanes.pump.add(Channel::to(cluster.address(), options.tls), window, *lanes.lanes.back());
+    lanes.pump.add(Channel::to(server.address(), options.tls), window, *lanes.lanes.back());
   }
 }
 
@@ -129,11 +136,9 @@ void report(const Options& options, const char* measurement, const Progress& pro
 }  // namespace
 
 void measure_produce(const Options& options) {
-  Cluster cluster(options.bootstrap);
-  cluster.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
   Progress progress;
   Lanes lanes;
-  connect_lanes(lanes, cluster, options, options.in_flight, progress);
+  connect_lanes(lanes, options, options.in_flight, progress);
   lanes.pump.run_for(options.warm_up_seconds);
 
   WarmMemory warm(options.warm_bytes);
@@ -148,11 +153,9 @@ void measure_produce(const Options& options) {
 }
 
 void measure_acks(const Options& options) {
-  Cluster cluster(options.bootstrap);
-  cluster.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
   Progress progress;
   Lanes lanes;
-  connect_lanes(lanes, cluster, options, 1, progress);
+  connect_lanes(lanes, options, 1, progress);
   lanes.pump.run_for(options.warm_up_seconds);
 
   progress = {};
