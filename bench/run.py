@@ -24,6 +24,20 @@ DRIVER = "build/release/bin/cairn_bench"
 COMMAND = "build/release/bin/cairn"
 FLOOR = "build/release/bin/cairn_floor"
 COLD_MEMORY = 0.35  # CPU-s/GB of a plain append
+ON_TOP = """\
+## What Cairn does on top of the floors
+
+A floor is measured once, before the rows. Where the machine's speed changes meanwhile, a share can pass 100 %.
+
+- **Bulk produce**: it decodes the request, checks each batch and keeps indexes. The rest is the kernel's: one copy from
+  the socket, one into the page cache, and the pages for that.
+- **Cached fetch**: it finds and checks the batches between the floor's two copies. `sendfile` saves both
+  (`file_out_sendfile` below), and Kafka uses it. Cairn does not: what is sent unread cannot be checked.
+- **1,000 messages a second**: no timer, flush or other thread. One `epoll_ctl` a request, since an idle connection waits
+  without a buffer, and one `epoll_wait` that finds nothing. Its own code runs with cold caches after each pause.
+- **The same on three nodes**: the leader reads a batch once for each follower and consumer, as the floor does. Each flush
+  goes to a thread of the pool and back, so that a slow disk holds up no other partition; the floor flushes in place.
+"""
 SCALE = "## The log at scale\n"  # the last section, which scale.py writes
 
 
@@ -263,6 +277,7 @@ def document(options, floors, lines, standing):
         "",
         *standing_table(standing),
         "",
+        ON_TOP,
         "## What the machine can do (`cairn_floor`)",
         "",
         *floor_table(floors),
