@@ -65,7 +65,9 @@ std::string describe_as_text(const client::TransactionDescription& each, std::in
       "transactional id {}  state {}  producer {}  epoch {}  coordinator {}  time-out {} s\n",
       each.id, each.state, each.producer, each.epoch, each.coordinator,
       static_cast<double>(each.timeout.count()) / 1000);
-  if (each.started != no_timestamp) {
+  if (each.started != no_timestamp && each.state.starts_with("Complete")) {
+    out += fmt::format("its last transaction began at {}\n", utc_text(each.started));
+  } else if (each.started != no_timestamp) {
     out += fmt::format("open since {}, {:.0f} s\n", utc_text(each.started),
                        static_cast<double>(now_ms - each.started) / 1000);
   }

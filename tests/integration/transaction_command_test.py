@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from cairn_process import CAIRN, cairn  # noqa: E402
+from cairn_process import CAIRN, cairn, wait_until  # noqa: E402
 from left_open import Producer  # noqa: E402
 from wire import record_batch  # noqa: E402
 
@@ -47,6 +47,7 @@ def transaction_of_an_id(command, producer):
     described, = command.json("transaction", "describe", "pay")
     assert described["partitions"] == [{"topic": "orders", "partition": 0}], described
     assert (described["producer_epoch"], described["timeout_ms"]) == (epoch, 60000), described
+    has(command("transaction", "describe", "pay"), "open since")
     assert command.json("transaction", "list", "--open-for", 3600) == []
     assert command.json("transaction", "list", "--match", "pa") == []
     assert len(command.json("transaction", "list", "--match", "p.*")) == 1
@@ -92,6 +93,17 @@ def wrong_lines(command):
     has(command("transaction", "list", "--match", "(", code=1), "INVALID_REGULAR_EXPRESSION")
 
 
+def transaction_that_has_ended(command):
+    """Its coordinator still knows when it began."""
+    command("topic", "create", "done", "--partitions", 1)
+    subprocess.run([CAIRN, "-b", command.bootstrap, "produce", "done", "--transactional-id", "ended"], input=b"one\n",
+                   check=True, timeout=60)
+    wait_until(lambda: "CompleteCommit" in command("transaction", "describe", "ended"), 20, "its markers")
+    said = command("transaction", "describe", "ended")
+    has(said, "its last transaction began at")
+    assert "open since" not in said, said
+
+
 def main():
     settings = {"transaction.partition.verification.enable": "false", "transaction.state.log.replication.factor": 1,
                 "transaction.state.log.min.isr": 1}
@@ -101,6 +113,7 @@ def main():
             command("topic", "create", topic, "--partitions", 1)
         transaction_of_an_id(command, producer)
         transaction_of_nobody(command, producer)
+        transaction_that_has_ended(command)
         wrong_lines(command)
     print("transactions that were left open are named, and ended")
 
