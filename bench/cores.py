@@ -18,6 +18,7 @@ from servers import Cairn, end, remove
 from watch import MOST_OTHERS, TICKS
 
 CLIENTS = max(1, (os.cpu_count() or 1) // 2)
+NOT_MEASURED = "Not measured, for lack of processors: that eight shards serve six times the small requests of one."
 SMALL = ["--batch-bytes", "1", "--record-bytes", "100", "--in-flight", "5", "--idempotent", *LAZY]
 
 
@@ -131,7 +132,7 @@ def main() -> None:
             "Two nodes share nothing: what they cost more than one, this machine charges for a second thread. Each wakes more",
             "often for fewer requests, and waits for a processor where there are too few. A request that crosses to another shard",
             "wakes a thread on its way there and back. Up to two processors the default is one shard.",
-            *([] if counts[-1] >= 8 else ["Not measured, for lack of processors: that eight shards serve six times the small requests of one."]), "",
+            *([] if counts[-1] >= 8 else [NOT_MEASURED]), "",
             "| Work (one node) | " + " | ".join(f"{count} shard{'s' if count > 1 else ''}" for count in counts)
             + " | two nodes of 1 shard |", "|---|" + "---|" * (len(counts) + 1), *lines, ""]
     if options.only:
