@@ -6,9 +6,11 @@ import sys
 from confluent_kafka import Consumer, KafkaException, Producer
 
 bootstrap, source, target, group, identity = sys.argv[1:]
-consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "auto.offset.reset": "earliest",
+# A client that has begun anew from its bootstrap servers can stall for minutes (docs/COMPATIBILITY.md).
+common = {"bootstrap.servers": bootstrap, "metadata.recovery.strategy": "none"}
+consumer = Consumer({**common, "group.id": group, "auto.offset.reset": "earliest",
                      "enable.auto.commit": False, "isolation.level": "read_committed", "session.timeout.ms": 6000})
-producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": identity, "transaction.timeout.ms": 10000})
+producer = Producer({**common, "transactional.id": identity, "transaction.timeout.ms": 10000})
 
 
 def again(step, *arguments):
