@@ -39,9 +39,12 @@ Task<protocol::BrokerHeartbeatResponse> Controller::Core::decide_heartbeat(
     auto decision = metadata::broker_heartbeat(image, heartbeats, context, request);
     // Of a former process perhaps: the session is that of the one that has its id now.
     if (decision.response.error_code != ErrorCode::none) return decision;
+    // BrokerWatch asks in a lost broker's name, without an offset, and again while the fencing is
+    // not committed: that is no sign of life.
+    const bool from_watch = request.want_fence && request.current_metadata_offset < 0;
     if (!image.broker(id)->fenced && decision.response.is_fenced) {
       heartbeats.forget(id);  // whoever comes as it from now on need not wait for its session
-    } else {
+    } else if (!from_watch) {
       heartbeats.touch(id, BrokerEpoch(request.broker_epoch), context.now,
                        Offset(request.current_metadata_offset));
       const bool begins = request.want_shut_down && !decision.response.should_shut_down;

@@ -64,6 +64,19 @@ TEST(Silence, the_active_controller_is_replaced_and_fenced_as_a_broker_in_the_sa
   }
 }
 
+/// Without a majority the controller cannot commit that they are fenced, and is told so again.
+TEST(Silence, two_of_three_that_were_killed_together_wait_for_no_session) {
+  Scene scene(125);
+  scene.cluster.start_all();
+  ASSERT_TRUE(scene.all_ready());
+  scene.cluster.run_for(3s);
+  const int first = 1 + *scene.cluster.leader() % 3;
+  for (const int id : {first, 1 + first % 3}) scene.cluster.kill(id);
+  scene.cluster.run_for(800ms);
+  scene.cluster.start_missing();
+  EXPECT_TRUE(scene.all_ready(3s));
+}
+
 /// Its fetches of metadata wait for its disk, its process answers.
 TEST(Silence, a_broker_with_a_slow_disk_is_not_fenced) {
   Scene scene(120);
