@@ -6,8 +6,8 @@ import sys
 from confluent_kafka import Consumer, KafkaException, Producer
 
 bootstrap, source, target, group, identity = sys.argv[1:]
-# A client that has begun anew from its bootstrap servers can stall for minutes (docs/COMPATIBILITY.md).
-common = {"bootstrap.servers": bootstrap, "metadata.recovery.strategy": "none"}
+# Without these two it stays away from brokers that are back, for seconds or minutes (docs/COMPATIBILITY.md).
+common = {"bootstrap.servers": bootstrap, "metadata.recovery.strategy": "none", "reconnect.backoff.max.ms": 1000}
 consumer = Consumer({**common, "group.id": group, "auto.offset.reset": "earliest",
                      "enable.auto.commit": False, "isolation.level": "read_committed", "session.timeout.ms": 6000})
 producer = Producer({**common, "transactional.id": identity, "transaction.timeout.ms": 10000})
