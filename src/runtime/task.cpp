@@ -5,64 +5,59 @@
 
 namespace cairn::runtime {
 
-Context::~Context() { destroy_tasks(); }
-
-void Context::destroy_tasks() {
-  destroying_tasks_ = true;
-  // Dropping a handler posts the destruction of its task's frames; shutting down the context then
-  // destroys what is posted, and what that posts in turn.
-  while (!suspended_.empty()) {
-    Waiter& waiter = suspended_.front();
-    static_cast<Hook<InContext>&>(waiter).unlink();
-    const Waiter::Handler dropped = std::move(*waiter.handler_);
-    waiter.handler_.reset();
-  }
-  shutdown();
-}
-
-void Waiter::park(Handler handler, Cancellation cancellation) {
-  handler_.emplace(std::move(handler));
-  if (why_ != Wake::pending) return resume();
-  if (cancellation == Cancellation::wakes) {
-    if (handler_->get_cancellation_state().cancelled() != boost::asio::cancellation_type::none) {
-      return wake(Wake::cancelled);
-    }
-    auto slot = handler_->get_cancellation_slot();
-    if (slot.is_connected()) {
-      slot.assign([this](boost::asio::cancellation_type) { wake(Wake::cancelled); });
-    }
-  }
-  static_cast<Context&>(handler_->get_executor().context()).suspended_.push_back(*this);
+void Waiter::park(TaskState& state, std::coroutine_handle<> frame, Cancellation cancellation) {
+  if (why_ != Wake::pending) return state.context.resume_later(frame);
+  context_ = &state.context;
+  frame_ = frame;
+  if (cancellation == Cancellation::ignored) return;
+  if (state.cancelled) return wake(Wake::cancelled);
+  state.waiting.push_back(*this);
 }
 
 void Waiter::wake(Wake why) {
   if (why_ != Wake::pending) return;
   why_ = why;
-  static_cast<Hook<InEvent>&>(*this).unlink();
-  static_cast<Hook<InContext>&>(*this).unlink();
-  if (handler_) resume();
+  leave_lists();
+  if (context_ != nullptr) context_->resume_later(frame_);
 }
 
 void Waiter::go_on() {
   why_ = Wake::woken;
+  leave_lists();
+  frame_.resume();
+}
+
+void Waiter::leave_lists() {
   static_cast<Hook<InEvent>&>(*this).unlink();
-  static_cast<Hook<InContext>&>(*this).unlink();
-  Handler handler = std::move(*handler_);
-  handler_.reset();
-  handler();
+  static_cast<Hook<InTask>&>(*this).unlink();
 }
 
-void Waiter::resume() {
-  const Executor executor = handler_->get_executor();
-  Handler handler = std::move(*handler_);
-  handler_.reset();
-  boost::asio::post(executor, [handler = std::move(handler)]() mutable { handler(); });
+/// A task that waits counts as work: run() does not return meanwhile.
+TaskState::TaskState(Context& on, std::coroutine_handle<> outermost)
+    : context(on), outermost(outermost) {
+  context.tasks_.push_back(*this);
+  context.get_executor().on_work_started();
 }
 
-Task<> let_others() {
-  Waiter turn;
-  turn.wake(Wake::woken);
-  co_await turn.suspend();
+TaskState::~TaskState() { context.get_executor().on_work_finished(); }
+
+void TaskState::cancel() {
+  if (std::exchange(cancelled, true)) return;
+  if (Waiter* const waiter = waiting.first()) waiter->wake(Wake::cancelled);
+  to_asio.emit(boost::asio::cancellation_type::terminal);
+}
+
+Context::~Context() { destroy_tasks(); }
+
+void Context::resume_later(std::coroutine_handle<> frame) {
+  boost::asio::post(get_executor(), [frame] { frame.resume(); });
+}
+
+void Context::destroy_tasks() {
+  destroying_tasks_ = true;
+  // The youngest first: it may refer to the frames of the task that spawned it.
+  while (!tasks_.empty()) tasks_.back().outermost.destroy();
+  shutdown();  // drops what is posted, resumptions of those frames among it
 }
 
 }  // namespace cairn::runtime

@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <exception>
-#include <memory>
-
-#include <boost/asio/bind_cancellation_slot.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/post.hpp>
+#include <coroutine>
 
 #include <cairn/base/assert.hpp>
-#include <cairn/base/log.hpp>
 #include <cairn/runtime/task_group.hpp>
 
 namespace cairn::runtime {
 
-struct SpawnedTask : Hook<TaskGroup> {
-  explicit SpawnedTask(TaskGroup& in) : group(&in) {
+/// The outermost frame of a task, which ends by itself.
+struct SpawnedTask : detail::Frame, Hook<TaskGroup> {
+  struct Made {
+    using promise_type = SpawnedTask;
+
+    SpawnedTask& task;
+  };
+
+  static Made around(TaskGroup&, Task<> task) { co_await std::move(task); }
+
+  SpawnedTask(TaskGroup& in, const Task<>&)
+      : own_state(in.context_, std::coroutine_handle<SpawnedTask>::from_promise(*this)),
+        group(&in) {
+    state = &own_state;
     group->tasks_.push_back(*this);
     ++group->size_;
   }
@@ -23,40 +29,17 @@ struct SpawnedTask : Hook<TaskGroup> {
     if (group == nullptr || --group->size_ > 0) return;
     while (!group->joiners_.empty()) group->joiners_.front().wake(Wake::woken);
   }
-  void cancel() {
-    if (std::exchange(cancelled, true)) return;
-    if (started) signal.emit(boost::asio::cancellation_type::terminal);
-  }
 
+  Made get_return_object() { return {*this}; }
+  std::suspend_never final_suspend() const noexcept { return {}; }
+  void return_void() const noexcept {}
+
+  void cancel() { own_state.cancel(); }
+
+  TaskState own_state;
   TaskGroup* group;  // null if it went before its tasks, as destroy_tasks() may make it
-  boost::asio::cancellation_signal signal;
   Canceller* canceller = nullptr;
-  bool started = false;
-  bool cancelled = false;
 };
-
-namespace {
-
-[[noreturn]] void stop_the_process(const std::exception_ptr& thrown) noexcept {
-  try {
-    std::rethrow_exception(thrown);
-  } catch (const std::exception& error) {
-    logging::error("a task ended with an exception: {}", error.what());
-  } catch (...) {
-    logging::error("a task ended with an exception of no known type");
-  }
-  std::terminate();
-}
-
-struct Ended {
-  std::unique_ptr<SpawnedTask> task;
-
-  void operator()(const std::exception_ptr& thrown) const {
-    if (thrown) stop_the_process(thrown);
-  }
-};
-
-}  // namespace
 
 void Canceller::cancel() {
   if (task_ != nullptr) task_->cancel();
@@ -75,31 +58,28 @@ TaskGroup::~TaskGroup() {
   }
 }
 
-void TaskGroup::spawn(Task<> task) { launch(std::move(task)); }
+void TaskGroup::spawn(Task<> task) { context_.resume_later(adopt(std::move(task), nullptr)); }
 
 void TaskGroup::spawn(Task<> task, Canceller& canceller) {
-  canceller.release();
-  SpawnedTask& spawned = launch(std::move(task));
-  spawned.canceller = &canceller;
-  canceller.task_ = &spawned;
+  context_.resume_later(adopt(std::move(task), &canceller));
 }
 
-SpawnedTask& TaskGroup::launch(Task<> task) {
-  auto owned = std::make_unique<SpawnedTask>(*this);
-  SpawnedTask& spawned = *owned;
-  spawned.cancelled = stopping_;
-  boost::asio::co_spawn(
-      context_.get_executor(), run(spawned, std::move(task)),
-      boost::asio::bind_cancellation_slot(spawned.signal.slot(), Ended{std::move(owned)}));
-  return spawned;
+void TaskGroup::start(Task<> task) { adopt(std::move(task), nullptr).resume(); }
+
+void TaskGroup::start(Task<> task, Canceller& canceller) {
+  adopt(std::move(task), &canceller).resume();
 }
 
-Task<> TaskGroup::run(SpawnedTask& spawned, Task<> task) {
-  co_await boost::asio::this_coro::throw_if_cancelled(false);
-  co_await boost::asio::post(use_task);
-  spawned.started = true;
-  if (spawned.cancelled) spawned.signal.emit(boost::asio::cancellation_type::terminal);
-  co_await std::move(task);
+/// The outermost frame, which has not begun.
+std::coroutine_handle<> TaskGroup::adopt(Task<> task, Canceller* canceller) {
+  SpawnedTask& spawned = SpawnedTask::around(*this, std::move(task)).task;
+  spawned.own_state.cancelled = stopping_;
+  if (canceller != nullptr) {
+    canceller->release();
+    canceller->task_ = &spawned;
+    spawned.canceller = canceller;
+  }
+  return spawned.own_state.outermost;
 }
 
 void TaskGroup::cancel() {
@@ -119,9 +99,10 @@ Task<> TaskGroup::join() {
 }
 
 Task<> do_all(Context& context, std::vector<Task<>> works) {
-  if (works.size() == 1) co_return co_await std::move(works.front());  // needs no turns of its own
+  if (works.size() == 1)
+    co_return co_await std::move(works.front());  // and is cancelled with its caller
   TaskGroup group(context);
-  for (Task<>& work : works) group.spawn(std::move(work));
+  for (Task<>& work : works) group.start(std::move(work));
   co_await group.join();
 }
 

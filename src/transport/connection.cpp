@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <boost/asio/post.hpp>
-
 #include <cairn/base/log.hpp>
 #include <cairn/transport/connection.hpp>
 
@@ -165,8 +163,10 @@ Task<bool> Connection::serve_frames() {
     if (session_->may_overlap(exchange.request) ||
         (!frames_.empty() && session_->may_go_ahead(exchange.request))) {
       ++overlapping_;
-      tasks_.spawn(serve_overlapping(exchange));
-      if (!co_await exchange.next_may_start.wait()) co_return false;
+      const std::uint64_t before = steps_;
+      tasks_.start(serve_overlapping(exchange));
+      const bool finished = steps_ != before;  // and the exchange may be gone
+      if (!finished && !co_await exchange.next_may_start.wait()) co_return false;
     } else {
       co_await serve(exchange);
     }
@@ -212,14 +212,14 @@ Task<> Connection::serve_overlapping(Exchange& exchange) {
   progress_.set();
 }
 
-/// Requests of the same read, or of the same flush, are ready a few turns after this one: one write
-/// then takes all their replies. Ends when nothing has begun or ended for some turns.
+/// Requests of the same read, or of the same flush, are ready a turn after this one: one write then
+/// takes all their replies. Ends with a turn in which no request has begun or ended.
 Task<> Connection::let_others_catch_up() {
   if (replies_.size() == 1 && !frames_.has_frame()) co_return;  // there are none
-  for (int still = 0; still < 3 && pipelined_bytes_ < limits_.max_pipelined_bytes; ++still) {
+  while (pipelined_bytes_ < limits_.max_pipelined_bytes) {
     const std::uint64_t before = steps_;
-    co_await boost::asio::post(runtime::use_task);
-    if (steps_ != before) still = 0;
+    co_await runtime::let_others();
+    if (steps_ == before) break;
   }
 }
 

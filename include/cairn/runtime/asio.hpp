@@ -23,6 +23,7 @@
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/processes.hpp>
 #include <cairn/runtime/shard.hpp>
+#include <cairn/runtime/use_task.hpp>
 
 namespace cairn::runtime::asio {
 

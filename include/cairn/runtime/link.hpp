@@ -50,6 +50,7 @@ class List {
     link.insert_before(head_);
   }
   T& front() { return *item_of(head_.next_); }
+  T& back() { return *item_of(head_.prev_); }
   T* next(T& item) {
     Link* link = static_cast<H&>(item).next_;
     return link == &head_ ? nullptr : item_of(link);

@@ -75,8 +75,7 @@ template <class T>
 struct Crossing {
   std::optional<std::conditional_t<std::is_void_v<T>, NoValue, T>> value;
   Canceller canceller;
-  bool cancelled = false;  // called side
-  bool finished = false;   // calling side
+  bool finished = false;  // calling side
   Waiter* waiter = nullptr;
 };
 
@@ -105,7 +104,8 @@ Task<> serve_crossing(std::shared_ptr<Crossing<T>> crossing, Context& caller, F 
 }  // namespace detail
 
 /// f() returns R or a Task<R>; it runs on `to`, the caller resumes on `from` with R. Returns only
-/// when f or its task has ended; cancelling the caller cancels that task.
+/// when f or its task has ended; cancelling the caller cancels that task. Calls and posts from one
+/// shard to another begin in the order in which they were made.
 template <class F>
 Task<typename detail::OutcomeOf<F>::type> call_on(Shard& from, Shard& to, F f) {
   using T = typename detail::OutcomeOf<F>::type;
@@ -120,16 +120,12 @@ Task<typename detail::OutcomeOf<F>::type> call_on(Shard& from, Shard& to, F f) {
   Waiter waiter;
   crossing->waiter = &waiter;
   boost::asio::post(to.context(), [crossing, &to, &from, f = std::move(f)]() mutable {
-    to.tasks().spawn(detail::serve_crossing<T, F>(crossing, from.context(), std::move(f)),
+    to.tasks().start(detail::serve_crossing<T, F>(crossing, from.context(), std::move(f)),
                      crossing->canceller);
-    if (crossing->cancelled) crossing->canceller.cancel();
   });
   co_await waiter.suspend();
   if (!crossing->finished) {  // cancelled: tell the other side, then wait for it all the same
-    boost::asio::post(to.context(), [crossing] {
-      crossing->cancelled = true;
-      crossing->canceller.cancel();
-    });
+    boost::asio::post(to.context(), [crossing] { crossing->canceller.cancel(); });
     Waiter last;
     crossing->waiter = &last;
     co_await last.suspend(Cancellation::ignored);

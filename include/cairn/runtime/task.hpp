@@ -1,54 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-// Task<T>, the coroutine of everything above the purity line, and Waiter, the one way it suspends
-// on something of ours. A Waiter lives in the frame that waits; waking posts, it never runs the
-// waiter inside the caller. Cancellation never throws: a cancelled task's suspensions return at
-// once, each with a result that says so. Every task runs on a Context and belongs to a TaskGroup.
+// Where a Task runs, and Waiter, the one way it suspends. A Waiter lives in the frame that waits;
+// waking posts, it never runs the waiter inside the caller. Cancellation never throws: a cancelled
+// task's suspensions return at once, each with a result that says so. Every task runs on a Context
+// and belongs to a TaskGroup.
 #pragma once
 
+#include <coroutine>
 #include <optional>
 #include <utility>
 
-#include <boost/asio/async_result.hpp>
-#include <boost/asio/awaitable.hpp>
+#include <boost/asio/cancellation_signal.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/this_coro.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
+#include <cairn/runtime/coroutine.hpp>
 #include <cairn/runtime/link.hpp>
 
 namespace cairn::runtime {
 
 using Executor = boost::asio::io_context::executor_type;
 
-template <class T = void>
-using Task = boost::asio::awaitable<T, Executor>;
-
-/// Asio's completion token for operations awaited in a Task.
-inline constexpr boost::asio::use_awaitable_t<Executor> use_task{};
-
-class Waiter;
+class Context;
 struct InContext;
+struct InTask;
 struct InEvent;
-
-/// An io_context of one thread whose suspended tasks can be destroyed where they stand. All tasks
-/// of ours run on a Context, never on a plain io_context (Waiter relies on it).
-class Context : public boost::asio::io_context {
- public:
-  /// Any thread may post to it; its sockets and timers are for the thread that runs it alone.
-  Context() : boost::asio::io_context(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO) {}
-  ~Context();
-
-  /// Destroys every task, suspended or ready, without resuming it (the simulated kill -9).
-  /// Afterwards the context runs nothing; the actors the tasks referred to may now be destroyed.
-  void destroy_tasks();
-  bool destroying_tasks() const { return destroying_tasks_; }
-
- private:
-  friend class Waiter;
-
-  List<Waiter, Hook<InContext>> suspended_;
-  bool destroying_tasks_ = false;
-};
 
 enum class Wake : unsigned char { pending, woken, timed_out, cancelled };
 
@@ -57,20 +31,25 @@ enum class Wake : unsigned char { pending, woken, timed_out, cancelled };
 enum class Cancellation : unsigned char { wakes, ignored };
 
 /// One suspension of one task. Not reusable.
-class Waiter : public Hook<InContext>, public Hook<InEvent> {
+class Waiter : public Hook<InTask>, public Hook<InEvent> {
  public:
-  using Handler =
-      boost::asio::async_result<boost::asio::use_awaitable_t<Executor>, void()>::handler_type;
+  struct Suspension : std::suspend_always {
+    template <class Promise>
+    void await_suspend(std::coroutine_handle<Promise> frame) const noexcept {
+      waiter.park(*frame.promise().state, frame, cancellation);
+    }
+
+    Waiter& waiter;
+    Cancellation cancellation;
+  };
 
   Waiter() = default;
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
 
   /// Suspends the calling task until wake(). Returns at the next turn if that was called before.
-  auto suspend(Cancellation cancellation = Cancellation::wakes) {
-    return boost::asio::async_initiate<const boost::asio::use_awaitable_t<Executor>, void()>(
-        [this, cancellation](Handler handler) { park(std::move(handler), cancellation); },
-        use_task);
+  [[nodiscard]] Suspension suspend(Cancellation cancellation = Cancellation::wakes) {
+    return {{}, *this, cancellation};
   }
   /// Posts the resumption of the task and leaves every list. Only the first call counts.
   void wake(Wake why);
@@ -79,22 +58,81 @@ class Waiter : public Hook<InContext>, public Hook<InEvent> {
   Wake why() const { return why_; }
 
  private:
-  friend class Context;
+  void park(TaskState& state, std::coroutine_handle<> frame, Cancellation cancellation);
+  void leave_lists();
 
-  void park(Handler handler, Cancellation cancellation);
-  void resume();
-
-  std::optional<Handler> handler_;
+  Context* context_ = nullptr;  // null until it is suspended
+  std::coroutine_handle<> frame_;
   Wake why_ = Wake::pending;
 };
 
-/// Whether the calling task has been cancelled: `if (co_await cancelled()) co_return;`
-inline Task<bool> cancelled() {
-  auto state = co_await boost::asio::this_coro::cancellation_state;
-  co_return state.cancelled() != boost::asio::cancellation_type::none;
-}
+/// What the frames of a spawned task share. Owner: its outermost frame.
+struct TaskState : Hook<InContext> {
+  TaskState(Context& on, std::coroutine_handle<> outermost);
+  ~TaskState();
 
-/// Whoever is ready runs before the calling task goes on, cancelled or not.
-Task<> let_others();
+  void cancel();
+
+  Context& context;
+  std::coroutine_handle<> outermost;
+  List<Waiter, Hook<InTask>> waiting;        // the suspension that a cancellation ends, if any
+  boost::asio::cancellation_signal to_asio;  // for an operation of Asio's (use_task.hpp)
+  bool cancelled = false;
+};
+
+/// An io_context of one thread whose tasks can be destroyed where they stand.
+class Context : public boost::asio::io_context {
+ public:
+  /// Any thread may post to it; its sockets and timers are for the thread that runs it alone.
+  Context() : boost::asio::io_context(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO) {}
+  ~Context();
+
+  /// In a turn of its own, after all that is ready now.
+  void resume_later(std::coroutine_handle<> frame);
+  /// Destroys every task, suspended or ready, without resuming it (the simulated kill -9).
+  /// Afterwards the context runs nothing; the actors the tasks referred to may now be destroyed.
+  void destroy_tasks();
+  bool destroying_tasks() const { return destroying_tasks_; }
+
+ private:
+  friend TaskState;
+
+  List<TaskState, Hook<InContext>> tasks_;
+  bool destroying_tasks_ = false;
+};
+
+namespace detail {
+
+/// Awaited for the state of the calling task; never suspends.
+struct OwnState {
+  bool await_ready() const noexcept { return false; }
+  template <class Promise>
+  bool await_suspend(std::coroutine_handle<Promise> frame) noexcept {
+    state = frame.promise().state;
+    return false;
+  }
+  TaskState& await_resume() const noexcept { return *state; }
+
+  TaskState* state = nullptr;
+};
+
+struct IsCancelled : OwnState {
+  bool await_resume() const noexcept { return state->cancelled; }
+};
+
+struct NextTurn : std::suspend_always {
+  template <class Promise>
+  void await_suspend(std::coroutine_handle<Promise> frame) const noexcept {
+    frame.promise().state->context.resume_later(frame);
+  }
+};
+
+}  // namespace detail
+
+/// Whether the calling task has been cancelled: `if (co_await cancelled()) co_return;`
+[[nodiscard]] inline detail::IsCancelled cancelled() { return {}; }
+
+/// All tasks that are ready run before the calling one goes on, cancelled or not.
+[[nodiscard]] inline detail::NextTurn let_others() { return {}; }
 
 }  // namespace cairn::runtime

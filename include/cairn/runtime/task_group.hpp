@@ -5,10 +5,9 @@
 // Owner: the actor (member declared last, or joined before destruction). One thread.
 #pragma once
 
+#include <coroutine>
 #include <cstddef>
 #include <vector>
-
-#include <boost/asio/cancellation_signal.hpp>
 
 #include <cairn/runtime/event.hpp>
 #include <cairn/runtime/task.hpp>
@@ -50,6 +49,10 @@ class TaskGroup {
   /// Starts the task in a turn of its own, never inside this call.
   void spawn(Task<> task);
   void spawn(Task<> task, Canceller& canceller);
+  /// Runs the task inside this call until it suspends, as if it were awaited so far. Saves a turn.
+  /// REQUIRES: the caller could await it here, or is no task.
+  void start(Task<> task);
+  void start(Task<> task, Canceller& canceller);
   /// Cancels every task, now and to come.
   void cancel();
   /// Returns when no task is left, whether or not the caller is cancelled. Never await it from a
@@ -63,8 +66,7 @@ class TaskGroup {
  private:
   friend struct SpawnedTask;
 
-  struct SpawnedTask& launch(Task<> task);
-  static Task<> run(struct SpawnedTask& spawned, Task<> task);
+  std::coroutine_handle<> adopt(Task<> task, Canceller* canceller);
 
   Context& context_;
   List<struct SpawnedTask, Hook<TaskGroup>> tasks_;

@@ -16,11 +16,6 @@ using PauseTimer = boost::asio::basic_waitable_timer<
     std::chrono::steady_clock, boost::asio::wait_traits<std::chrono::steady_clock>, Executor>;
 constexpr std::chrono::milliseconds accept_pause(100);
 
-Task<bool> is_cancelled() {
-  const auto state = co_await boost::asio::this_coro::cancellation_state;
-  co_return state.cancelled() != boost::asio::cancellation_type::none;
-}
-
 /// The kernel takes what it can give; a size it cannot is no reason to refuse a connection.
 template <class AnySocket>
 void set_buffers(AnySocket& socket, const SocketOptions& options) {
@@ -50,7 +45,7 @@ class TcpListener : public Listener {
   }
 
   Task<Result<std::unique_ptr<Stream>>> accept() override {
-    while (acceptor_.is_open() && !co_await is_cancelled()) {
+    while (acceptor_.is_open() && !co_await cancelled()) {
       Socket socket(context_.get_executor());
       boost::system::error_code error;
       co_await acceptor_.async_accept(socket, boost::asio::redirect_error(use_task, error));
@@ -147,7 +142,7 @@ Task<Result<std::unique_ptr<Listener>>> Network::bind(Endpoint at) {
 }
 
 Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
-  if (co_await is_cancelled()) {
+  if (co_await cancelled()) {
     co_return fail(ErrorCode::network_exception, "the task was cancelled");
   }
   CO_TRY(const std::vector<Tcp::endpoint> addresses, co_await resolve(*lookups_, to));
@@ -155,7 +150,7 @@ Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
   std::size_t& next = next_address_[to.host];
   const std::size_t first = next;
   for (std::size_t at = first; at < first + addresses.size(); ++at) {
-    if (co_await is_cancelled()) break;
+    if (co_await cancelled()) break;
     Socket socket(context_.get_executor());
     boost::system::error_code error;
     co_await socket.async_connect(addresses[at % addresses.size()],

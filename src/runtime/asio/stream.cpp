@@ -97,8 +97,7 @@ TcpStream::TcpStream(Socket socket) : socket_(std::move(socket)) {
 }
 
 Task<Result<std::size_t>> TcpStream::read_some(MutableBytes into) {
-  const auto state = co_await boost::asio::this_coro::cancellation_state;
-  if (state.cancelled() != boost::asio::cancellation_type::none) co_return stopped();
+  if (co_await cancelled()) co_return stopped();
   interrupted_ = false;
   if (std::exchange(readable_, false)) {  // else a turn of the loop would only say so again
     const ssize_t n = ::recv(socket_.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
@@ -117,8 +116,7 @@ Task<Result<std::size_t>> TcpStream::read_some(MutableBytes into) {
 }
 
 Task<Result<>> TcpStream::wait_readable() {
-  const auto state = co_await boost::asio::this_coro::cancellation_state;
-  if (state.cancelled() != boost::asio::cancellation_type::none) co_return stopped();
+  if (co_await cancelled()) co_return stopped();
   boost::system::error_code error;
   co_await socket_.async_wait(Socket::wait_read, boost::asio::redirect_error(use_task, error));
   if (error) co_return broken();
@@ -136,8 +134,7 @@ Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
   Remaining remaining(parts);
   while (const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_)) {
     if (stopped_by != EAGAIN) co_return broken();
-    const auto state = co_await boost::asio::this_coro::cancellation_state;
-    if (state.cancelled() != boost::asio::cancellation_type::none) co_return stopped();
+    if (co_await cancelled()) co_return stopped();
     boost::system::error_code error;
     co_await socket_.async_wait(Socket::wait_write, boost::asio::redirect_error(use_task, error));
     // interrupt_read() ends this wait too: then just go on.

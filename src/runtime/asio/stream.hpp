@@ -6,6 +6,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include <cairn/runtime/network.hpp>
+#include <cairn/runtime/use_task.hpp>
 
 namespace cairn::runtime::asio {
 

@@ -1,4 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <stdexcept>
+
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/steady_timer.hpp>
+
 #include <cairn/runtime/event.hpp>
 
 #include "backends.hpp"
@@ -95,6 +100,62 @@ Task<> spawn_when_stopping(testing::Seams& s) {
 }
 TYPED_TEST(Tasks, a_task_spawned_in_a_cancelled_group_runs_cancelled) {
   TypeParam::run(spawn_when_stopping);
+}
+
+Task<> start_at_once(testing::Seams& s) {
+  Event event;
+  bool ran = false;
+  bool woken = false;
+  TaskGroup group(s.shard.context());
+  group.start(note_cancellation(event, ran, woken));
+  EXPECT_TRUE(ran);
+  event.set();
+  EXPECT_FALSE(woken);
+  co_await group.join();
+  EXPECT_TRUE(woken);
+}
+TYPED_TEST(Tasks, a_task_that_is_started_runs_in_the_call_until_it_suspends) {
+  TypeParam::run(start_at_once);
+}
+
+Task<std::unique_ptr<int>> boxed(int number) {
+  if (number % 1000 == 0) co_await let_others();
+  co_return std::make_unique<int>(number);
+}
+
+Task<> await_often(testing::Seams&) {
+  std::int64_t sum = 0;
+  for (int i = 1; i <= 300'000; ++i) sum += *co_await boxed(i);
+  EXPECT_EQ(sum, std::int64_t{300'000} * 300'001 / 2);
+}
+TYPED_TEST(Tasks, awaits_in_a_loop_do_not_use_up_the_stack) { TypeParam::run(await_often); }
+
+Task<> wait_for_asio(Context& context, Duration time, boost::system::error_code& error) {
+  boost::asio::steady_timer timer(context, time);
+  co_await timer.async_wait(boost::asio::redirect_error(use_task, error));
+}
+
+Task<> cancel_in_asio(testing::Seams& s) {
+  boost::system::error_code of_short;
+  boost::system::error_code of_long;
+  co_await wait_for_asio(s.shard.context(), 1ms, of_short);
+  TaskGroup group(s.shard.context());
+  group.start(wait_for_asio(s.shard.context(), 24h, of_long));
+  group.cancel();
+  co_await group.join();
+  EXPECT_FALSE(of_short);
+  EXPECT_EQ(of_long, boost::asio::error::operation_aborted);
+}
+TEST(UseTask, cancelling_the_task_cancels_the_operation) {
+  testing::RealBackend::run(cancel_in_asio);
+}
+
+Task<> throw_it(Shard&) {
+  co_await let_others();
+  throw std::runtime_error("not expected");
+}
+TEST(TasksDeathTest, an_exception_that_leaves_a_task_stops_the_process) {
+  EXPECT_DEATH(asio::run_until_done(throw_it), "");
 }
 
 Task<> cancel_one(testing::Seams& s) {
@@ -220,6 +281,24 @@ TEST(Crossing, asks_several_shards_side_by_side_and_keeps_their_order) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(actors[static_cast<std::size_t>(i)].number, 11 + i);
 }
 
+Task<> call_then_post(Shard& here, Shard& there, std::string& order) {
+  TaskGroup calls(here.context());
+  for (const char letter : std::string_view("ac")) {
+    calls.start(call_on(here, there, [&order, letter] { order += letter; }));
+    post(there, [&order, letter] { order += static_cast<char>(letter + 1); });
+  }
+  co_await calls.join();
+}
+
+TEST(Crossing, calls_and_posts_begin_in_the_order_in_which_they_were_made) {
+  world::World world(3);
+  world::Process& process = world.start("a", 2);
+  std::string order;
+  process.shard(0).tasks().spawn(call_then_post(process.shard(0), process.shard(1), order));
+  world.run_for(1ms);
+  EXPECT_EQ(order, "abcd");
+}
+
 Task<bool> wait_long(Shard& shard) { co_return co_await shard.clock().sleep_for(24h); }
 
 Task<> cross_and_wait(Shard& here, Shard& there, bool& slept, bool& ended) {
@@ -262,6 +341,8 @@ TEST(Contexts, destroying_the_tasks_unwinds_every_frame_without_resuming_it) {
     for (int i = 0; i < 10; ++i) process.shard().tasks().spawn(hold_deep(5, event, alive));
     world.run_ready();
     EXPECT_EQ(alive, 60);
+    process.shard().tasks().spawn(hold_deep(5, event, alive));  // has not begun
+    event.set_one();                                            // is about to go on
     world.kill("a");
     EXPECT_EQ(alive, 0);
     EXPECT_FALSE(event.has_waiters());

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Task<T>, the coroutine of everything above the purity line (ADR 0008). It begins when it is
+// awaited, as a call on the stack of its caller, and costs no turn of the event loop unless it
+// suspends. Owner of the frame: the Task, until its result is taken.
+#pragma once
+
+#include <coroutine>
+#include <cstddef>
+#include <optional>
+#include <type_traits>
+#include <utility>
+
+namespace cairn::runtime {
+
+struct TaskState;
+
+template <class T = void>
+class Task;
+
+namespace detail {
+
+/// Frames that have ended are kept for the next of their size, by each thread for itself.
+void* allocate_frame(std::size_t size);
+void free_frame(void* frame, std::size_t size) noexcept;
+
+/// REQUIRES: an exception is being handled.
+[[noreturn]] void stop_for_exception() noexcept;
+
+struct Frame {
+  static void* operator new(std::size_t size) { return allocate_frame(size); }
+  static void operator delete(void* frame, std::size_t size) noexcept { free_frame(frame, size); }
+
+  std::suspend_always initial_suspend() const noexcept { return {}; }
+  void unhandled_exception() const noexcept { stop_for_exception(); }
+
+  TaskState* state = nullptr;  // of the spawned task that this frame is a part of
+};
+
+struct CalledFrame : Frame {
+  struct BackToCaller : std::suspend_always {
+    std::coroutine_handle<> await_suspend(std::coroutine_handle<>) const noexcept { return caller; }
+
+    std::coroutine_handle<> caller;
+  };
+
+  BackToCaller final_suspend() const noexcept { return {{}, caller}; }
+
+  /// Set at the first suspension: a frame that ends before returns like a function.
+  std::coroutine_handle<> caller = std::noop_coroutine();
+};
+
+template <class T>
+struct Promise : CalledFrame {
+  Task<T> get_return_object() noexcept { return Task<T>(*this); }
+  template <class Value = T>
+  void return_value(Value&& value) {
+    result.emplace(std::forward<Value>(value));
+  }
+
+  std::optional<T> result;
+};
+
+template <>
+struct Promise<void> : CalledFrame {
+  Task<> get_return_object() noexcept;
+  void return_void() const noexcept {}
+};
+
+}  // namespace detail
+
+template <class T>
+class [[nodiscard]] Task {
+ public:
+  using promise_type = detail::Promise<T>;
+  using value_type = T;
+
+  Task() = default;
+  explicit Task(promise_type& promise) noexcept : frame_(Handle::from_promise(promise)) {}
+  Task(Task&& other) noexcept : frame_(std::exchange(other.frame_, nullptr)) {}
+  Task& operator=(Task&& other) noexcept {
+    std::swap(frame_, other.frame_);
+    return *this;
+  }
+  ~Task() {
+    if (frame_) frame_.destroy();
+  }
+
+  bool await_ready() const noexcept { return false; }
+  template <class Promise>
+  bool await_suspend(std::coroutine_handle<Promise> caller) noexcept {
+    frame_.promise().state = caller.promise().state;
+    frame_.resume();
+    if (frame_.done()) return false;
+    frame_.promise().caller = caller;
+    return true;
+  }
+  T await_resume() {
+    const Task ended = std::move(*this);
+    if constexpr (!std::is_void_v<T>) return *std::move(ended.frame_.promise().result);
+  }
+
+ private:
+  using Handle = std::coroutine_handle<promise_type>;
+
+  Handle frame_;
+};
+
+inline Task<> detail::Promise<void>::get_return_object() noexcept { return Task<>(*this); }
+
+}  // namespace cairn::runtime

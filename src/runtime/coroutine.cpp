@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <array>
+#include <exception>
+#include <new>
+#include <utility>
+
+#include <cairn/base/log.hpp>
+#include <cairn/runtime/coroutine.hpp>
+
+namespace cairn::runtime::detail {
+namespace {
+
+// AddressSanitizer finds the use of a frame that has ended only if it was freed.
+constexpr std::size_t largest_kept = __has_feature(address_sanitizer) ? 0 : 4096;
+constexpr std::size_t size_step = 64;
+constexpr std::size_t kept_of_a_size = std::size_t{16} << 10;  // bytes
+
+struct FreeFrame {
+  FreeFrame* next;
+};
+
+struct FreeList {
+  FreeFrame* first = nullptr;
+  std::size_t bytes = 0;
+};
+
+/// Has no destructor, so that its use needs no look at whether it was made.
+constinit thread_local std::array<FreeList, largest_kept / size_step + 1> free_lists{};
+
+/// At the end of a thread. Frames that end later still are not kept.
+struct EmptiesFreeLists {
+  ~EmptiesFreeLists() {
+    for (FreeList& list : free_lists) {
+      while (list.first != nullptr) ::operator delete(std::exchange(list.first, list.first->next));
+      list.bytes = kept_of_a_size;
+    }
+  }
+};
+
+std::size_t steps_of(std::size_t size) { return (size + size_step - 1) / size_step; }
+
+}  // namespace
+
+void* allocate_frame(std::size_t size) {
+  if (size > largest_kept) return ::operator new(size);
+  const std::size_t steps = steps_of(size);
+  FreeList& list = free_lists[steps];
+  if (list.first == nullptr) {
+    static thread_local const EmptiesFreeLists at_the_end;
+    return ::operator new(steps * size_step);
+  }
+  list.bytes -= steps * size_step;
+  return std::exchange(list.first, list.first->next);
+}
+
+void free_frame(void* frame, std::size_t size) noexcept {
+  const std::size_t steps = steps_of(size);
+  if (size > largest_kept || free_lists[steps].bytes >= kept_of_a_size) {
+    return ::operator delete(frame);
+  }
+  FreeList& list = free_lists[steps];
+  list.bytes += steps * size_step;
+  list.first = new (frame) FreeFrame{list.first};
+}
+
+void stop_for_exception() noexcept {
+  try {
+    throw;
+  } catch (const std::exception& error) {
+    logging::error("a task ended with an exception: {}", error.what());
+  } catch (...) {
+    logging::error("a task ended with an exception of no known type");
+  }
+  std::terminate();
+}
+
+}  // namespace cairn::runtime::detail
