@@ -16,6 +16,8 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::uint64_t largest_allocation = std::uint64_t{32} << 20;
+/// Up to here the system call costs more than the bytes of a batch.
+constexpr std::size_t largest_to_gather = std::size_t{4} << 10;
 
 struct Space {
   std::uint64_t wanted, needed;
@@ -139,6 +141,12 @@ runtime::Task<Result<Appended>> PartitionLog::enqueue(PendingAppend& append) {
     if (append.done) co_return std::move(append.result);
   }
   const auto turn = writer_.take();
+  const bool small_of_client = append.admission.origin == record::Origin::client &&
+                               append.view().size() <= largest_to_gather;
+  if (small_of_client && queue_.size() == 1 && writer_.gathers()) {
+    co_await runtime::let_others();
+    writer_.note_gathered(queue_.size());
+  }
   const PendingAppend::Row pending(queue_.begin(), queue_.end());
   queue_.clear();
   co_await write_pending({pending.data(), pending.size()});

@@ -3,6 +3,9 @@
 // behind other changes: the append that gets it writes for all that wait. Owner: the log.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
+
 #include <cairn/runtime/event.hpp>
 
 namespace cairn::storage {
@@ -23,13 +26,25 @@ class WriterTurn {
     return Held(*this);
   }
 
+  /// Whether a small append lets other tasks run before it writes, so that theirs go down in the
+  /// same write. Yes while they do; else now and then, to find out.
+  bool gathers() {
+    if (until_gathering_ == 0) return true;
+    --until_gathering_;
+    return false;
+  }
+  void note_gathered(std::size_t appends) { until_gathering_ = appends > 1 ? 0 : try_again_after; }
+
  private:
   friend Held;
   using Waiters = runtime::List<runtime::Waiter, runtime::Hook<runtime::InEvent>>;
 
+  static constexpr std::uint8_t try_again_after = 31;  // appends
+
   void hand_on();
 
   bool taken_ = false;
+  std::uint8_t until_gathering_ = try_again_after;
   Waiters changes_, appends_;
 };
 
