@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <optional>
 #include <tuple>
 
 namespace cairn::broker {
@@ -27,11 +28,37 @@ Parts<Request> or_whole(Parts<Request> parts, Request frame, const ShardOwners& 
   return parts;
 }
 
+template <class Request>
+Parts<Request> whole(Request request, int shard) {
+  Parts<Request> parts;
+  parts.push_back({shard, std::move(request)});
+  return parts;
+}
+
+/// The shard that owns all that `topics` name, if there is one.
+template <class Topic, class Partition, class Owner>
+std::optional<int> only_owner(const std::vector<Topic>& topics,
+                              std::vector<Partition> Topic::* partitions, Owner& owner) {
+  std::optional<int> only;
+  for (const Topic& topic : topics) {
+    if ((topic.*partitions).empty()) return std::nullopt;
+    for (const Partition& one : topic.*partitions) {
+      const int shard = owner(topic, one);
+      if (only && *only != shard) return std::nullopt;
+      only = shard;
+    }
+  }
+  return only;
+}
+
 /// `owner(topic, partition)` says whose each partition of a topic is.
 template <class Request, class Topic, class Partition, class Owner>
 Parts<Request> divide_topics(Request request, std::vector<Topic> Request::* topics,
                              std::vector<Partition> Topic::* partitions, const ShardOwners& owners,
                              Owner owner) {
+  if (const auto only = only_owner(request.*topics, partitions, owner)) {
+    return whole(std::move(request), *only);
+  }
   std::vector<Topic> all = std::exchange(request.*topics, {});
   Parts<Request> parts;
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -73,13 +100,6 @@ Parts<Request> divide_keys(Request request, std::vector<Element> Request::* list
     whole.push_back({shard, std::move(element)});
     return whole;
   });
-}
-
-template <class Request>
-Parts<Request> whole(Request request, int shard) {
-  Parts<Request> parts;
-  parts.push_back({shard, std::move(request)});
-  return parts;
 }
 
 /// That of the connection first: what is the same everywhere is taken from its answer.

@@ -5,8 +5,11 @@
 // start and when the request's memory is free. Used by route.hpp.
 #pragma once
 
-#include <algorithm>
-#include <memory>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include <boost/container/small_vector.hpp>
 
 #include <cairn/broker/broker.hpp>
 
@@ -14,30 +17,39 @@
 
 namespace cairn::broker {
 
-/// What the parts of one request have in common, on the shard of its connection.
+/// What the parts of one request have in common, on the shard of its connection. What a part says
+/// arrives before its answer, so this outlives it.
 class Whole {
  public:
-  Whole(Broker& here, const RequestContext& context, std::size_t parts);
+  /// `in_order` is called once the order of what all parts do is fixed.
+  Whole(Broker& here, const RequestContext& context, std::size_t parts,
+        std::function<void()> in_order);
+  Whole(Broker& here, const RequestContext& context, std::size_t parts)
+      : Whole(here, context, parts, [&context] { context.let_next_start(); }) {}
   Whole(const Whole&) = delete;
   Whole& operator=(const Whole&) = delete;
   ~Whole();
 
+  Broker& here() const { return here_; }
   /// What the handler of a part is given on its shard.
   RequestContext context_for(std::size_t part, int shard);
 
  private:
-  /// Outlives the request: a part may speak after it was answered.
-  struct Shared {
-    const RequestContext* context;  // null once the request is answered
-    std::size_t may_not_start, holds_request;
+  /// Used on the shard of the part until that is answered.
+  struct OfPart {
+    bool crosses = false, in_order = false, released = false;
+    Duration waited{};
   };
 
-  std::function<void()> when_all(std::size_t Shared::* left, void (RequestContext::*then)() const);
+  void tell_once(const OfPart& part, bool& told, void (Whole::*what)());
+  void note_in_order();
+  void note_released();
 
   Broker& here_;
   const RequestContext& context_;
-  std::shared_ptr<Shared> shared_;
-  std::vector<Duration> waited_;
+  std::function<void()> in_order_;
+  std::size_t not_in_order_, not_released_;
+  boost::container::small_vector<OfPart, 2> parts_;
 };
 
 /// On the shard of `there`.
@@ -49,28 +61,35 @@ runtime::Task<typename Request::Response> serve_part(Broker& there, RequestConte
   co_return co_await handle(there, context, std::move(request));
 }
 
-template <class Request>
-runtime::Task<> cross(Broker& here, Part<Request> part, RequestContext context,
-                      typename Request::Response& answer) {
+/// `serve(there, context, request)` runs on the shard of the part.
+template <class Request, class Serve>
+runtime::Task<> cross(Broker& here, Part<Request>& part, RequestContext context,
+                      typename Request::Response& answer, Serve serve) {
   Broker& there = *here.shards[static_cast<std::size_t>(part.shard)];
-  auto serve = [&there, context = std::move(context), request = std::move(part.request)]() mutable {
-    return serve_part(there, std::move(context), std::move(request));
-  };
-  answer = co_await runtime::call_on(here.shard, there.shard, std::move(serve));
+  const auto call = [&] { return serve(there, std::move(context), std::move(part.request)); };
+  answer = co_await runtime::call_on(here.shard, there.shard, call);
 }
 
-/// `send(part, context, answer)` makes the task that has a part served on its shard.
+/// `send(part, context, answer)` makes the task that has a part served on its shard. All parts are
+/// on their way when the calling task first suspends.
 template <class Request, class Send>
-runtime::Task<typename Request::Response> send_out(Broker& here, const RequestContext& context,
-                                                   Parts<Request> parts, Send send) {
-  Whole whole(here, context, parts.size());
-  std::vector<typename Request::Response> answers(parts.size());
-  std::vector<runtime::Task<>> crossings;
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    RequestContext own = whole.context_for(i, parts[i].shard);
-    crossings.push_back(send(std::move(parts[i]), std::move(own), answers[i]));
+runtime::Task<typename Request::Response> send_out(Whole& whole, Parts<Request>& parts, Send send) {
+  boost::container::small_vector<typename Request::Response, 2> answers(parts.size());
+  const auto crossing = [&](std::size_t i) {
+    return send(parts[i], whole.context_for(i, parts[i].shard), answers[i]);
+  };
+  if (parts.size() == 1) {
+    co_await crossing(0);
+    co_return std::move(answers[0]);
   }
-  co_await runtime::do_all(here.shard.context(), std::move(crossings));
+  // The part that stays begins last, so that the other shards work meanwhile.
+  std::vector<runtime::Task<>> crossings;
+  for (const bool stays : {false, true}) {
+    for (std::size_t i = 0; i < parts.size(); ++i) {
+      if (stays == (parts[i].shard == whole.here().share.index)) crossings.push_back(crossing(i));
+    }
+  }
+  co_await runtime::do_all(whole.here().shard.context(), std::move(crossings));
   if constexpr (requires { join(answers[0], std::move(answers[0])); }) {
     for (std::size_t i = 1; i < answers.size(); ++i) join(answers[0], std::move(answers[i]));
   }
@@ -86,12 +105,15 @@ template <class Request>
 runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
                                                           const RequestContext& context,
                                                           Parts<Request> parts) {
-  if (stays(here, parts)) return handle(here, context, std::move(parts.front().request));
-  const auto send = [&here](Part<Request> part, RequestContext own,
+  if (stays(here, parts)) {
+    co_return co_await handle(here, context, std::move(parts.front().request));
+  }
+  const auto send = [&here](Part<Request>& part, RequestContext own,
                             typename Request::Response& answer) {
-    return cross(here, std::move(part), std::move(own), answer);
+    return cross(here, part, std::move(own), answer, serve_part<Request>);
   };
-  return send_out(here, context, std::move(parts), send);
+  Whole whole(here, context, parts.size());
+  co_return co_await send_out(whole, parts, send);
 }
 
 /// Answered as soon as one shard can answer; the others then say what they have
