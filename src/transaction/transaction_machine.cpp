@@ -174,7 +174,9 @@ TransactionMachine::Decision TransactionMachine::expire(Now now) {
     abort_for(out, context);
   } else if (may_write && live && !live->waiting.empty()) {
     Waiting& next = live->waiting.front();
-    if (answer(out, {next.id, *id, known, now}, next.request)) live->waiting.pop_front();
+    if (answer(out, {next.id, *id, known, now}, next.request)) {
+      live->waiting.erase(live->waiting.begin());
+    }
   }
   look_again(*id);
   return out;

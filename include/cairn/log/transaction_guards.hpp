@@ -5,7 +5,9 @@
 #pragma once
 
 #include <cstdint>
-#include <unordered_map>
+#include <functional>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include <cairn/base/ids.hpp>
 #include <cairn/record/control.hpp>
@@ -27,7 +29,7 @@ class TransactionGuards {
 
   /// The guard of the producer's epoch, whose first batch has this sequence or a lower one.
   TransactionGuard raise(ProducerId producer, Guarded wanted);
-  /// Null if there is none.
+  /// Null if there is none. Valid until the next change.
   const Guarded* find(ProducerId producer) const;
   /// The transaction has begun.
   void lower(ProducerId producer) { guards_.erase(producer); }
@@ -37,7 +39,7 @@ class TransactionGuards {
   void expire(std::int64_t before);
 
  private:
-  std::unordered_map<ProducerId, Guarded> guards_;
+  boost::unordered_flat_map<ProducerId, Guarded, std::hash<ProducerId>> guards_;
   std::uint64_t last_ = 0;
 };
 

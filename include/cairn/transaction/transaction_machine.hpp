@@ -76,7 +76,7 @@ class TransactionMachine {
   };
   /// Of an id with something under way.
   struct Live {
-    std::deque<Waiting> waiting;
+    std::vector<Waiting> waiting;
     std::optional<Partitions> unmarked;  // once the decision is committed
     Instant not_before{};                // the log has refused its record
   };

@@ -32,6 +32,10 @@ struct Unacknowledged {
   std::shared_ptr<Partition> partition;
   PartitionAppended appended;
   PartitionResponse* response = nullptr;
+
+  bool is_acknowledged_now() const {
+    return partition->is_acknowledged(appended.last_offset, appended.leader_epoch);
+  }
 };
 
 /// The client looks for the partition's leader and tries again: nobody need know.
@@ -75,6 +79,7 @@ class Produce {
   runtime::Task<ProduceResponse> run() {
     if (request_.transactional_id) co_await confirm_transaction();
     answer_.responses.reserve(request_.topic_data.size());
+    std::size_t place = 0;
     for (const TopicData& topic : request_.topic_data) {
       auto& topic_response = answer_.responses.emplace_back();
       topic_response.name = topic.name;
@@ -83,7 +88,7 @@ class Produce {
       for (std::size_t i = 0; i < topic.partition_data.size(); ++i) {
         PartitionResponse& response = topic_response.partition_responses[i];
         response.index = topic.partition_data[i].index;
-        co_await append(topic, topic.partition_data[i], response);
+        co_await append(topic, topic.partition_data[i], place++, response);
       }
     }
     if (!unacknowledged_.empty()) {
@@ -98,16 +103,18 @@ class Produce {
 
  private:
   runtime::Task<> confirm_transaction() {
+    std::size_t place = 0;
     for (const TopicData& topic : request_.topic_data) {
       for (const ProducedPartition& data : topic.partition_data) {
         auto partition = find(broker_, context_, topic, PartitionIndex(data.index));
-        if (partition && data.records) transaction_.note(**partition, data.records->view());
+        if (partition && data.records) transaction_.note(place, **partition, data.records->view());
+        ++place;
       }
     }
-    co_await transaction_.confirm();
+    return transaction_.confirm();
   }
 
-  runtime::Task<> append(const TopicData& topic, const ProducedPartition& data,
+  runtime::Task<> append(const TopicData& topic, const ProducedPartition& data, std::size_t place,
                          PartitionResponse& response) {
     const BytesView records = data.records ? data.records->view() : BytesView{};
     if (const auto refusal = refusal_before(topic, data.index, records)) {
@@ -125,7 +132,7 @@ class Produce {
     if (auto allowed = no_internal_topic(context_, **partition); !allowed) {
       co_return refuse(topic, response, allowed.error());
     }
-    const auto admission = transaction_.admission((*partition)->id(), records);
+    const auto admission = transaction_.admission(place, records);
     if (!admission) {
       note_refusal(topic, data.index, records, admission.error());
       co_return refuse(topic, response, admission.error());
@@ -160,7 +167,8 @@ class Produce {
     response.log_append_time_ms = appended->log_append_time;
     response.log_start_offset = appended->log_start.value();
     if (request_.acks == static_cast<std::int16_t>(RequiredAcks::all)) {
-      unacknowledged_.push_back({&topic, std::move(*partition), *appended, &response});
+      Unacknowledged one{&topic, std::move(*partition), *appended, &response};
+      if (!one.is_acknowledged_now()) unacknowledged_.push_back(std::move(one));
     }
   }
 
@@ -214,9 +222,7 @@ class Produce {
     const Instant deadline =
         broker_.now() + std::chrono::milliseconds(std::max(request_.timeout_ms, 0));
     for (Unacknowledged& one : unacknowledged_) {
-      if (one.partition->is_acknowledged(one.appended.last_offset, one.appended.leader_epoch)) {
-        continue;
-      }
+      if (one.is_acknowledged_now()) continue;
       auto committed = co_await one.partition->wait_committed(one.appended.last_offset,
                                                               one.appended.leader_epoch, deadline);
       if (!committed) refuse(*one.topic, *one.response, committed.error());

@@ -29,19 +29,21 @@ std::optional<record::BatchView> transactional_batch(BytesView records) {
 
 }  // namespace
 
-void TransactionBatches::note(partition::Partition& partition, BytesView records) {
+void TransactionBatches::note(std::size_t place, partition::Partition& partition,
+                              BytesView records) {
   const auto batch = transactional_batch(records);
   if (!batch || !partition.check_leader()) return;
   if (!request_.transactional_id) return;
+  known_.resize(place + 1);
   const bool adds = context_.version >= first_produce_that_adds;
   if (!adds && !broker_.effective_config()->transaction.verifies_partitions) {
-    known_.emplace(partition.id(), log::Admission{});
+    known_[place] = log::Admission{};
     return;
   }
   const machine::Producer producer{batch->producer_id(), batch->producer_epoch()};
   if (enquiry_.producer != machine::Producer() && enquiry_.producer != producer) {
-    known_.emplace(partition.id(), fail(ErrorCode::invalid_producer_id_mapping,
-                                        "a request holds batches of one producer"));
+    known_[place] =
+        fail(ErrorCode::invalid_producer_id_mapping, "a request holds batches of one producer");
     return;
   }
   enquiry_.producer = producer;
@@ -51,29 +53,32 @@ void TransactionBatches::note(partition::Partition& partition, BytesView records
                                                         .sequence = batch->base_sequence(),
                                                         .rule = enquiry_.rule});
   if (!guard) {
-    known_.emplace(partition.id(), std::unexpected(guard.error()));
+    known_[place] = std::unexpected(guard.error());
     return;
   }
-  if (*guard) enquiry_.partitions.push_back(partition.id());
-  known_.emplace(partition.id(), log::Admission{.guarded = true, .guard = *guard});
+  if (*guard) {
+    enquiry_.partitions.push_back(partition.id());
+    enquired_.push_back(place);
+  }
+  known_[place] = log::Admission{.guarded = true, .guard = *guard};
 }
 
 runtime::Task<> TransactionBatches::confirm() {
   if (enquiry_.partitions.empty()) co_return;
   enquiry_.transactional_id = *request_.transactional_id;
   const Instant began = broker_.now();
-  const std::vector<ErrorCode> errors = co_await broker_.enquiries.ask(broker_.image(), enquiry_);
+  const std::vector<ErrorCode> errors =
+      co_await broker_.enquiries.ask(broker_.image(), std::move(enquiry_));
   context_.note_wait(broker_.now() - began);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     if (errors[i] == ErrorCode::none) continue;
     const ErrorCode told = told_to_producer(errors[i], context_.version);
-    known_.insert_or_assign(enquiry_.partitions[i], fail(told, why_refused(told)));
+    known_[enquired_[i]] = fail(told, why_refused(told));
   }
 }
 
-Result<log::Admission> TransactionBatches::admission(const TopicPartition& partition,
-                                                     BytesView records) const {
-  if (const auto known = known_.find(partition); known != known_.end()) return known->second;
+Result<log::Admission> TransactionBatches::admission(std::size_t place, BytesView records) const {
+  if (place < known_.size() && known_[place]) return *known_[place];
   if (!transactional_batch(records)) return log::Admission{};
   if (!request_.transactional_id) {
     return fail(ErrorCode::transactional_id_authorization_failed,

@@ -4,7 +4,8 @@
 // partitions of the request. Owner: the Produce handler's frame.
 #pragma once
 
-#include <map>
+#include <optional>
+#include <vector>
 
 #include <cairn/broker/broker.hpp>
 #include <cairn/broker/request_context.hpp>
@@ -19,19 +20,21 @@ class TransactionBatches {
                      const protocol::ProduceRequest& request)
       : broker_(broker), context_(context), request_(request) {}
 
-  /// A batch that is about to be appended: asks its partition, and notes whom to ask.
-  void note(partition::Partition& partition, BytesView records);
+  /// A batch that is about to be appended: asks its partition, and notes whom to ask. `place`
+  /// counts the partitions of the request, and rises.
+  void note(std::size_t place, partition::Partition& partition, BytesView records);
   /// Asks the coordinator, if anybody has to be.
   runtime::Task<> confirm();
   /// By what rules the partition takes its batch, or why it does not.
-  Result<log::Admission> admission(const TopicPartition& partition, BytesView records) const;
+  Result<log::Admission> admission(std::size_t place, BytesView records) const;
 
  private:
   Broker& broker_;
   const RequestContext& context_;
   const protocol::ProduceRequest& request_;
-  std::map<TopicPartition, Result<log::Admission>> known_;
+  std::vector<std::optional<Result<log::Admission>>> known_;  // by place
   coordinator::Enquiry enquiry_;
+  std::vector<std::size_t> enquired_;  // the place of each of its partitions
 };
 
 }  // namespace cairn::broker
