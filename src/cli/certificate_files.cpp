@@ -64,8 +64,9 @@ Task<std::expected<void, std::string>> CertificateFiles::issue(security::Certifi
   const auto made = security::issue_certificate(*by, wish);
   if (!made) co_return std::unexpected(fmt::format("{}: {}", trust_store(), made.error()));
   const std::string path = key_store(wish.name);
-  const auto written = co_await write_secret_file(
-      session_.disk, path, made->key.value + made->certificate + by->certificate);
+  // Without the authority: a peer has it already, and would parse it again in each handshake.
+  const auto written =
+      co_await write_secret_file(session_.disk, path, made->key.value + made->certificate);
   if (!written) co_return no_file("write", path, written.error());
   co_return std::expected<void, std::string>{};
 }

@@ -130,6 +130,23 @@ TEST(Tls, a_server_knows_a_client_by_its_certificate) {
   EXPECT_TRUE(shake_hands(strict, nameless).starts_with("server: "));
 }
 
+TEST(Tls, a_server_shows_what_its_key_store_holds_and_nothing_of_its_trust_store) {
+  const auto first_answer = [](const TlsSettings& settings) {
+    TlsEngine server(context_of(TlsSide::server, settings), "");
+    TlsEngine client(context_of(TlsSide::client, settings_with(nullptr, &authority)), "127.0.0.1");
+    client.shake_hands();
+    carry(client, server);
+    server.shake_hands();
+    return static_cast<double>(server.take_output().size());
+  };
+  constexpr double of_a_signature = 8;  // bytes by which two may differ
+  const double alone = first_answer(settings_with(&of_server, nullptr));
+  TlsSettings settings = settings_with(&of_server, &authority);
+  EXPECT_NEAR(first_answer(settings), alone, of_a_signature);
+  settings.identity.certificates += authority.own.certificate;
+  EXPECT_GT(first_answer(settings), alone + 200);
+}
+
 TEST(Tls, plain_text_is_no_handshake) {
   TlsEngine server(context_of(TlsSide::server, settings_with(&of_server, nullptr)), "");
   const std::string request("\0\0\0\x1a\0\x12\0\x03\0\0\0\1", 12);
