@@ -10,6 +10,18 @@ FLUSHED = ["--config", "flush.messages=1"]
 
 
 @dataclass
+class Floor:
+    """One figure of cairn_floor."""
+    words: list[str]  # that make it measure
+    what: str         # the line that it prints
+    key: str
+
+
+def ideal_produce(size: int, key: str = "server_cpu_s_per_gb") -> Floor:
+    return Floor(["produce", "--size", str(size)], "ideal_produce_server", key)
+
+
+@dataclass
 class Row:
     name: str
     arguments: list          # of cairn_bench
@@ -18,7 +30,7 @@ class Row:
     goal: float              # ratio to Kafka
     more_is_better: bool = False
     also: list = field(default_factory=list)  # further figures to print: (key, unit)
-    floor: tuple | None = None      # (what, bytes, in_flight, key) of cairn_floor
+    floor: Floor | None = None
     scale: float = 1.0       # of --bytes, for --quick
     bound: str = ""          # what is to be reached where it is not that ratio alone
 
@@ -33,16 +45,15 @@ def bulk(name, goal, *more, floor=None):
                bound=NEAR_THE_FLOOR if floor else "")
 
 
-IDEAL = "ideal_produce_server"
 ROWS = [
     bulk("bulk produce, 1 KiB records in 128 KiB batches, 12 partitions, acks=1, one connection", 6,
-         floor=(IDEAL, 131072, 4, "server_cpu_s_per_gb")),
+         floor=ideal_produce(131072)),
     bulk("the same, four connections", 6, "--connections", "4",
-         floor=(IDEAL, 131072, 4, "server_cpu_s_per_gb")),
+         floor=ideal_produce(131072)),
     bulk("the same in lz4 (per GB of values)", 10, "--codec", "lz4"),
     bulk("the same in zstd (per GB of values)", 10, "--codec", "zstd"),
     bulk("the same in 1 MiB batches", 4, "--batch-bytes", "1048576",
-         floor=(IDEAL, 1048576, 4, "server_cpu_s_per_gb")),
+         floor=ideal_produce(1048576)),
     Row("8 KiB batches of 100 B records, 6 partitions",
         ["produce", "--bytes", "400000000", "--warm-bytes", "600000000", "--batch-bytes", "8192",
          "--record-bytes", "100", "--partitions", "6", "--in-flight", "5", *LAZY],
@@ -51,11 +62,11 @@ ROWS = [
         ["produce", "--bytes", "100000000", "--batch-bytes", "1", "--record-bytes", "1000",
          "--partitions", "100", "--connections", "10", "--in-flight", "5", "--idempotent", *LAZY],
         "server_us_per_request", "µs CPU a request", 5, also=[("requests_per_s", "requests/s")],
-        floor=(IDEAL, 1024, 16, "server_us_per_request")),
+        floor=ideal_produce(1024, "server_us_per_request")),
     Row("cached catch-up fetch, 1 MiB",
         ["fetch", "--topic", "filled", "--bytes", "4000000000"],
         "server_cpu_s_per_gb", "CPU-s/GB", 2, also=[("mb_per_s", "MB/s")],
-        floor=("file_out", 1048576, 1, "server_cpu_s_per_gb"), bound=NEAR_THE_FLOOR),
+        floor=Floor(["fetch", "--size", "1048576"], "file_out", "server_cpu_s_per_gb"), bound=NEAR_THE_FLOOR),
     Row("50 MB/s with three tailing consumers: CPU",
         ["tail", "--rate", "50", "--consumers", "3", "--partitions", "1", "--batch-bytes", "16384",
          "--seconds", "15", *LAZY],
@@ -66,7 +77,7 @@ ROWS = [
          *LAZY],
         "server_us_per_record", "µs CPU a message", 8, bound=f"{NEAR_THE_FLOOR}; p50 0.3, p99 1.5, p99.9 5 ms",
         also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")],
-        floor=("paced_server", 100, 1, "server_us_per_request")),
+        floor=Floor(["paced"], "paced_server", "server_us_per_request")),
     Row("acks=all and flushed before the ack, 50 producers",
         ["acks", "--connections", "50", "--acks", "-1", "--batch-bytes", "1", "--record-bytes", "1000",
          "--partitions", "1", "--seconds", "8", *FLUSHED],

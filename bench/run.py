@@ -27,7 +27,8 @@ COLD_MEMORY = 0.35  # CPU-s/GB of a plain append
 ON_TOP = """\
 ## What Cairn does on top of the floors
 
-A floor is measured once, before the rows. Where the machine's speed changes meanwhile, a share can pass 100 %.
+A row's floor is measured right after each of Cairn's halves; the share is the median of these pairs. Where the machine's
+speed changes between the two, it can pass 100 %.
 
 - **Bulk produce**: it decodes the request, checks each batch and keeps indexes. The rest is the kernel's: one copy from
   the socket, one into the page cache, and the pages for that.
@@ -45,7 +46,7 @@ def arguments(output):
     parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__.splitlines()[0])
     parser.add_argument("--with-kafka", default=os.environ.get("CAIRN_BENCH_KAFKA"), metavar="COMMAND")
     parser.add_argument("--pairs", type=int, default=5)
-    parser.add_argument("--only", help="rows whose name holds this text; run.py only prints them, without floors")
+    parser.add_argument("--only", help="rows whose name holds this text; run.py only prints them")
     parser.add_argument("--quick", action="store_true", help="a tenth of the bytes, short warm-up")
     parser.add_argument("--rough", action="store_true", help="do not repeat halves on a busy machine")
     parser.add_argument("--output", default=output)
@@ -140,8 +141,15 @@ class Bench:
         for pair in range(self.options.pairs):
             order = self.servers if pair % 2 == 0 else self.servers[::-1]
             for server in order:
-                results[server.label].append(self.half(row, server))
+                result = self.half(row, server)
+                if result and row.floor and server.label == "cairn":
+                    result |= self.floor_of(row)
+                results[server.label].append(result)
         return results
+
+    def floor_of(self, row):
+        lines = measure_floors(self.options, self.root, row.floor.words)
+        return {"floor": line[row.floor.key] for line in lines if line["what"] == row.floor.what}
 
     def fill(self):
         for server in self.servers:
@@ -195,17 +203,12 @@ def ratios(row, results):
     return sorted((a / b if row.more_is_better else b / a) for a, b in both)
 
 
-def floor_share(row, floors, value):
-    if row.floor is None or not value:
-        return ""
-    what, size, in_flight, key = row.floor
-    for floor in floors:
-        if (floor["what"], floor["bytes"], floor.get("in_flight")) == (what, size, in_flight):
-            return f"{100 * floor[key] / value:.0f} %"
-    return ""
+def floor_share(row, results):
+    shares = [one["floor"] / one[row.metric] for one in results if one and "floor" in one and one[row.metric] > 0]
+    return f"{100 * statistics.median(shares):.0f} %" if shares else ""
 
 
-def table_line(row, results, floors):
+def table_line(row, results):
     cells = [row.name]
     for label in ("kafka", "cairn"):
         values = good(results.get(label, []), row.metric)
@@ -219,8 +222,7 @@ def table_line(row, results, floors):
     found = ratios(row, results)
     cells.append(f"{found[0]:.1f} / **{statistics.median(found):.1f}** / {found[-1]:.1f}" if found else "—")
     cells.append(row.bound or f"{row.goal}x")
-    own = good(results["cairn"], row.metric)
-    cells.append(floor_share(row, floors, statistics.median(own) if own else 0))
+    cells.append(floor_share(row, results["cairn"]))
     return "| " + " | ".join(cells) + " |"
 
 
@@ -293,10 +295,9 @@ def parts(path):
     return own.rstrip("\n") + "\n\n", title + scale
 
 
-def measure_floors(options, root):
-    print("floors", file=sys.stderr)
+def measure_floors(options, root, words=()):
     size = ["--bytes", "200000000", "--warm-bytes", "400000000"] if options.quick else []
-    return call([FLOOR, "--directory", root, *size])
+    return call([FLOOR, "--directory", root, *size, *words])
 
 
 def main():
@@ -314,7 +315,7 @@ def main():
         lines = []
         for row in rows:
             print(row.name, file=sys.stderr)
-            lines.append(table_line(row, bench.measure(row), floors))
+            lines.append(table_line(row, bench.measure(row)))
             print(lines[-1], file=sys.stderr)
         standing = bench.standing() if not options.only or options.only in "start and memory" else []
         if options.only:

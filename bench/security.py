@@ -55,7 +55,7 @@ def bulk_lines(bench: Bench) -> list[str]:
         without, with_tls = (statistics.median(good(one["cairn"], plain.metric)) for one in results)
         secure.bound = f"3x; 1.6 times plain text, is {with_tls / without:.1f}"
         floor = f"{100 * (without + cipher_cpu_s_per_gb()) / with_tls:.0f} % |"
-        lines += [table_line(plain, results[0], []), table_line(secure, results[1], []).removesuffix(" |") + floor]
+        lines += [table_line(plain, results[0]), table_line(secure, results[1]).removesuffix(" |") + floor]
         print(*lines[-2:], sep="\n", file=sys.stderr)
     return lines
 
@@ -76,7 +76,7 @@ def connection_lines(bench: Bench, certificates: dict[str, str]) -> list[str]:
         for server in bench.servers:
             for _ in range(3 if server.label == "kafka" else 0):
                 bench.half(row, server)
-        lines.append(table_line(row, bench.measure(row), []))
+        lines.append(table_line(row, bench.measure(row)))
         print(lines[-1], file=sys.stderr)
     return lines
 

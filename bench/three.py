@@ -14,8 +14,8 @@ import time
 
 from clusters import (SIZE, CairnNodes, Client, KafkaNodes, commit, controller, coordinator, create_topic, elect_preferred,
                       join_group, partition, record_batch, until)
-from rows import FLUSHED, LAZY, NEAR_THE_FLOOR, Row
-from run import FLOOR, Bench, arguments, call, figure, head, table_line, work_table
+from rows import FLUSHED, LAZY, NEAR_THE_FLOOR, Floor, Row
+from run import Bench, arguments, figure, head, table_line, work_table
 from servers import remove
 
 REPLICAS = ["--replicas", "1", "--replicas", "2", "--replicas", "3"]
@@ -34,7 +34,7 @@ def latency(durability, name, floor):
                 *IN_SYNC, *durability],
                "server_us_per_record", "µs CPU a message", 10, bound=NEAR_THE_FLOOR,
                also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")],
-               floor=(floor, 100, 1, "server_us_per_request"))
+               floor=Floor(["cluster"], floor, "server_us_per_request"))
 
 
 ROWS = [bulk(LAZY, "not flushed", "1000000000"), bulk(FLUSHED, "flushed", "300000000"),
@@ -169,7 +169,6 @@ def main():
     rows = [row for row in ROWS if not options.only or options.only in row.name]
     labels = [server.label for server in servers]
     try:
-        floors = call([FLOOR, "--directory", root, "cluster"])
         starts = {server.label: seconds_to_first_ack(server, batch) for server in servers}
         print(starts, file=sys.stderr)
         for server in servers:
@@ -180,7 +179,7 @@ def main():
         lines = []
         for row in rows:
             print(row.name, file=sys.stderr)
-            lines.append(table_line(row, bench.measure(row), floors))
+            lines.append(table_line(row, bench.measure(row)))
             print(lines[-1], file=sys.stderr)
         if options.only:
             print("\n".join(work_table("three nodes", lines)))

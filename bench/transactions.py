@@ -54,7 +54,7 @@ def tables(bench: Bench, rows: list[Row], what: str) -> list[str]:
                 bench.half(rows[-1], server)
     lines = []
     for row in rows:
-        lines.append(table_line(row, bench.measure(row), []))
+        lines.append(table_line(row, bench.measure(row)))
         print(lines[-1], file=sys.stderr)
     return work_table(what, lines)
 

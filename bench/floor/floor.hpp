@@ -12,10 +12,15 @@ struct FloorOptions {
   std::string directory = "/tmp";                     // where files are written
   std::uint64_t bytes = std::uint64_t{1} << 30;       // moved by each bulk measurement
   std::uint64_t warm_bytes = std::uint64_t{2} << 30;  // touched before disk work
+  std::size_t size = 0;  // of the requests or answers of the ideal servers; 0: several
+
+  bool wants(std::size_t one) const { return size == 0 || size == one; }
 };
 
 /// Request in, 64 bytes out; 64 bytes in, n out; over loopback TCP, a thread a side.
 void measure_network(const FloorOptions& options);
+/// The ideal fetch server: bytes of a file that the page cache holds, read and sent.
+void measure_file_out(const FloorOptions& options);
 /// Appends to the page cache, plain and into space allocated ahead; fdatasync.
 void measure_disk(const FloorOptions& options);
 /// CRC-32C and memcpy from memory.

@@ -28,12 +28,14 @@ void report(const char* what, const Exchange& exchange, const ExchangeResult& re
       .print();
 }
 
-/// The ideal fetch server: bytes of a file that the page cache holds, read and sent.
+}  // namespace
+
 void measure_file_out(const FloorOptions& options) {
   AppendFile file(options.directory, Space::allocated);
   const Bytes piece(std::size_t{1} << 20, std::byte{'f'});
   while (file.size() < std::max(options.bytes, std::uint64_t{64} << 20)) file.append(piece);
   for (const std::size_t size : {65536U, 1048576U}) {
+    if (!options.wants(size)) continue;
     Exchange exchange{.request_size = 64,
                       .response_size = size,
                       .requests = requests_for(2 * options.bytes, size),
@@ -44,8 +46,6 @@ void measure_file_out(const FloorOptions& options) {
     report("file_out_sendfile", exchange, run_exchange(exchange, [](BytesView) {}), size);
   }
 }
-
-}  // namespace
 
 void measure_network(const FloorOptions& options) {
   const Work nothing = [](BytesView) {};
@@ -62,7 +62,6 @@ void measure_network(const FloorOptions& options) {
         .request_size = 64, .response_size = size, .requests = requests_for(options.bytes, size)};
     report("response_out", exchange, run_exchange(exchange, nothing), size);
   }
-  measure_file_out(options);
 }
 
 }  // namespace cairn::bench

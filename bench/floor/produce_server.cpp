@@ -11,6 +11,7 @@ namespace cairn::bench {
 
 void measure_produce_server(const FloorOptions& options) {
   for (const std::size_t size : {1024U, 16384U, 131072U, 1048576U}) {
+    if (!options.wants(size)) continue;
     AppendFile file(options.directory, Space::allocated);
     WarmMemory warm(options.warm_bytes);
     const Exchange exchange{
