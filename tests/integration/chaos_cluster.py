@@ -85,7 +85,7 @@ class SmallDisk:
                     assert error.errno == errno.ENOSPC, error
 
     def free(self):
-        self.ballast.unlink()
+        self.ballast.unlink(missing_ok=True)  # one round may fill it twice
 
     def close(self):
         run("umount", "-l", self.root)
