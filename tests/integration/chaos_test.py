@@ -7,7 +7,7 @@ and partition; the groups have read all; the copies are equal; so are the replic
 healthy, and is again after a restart.
 
     chaos_test.py [SECONDS [SEED]]     CAIRN_CHAOS_RATE: records a second of each producer, 100
-                                       CAIRN_CHAOS_COPIERS: who copies, "example"; or "example,librdkafka,jvm"
+                                       CAIRN_CHAOS_COPIERS: who copies, "example"; or "example,librdkafka,java_loop,jvm"
 
 What fails leaves its directories behind, and says where, with the seed and the last faults.
 """

@@ -8,6 +8,7 @@ from cairn_process import BUILD, CAIRN, PYTHON, run
 from kafka_process import java
 
 TRANSFORM = pathlib.Path(__file__).resolve().parents[1] / "compatibility/python/transform.py"
+JAVA_TRANSFORM = TRANSFORM.parents[1] / "kafka/Transform.java"
 
 
 def example(bootstrap, source, target, group, name):
@@ -19,8 +20,13 @@ def librdkafka(bootstrap, source, target, group, name):
     return [PYTHON, TRANSFORM, bootstrap, source, target, group, name]
 
 
+def java_loop(bootstrap, source, target, group, name):
+    return java(JAVA_TRANSFORM, bootstrap, source, target, group, name)
+
+
 def jvm(bootstrap, source, target, group, name):
-    """The copier of Kafka's own tests, which also aborts now and then."""
+    """The copier of Kafka's own tests, which also aborts now and then. Its pauses say nothing of a cluster: it ends
+    whenever it has caught up, and the session of one that was killed lasts 10 s."""
     return java("org.apache.kafka.tools.TransactionalMessageCopier", "--broker-list", bootstrap, "--input-topic", source,
                 "--input-partition", 0, "--output-topic", target, "--consumer-group", group, "--transactional-id", name,
                 "--transaction-size", 50, "--transaction-timeout", 10000, "--max-messages", 1 << 30, "--group-mode",
