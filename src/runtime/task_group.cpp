@@ -99,8 +99,7 @@ Task<> TaskGroup::join() {
 }
 
 Task<> do_all(Context& context, std::vector<Task<>> works) {
-  if (works.size() == 1)
-    co_return co_await std::move(works.front());  // and is cancelled with its caller
+  if (works.size() == 1) co_return co_await std::move(works.front());  // needs no group
   TaskGroup group(context);
   for (Task<>& work : works) group.start(std::move(work));
   co_await group.join();
