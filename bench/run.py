@@ -149,7 +149,7 @@ class Bench:
 
     def floor_of(self, row):
         lines = measure_floors(self.options, self.root, row.floor.words)
-        return {"floor": line[row.floor.key] for line in lines if line["what"] == row.floor.what}
+        return next(({"floor": line[row.floor.key]} for line in lines if line["what"] == row.floor.what), {})
 
     def fill(self):
         for server in self.servers:
