@@ -47,7 +47,8 @@ def cipher_cpu_s_per_gb() -> float:
 def bulk_lines(bench: Bench) -> list[str]:
     lines = []
     for name, start in (("bulk produce", "bulk produce"), ("cached fetch", "cached catch-up")):
-        plain = dataclasses.replace(next(row for row in ROWS if row.name.startswith(start)), name=f"{name}, plain text", bound="—")
+        plain = dataclasses.replace(next(row for row in ROWS if row.name.startswith(start)), name=f"{name}, plain text", bound="—",
+                                    floor=None)
         secure = dataclasses.replace(plain, name=f"{name}, TLS", arguments=[*plain.arguments, "--tls", "{SSL}"])
         for server in bench.servers:
             bench.half(secure, server)  # a JVM compiles what it has run often
