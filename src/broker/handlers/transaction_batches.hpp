@@ -20,8 +20,8 @@ class TransactionBatches {
                      const protocol::ProduceRequest& request)
       : broker_(broker), context_(context), request_(request) {}
 
-  /// A batch that is about to be appended: asks its partition, and notes whom to ask. `place`
-  /// counts the partitions of the request, and rises.
+  /// A batch that is about to be appended: asks its partition, and adds that to the enquiry if
+  /// the transaction is not open there. `place` counts the partitions of the request, and rises.
   void note(std::size_t place, partition::Partition& partition, BytesView records);
   /// Asks the coordinator, if anybody has to be.
   runtime::Task<> confirm();
