@@ -23,7 +23,7 @@ int main(int count, char** words) {
   };
   if (wanted("memory")) cairn::bench::measure_memory(options);
   if (wanted("network")) cairn::bench::measure_network(options);
-  if (wanted("fetch")) cairn::bench::measure_file_out(options);
+  if (wanted("network") || wanted("fetch")) cairn::bench::measure_file_out(options);
   if (wanted("disk")) cairn::bench::measure_disk(options);
   if (wanted("produce")) cairn::bench::measure_produce_server(options);
   if (wanted("paced")) cairn::bench::measure_paced_server(options);
