@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
-#include <sstream>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -24,26 +23,13 @@ std::int64_t read_clock(clockid_t clock) {
   return time.tv_sec * second + time.tv_nsec;
 }
 
-std::string read_text(const std::string& path) {
-  std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
 double ticks_to_seconds(double ticks) { return ticks / static_cast<double>(sysconf(_SC_CLK_TCK)); }
 
+/// To the nanosecond: /proc counts in hundredths of a second, a fiftieth of a light run.
 double cpu_of(pid_t pid) {
-  const std::string text = read_text(fmt::format("/proc/{}/stat", pid));
-  const auto name_end = text.rfind(')');  // the name may hold blanks
-  if (name_end == std::string::npos) return 0;
-  std::istringstream fields(text.substr(name_end + 2));
-  std::string field;
-  double ticks = 0;
-  for (int i = 3; i <= 15 && fields >> field; ++i) {
-    if (i == 14 || i == 15) ticks += std::stod(field);
-  }
-  return ticks_to_seconds(ticks);
+  clockid_t clock = 0;
+  if (clock_getcpuclockid(pid, &clock) != 0) return 0;
+  return static_cast<double>(read_clock(clock)) / second;
 }
 
 std::int64_t memory_kib_of(pid_t pid) {
