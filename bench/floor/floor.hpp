@@ -6,12 +6,15 @@
 #include <cstdint>
 #include <string>
 
+#include "flusher.hpp"
+
 namespace cairn::bench {
 
 struct FloorOptions {
   std::string directory = "/tmp";                     // where files are written
   std::uint64_t bytes = std::uint64_t{1} << 30;       // moved by each bulk measurement
   std::uint64_t warm_bytes = std::uint64_t{2} << 30;  // touched before disk work
+  double seconds = 5;                                 // of each paced measurement
   std::size_t size = 0;  // of the requests or answers of the ideal servers; 0: several
 
   bool wants(std::size_t one) const { return size == 0 || size == one; }
@@ -29,7 +32,9 @@ void measure_memory(const FloorOptions& options);
 void measure_produce_server(const FloorOptions& options);
 /// A broker's system calls for one message each millisecond, and nothing else.
 void measure_paced_server(const FloorOptions& options);
-/// The same of a leader and two followers together, without and with flushes.
+/// The same of a leader and two followers together.
 void measure_paced_cluster(const FloorOptions& options);
+/// The same with a flush by each of them; prints nothing where the machine has no such way.
+void measure_paced_flushes(const FloorOptions& options, Flush how);
 
 }  // namespace cairn::bench
