@@ -17,6 +17,8 @@ bool is_unshared(const std::shared_ptr<std::byte[]>& block) {
   return true;
 }
 
+bool fits_twice_into_wide(std::size_t size) { return 2 * size <= BlockPool::wide_size; }
+
 /// What to say of a length that cannot be. Often it is the greeting of another protocol.
 const char* why_no_frame(BytesView length) {
   const std::string_view text = as_text(length);
@@ -40,6 +42,15 @@ std::shared_ptr<std::byte[]> BlockPool::take() {
 
 void BlockPool::give_back(std::shared_ptr<std::byte[]> block) {
   if (free_.size() < most_kept) free_.push_back(std::move(block));
+}
+
+std::shared_ptr<std::byte[]> BlockPool::take_wide() {
+  const auto place = std::ranges::find_if(wide_, [](const auto& one) { return one.expired(); });
+  if (place == wide_.end()) return nullptr;
+  // Not by make_shared: the weak pointer would keep the memory.
+  std::shared_ptr<std::byte[]> block = std::make_unique_for_overwrite<std::byte[]>(wide_size);
+  *place = block;
+  return block;
 }
 
 std::size_t FrameBuffer::capacity() const { return block_.size + spare_.size; }
@@ -98,18 +109,36 @@ void FrameBuffer::put(BytesView bytes) {
 
 void FrameBuffer::make_room(std::size_t needed) {
   const bool reusable = block_.bytes && is_unshared(block_.bytes);
+  if (!reusable || block_.size < BlockPool::wide_size) {
+    if (auto wide = take_wide(needed)) return move_to(*std::move(wide));
+  }
   if (reusable && block_.size >= needed) {
     if (begin_ > 0) std::memmove(block_.bytes.get(), block_.bytes.get() + begin_, buffered());
-  } else if (empty() && block_.bytes && block_.size - end_ >= block_size / 4) {
-    return;  // the frames handed out keep their part, the rest of the block goes on being filled
-  } else {
-    Block next = take_block(needed);
-    if (!empty()) std::memcpy(next.bytes.get(), block_.bytes.get() + begin_, buffered());
-    spare_ = std::exchange(block_, std::move(next));
-    if (spare_.size > trusted_block_size) spare_ = {};
+    end_ -= std::exchange(begin_, 0);
+    return;
   }
-  end_ -= begin_;
-  begin_ = 0;
+  // The frames handed out keep their part, the rest of the block goes on being filled.
+  if (empty() && block_.bytes && block_.size - end_ >= block_size / 4) return;
+  // Room for the next frame's length, too: its arrival shows that frames queue up.
+  const bool may_widen = pool_ != nullptr && needed > block_size && fits_twice_into_wide(needed);
+  move_to(take_block(may_widen ? needed + length_size : needed));
+}
+
+void FrameBuffer::move_to(Block next) {
+  if (!empty()) std::memcpy(next.bytes.get(), block_.bytes.get() + begin_, buffered());
+  spare_ = std::exchange(block_, std::move(next));
+  if (spare_.size > trusted_block_size) spare_ = {};
+  end_ -= std::exchange(begin_, 0);
+}
+
+/// For large frames that queue up: the last read ended one, began another and filled its block.
+std::optional<FrameBuffer::Block> FrameBuffer::take_wide(std::size_t needed) {
+  constexpr std::size_t size = BlockPool::wide_size;
+  if (pool_ == nullptr || !expects_large() || !fits_twice_into_wide(needed)) return std::nullopt;
+  if (begin_ == 0 || empty() || end_ < block_.size) return std::nullopt;
+  if (spare_.bytes && spare_.size >= size && is_unshared(spare_.bytes)) return std::move(spare_);
+  if (auto block = pool_->take_wide()) return Block{std::move(block), size};
+  return std::nullopt;
 }
 
 FrameBuffer::Block FrameBuffer::take_block(std::size_t size) {

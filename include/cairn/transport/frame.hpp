@@ -3,9 +3,11 @@
 // views into shared blocks; a block is used again once nobody holds a frame of it. A length outside
 // [0, max_frame_bytes] fails before anything is buffered for it, and a block grows only as bytes
 // arrive: a claimed length allocates at most twice what has been received (or what the connection's
-// earlier frames were). Owner: the Connection or Peer that reads.
+// earlier frames were). Where large frames queue up, a read takes several into a wide block of the
+// pool's. Owner: the Connection or Peer that reads.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -40,16 +42,22 @@ struct Frame {
 class BlockPool {
  public:
   static constexpr std::size_t block_size = 64 * 1024;
+  /// For several large frames a read, whose replies then leave in one write.
+  static constexpr std::size_t wide_size = 512 * 1024;
+  static constexpr std::size_t most_wide = 16;
 
   /// Null if there is none.
   std::shared_ptr<std::byte[]> take();
   /// REQUIRES: nobody else holds the block.
   void give_back(std::shared_ptr<std::byte[]> block);
+  /// A new block of wide_size; null while most_wide of them are held.
+  std::shared_ptr<std::byte[]> take_wide();
 
  private:
   static constexpr std::size_t most_kept = 64;
 
   std::vector<std::shared_ptr<std::byte[]>> free_;
+  std::array<std::weak_ptr<std::byte[]>, most_wide> wide_;
 };
 
 class FrameBuffer {
@@ -99,7 +107,9 @@ class FrameBuffer {
   };
 
   void make_room(std::size_t needed);
+  void move_to(Block next);
   Block take_block(std::size_t size);
+  std::optional<Block> take_wide(std::size_t needed);
 
   std::size_t max_frame_bytes_;
   BlockPool* pool_;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <deque>
 #include <string>
 
 #include <gmock/gmock.h>
@@ -48,7 +49,6 @@ TEST(FrameBuffer, splits_frames_however_they_arrive_and_keeps_those_handed_out) 
         ASSERT_TRUE(next);
         if (!*next) break;
         frames.push_back(**next);
-        if (random.chance(0.3) && frames.size() % 2 == 0) frames.front().owner.get();
       }
     }
     ASSERT_EQ(frames.size(), expected.size());
@@ -70,6 +70,76 @@ TEST(FrameBuffer, uses_a_block_again_once_its_frames_are_gone) {
     const auto frame = buffer.next();
     ASSERT_TRUE(*frame);
     EXPECT_LE(buffer.capacity(), 4 * FrameBuffer::block_size);
+  }
+}
+
+/// Reads as much of `wire` each time as there is space for. How many reads that took.
+int read_all(FrameBuffer& buffer, BytesView wire) {
+  int reads = 0;
+  for (; !wire.empty(); ++reads) {
+    feed(buffer, wire, wire.size());
+    while (*buffer.next()) continue;
+  }
+  return reads;
+}
+
+Bytes frames_of(std::size_t size, int count) {
+  Bytes wire;
+  for (int i = 0; i < count; ++i) append_frame(wire, size, 'x');
+  return wire;
+}
+
+TEST(FrameBuffer, reads_several_large_frames_at_once_where_they_queue_up) {
+  BlockPool pool;
+  FrameBuffer buffer(1 << 20, &pool);
+  EXPECT_LE(read_all(buffer, frames_of(100'000, 100)), 25);
+}
+
+TEST(FrameBuffer, takes_no_wide_block_for_small_frames_or_for_one_at_a_time) {
+  BlockPool pool;
+  FrameBuffer of_small(1 << 20, &pool), one_at_a_time(1 << 20, &pool);
+  read_all(of_small, frames_of(16'000, 100));
+  for (int i = 0; i < 20; ++i) read_all(one_at_a_time, frames_of(i == 0 ? 100'000 : 90'000, 1));
+  EXPECT_LT(of_small.capacity(), BlockPool::wide_size);
+  EXPECT_LT(one_at_a_time.capacity(), BlockPool::wide_size);
+}
+
+TEST(FrameBuffer, shares_a_bounded_number_of_wide_blocks_with_the_others_of_its_pool) {
+  BlockPool pool;
+  const Bytes wire = frames_of(100'000, 10);
+  const auto is_wide = [](const FrameBuffer& one) {
+    return one.capacity() >= BlockPool::wide_size;
+  };
+  std::vector<FrameBuffer> buffers(2 * BlockPool::most_wide, FrameBuffer(1 << 20, &pool));
+  for (FrameBuffer& buffer : buffers) read_all(buffer, wire);
+  EXPECT_EQ(std::ranges::count_if(buffers, is_wide), std::ptrdiff_t{BlockPool::most_wide});
+  ASSERT_FALSE(is_wide(buffers.back()));
+  buffers.front().release();
+  read_all(buffers.back(), wire);
+  EXPECT_TRUE(is_wide(buffers.back()));
+}
+
+TEST(FrameBuffer, keeps_frames_whole_in_wide_blocks_however_long_they_are_held) {
+  Random random(5);
+  BlockPool pool;
+  for (std::size_t most_held = 0; most_held < 12; ++most_held) {
+    Bytes wire;
+    std::deque<std::string> expected;
+    for (int i = 0; i < 60; ++i) {
+      const std::size_t size = random.below(random.chance(0.05) ? 900'000 : 200'000);
+      expected.emplace_back(size, static_cast<char>('a' + i % 26));
+      append_frame(wire, size, static_cast<char>('a' + i % 26));
+    }
+    FrameBuffer buffer(1 << 20, &pool);
+    std::deque<Frame> held;
+    for (BytesView left = wire; !left.empty();) {
+      feed(buffer, left, 1 + random.below(1'000'000));
+      while (auto frame = *buffer.next()) held.push_back(*std::move(frame));
+      for (; held.size() > (left.empty() ? 0 : most_held); held.pop_front(), expected.pop_front()) {
+        ASSERT_TRUE(as_text(held.front().bytes) == expected.front());
+      }
+    }
+    EXPECT_TRUE(expected.empty());
   }
 }
 
