@@ -141,10 +141,14 @@ WarmMemory::~WarmMemory() {
   if (memory_ != nullptr) munmap(memory_, size_);
 }
 
-void WarmMemory::follow(std::uint64_t written) {
+bool WarmMemory::is_behind(std::uint64_t written) const {
   constexpr std::size_t ahead = std::size_t{256} << 20;
+  return released_ < size_ && released_ < written + ahead;
+}
+
+void WarmMemory::follow(std::uint64_t written) {
   constexpr std::size_t step = std::size_t{64} << 20;
-  while (released_ < size_ && released_ < written + ahead) {
+  while (is_behind(written)) {
     const std::size_t more = std::min(step, size_ - released_);
     madvise(memory_ + released_, more, MADV_DONTNEED);
     released_ += more;

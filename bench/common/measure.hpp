@@ -71,6 +71,8 @@ class WarmMemory {
 
   /// Gives back until `written` bytes, and some ahead, have been freed in all.
   void follow(std::uint64_t written);
+  /// Whether follow() has something to give back.
+  bool is_behind(std::uint64_t written) const;
 
  private:
   std::byte* memory_ = nullptr;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <memory>
 #include <thread>
 
 #include <poll.h>
@@ -13,8 +14,30 @@
 namespace cairn::bench {
 namespace {
 
-constexpr std::size_t least_buffer = std::size_t{256} << 10;
-constexpr std::size_t most_gathered = 64;  // responses in one write
+constexpr std::size_t least_buffer = std::size_t{512} << 10;  // as much as Cairn reads at once
+constexpr std::size_t most_gathered = 64;                     // responses in one write
+
+/// For the kernel to copy into; begins with a page. A large block of malloc's begins 16 bytes
+/// behind one, and on AMD's Zen 3 a copy whose target is that little ahead of its source in the
+/// page is several times slower: the floor's whole pages would always hit that.
+class PageBuffer {
+ public:
+  explicit PageBuffer(std::size_t size) : memory_(size + page) {
+    void* begin = memory_.data();
+    std::size_t room = memory_.size();
+    bytes_ = {static_cast<std::byte*>(std::align(page, size, begin, room)), size};
+  }
+  PageBuffer(const PageBuffer&) = delete;
+  PageBuffer& operator=(const PageBuffer&) = delete;
+
+  MutableBytes bytes() const { return bytes_; }
+
+ private:
+  static constexpr std::size_t page = 4096;
+
+  Bytes memory_;
+  MutableBytes bytes_;
+};
 
 Bytes frame_of(std::size_t size) {
   Bytes frame(size, std::byte{'x'});
@@ -35,7 +58,7 @@ class FromFile {
       : by_sendfile_(exchange.by_sendfile),
         file_(exchange.file),
         size_(exchange.file_size),
-        response_(exchange.response_size) {}
+        buffer_(exchange.response_size) {}
 
   void send_next(int socket) {
     if (at_ + response_.size() > size_) at_ = 0;
@@ -52,26 +75,28 @@ class FromFile {
   int file_;
   std::uint64_t size_;
   std::uint64_t at_ = 0;
-  Bytes response_;
+  PageBuffer buffer_;
+  MutableBytes response_ = buffer_.bytes();
 };
 
 /// Answers every request until the peer closes.
 void serve(int socket, const Exchange& exchange, const Work& work, double& cpu) {
-  const double before = thread_cpu();
-  Bytes buffer(std::max(least_buffer, exchange.request_size * 2));
+  const PageBuffer memory(std::max(least_buffer, exchange.request_size * 2));
+  const MutableBytes buffer = memory.bytes();
   Bytes responses;
   for (std::size_t i = 0; i < most_gathered; ++i)
     append(responses, frame_of(exchange.response_size));
   FromFile from_file(exchange);
   std::size_t filled = 0;
+  const double before = thread_cpu();
   while (true) {
-    const std::size_t got = receive_some(socket, MutableBytes(buffer).subspan(filled));
+    const std::size_t got = receive_some(socket, buffer.subspan(filled));
     if (got == 0) break;
     filled += got;
     std::size_t frames = filled / exchange.request_size;
     if (frames == 0) continue;
     const std::size_t whole = frames * exchange.request_size;
-    work(BytesView(buffer).first(whole));
+    work(buffer.first(whole));
     for (; exchange.file >= 0 && frames > 0; --frames) from_file.send_next(socket);
     while (frames > 0) {
       const std::size_t now = std::min(frames, most_gathered);
@@ -89,7 +114,7 @@ void serve(int socket, const Exchange& exchange, const Work& work, double& cpu) 
 void ask(int socket, const Exchange& exchange, ExchangeResult& result) {
   const double before = thread_cpu();
   const Bytes request = frame_of(exchange.request_size);
-  Bytes buffer(std::max(least_buffer, exchange.response_size));
+  const PageBuffer buffer(std::max(least_buffer, exchange.response_size));
   std::deque<std::int64_t> sent_at;
   std::uint64_t sent = 0;
   std::uint64_t answered = 0;
@@ -100,7 +125,7 @@ void ask(int socket, const Exchange& exchange, ExchangeResult& result) {
       send_all(socket, request);
       ++sent;
     }
-    partial += receive_some(socket, buffer);
+    partial += receive_some(socket, buffer.bytes());
     const std::int64_t now = now_ns();
     for (; partial >= exchange.response_size; partial -= exchange.response_size) {
       result.round_trips.add(now - sent_at.front());

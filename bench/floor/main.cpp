@@ -20,6 +20,8 @@ int main(int count, char** words) {
   app.add_option("--warm-bytes", options.warm_bytes, "memory touched before disk work");
   app.add_option("--seconds", options.seconds, "of each paced measurement");
   app.add_option("--size", options.size, "produce and fetch with this many bytes at a time only");
+  app.add_option("--files", options.files, "of produce")->check(CLI::PositiveNumber);
+  app.add_option("--in-flight", options.in_flight, "of produce")->check(CLI::PositiveNumber);
   CLI11_PARSE(app, count, words);
   const auto wanted = [&](const char* name) {
     return names.empty() || std::ranges::find(names, name) != names.end();
