@@ -89,7 +89,9 @@ void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--transaction-ms", options.transaction_ms,
                  "as many records as go into this time");
   app.add_option("--resources", options.resources, "that have rules");
-  app.add_option("--warm-bytes", options.warm_bytes, "memory touched and freed as the run writes");
+  app.add_option("--warm-in", options.warm_in, "a file of 256 MiB is written and removed there");
+  app.add_option("--warm-bytes", options.warm_bytes,
+                 "memory touched for each replica, and freed as the run writes");
 }
 
 }  // namespace

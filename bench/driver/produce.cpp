@@ -141,12 +141,14 @@ void measure_produce(const Options& options) {
   connect_lanes(lanes, options, options.in_flight, progress);
   lanes.pump.run_for(options.warm_up_seconds);
 
-  WarmMemory warm(options.warm_bytes);
+  if (!options.warm_in.empty()) append_probe(options.warm_in);
+  const std::size_t copies = std::max<std::size_t>(options.replicas.size(), 1);
+  WarmMemory warm(options.warm_bytes * copies);
   progress = {};
   const CpuWatch watch(options.pids);
   const std::int64_t began = now_ns();
   lanes.pump.run([&] {
-    warm.follow(progress.wire_bytes);
+    warm.follow(progress.wire_bytes * copies);
     return progress.values_sent >= options.bytes;
   });
   report(options, "produce", progress, watch, static_cast<double>(now_ns() - began) / 1e9);
