@@ -7,18 +7,7 @@ from servers import NEVER
 
 LAZY = ["--config", f"flush.messages={NEVER}"]
 FLUSHED = ["--config", "flush.messages=1"]
-
-
-@dataclass
-class Floor:
-    """One figure of cairn_floor."""
-    words: list[str]  # that make it measure
-    what: str         # the line that it prints
-    key: str
-
-
-def ideal_produce(size: int, key: str = "server_cpu_s_per_gb") -> Floor:
-    return Floor(["produce", "--size", str(size)], "ideal_produce_server", key)
+IN_SYNC = ["--config", "min.insync.replicas=2", "--acks", "-1", "--replicas", "1", "--replicas", "2", "--replicas", "3"]
 
 
 @dataclass
@@ -30,30 +19,25 @@ class Row:
     goal: float              # ratio to Kafka
     more_is_better: bool = False
     also: list = field(default_factory=list)  # further figures to print: (key, unit)
-    floor: Floor | None = None
     scale: float = 1.0       # of --bytes, for --quick
     bound: str = ""          # what is to be reached where it is not that ratio alone
 
 
 # The goal of a row where a large ratio to Kafka would lie beyond the floor of the machine.
-NEAR_THE_FLOOR = "90 % of the floor"
+NEAR_THE_FLOOR = "[90 % of the floor](BENCHMARKS_FLOORS.md)"
 
 
-def bulk(name, goal, *more, floor=None):
+def bulk(name, goal, *more, bound=""):
     return Row(name, ["produce", "--bytes", "2000000000", "--warm-bytes", "3000000000", *LAZY, *more],
-               "server_cpu_s_per_gb", "CPU-s/GB", goal, also=[("mb_per_s", "MB/s")], floor=floor,
-               bound=NEAR_THE_FLOOR if floor else "")
+               "server_cpu_s_per_gb", "CPU-s/GB", goal, also=[("mb_per_s", "MB/s")], bound=bound)
 
 
 ROWS = [
-    bulk("bulk produce, 1 KiB records in 128 KiB batches, 12 partitions, acks=1, one connection", 6,
-         floor=ideal_produce(131072)),
-    bulk("the same, four connections", 6, "--connections", "4",
-         floor=ideal_produce(131072)),
+    bulk("bulk produce, 1 KiB records in 128 KiB batches, 12 partitions, acks=1, one connection", 6, bound=NEAR_THE_FLOOR),
+    bulk("the same, four connections", 6, "--connections", "4", bound=NEAR_THE_FLOOR),
     bulk("the same in lz4 (per GB of values)", 10, "--codec", "lz4"),
     bulk("the same in zstd (per GB of values)", 10, "--codec", "zstd"),
-    bulk("the same in 1 MiB batches", 4, "--batch-bytes", "1048576",
-         floor=ideal_produce(1048576)),
+    bulk("the same in 1 MiB batches", 4, "--batch-bytes", "1048576", bound=NEAR_THE_FLOOR),
     Row("8 KiB batches of 100 B records, 6 partitions",
         ["produce", "--bytes", "400000000", "--warm-bytes", "600000000", "--batch-bytes", "8192",
          "--record-bytes", "100", "--partitions", "6", "--in-flight", "5", *LAZY],
@@ -61,12 +45,10 @@ ROWS = [
     Row("one idempotent record a request, 10 connections × 100 partitions",
         ["produce", "--bytes", "100000000", "--batch-bytes", "1", "--record-bytes", "1000",
          "--partitions", "100", "--connections", "10", "--in-flight", "5", "--idempotent", *LAZY],
-        "server_us_per_request", "µs CPU a request", 5, also=[("requests_per_s", "requests/s")],
-        floor=ideal_produce(1024, "server_us_per_request")),
+        "server_us_per_request", "µs CPU a request", 5, also=[("requests_per_s", "requests/s")]),
     Row("cached catch-up fetch, 1 MiB",
         ["fetch", "--topic", "filled", "--bytes", "4000000000"],
-        "server_cpu_s_per_gb", "CPU-s/GB", 2, also=[("mb_per_s", "MB/s")],
-        floor=Floor(["fetch", "--size", "1048576"], "file_out", "server_cpu_s_per_gb"), bound=NEAR_THE_FLOOR),
+        "server_cpu_s_per_gb", "CPU-s/GB", 2, also=[("mb_per_s", "MB/s")], bound=NEAR_THE_FLOOR),
     Row("50 MB/s with three tailing consumers: CPU",
         ["tail", "--rate", "50", "--consumers", "3", "--partitions", "1", "--batch-bytes", "16384",
          "--seconds", "15", *LAZY],
@@ -76,8 +58,7 @@ ROWS = [
         ["latency", "--rate", "1000", "--partitions", "1", "--record-bytes", "100", "--seconds", "15",
          *LAZY],
         "server_us_per_record", "µs CPU a message", 8, bound=f"{NEAR_THE_FLOOR}; p50 0.3, p99 1.5, p99.9 5 ms",
-        also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")],
-        floor=Floor(["paced"], "paced_server", "server_us_per_request")),
+        also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")]),
     Row("acks=all and flushed before the ack, 50 producers",
         ["acks", "--connections", "50", "--acks", "-1", "--batch-bytes", "1", "--record-bytes", "1000",
          "--partitions", "1", "--seconds", "8", *FLUSHED],

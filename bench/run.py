@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs floors, Cairn and Kafka in turn (A B B A) and writes docs/BENCHMARKS.md; with --only it prints rows.
+"""Runs Cairn and Kafka in turn (A B B A) and writes docs/BENCHMARKS.md; with --only it prints rows.
 
 Every half is one run of cairn_bench against one server while the other idles. A half in which anyone
 else used more than a twentieth of the machine is repeated, and marked if it never gets quiet.
@@ -22,30 +22,14 @@ from watch import MOST_OTHERS
 
 DRIVER = "build/release/bin/cairn_bench"
 COMMAND = "build/release/bin/cairn"
-FLOOR = "build/release/bin/cairn_floor"
 COLD_MEMORY = 0.35  # CPU-s/GB of a plain append
-ON_TOP = """\
-## What Cairn does on top of the floors
-
-A row's floor is measured right after each of Cairn's halves; the share is the median of these pairs. Where the machine's
-speed changes between the two, it can pass 100 %.
-
-- **Bulk produce**: it decodes the request, checks each batch and keeps indexes. The rest is the kernel's: one copy from
-  the socket, one into the page cache, and the pages for that.
-- **Cached fetch**: it finds and checks the batches between the floor's two copies. `sendfile` saves both
-  (`file_out_sendfile` below), and Kafka uses it. Cairn does not: what is sent unread cannot be checked.
-- **1,000 messages a second**: no timer, flush or other thread. One `epoll_ctl` a request, since an idle connection waits
-  without a buffer, and one `epoll_wait` that finds nothing. Its own code runs with cold caches after each pause.
-- **The same on three nodes**: the leader reads a batch once for each follower and consumer, as the floor does. Each flush
-  goes to a thread of the pool and back, so that a slow disk holds up no other partition; the floor flushes in place.
-"""
 SCALE = "## The log at scale\n"  # the last section, which scale.py writes
 
 
-def arguments(output):
+def arguments(output, pairs=5):
     parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__.splitlines()[0])
     parser.add_argument("--with-kafka", default=os.environ.get("CAIRN_BENCH_KAFKA"), metavar="COMMAND")
-    parser.add_argument("--pairs", type=int, default=5)
+    parser.add_argument("--pairs", type=int, default=pairs)
     parser.add_argument("--only", help="rows whose name holds this text; run.py only prints them")
     parser.add_argument("--quick", action="store_true", help="a tenth of the bytes, short warm-up")
     parser.add_argument("--rough", action="store_true", help="do not repeat halves on a busy machine")
@@ -141,15 +125,8 @@ class Bench:
         for pair in range(self.options.pairs):
             order = self.servers if pair % 2 == 0 else self.servers[::-1]
             for server in order:
-                result = self.half(row, server)
-                if result and row.floor and server.label == "cairn":
-                    result |= self.floor_of(row)
-                results[server.label].append(result)
+                results[server.label].append(self.half(row, server))
         return results
-
-    def floor_of(self, row):
-        lines = measure_floors(self.options, self.root, row.floor.words)
-        return next(({"floor": line[row.floor.key]} for line in lines if line["what"] == row.floor.what), {})
 
     def fill(self):
         for server in self.servers:
@@ -203,11 +180,6 @@ def ratios(row, results):
     return sorted((a / b if row.more_is_better else b / a) for a, b in both)
 
 
-def floor_share(row, results):
-    shares = [one["floor"] / one[row.metric] for one in results if one and "floor" in one and one[row.metric] > 0]
-    return f"{100 * statistics.median(shares):.0f} %" if shares else ""
-
-
 def table_line(row, results):
     cells = [row.name]
     for label in ("kafka", "cairn"):
@@ -222,7 +194,6 @@ def table_line(row, results):
     found = ratios(row, results)
     cells.append(f"{found[0]:.1f} / **{statistics.median(found):.1f}** / {found[-1]:.1f}" if found else "—")
     cells.append(row.bound or f"{row.goal}x")
-    cells.append(floor_share(row, results["cairn"]))
     return "| " + " | ".join(cells) + " |"
 
 
@@ -237,40 +208,37 @@ def standing_table(lines):
     return [*text, "| goal | 0.05 s | 1 s | 10 MiB | 32 MiB | 4 KiB |"]
 
 
-def floor_table(floors):
-    text = ["| Floor | bytes | in flight | figures |", "|---|---|---|---|"]
-    for row in floors:
-        rest = [f"{k} {figure(v)}" for k, v in row.items() if k not in ("what", "bytes", "in_flight")]
-        text.append(f"| {row['what']} | {row['bytes']} | {row.get('in_flight', '')} | {', '.join(rest)} |")
-    return text
+def run_line(options):
+    """What this run was."""
+    return [
+        "Written by `scripts/bench`; how it measures is in its programs (bench/) and in the head of each.",
+        f"This run: {time.strftime('%Y-%m-%d')}, {os.cpu_count()} cores, Linux {platform.release()}, "
+        f"{options.pairs} pair{'s' if options.pairs > 1 else ''} a row"
+        f"{', quick (a tenth of the bytes)' if options.quick else ''}."]
 
 
 def head(options):
-    """What this run was."""
-    cpus = os.cpu_count()
     return [
-        "Written by `scripts/bench`; how it measures is in its programs (bench/) and in the head of each.",
-        f"This run: {time.strftime('%Y-%m-%d')}, {cpus} cores, Linux {platform.release()}, "
-        f"{options.pairs} pair{'s' if options.pairs > 1 else ''} a row"
-        f"{', quick (a tenth of the bytes)' if options.quick else ''}.",
+        *run_line(options),
         "CPU is that of the server process; figures are medians. (~): somebody else used the machine, or",
         "its memory was cold, during at least one half: the ratio is rough. Ratios are per pair.",
         ""]
 
 
 def work_table(what, lines):
-    return [f"| Work ({what}) | Apache Kafka 4.4.0 | Cairn | ratio min / median / max | goal | of the floor |",
-            "|---|---|---|---|---|---|",
+    return [f"| Work ({what}) | Apache Kafka 4.4.0 | Cairn | ratio min / median / max | goal |",
+            "|---|---|---|---|---|",
             *lines]
 
 
-def document(options, floors, lines, standing):
+def document(options, lines, standing):
     return "\n".join([
         "# Benchmarks",
         "",
         "One node. Three of them: [BENCHMARKS_CLUSTER.md](BENCHMARKS_CLUSTER.md); transactions:",
         "[BENCHMARKS_TRANSACTIONS.md](BENCHMARKS_TRANSACTIONS.md); data shards: [BENCHMARKS_CORES.md](BENCHMARKS_CORES.md);",
-        "TLS and logins: [BENCHMARKS_SECURITY.md](BENCHMARKS_SECURITY.md).",
+        "TLS and logins: [BENCHMARKS_SECURITY.md](BENCHMARKS_SECURITY.md); the floors of the machine:",
+        "[BENCHMARKS_FLOORS.md](BENCHMARKS_FLOORS.md).",
         "",
         *head(options),
         *work_table("one node, replication factor 1", lines),
@@ -278,11 +246,6 @@ def document(options, floors, lines, standing):
         "## Start and memory",
         "",
         *standing_table(standing),
-        "",
-        ON_TOP,
-        "## What the machine can do (`cairn_floor`)",
-        "",
-        *floor_table(floors),
         ""])
 
 
@@ -295,11 +258,6 @@ def parts(path):
     return own.rstrip("\n") + "\n\n", title + scale
 
 
-def measure_floors(options, root, words=()):
-    size = ["--bytes", "200000000", "--warm-bytes", "400000000"] if options.quick else []
-    return call([FLOOR, "--directory", root, *size, *words])
-
-
 def main():
     options = arguments("docs/BENCHMARKS.md")
     root = tempfile.mkdtemp(prefix="cairn-bench-")
@@ -307,7 +265,6 @@ def main():
     bench = Bench(options, root, servers)
     rows = [row for row in ROWS if not options.only or options.only in row.name]
     try:
-        floors = [] if options.only else measure_floors(options, root)
         bench.start()
         bench.fill()
         if options.with_kafka and not options.quick:
@@ -326,7 +283,7 @@ def main():
             return
         _, scale = parts(options.output)
         with open(options.output, "w") as file:
-            file.write(document(options, floors, lines, standing) + ("\n" + scale if scale else ""))
+            file.write(document(options, lines, standing) + ("\n" + scale if scale else ""))
     finally:
         for server in bench.servers:
             end(server)

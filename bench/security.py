@@ -47,16 +47,15 @@ def cipher_cpu_s_per_gb() -> float:
 def bulk_lines(bench: Bench) -> list[str]:
     lines = []
     for name, start in (("bulk produce", "bulk produce"), ("cached fetch", "cached catch-up")):
-        plain = dataclasses.replace(next(row for row in ROWS if row.name.startswith(start)), name=f"{name}, plain text", bound="—",
-                                    floor=None)
+        plain = dataclasses.replace(next(row for row in ROWS if row.name.startswith(start)), name=f"{name}, plain text", bound="—")
         secure = dataclasses.replace(plain, name=f"{name}, TLS", arguments=[*plain.arguments, "--tls", "{SSL}"])
         for server in bench.servers:
             bench.half(secure, server)  # a JVM compiles what it has run often
         results = [bench.measure(plain), bench.measure(secure)]
         without, with_tls = (statistics.median(good(one["cairn"], plain.metric)) for one in results)
-        secure.bound = f"3x; 1.6 times plain text, is {with_tls / without:.1f}"
-        floor = f"{100 * (without + cipher_cpu_s_per_gb()) / with_tls:.0f} % |"
-        lines += [table_line(plain, results[0]), table_line(secure, results[1]).removesuffix(" |") + floor]
+        share = 100 * (without + cipher_cpu_s_per_gb()) / with_tls
+        secure.bound = f"3x; 1.6 times plain text, is {with_tls / without:.1f}; is at {share:.0f} % of the floor"
+        lines += [table_line(plain, results[0]), table_line(secure, results[1])]
         print(*lines[-2:], sep="\n", file=sys.stderr)
     return lines
 

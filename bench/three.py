@@ -14,12 +14,9 @@ import time
 
 from clusters import (SIZE, CairnNodes, Client, KafkaNodes, commit, controller, coordinator, create_topic, elect_preferred,
                       join_group, partition, record_batch, until)
-from rows import FLUSHED, LAZY, NEAR_THE_FLOOR, Floor, Row
+from rows import FLUSHED, IN_SYNC, LAZY, NEAR_THE_FLOOR, Row
 from run import Bench, arguments, figure, head, table_line, work_table
 from servers import remove
-
-REPLICAS = ["--replicas", "1", "--replicas", "2", "--replicas", "3"]
-IN_SYNC = ["--config", "min.insync.replicas=2", "--acks", "-1", *REPLICAS]
 
 
 def bulk(durability, name, size):
@@ -28,17 +25,16 @@ def bulk(durability, name, size):
                "server_cpu_s_per_gb", "CPU-s/GB", 8, also=[("mb_per_s", "MB/s"), ("server_kib", "KiB of all three")])
 
 
-def latency(durability, name, floor):
+def latency(durability, name):
     return Row(f"1,000 msg/s open loop, acks=all; {name}",
                ["latency", "--rate", "1000", "--partitions", "1", "--record-bytes", "100", "--seconds", "10",
                 *IN_SYNC, *durability],
                "server_us_per_record", "µs CPU a message", 10, bound=NEAR_THE_FLOOR,
-               also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")],
-               floor=Floor(["cluster"], floor, "server_us_per_request"))
+               also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")])
 
 
 ROWS = [bulk(LAZY, "not flushed", "1000000000"), bulk(FLUSHED, "flushed", "300000000"),
-        latency(LAZY, "not flushed", "paced_cluster"), latency(FLUSHED, "flushed", "paced_cluster_flushed")]
+        latency(LAZY, "not flushed"), latency(FLUSHED, "flushed")]
 
 FAULTS = [("kill -9 of the leader", signal.SIGKILL, False), ("kill -9 of leader and active controller", signal.SIGKILL, True),
           ("SIGTERM of the leader", signal.SIGTERM, False), ("SIGTERM of leader and active controller", signal.SIGTERM, True)]
