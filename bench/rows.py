@@ -19,7 +19,6 @@ class Row:
     goal: float              # ratio to Kafka
     more_is_better: bool = False
     also: list = field(default_factory=list)  # further figures to print: (key, unit)
-    scale: float = 1.0       # of --bytes, for --quick
     bound: str = ""          # what is to be reached where it is not that ratio alone
 
 

@@ -36,9 +36,8 @@ struct Options {
   std::size_t consumers = 3;
   std::string cold_topic = "cold";  // what readers far behind read, a partition each
   std::uint64_t warm_bytes = 0;
-  std::string
-      warm_in;      // a directory: a file is written and removed there just before produce measures
-  int records = 1;  // of a transaction
+  std::string warm_in;                  // where produce writes and removes a file first
+  int records = 1;                      // of a transaction
   std::size_t resources = 200'000;      // that have rules
   double transaction_ms = 0;            // instead: as many records as go into this time
   std::vector<std::string> command;     // of the server, for measurements that start it
