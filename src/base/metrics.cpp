@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <functional>
 #include <numeric>
@@ -20,9 +21,13 @@ double first_bound(MetricUnit unit) { return unit == MetricUnit::bytes ? 1 : 1e-
 /// `value` is in first bounds.
 std::size_t bucket_of(double value) {
   if (!(value > 1)) return 0;
-  int power = 0;
-  const double fraction = std::frexp(value, &power);  // in [1/2, 1)
-  auto bucket = static_cast<std::size_t>(power - 1) * 4;
+  // As frexp does, which would be a call into another library.
+  constexpr int fraction_bits = 52;
+  constexpr std::uint64_t exponent_of_one = 1023;
+  const auto bits = std::bit_cast<std::uint64_t>(value);
+  const std::uint64_t power = (bits >> fraction_bits) - exponent_of_one;
+  const auto fraction = std::bit_cast<double>(bits - ((power + 1) << fraction_bits));  // [1/2, 1)
+  std::size_t bucket = power * 4;
   for (const double bound : inner_bounds) bucket += fraction > bound ? 1 : 0;
   return bucket;
 }
