@@ -13,7 +13,10 @@ namespace {
 // AddressSanitizer finds the use of a frame that has ended only if it was freed.
 constexpr std::size_t largest_kept = __has_feature(address_sanitizer) ? 0 : 4096;
 constexpr std::size_t size_step = 64;
-constexpr std::size_t kept_of_a_size = std::size_t{16} << 10;  // bytes
+// Bytes. Each size may keep so much, and more while all together keep less than the other bound:
+// requests that wait for another shard end hundreds at a time.
+constexpr std::size_t kept_of_a_size = std::size_t{8} << 10;
+constexpr std::size_t kept_of_all = std::size_t{512} << 10;
 
 struct FreeFrame {
   FreeFrame* next;
@@ -26,6 +29,7 @@ struct FreeList {
 
 /// Has no destructor, so that its use needs no look at whether it was made.
 constinit thread_local std::array<FreeList, largest_kept / size_step + 1> free_lists{};
+constinit thread_local std::size_t bytes_of_all = 0;
 
 /// At the end of a thread. Frames that end later still are not kept.
 struct EmptiesFreeLists {
@@ -34,6 +38,7 @@ struct EmptiesFreeLists {
       while (list.first != nullptr) ::operator delete(std::exchange(list.first, list.first->next));
       list.bytes = kept_of_a_size;
     }
+    bytes_of_all = kept_of_all;
   }
 };
 
@@ -50,16 +55,19 @@ void* allocate_frame(std::size_t size) {
     return ::operator new(steps * size_step);
   }
   list.bytes -= steps * size_step;
+  bytes_of_all -= steps * size_step;
   return std::exchange(list.first, list.first->next);
 }
 
 void free_frame(void* frame, std::size_t size) noexcept {
   const std::size_t steps = steps_of(size);
-  if (size > largest_kept || free_lists[steps].bytes >= kept_of_a_size) {
+  if (size > largest_kept ||
+      (free_lists[steps].bytes >= kept_of_a_size && bytes_of_all >= kept_of_all)) {
     return ::operator delete(frame);
   }
   FreeList& list = free_lists[steps];
   list.bytes += steps * size_step;
+  bytes_of_all += steps * size_step;
   list.first = new (frame) FreeFrame{list.first};
 }
 
