@@ -16,7 +16,7 @@ set(CAIRN_FUZZED protocol record log config security)
 
 # A clean build shall not take long. Modules that each record passes through are compiled as well as can be. The
 # others hardly inline: coroutines and codecs are thousands of functions. Those at the edge are optimised less, too.
-set(CAIRN_HOT base record log runtime runtime/asio storage transport partition broker)
+set(CAIRN_HOT base protocol record log runtime runtime/asio storage transport partition broker)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # what each transaction passes through
   list(APPEND CAIRN_HOT machine transaction coordinator replication client)
 endif()
@@ -74,6 +74,14 @@ function(cairn_unite target batch)
   if(CAIRN_UNITY)
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${batch})
   endif()
+endfunction()
+
+# Of an inline function that several modules have compiled, the linker keeps the first copy. Those of these modules
+# come first, or a request would run the destructors of a module that hardly inlines.
+function(cairn_link_first program)
+  foreach(name ${ARGN})
+    target_sources(${program} PRIVATE $<$<CONFIG:Release>:$<TARGET_OBJECTS:cairn_${name}>>)
+  endforeach()
 endfunction()
 
 function(cairn_program name source)

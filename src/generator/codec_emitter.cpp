@@ -52,9 +52,9 @@ std::string emit_unity(const std::string& folder, std::span<const File* const> f
   return out.text();
 }
 
-std::vector<std::vector<const File*>> balance(std::span<const File> files, std::size_t count) {
-  std::vector<const File*> largest_first;
-  for (const File& file : files) largest_first.push_back(&file);
+std::vector<std::vector<const File*>> balance(std::span<const File* const> files,
+                                              std::size_t count) {
+  std::vector<const File*> largest_first(files.begin(), files.end());
   std::ranges::sort(largest_first, [](const File* a, const File* b) {
     return std::pair(work_of(*b), a->path) < std::pair(work_of(*a), b->path);
   });

@@ -42,7 +42,8 @@ std::string emit_documentation(std::span<const File> files);
 std::string emit_unity(const std::string& folder, std::span<const File* const> files,
                        const std::string& include);
 /// Splits the files over `count` sources of about equal work, the same way each time.
-std::vector<std::vector<const File*>> balance(std::span<const File> files, std::size_t count);
+std::vector<std::vector<const File*>> balance(std::span<const File* const> files,
+                                              std::size_t count);
 
 /// `target` is the parameter behind the start: "const FetchRequest::FetchTopic& m".
 void emit_function(Output& out, const std::string& signature_start, const std::string& target,

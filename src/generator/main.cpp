@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn_protocol_generator SCHEMA OUTPUT CODECS: reads every schema file below SCHEMA and writes
-// the generated sources into OUTPUT, the codecs in CODECS unity sources.
+// the generated sources into OUTPUT, the codecs in CODECS unity sources and a hot one.
 #include <cstdlib>
 #include <iostream>
 #include <map>
@@ -45,26 +45,37 @@ void write(const fs::path& path, const std::string& text) {
   out.write_to(path);
 }
 
-void write_unities(const fs::path& to, const std::string& folder, std::span<const File> files,
-                   std::size_t count, const std::string& include) {
+void write_unities(const fs::path& to, const std::string& folder,
+                   std::span<const File* const> files, std::size_t count,
+                   const std::string& include) {
   const auto parts = balance(files, count);
   for (std::size_t i = 0; i < parts.size(); ++i) {
     write(to / fmt::format("{}_{}.cpp", folder, i), emit_unity(folder, parts[i], include));
   }
 }
 
+/// Each record passes through these codecs, so they are compiled apart, and with more care.
+bool is_hot(const File& file) {
+  return file.path == "api/00_produce" || file.path == "api/01_fetch" ||
+         file.path.starts_with("header/");
+}
+
 void generate(const fs::path& schema, const fs::path& to, std::size_t codecs) {
   const std::vector<File> files = read_all(schema);
   check_unique(files);
+  std::vector<const File*> all, hot, others;
   for (const File& file : files) {
+    all.push_back(&file);
+    (is_hot(file) ? hot : others).push_back(&file);
     write(to / file.header, emit_header(file));
     write(to / "codecs" / (file.path + ".cpp"), emit_codec(file));
     write(to / "json" / (file.path + ".cpp"), emit_json(file));
     write(to / "fill" / (file.path + ".cpp"), emit_fill(file));
   }
-  write_unities(to, "codecs", files, codecs, R"(#include "codec.hpp")");
-  write_unities(to, "json", files, codecs / 2, "#include <cairn/protocol/json_writer.hpp>");
-  write_unities(to, "fill", files, codecs / 2, R"(#include "fill.hpp")");
+  write(to / "codecs_hot.cpp", emit_unity("codecs", hot, R"(#include "codec.hpp")"));
+  write_unities(to, "codecs", others, codecs, R"(#include "codec.hpp")");
+  write_unities(to, "json", all, codecs / 2, "#include <cairn/protocol/json_writer.hpp>");
+  write_unities(to, "fill", all, codecs / 2, R"(#include "fill.hpp")");
   write(to / "cairn/protocol/api_key.hpp", emit_api_key(files));
   write(to / "api_table_data.cpp", emit_api_table(files));
   write(to / "message_table.cpp", emit_message_table(files));

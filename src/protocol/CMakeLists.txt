@@ -24,7 +24,8 @@ foreach(file ${schemas})
   endforeach()
 endforeach()
 
-set(codecs ${generated}/api_table_data.cpp)
+set(hot_codecs ${generated}/api_table_data.cpp ${generated}/codecs_hot.cpp)
+set(codecs "")
 foreach(i RANGE 1 ${codec_count})
   math(EXPR i "${i} - 1")
   list(APPEND codecs ${generated}/codecs_${i}.cpp)
@@ -39,14 +40,16 @@ endforeach()
 
 list(TRANSFORM schemas PREPEND ${schema}/ OUTPUT_VARIABLE schema_paths)
 add_custom_command(
-  OUTPUT ${headers} ${fragments} ${codecs} ${json} ${fill} ${generated}/PROTOCOL.md
+  OUTPUT ${headers} ${fragments} ${hot_codecs} ${codecs} ${json} ${fill} ${generated}/PROTOCOL.md
   COMMAND cairn_protocol_generator ${schema} ${generated} ${codec_count}
   DEPENDS cairn_protocol_generator ${schema_paths}
   COMMENT "Generating the protocol")
 add_custom_target(cairn_protocol_sources DEPENDS ${headers} ${generated}/PROTOCOL.md)
 
 cairn_module(protocol LINK cairn_base)
-target_sources(cairn_protocol PRIVATE ${codecs})
+# The hot codecs share a unity source with Reader and Writer, whose functions they inline.
+target_sources(cairn_protocol PRIVATE ${hot_codecs} ${codecs})
+set_source_files_properties(${codecs} PROPERTIES COMPILE_OPTIONS "-mllvm;-inline-threshold=10")
 target_include_directories(cairn_protocol PUBLIC $<BUILD_INTERFACE:${generated}>)
 add_dependencies(cairn_protocol cairn_protocol_sources)
 
