@@ -5,7 +5,6 @@
 #include <cstring>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/write.hpp>
 #include <fcntl.h>
@@ -138,15 +137,14 @@ constexpr auto at_once = std::chrono::milliseconds(100);
 
 /// Runs on a thread of its own: that of the command may be held up by whoever reads its output.
 Task<> watch_for_stop(runtime::Shard& watcher, cli::Session& session, runtime::Latch& insistence) {
-  runtime::Context& of_command = session.shard.context();
   runtime::asio::StopSignals signals(watcher.context());
   if (co_await signals.next() == 0) co_return;
-  boost::asio::post(of_command, [&session] { session.stop.set(); });
+  runtime::post(session.shard, [&session] { session.stop.set(); });
   if (session.takes_its_time) {
     co_await watcher.clock().sleep_for(at_once);
     runtime::asio::StopSignals later(watcher.context());  // knows none of those that came before
     if (co_await later.next() == 0) co_return;
-    boost::asio::post(of_command, [&insistence] { insistence.set(); });
+    runtime::post(session.shard, [&insistence] { insistence.set(); });
   }
   co_await watcher.clock().sleep_for(time_to_end);
   std::_Exit(1);

@@ -32,14 +32,16 @@ void Waiter::leave_lists() {
   static_cast<Hook<InTask>&>(*this).unlink();
 }
 
-/// A task that waits counts as work: run() does not return meanwhile.
+/// A task that waits counts as work: Asio's run() does not return meanwhile.
 TaskState::TaskState(Context& on, std::coroutine_handle<> outermost)
     : context(on), outermost(outermost) {
   context.tasks_.push_back(*this);
-  context.get_executor().on_work_started();
+  if (context.is_run_by_asio()) context.get_executor().on_work_started();
 }
 
-TaskState::~TaskState() { context.get_executor().on_work_finished(); }
+TaskState::~TaskState() {
+  if (context.is_run_by_asio()) context.get_executor().on_work_finished();
+}
 
 void TaskState::cancel() {
   if (std::exchange(cancelled, true)) return;
@@ -50,14 +52,27 @@ void TaskState::cancel() {
 Context::~Context() { destroy_tasks(); }
 
 void Context::resume_later(std::coroutine_handle<> frame) {
+  if (scheduler_ != nullptr) return scheduler_->resume_later(frame);
   boost::asio::post(get_executor(), [frame] { frame.resume(); });
+}
+
+void Context::resume_after_poll(std::coroutine_handle<> frame) {
+  if (scheduler_ != nullptr) return scheduler_->resume_after_poll(frame);
+  resume_later(frame);  // Asio polls after each turn
+}
+
+void Context::enqueue(std::unique_ptr<Posted> function) {
+  if (scheduler_ != nullptr) return scheduler_->post(std::move(function));
+  boost::asio::post(get_executor(), [function = std::move(function)] { function->run(); });
 }
 
 void Context::destroy_tasks() {
   destroying_tasks_ = true;
   // The youngest first: it may refer to the frames of the task that spawned it.
   while (!tasks_.empty()) tasks_.back().outermost.destroy();
-  shutdown();  // drops what is posted, resumptions of those frames among it
+  // Both drop what is posted, resumptions of those frames among it.
+  if (scheduler_ != nullptr) scheduler_->clear();
+  shutdown();
 }
 
 }  // namespace cairn::runtime

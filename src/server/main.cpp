@@ -43,7 +43,7 @@ void name_kerberos_file() {
 /// A shard, and the seams on it.
 struct Thread {
   Thread(int index, runtime::asio::Pool& pool)
-      : shard(index, runtime::asio::random_seed()),
+      : shard(index, runtime::asio::random_seed(), runtime::asio::Loop::own),
         disk(shard.context(), pool),
         network(shard.context()) {}
 
@@ -116,8 +116,27 @@ struct Course {
   bool over() const { return refused || (started && (broken || signalled)); }
 };
 
+/// StopSignals for a shard that Asio does not run: it waits for them on a thread of its own.
+class Signals {
+ public:
+  explicit Signals(runtime::Shard& shard) : shard_(shard) { watcher_.start("signals"); }
+  ~Signals() {
+    watcher_.stop();
+    watcher_.join();
+  }
+
+  runtime::Task<int> next() {
+    return runtime::call_on(shard_, watcher_.shard(), [this] { return signals_.next(); });
+  }
+
+ private:
+  runtime::Shard& shard_;
+  runtime::asio::ShardThread watcher_{-1, 0};
+  runtime::asio::StopSignals signals_{watcher_.context()};
+};
+
 runtime::Task<> watch_signals(runtime::Shard& shard, Node& node, Course& course) {
-  runtime::asio::StopSignals signals(shard.context());
+  Signals signals(shard);
   const int signal = co_await signals.next();
   if (signal == 0) co_return;
   logging::info("stopping: signal {}", signal);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The real seams, on Boost.Asio. Only main programs, tests and benches include this.
+// The real seams, on Linux and Boost.Asio. Only main programs, tests and benches include this.
 //
 //   asio::Pool pool;                        // threads for slow file operations: dies last
 //   asio::ShardThread data(0, seed);        // context, clock and shard; run() or start() it
@@ -66,6 +66,7 @@ class Disk : public runtime::Disk {
 
  private:
   Context& context_;
+  Clock& clock_;
   Pool& pool_;
   Duration patience_;
 };
@@ -82,6 +83,7 @@ struct SocketOptions {
 /// The addresses of a host, on a thread that may wait for them.
 using LookUp = std::function<std::vector<std::string>(const std::string& host)>;
 class Lookups;
+class Poller;
 
 class Network : public runtime::Network {
  public:
@@ -98,7 +100,8 @@ class Network : public runtime::Network {
   Task<std::vector<std::string>> addresses(std::string host) override;
 
  private:
-  Context& context_;
+  Poller& poller_;
+  Clock& clock_;
   SocketOptions options_;
   std::unique_ptr<Lookups> lookups_;
   /// By host: with which of its addresses the next connection begins.
@@ -116,10 +119,16 @@ class Processes : public runtime::Processes {
   bool owns(std::string path) override;
 };
 
+/// The event loop of a ShardThread. Tasks, clocks, disks and networks work on either.
+enum class Loop : unsigned char {
+  asio,  // for a program that uses Asio's own objects on the context, or StopSignals
+  own,   // takes no lock and makes fewer system calls (ADR 0009)
+};
+
 /// A context, its clock, its shard and, once started, its thread.
 class ShardThread {
  public:
-  ShardThread(int index, std::uint64_t seed);
+  ShardThread(int index, std::uint64_t seed, Loop loop = Loop::asio);
   ~ShardThread();  // stop() and join
 
   Context& context();
@@ -159,7 +168,7 @@ Task<std::string> host_name(Context& context);
 ProcessUsage process_usage();
 
 /// SIGTERM, SIGINT, and SIGHUP unless it was ignored before (nohup). They do not end the process
-/// while this lives.
+/// while this lives. REQUIRES: Asio runs the context.
 class StopSignals {
  public:
   explicit StopSignals(Context& context);
@@ -178,7 +187,7 @@ void ignore_stop_signals();
 
 /// Runs one task to its end on a context of its own, on this thread: tests and small programs.
 /// `make` gets the shard.
-void run_until_done(const std::function<Task<>(Shard&)>& make);
+void run_until_done(const std::function<Task<>(Shard&)>& make, Loop loop = Loop::asio);
 
 /// Sends log lines to standard error, through spdlog. "[time] [level] line".
 void log_to_stderr(logging::Level lowest);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A shard: one thread, one Context, and all that is used on that thread alone. Objects of one shard
-// need no lock; work crosses by call_on or post, once per shard and never once per partition (a
-// crossing costs about 30 µs). Owner: the program's main (or the simulator's node).
+// need no lock; work crosses by call_on or post, once per shard and never once per partition.
+// Owner: the program's main (or the simulator's node).
 #pragma once
 
 #include <memory>
@@ -9,8 +9,6 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
-
-#include <boost/asio/post.hpp>
 
 #include <cairn/base/metrics.hpp>
 #include <cairn/base/random.hpp>
@@ -44,7 +42,7 @@ class Shard {
 /// Runs a plain function on another shard, some time later. Its captures live until then.
 template <class F>
 void post(Shard& to, F f) {
-  boost::asio::post(to.context(), std::move(f));
+  to.context().run_later(std::move(f));
 }
 
 namespace detail {
@@ -95,7 +93,7 @@ Task<> serve_crossing(std::shared_ptr<Crossing<T>> crossing, Context& caller, F 
     crossing->value.emplace();
   }
   crossing->canceller.release();
-  boost::asio::post(caller, [crossing] {
+  caller.run_later([crossing = std::move(crossing)] {
     crossing->finished = true;
     crossing->waiter->wake(Wake::woken);
   });
@@ -119,13 +117,15 @@ Task<typename detail::OutcomeOf<F>::type> call_on(Shard& from, Shard& to, F f) {
   auto crossing = std::make_shared<detail::Crossing<T>>();
   Waiter waiter;
   crossing->waiter = &waiter;
-  boost::asio::post(to.context(), [crossing, &to, &from, f = std::move(f)]() mutable {
-    to.tasks().start(detail::serve_crossing<T, F>(crossing, from.context(), std::move(f)),
-                     crossing->canceller);
+  // The pointer is moved there and back, so that its count changes on this thread alone.
+  post(to, [crossing, &to, &from, f = std::move(f)]() mutable {
+    Canceller& canceller = crossing->canceller;
+    to.tasks().start(
+        detail::serve_crossing<T, F>(std::move(crossing), from.context(), std::move(f)), canceller);
   });
   co_await waiter.suspend();
   if (!crossing->finished) {  // cancelled: tell the other side, then wait for it all the same
-    boost::asio::post(to.context(), [crossing] { crossing->canceller.cancel(); });
+    post(to, [crossing] { crossing->canceller.cancel(); });
     Waiter last;
     crossing->waiter = &last;
     co_await last.suspend(Cancellation::ignored);

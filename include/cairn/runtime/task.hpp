@@ -6,6 +6,7 @@
 #pragma once
 
 #include <coroutine>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,7 @@
 
 #include <cairn/runtime/coroutine.hpp>
 #include <cairn/runtime/link.hpp>
+#include <cairn/runtime/scheduler.hpp>
 
 namespace cairn::runtime {
 
@@ -80,15 +82,27 @@ struct TaskState : Hook<InContext> {
   bool cancelled = false;
 };
 
-/// An io_context of one thread whose tasks can be destroyed where they stand.
+/// Where the tasks of one thread run, and can be destroyed where they stand. Asio runs it as the
+/// io_context that it is, unless it has a Scheduler: then nothing that is given to Asio runs.
 class Context : public boost::asio::io_context {
  public:
+  Context() : Context(nullptr) {}
   /// Any thread may post to it; its sockets and timers are for the thread that runs it alone.
-  Context() : boost::asio::io_context(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO) {}
+  explicit Context(Scheduler* scheduler)
+      : boost::asio::io_context(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO), scheduler_(scheduler) {}
   ~Context();
+
+  bool is_run_by_asio() const { return scheduler_ == nullptr; }
 
   /// In a turn of its own, after all that is ready now.
   void resume_later(std::coroutine_handle<> frame);
+  /// The same, and sockets and timers are looked at meanwhile.
+  void resume_after_poll(std::coroutine_handle<> frame);
+  /// From any thread: f() runs on the context's, after what the calling thread has posted before.
+  template <class F>
+  void run_later(F f) {
+    enqueue(std::make_unique<PostedCall<F>>(std::move(f)));
+  }
   /// Destroys every task, suspended or ready, without resuming it (the simulated kill -9).
   /// Afterwards the context runs nothing; the actors the tasks referred to may now be destroyed.
   void destroy_tasks();
@@ -97,7 +111,11 @@ class Context : public boost::asio::io_context {
  private:
   friend TaskState;
 
-  List<TaskState, Hook<InContext>> tasks_;
+  void enqueue(std::unique_ptr<Posted> function);
+
+  Scheduler* scheduler_;
+  // Other threads read the scheduler for each post; each spawn writes this list.
+  alignas(64) List<TaskState, Hook<InContext>> tasks_;
   bool destroying_tasks_ = false;
 };
 
@@ -123,7 +141,7 @@ struct IsCancelled : OwnState {
 struct NextTurn : std::suspend_always {
   template <class Promise>
   void await_suspend(std::coroutine_handle<Promise> frame) const noexcept {
-    frame.promise().state->context.resume_later(frame);
+    frame.promise().state->context.resume_after_poll(frame);
   }
 };
 

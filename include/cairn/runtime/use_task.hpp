@@ -11,6 +11,7 @@
 #include <boost/asio/async_result.hpp>
 #include <boost/system/system_error.hpp>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/runtime/task.hpp>
 
 namespace cairn::runtime {
@@ -68,6 +69,7 @@ class boost::asio::async_result<cairn::runtime::UseTask, void(Values...)> {
                               Arguments... arguments) {
     namespace runtime = cairn::runtime;
     runtime::TaskState& state = co_await runtime::detail::OwnState{};
+    ASSERT(state.context.is_run_by_asio(), "an operation of Asio's needs Loop::asio");
     runtime::Waiter waiter;
     std::optional<std::tuple<std::decay_t<Values>...>> values;
     std::move(initiation)(

@@ -1,17 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "clock.hpp"
+
 #include <chrono>
 
-#include <boost/asio/steady_timer.hpp>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
 
 #include <cairn/runtime/asio.hpp>
+
+#include "poller.hpp"
 
 namespace cairn::runtime::asio {
 namespace {
 
-/// One timer of Asio's at the head of our heap.
-class SystemClock : public Clock {
+/// One timer of the system's at the head of our heap. It is set anew only for an earlier deadline:
+/// most waits end before theirs.
+class SystemClock final : public Clock, private Poller::Source {
  public:
-  explicit SystemClock(Context& context) : timer_(context) {}
+  explicit SystemClock(Context& context)
+      : poller_(Poller::of(context)),
+        timer_(required(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC), "timerfd_create")) {
+    if (!poller_.add(timer_.number(), EPOLLIN, *this)) required(-1, "epoll_ctl");
+  }
+  ~SystemClock() override { poller_.remove(timer_.number()); }
 
   Instant now() const override {
     return Instant(std::chrono::steady_clock::now().time_since_epoch());
@@ -24,28 +35,49 @@ class SystemClock : public Clock {
  private:
   void earliest_changed() override { arm(); }
 
+  void on_events(std::uint32_t) override {
+    armed_for_.reset();
+    fire(now());
+    arm();
+    if (!armed_for_) interest_.reset();
+  }
+
   void arm() {
+    using std::chrono::nanoseconds, std::chrono::seconds;
     const std::optional<Instant> deadline = next_deadline();
     if (!deadline || (armed_for_ && *armed_for_ <= *deadline)) return;
     armed_for_ = deadline;
-    timer_.expires_at(std::chrono::steady_clock::time_point(
-        std::chrono::duration_cast<std::chrono::steady_clock::duration>(
-            deadline->time_since_epoch())));
-    timer_.async_wait([this](const boost::system::error_code& cancelled) {
-      if (cancelled) return;  // armed anew, or the clock is gone
-      armed_for_.reset();
-      fire(now());
-      arm();
-    });
+    if (!interest_) interest_.emplace(poller_);
+    // Zero would disarm the timer.
+    const nanoseconds at = std::max<nanoseconds>(deadline->time_since_epoch(), nanoseconds(1));
+    const itimerspec once{
+        .it_interval = {},
+        .it_value = {.tv_sec = at / seconds(1), .tv_nsec = (at % seconds(1)).count()}};
+    ::timerfd_settime(timer_.number(), TFD_TIMER_ABSTIME, &once, nullptr);
   }
 
-  using Timer = boost::asio::basic_waitable_timer<
-      std::chrono::steady_clock, boost::asio::wait_traits<std::chrono::steady_clock>, Executor>;
-  Timer timer_;
+  Poller& poller_;
+  Descriptor timer_;  // setting it takes back its expiry, so it need not be read
   std::optional<Instant> armed_for_;
+  std::optional<Poller::Interest> interest_;
+};
+
+struct KeptClock final : boost::asio::execution_context::service {
+  using key_type = KeptClock;
+
+  explicit KeptClock(boost::asio::execution_context& context)
+      : service(context), clock(static_cast<Context&>(context)) {}
+  void shutdown() override {}
+
+  SystemClock clock;
 };
 
 }  // namespace
+
+Clock& clock_of(Context& context) {
+  boost::asio::execution_context& services = context;
+  return boost::asio::use_service<KeptClock>(services).clock;
+}
 
 std::unique_ptr<Clock> make_clock(Context& context) {
   return std::make_unique<SystemClock>(context);

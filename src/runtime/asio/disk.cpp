@@ -7,7 +7,6 @@
 #include <mutex>
 #include <set>
 
-#include <boost/asio/steady_timer.hpp>
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -17,6 +16,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "clock.hpp"
 #include "file.hpp"
 
 namespace cairn::runtime::asio {
@@ -176,20 +176,17 @@ bool worth_waiting(const std::string& path, Duration patience) {
 /// fault of the disk. Others get a moment to close theirs, also before it is given up, or whoever
 /// tries again would keep them from it.
 template <class Attempt>
-Task<int> with_descriptor(Context& context, Duration patience, const std::string& path,
+Task<int> with_descriptor(Clock& clock, Duration patience, const std::string& path,
                           Attempt attempt) {
-  using Clock = std::chrono::steady_clock;
-  using Timer = boost::asio::basic_waitable_timer<Clock, boost::asio::wait_traits<Clock>, Executor>;
   for (;;) {
     const int error = co_await attempt();
     if (error != EMFILE && error != ENFILE) {
-      no_descriptor_since = Clock::time_point();
+      no_descriptor_since = std::chrono::steady_clock::time_point();
       co_return error;
     }
     const bool again = worth_waiting(path, patience);
     Waiter waiter;
-    Timer timer(context.get_executor(), std::chrono::milliseconds(10));
-    timer.async_wait([&waiter](auto) { waiter.wake(Wake::timed_out); });
+    const Timer pause(clock, waiter, clock.now() + std::chrono::milliseconds(10));
     co_await waiter.suspend(Cancellation::ignored);
     if (!again) co_return error;
   }
@@ -208,7 +205,7 @@ int sync_directory_now(const std::string& path) {
 void note_stop() { stopping = true; }
 
 Disk::Disk(Context& context, Pool& pool, Duration patience)
-    : context_(context), pool_(pool), patience_(patience) {}
+    : context_(context), clock_(clock_of(context)), pool_(pool), patience_(patience) {}
 Disk::~Disk() = default;
 
 Task<Result<std::unique_ptr<File>>> Disk::open(std::string path, OpenMode mode) {
@@ -218,7 +215,7 @@ Task<Result<std::unique_ptr<File>>> Disk::open(std::string path, OpenMode mode) 
     descriptor = ::open(path.c_str(), flags_of(mode) | O_CLOEXEC, rights);
     co_return descriptor < 0 ? errno : 0;
   };
-  const int error = co_await with_descriptor(context_, patience_, path, attempt);
+  const int error = co_await with_descriptor(clock_, patience_, path, attempt);
   if (error != 0) co_return disk_fault("open", path, error);
   // Else the first read after an append changes the inode. Others' files refuse it, which is no
   // harm.
@@ -232,7 +229,7 @@ Task<Result<std::vector<DirectoryEntry>>> Disk::list(std::string directory) {
     stream = ::opendir(directory.c_str());
     co_return stream == nullptr ? errno : 0;
   };
-  int error = co_await with_descriptor(context_, patience_, directory, attempt);
+  int error = co_await with_descriptor(clock_, patience_, directory, attempt);
   if (error != 0) co_return disk_fault("list", directory, error);
   std::vector<DirectoryEntry> entries;
   errno = 0;
@@ -274,7 +271,7 @@ Task<Result<>> Disk::remove_all(std::string path) {
   const auto attempt = [&] {
     return run_on_pool(context_, pool_.state(), JobKind::prompt, remove);
   };
-  const int error = co_await with_descriptor(context_, patience_, path, attempt);
+  const int error = co_await with_descriptor(clock_, patience_, path, attempt);
   if (error != 0) co_return disk_fault("remove_all", path, error);
   co_return Result<>{};
 }
@@ -289,7 +286,7 @@ Task<Result<>> Disk::create_directory(std::string path) {
 Task<Result<>> Disk::sync_directory(std::string path) {
   auto sync = [&path] { return sync_directory_now(path); };
   const auto attempt = [&] { return run_on_pool(context_, pool_.state(), JobKind::flush, sync); };
-  const int error = co_await with_descriptor(context_, patience_, path, attempt);
+  const int error = co_await with_descriptor(clock_, patience_, path, attempt);
   if (error != 0) co_return disk_fault("fsync", path, error);
   co_return Result<>{};
 }

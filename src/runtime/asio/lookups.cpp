@@ -7,7 +7,6 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/post.hpp>
 #include <pthread.h>
 #include <signal.h>
 
@@ -41,7 +40,7 @@ void Lookups::begin(const std::shared_ptr<Lookup>& lookup, const std::string& ho
     std::vector<std::string> found = ask_system(host);
     const std::lock_guard lock(lookup->mutex);
     if (lookup->context == nullptr) return;
-    boost::asio::post(*lookup->context, [lookup, found = std::move(found)]() mutable {
+    lookup->context->run_later([lookup, found = std::move(found)]() mutable {
       lookup->found = std::move(found);
       lookup->ended.set();
     });

@@ -1,76 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <boost/asio/ip/v6_only.hpp>
-#include <boost/asio/redirect_error.hpp>
-#include <boost/asio/steady_timer.hpp>
+#include <cerrno>
+#include <cstring>
+
+#include <sys/socket.h>
 
 #include <cairn/runtime/asio.hpp>
 
+#include "clock.hpp"
 #include "lookups.hpp"
 #include "stream.hpp"
 
 namespace cairn::runtime::asio {
 namespace {
 
-using Acceptor = boost::asio::basic_socket_acceptor<Tcp, Executor>;
-using PauseTimer = boost::asio::basic_waitable_timer<
-    std::chrono::steady_clock, boost::asio::wait_traits<std::chrono::steady_clock>, Executor>;
 constexpr std::chrono::milliseconds accept_pause(100);
+constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 
-/// The kernel takes what it can give; a size it cannot is no reason to refuse a connection.
-template <class AnySocket>
-void set_buffers(AnySocket& socket, const SocketOptions& options) {
-  boost::system::error_code ignored;
-  if (options.send_buffer > 0) {
-    socket.set_option(boost::asio::socket_base::send_buffer_size(options.send_buffer), ignored);
-  }
-  if (options.receive_buffer > 0) {
-    socket.set_option(boost::asio::socket_base::receive_buffer_size(options.receive_buffer),
-                      ignored);
-  }
+Descriptor open_socket(const Tcp::endpoint& address) {
+  return Descriptor(::socket(address.protocol().family(), SOCK_STREAM | socket_flags, 0));
+}
+
+void set_buffers(int socket, const SocketOptions& options) {
+  if (options.send_buffer > 0) set_option(socket, SOL_SOCKET, SO_SNDBUF, options.send_buffer);
+  if (options.receive_buffer > 0) set_option(socket, SOL_SOCKET, SO_RCVBUF, options.receive_buffer);
 }
 
 class TcpListener : public Listener {
  public:
-  TcpListener(Context& context, Acceptor acceptor, SocketOptions options)
-      : context_(context), acceptor_(std::move(acceptor)), options_(options) {
-    boost::system::error_code ignored;
-    local_ = to_endpoint(acceptor_.local_endpoint(ignored));
-  }
+  TcpListener(Poller& poller, Clock& clock, Descriptor bound, SocketOptions options)
+      : poller_(poller),
+        clock_(clock),
+        socket_(poller, std::move(bound)),
+        options_(options),
+        local_(local_endpoint(socket_.number())) {}
 
   Result<> open() override {
-    boost::system::error_code error;
-    acceptor_.listen(options_.backlog, error);
-    if (error) return fail(ErrorCode::network_exception, "the port is in use");
-    return {};
+    if (::listen(socket_.number(), options_.backlog) == 0) return {};
+    return fail(ErrorCode::network_exception, "the port is in use");
   }
 
   Task<Result<std::unique_ptr<Stream>>> accept() override {
-    while (acceptor_.is_open() && !co_await cancelled()) {
-      Socket socket(context_.get_executor());
-      boost::system::error_code error;
-      co_await acceptor_.async_accept(socket, boost::asio::redirect_error(use_task, error));
-      if (!error) {
-        set_buffers(socket, options_);
-        co_return std::make_unique<TcpStream>(std::move(socket));
+    co_await let_others();  // a flood of connections must not keep the shard to itself
+    while (socket_.is_open() && !co_await cancelled()) {
+      Descriptor accepted(::accept4(socket_.number(), nullptr, nullptr, socket_flags));
+      if (accepted.is_open()) {
+        set_buffers(accepted.number(), options_);
+        co_return std::make_unique<TcpStream>(poller_, std::move(accepted));
       }
-      // Of a lack of descriptors, or of the connection that was to be accepted (see accept(2)).
-      if (error == boost::asio::error::operation_aborted) break;
-      logging::warn("cannot accept connections at {}: {}", to_string(local_), error.message());
-      PauseTimer pause(context_.get_executor(), accept_pause);
-      co_await pause.async_wait(boost::asio::redirect_error(use_task, error));
+      const int error = errno;
+      if (error == ECONNABORTED || error == EPROTO) continue;  // the peer has given up
+      if (error == EAGAIN) {
+        if (co_await socket_.wait_for_input()) continue;
+      } else {
+        // A lack of descriptors, or a fault of the connection that was next (see accept(2)).
+        logging::warn("cannot accept connections at {}: {}", to_string(local_),
+                      std::strerror(error));
+      }
+      if (socket_.is_open()) co_await clock_.sleep_for(accept_pause);
     }
     co_return fail(ErrorCode::network_exception, "the listener was closed");
   }
 
   Endpoint local() const override { return local_; }
-  void close() override {
-    boost::system::error_code ignored;
-    acceptor_.close(ignored);
-  }
+  void close() override { socket_.release(); }
 
  private:
-  Context& context_;
-  Acceptor acceptor_;
+  Poller& poller_;
+  Clock& clock_;
+  Socket socket_;
   SocketOptions options_;
   Endpoint local_;
 };
@@ -99,46 +96,59 @@ Task<Result<std::vector<Tcp::endpoint>>> resolve(Lookups& lookups, Endpoint endp
 /// To Java, and so in the files of people, 0.0.0.0 means all addresses of both families, too.
 bool is_every_address(std::string_view host) { return host.empty() || host == "0.0.0.0"; }
 
-Result<Acceptor> bind_to(Context& context, const Tcp::endpoint& address,
-                         const SocketOptions& options) {
-  Acceptor acceptor(context.get_executor());
-  boost::system::error_code error;
-  acceptor.open(address.protocol(), error);
-  if (error) return fail(ErrorCode::network_exception, "the address family is not supported");
-  acceptor.set_option(Acceptor::reuse_address(true), error);
+Result<Descriptor> bind_to(const Tcp::endpoint& address, const SocketOptions& options) {
+  Descriptor socket = open_socket(address);
+  if (!socket.is_open()) {
+    return fail(ErrorCode::network_exception, "the address family is not supported");
+  }
+  set_option(socket.number(), SOL_SOCKET, SO_REUSEADDR, 1);
   if (address.address().is_v6()) {
     // All addresses means both families; ::1 means what it says.
-    const bool only = !address.address().is_unspecified();
-    acceptor.set_option(boost::asio::ip::v6_only(only), error);
+    set_option(socket.number(), IPPROTO_IPV6, IPV6_V6ONLY, !address.address().is_unspecified());
   }
-  set_buffers(acceptor, options);  // before the window is negotiated
-  acceptor.bind(address, error);
-  if (error == boost::asio::error::address_in_use) {
-    return fail(ErrorCode::network_exception, "the port is in use");
+  set_buffers(socket.number(), options);  // before the window is negotiated
+  if (::bind(socket.number(), address.data(), static_cast<socklen_t>(address.size())) == 0) {
+    return socket;
   }
-  if (error == boost::asio::error::access_denied) {
-    return fail(ErrorCode::network_exception, "permission denied for the port");
+  if (errno == EADDRINUSE) return fail(ErrorCode::network_exception, "the port is in use");
+  if (errno == EACCES) return fail(ErrorCode::network_exception, "permission denied for the port");
+  return fail(ErrorCode::network_exception, "the address is not one of this machine");
+}
+
+/// Else the errno.
+Task<std::expected<Descriptor, int>> connect_to(Poller& poller, Tcp::endpoint address) {
+  Socket socket(poller, open_socket(address));
+  if (!socket.is_open()) co_return std::unexpected(errno);
+  if (::connect(socket.number(), address.data(), static_cast<socklen_t>(address.size())) != 0 &&
+      errno != EINPROGRESS) {
+    co_return std::unexpected(errno);
   }
-  if (error) return fail(ErrorCode::network_exception, "the address is not one of this machine");
-  return acceptor;
+  if (!co_await socket.wait_for_room()) co_return std::unexpected(ECANCELED);
+  int error = 0;
+  socklen_t size = sizeof error;
+  if (::getsockopt(socket.number(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
+  if (error != 0) co_return std::unexpected(error);
+  co_return socket.release();
 }
 
 }  // namespace
 
 Network::Network(Context& context) : Network(context, look_up) {}
 Network::Network(Context& context, LookUp look_up)
-    : context_(context), lookups_(std::make_unique<Lookups>(context, std::move(look_up))) {}
+    : poller_(Poller::of(context)),
+      clock_(clock_of(context)),
+      lookups_(std::make_unique<Lookups>(context, std::move(look_up))) {}
 Network::~Network() = default;
 
 Task<Result<std::unique_ptr<Listener>>> Network::bind(Endpoint at) {
   if (is_every_address(at.host)) {
-    auto both = bind_to(context_, {boost::asio::ip::address_v6::any(), at.port}, options_);
-    if (both) co_return std::make_unique<TcpListener>(context_, *std::move(both), options_);
+    auto both = bind_to({boost::asio::ip::address_v6::any(), at.port}, options_);
+    if (both) co_return std::make_unique<TcpListener>(poller_, clock_, *std::move(both), options_);
     at.host = "0.0.0.0";  // a machine without IPv6; a taken port fails again
   }
   CO_TRY(const std::vector<Tcp::endpoint> addresses, co_await resolve(*lookups_, at));
-  CO_TRY(Acceptor acceptor, bind_to(context_, addresses.front(), options_));
-  co_return std::make_unique<TcpListener>(context_, std::move(acceptor), options_);
+  CO_TRY(Descriptor bound, bind_to(addresses.front(), options_));
+  co_return std::make_unique<TcpListener>(poller_, clock_, std::move(bound), options_);
 }
 
 Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
@@ -151,13 +161,10 @@ Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
   const std::size_t first = next;
   for (std::size_t at = first; at < first + addresses.size(); ++at) {
     if (co_await cancelled()) break;
-    Socket socket(context_.get_executor());
-    boost::system::error_code error;
-    co_await socket.async_connect(addresses[at % addresses.size()],
-                                  boost::asio::redirect_error(use_task, error));
-    if (!error) co_return std::make_unique<TcpStream>(std::move(socket));
+    auto connected = co_await connect_to(poller_, addresses[at % addresses.size()]);
+    if (connected) co_return std::make_unique<TcpStream>(poller_, *std::move(connected));
     next = at + 1;  // one that is silent uses up the caller's patience, but only once
-    refused = refused && error == boost::asio::error::connection_refused;
+    refused = refused && connected.error() == ECONNREFUSED;
   }
   if (refused) co_return fail(ErrorCode::network_exception, Cause::refused);
   co_return fail(ErrorCode::network_exception, "the node does not answer at this address");
@@ -165,11 +172,7 @@ Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
 
 std::unique_ptr<Stream> Network::receive(std::unique_ptr<Departed> connection) {
   auto& departed = dynamic_cast<DepartedSocket&>(*connection);
-  Socket socket(context_.get_executor());
-  boost::system::error_code error;
-  socket.assign(departed.protocol, departed.handle, error);
-  if (!error) departed.handle = -1;  // else the first read tells
-  return std::make_unique<TcpStream>(std::move(socket));
+  return std::make_unique<TcpStream>(poller_, std::move(departed.descriptor));
 }
 
 Task<std::vector<std::string>> Network::addresses(std::string host) {

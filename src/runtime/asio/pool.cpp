@@ -105,9 +105,7 @@ void Pool::State::work() {
     Context* const context = job.context;
     job.run();
     // From the post on the job belongs to the other thread, which may end it at once.
-    if (context != nullptr) {
-      boost::asio::post(*context, [&job] { job.waiter.go_on(); });
-    }
+    if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
     lock.lock();
     --line->running;
     if (line == &flushes_ && flushes_.running == 0) flushed_.notify_all();

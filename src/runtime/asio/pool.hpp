@@ -17,8 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include <boost/asio/post.hpp>
-
 #include <cairn/runtime/asio.hpp>
 
 namespace cairn::runtime::asio {

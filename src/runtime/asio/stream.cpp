@@ -6,12 +6,10 @@
 #include <cerrno>
 #include <utility>
 
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/redirect_error.hpp>
 #include <limits.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
-#include <unistd.h>
 
 namespace cairn::runtime::asio {
 namespace {
@@ -63,7 +61,9 @@ class Remaining {
     msghdr message{};
     message.msg_iov = batch.data();
     message.msg_iovlen = remaining.gather(batch);
-    const ssize_t n = ::sendmsg(socket, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+    const ssize_t n = message.msg_iovlen == 1
+                          ? ::send(socket, batch[0].iov_base, batch[0].iov_len, MSG_NOSIGNAL)
+                          : ::sendmsg(socket, &message, MSG_NOSIGNAL);
     if (n >= 0) {
       remaining.advance(static_cast<std::size_t>(n));
       sent += static_cast<std::uint64_t>(n);
@@ -72,6 +72,14 @@ class Remaining {
     }
   }
   return 0;
+}
+
+/// `name` is getsockname or getpeername.
+template <class Name>
+Endpoint endpoint_by(Name name, int socket) {
+  Tcp::endpoint address;
+  auto size = static_cast<socklen_t>(address.capacity());
+  return name(socket, address.data(), &size) == 0 ? to_endpoint(address) : Endpoint{};
 }
 
 }  // namespace
@@ -84,87 +92,92 @@ Endpoint to_endpoint(const Tcp::endpoint& address) {
   return {ip.to_string(), address.port()};
 }
 
-TcpStream::TcpStream(Socket socket) : socket_(std::move(socket)) {
-  boost::system::error_code ignored;  // a peer that is gone already shows at the first read
-  socket_.set_option(Tcp::no_delay(true), ignored);
+Endpoint local_endpoint(int socket) { return endpoint_by(::getsockname, socket); }
+
+void set_option(int socket, int level, int option, int value) {
+  ::setsockopt(socket, level, option, &value, sizeof value);
+}
+
+/// A peer that is gone already shows at the first read.
+TcpStream::TcpStream(Poller& poller, Descriptor socket)
+    : socket_(poller, std::move(socket)),
+      peer_(endpoint_by(::getpeername, socket_.number())),
+      local_(local_endpoint(socket_.number())) {
+  set_option(socket_.number(), IPPROTO_TCP, TCP_NODELAY, 1);
   // A peer that vanished without a word is found out, even where idle connections stay for ever.
-  socket_.set_option(boost::asio::socket_base::keep_alive(true), ignored);
-  socket_.non_blocking(true, ignored);
-  const auto remote = socket_.remote_endpoint(ignored);
-  if (!ignored) peer_ = to_endpoint(remote);
-  const auto here = socket_.local_endpoint(ignored);
-  if (!ignored) local_ = to_endpoint(here);
+  set_option(socket_.number(), SOL_SOCKET, SO_KEEPALIVE, 1);
 }
 
 Task<Result<std::size_t>> TcpStream::read_some(MutableBytes into) {
   if (co_await cancelled()) co_return stopped();
   interrupted_ = false;
-  if (std::exchange(readable_, false)) {  // else a turn of the loop would only say so again
-    const ssize_t n = ::recv(socket_.native_handle(), into.data(), into.size(), MSG_DONTWAIT);
-    if (n >= 0) co_return static_cast<std::size_t>(n);
-    if (errno != EAGAIN && errno != EINTR) co_return broken();
+  if (socket_.input() == Socket::Input::unknown) {
+    co_await let_others();  // a peer that always has more must not keep the shard to itself
+    CO_TRY(go_on_reading(!co_await cancelled()));
   }
-  boost::system::error_code error;
-  const std::size_t read = co_await socket_.async_read_some(
-      boost::asio::buffer(into.data(), into.size()), boost::asio::redirect_error(use_task, error));
-  if (!error) co_return read;
-  if (error == boost::asio::error::eof) co_return std::size_t{0};
-  if (error == boost::asio::error::operation_aborted && interrupted_) {
-    co_return fail(ErrorCode::network_exception, Cause::interrupted);
+  for (;;) {
+    if (socket_.input() == Socket::Input::none) {
+      CO_TRY(go_on_reading(co_await socket_.wait_for_input()));
+    }
+    const ssize_t n = ::recv(socket_.number(), into.data(), into.size(), 0);
+    if (n >= 0) {
+      socket_.note_read(static_cast<std::size_t>(n), into.size());
+      co_return static_cast<std::size_t>(n);
+    }
+    if (errno != EAGAIN) co_return broken();
+    socket_.note_nothing_to_read();
   }
-  co_return broken();
 }
 
 Task<Result<>> TcpStream::wait_readable() {
   if (co_await cancelled()) co_return stopped();
-  boost::system::error_code error;
-  co_await socket_.async_wait(Socket::wait_read, boost::asio::redirect_error(use_task, error));
-  if (error) co_return broken();
-  readable_ = true;
-  co_return Result<>{};
+  interrupted_ = false;
+  if (socket_.input() == Socket::Input::unknown) {
+    char next = 0;
+    if (::recv(socket_.number(), &next, 1, MSG_PEEK) < 0) {
+      if (errno != EAGAIN) co_return broken();
+      socket_.note_nothing_to_read();
+    }
+  }
+  if (socket_.input() != Socket::Input::none) co_return Result<>{};
+  co_return go_on_reading(co_await socket_.wait_for_input());
+}
+
+/// After a wait of the reader.
+Result<> TcpStream::go_on_reading(bool woken) const {
+  if (!woken) return broken();
+  if (interrupted_) return fail(ErrorCode::network_exception, Cause::interrupted);
+  return {};
 }
 
 void TcpStream::interrupt_read() {
   interrupted_ = true;
-  boost::system::error_code ignored;
-  socket_.cancel(ignored);
+  socket_.wake_reader();
 }
 
 Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
   Remaining remaining(parts);
-  while (const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_)) {
+  while (const int stopped_by = write_at_once(socket_.number(), remaining, sent_)) {
     if (stopped_by != EAGAIN) co_return broken();
     if (co_await cancelled()) co_return stopped();
-    boost::system::error_code error;
-    co_await socket_.async_wait(Socket::wait_write, boost::asio::redirect_error(use_task, error));
-    // interrupt_read() ends this wait too: then just go on.
-    if (error && (error != boost::asio::error::operation_aborted || !socket_.is_open())) {
-      co_return broken();
-    }
+    if (!co_await socket_.wait_for_room()) co_return broken();
   }
   co_return Result<>{};
 }
 
-DepartedSocket::~DepartedSocket() {
-  if (handle >= 0) ::close(handle);
-}
-
 std::unique_ptr<Departed> TcpStream::depart() {
-  boost::system::error_code ignored;  // a peer that is gone already shows at the first read
-  const auto here = socket_.local_endpoint(ignored);
-  return std::make_unique<DepartedSocket>(here.protocol(), socket_.release(ignored));
+  return std::make_unique<DepartedSocket>(socket_.release());
 }
 
 void TcpStream::close_after(BytesView farewell) {
   Remaining remaining({&farewell, 1});
-  write_at_once(socket_.native_handle(), remaining, sent_);
+  write_at_once(socket_.number(), remaining, sent_);
   close();
 }
 
 void TcpStream::close() {
-  boost::system::error_code ignored;
-  socket_.shutdown(Socket::shutdown_both, ignored);
-  socket_.close(ignored);
+  const Descriptor closing = socket_.release();
+  if (closing.is_open()) ::shutdown(closing.number(), SHUT_RDWR);
 }
 
 }  // namespace cairn::runtime::asio

@@ -6,27 +6,30 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include <cairn/runtime/network.hpp>
-#include <cairn/runtime/use_task.hpp>
+
+#include "socket.hpp"
 
 namespace cairn::runtime::asio {
 
 using Tcp = boost::asio::ip::tcp;
-using Socket = boost::asio::basic_stream_socket<Tcp, Executor>;
 
 Endpoint to_endpoint(const Tcp::endpoint& address);
+/// Empty if the system does not know it any more.
+Endpoint local_endpoint(int socket);
 
-/// A descriptor without an owner.
+/// The kernel takes what it can give: a value that it cannot is no reason to refuse a connection.
+void set_option(int socket, int level, int option, int value);
+
 struct DepartedSocket : Departed {
-  DepartedSocket(Tcp protocol, int handle) : protocol(protocol), handle(handle) {}
-  ~DepartedSocket() override;
+  explicit DepartedSocket(Descriptor of) : descriptor(std::move(of)) {}
 
-  Tcp protocol;
-  int handle;  // -1: taken over
+  Descriptor descriptor;
 };
 
 class TcpStream : public Stream {
  public:
-  explicit TcpStream(Socket socket);
+  /// REQUIRES: the socket does not block.
+  TcpStream(Poller& poller, Descriptor socket);
 
   std::unique_ptr<Departed> depart() override;
   Task<Result<std::size_t>> read_some(MutableBytes into) override;
@@ -40,12 +43,13 @@ class TcpStream : public Stream {
   Endpoint local() const override { return local_; }
 
  private:
+  Result<> go_on_reading(bool woken) const;
+
   Socket socket_;
   Endpoint peer_;
   Endpoint local_;
   std::uint64_t sent_ = 0;
   bool interrupted_ = false;
-  bool readable_ = false;  // as wait_readable() found it
 };
 
 }  // namespace cairn::runtime::asio

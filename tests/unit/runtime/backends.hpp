@@ -24,13 +24,14 @@ struct Seams {
 
 using Body = std::function<Task<>(Seams&)>;
 
-struct RealBackend {
+template <asio::Loop loop>
+struct OnLoop {
   static void run(const Body& body) {
     char name[] = "/tmp/cairn-runtime-XXXXXX";
     const std::string directory = ::mkdtemp(name);
     {
       asio::Pool pool;
-      asio::run_until_done([&](Shard& shard) { return serve(body, shard, pool, directory); });
+      asio::run_until_done([&](Shard& shard) { return serve(body, shard, pool, directory); }, loop);
     }
     std::filesystem::remove_all(directory);
   }
@@ -41,6 +42,9 @@ struct RealBackend {
     co_await body(seams);
   }
 };
+
+using RealBackend = OnLoop<asio::Loop::asio>;
+using ServersBackend = OnLoop<asio::Loop::own>;
 
 struct SimulatedBackend {
   static void run(const Body& body) {
@@ -58,11 +62,13 @@ struct SimulatedBackend {
   }
 };
 
-using Backends = ::testing::Types<RealBackend, SimulatedBackend>;
+using Backends = ::testing::Types<RealBackend, ServersBackend, SimulatedBackend>;
+using RealBackends = ::testing::Types<RealBackend, ServersBackend>;
 
 struct BackendNames {
   template <class T>
   static std::string GetName(int) {
+    if (std::is_same_v<T, ServersBackend>) return "own_loop";
     return std::is_same_v<T, RealBackend> ? "asio" : "simulated";
   }
 };
