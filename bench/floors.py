@@ -29,10 +29,11 @@ ON_TOP = """\
 - **One record a request**: it decodes, finds the partition and the producer, and counts. The floor has one connection.
 - **Cached fetch**: it finds and checks the batches between the floor's two copies. `sendfile` saves both, and Kafka
   uses it. Cairn does not: what is sent unread cannot be checked.
-- **1,000 messages a second**: no timer, flush or other thread. One `epoll_ctl` a request, since an idle connection waits
-  without a buffer, and one `epoll_wait` that finds nothing. The largest part is Cairn's own code, some 400 functions that
-  run with cold caches after each pause. Leaving out the two calls gains a tenth at most and needs changes inside Asio;
-  link-time optimisation, hot functions side by side and huge pages gained nothing beyond the noise.
+- **1,000 messages a second**: nothing in the kernel: no timer, no flush, no other thread, and the floor's system calls
+  one for one. The difference is Cairn's own code, 33,000 instructions in 300 functions, which run with cold caches after
+  each pause. Link-time optimisation, hot functions side by side and huge pages gain nothing beyond the noise. A build
+  guided by a profile of these benchmarks costs an eighth less; it is not used, for it needs either two builds or a
+  profile that ages with each change of the code.
 - **The same on three nodes**: the leader reads a batch once for each follower and consumer, as the floor does. Each flush
   goes to a thread of the pool and back, so that a slow disk holds up no other partition. `io_uring` does the same
   with a thread of the kernel's and costs about as much, so Cairn does not use it.
