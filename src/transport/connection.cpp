@@ -191,7 +191,7 @@ Task<> Connection::serve(Exchange& exchange) {
   Reply reply = co_await session_->serve(std::move(exchange.request), exchange.next_may_start);
   finish(exchange, std::move(reply));
   if (writing_ || !replies_.front()->reply) co_return;
-  writing_ = true;
+  begin_writing();
   if (frames_.has_frame()) {
     tasks_.spawn(write_replies());  // it may have company by then, and the next one may take long
   } else {
@@ -204,7 +204,7 @@ Task<> Connection::serve_overlapping(Exchange& exchange) {
   exchange.next_may_start.set();
   finish(exchange, std::move(reply));
   if (!writing_ && !replies_.empty() && replies_.front()->reply) {
-    writing_ = true;
+    begin_writing();
     co_await let_others_catch_up();
     co_await write_replies();
   }
@@ -243,8 +243,15 @@ void Connection::finish(Exchange& exchange, Reply reply) {
   exchange.reply = std::move(reply);
 }
 
-/// Sends the replies that are ready, and those that become so meanwhile. REQUIRES: writing_ is
-/// ours.
+/// The write itself may begin some turns later. Until then the peer has had nothing to take, and
+/// look_after() must not find it stuck.
+void Connection::begin_writing() {
+  writing_ = true;
+  write_moved_ = last_active_;
+}
+
+/// Sends the replies that are ready, and those that become so meanwhile. REQUIRES: after
+/// begin_writing().
 Task<> Connection::write_replies() {
   std::vector<std::unique_ptr<Exchange>> leaving;
   std::vector<BytesView> parts;

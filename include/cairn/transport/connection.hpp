@@ -91,6 +91,7 @@ class Connection : public runtime::Hook<InHost> {
   runtime::Task<> serve(Exchange& exchange);
   runtime::Task<> serve_overlapping(Exchange& exchange);
   runtime::Task<> let_others_catch_up();
+  void begin_writing();
   runtime::Task<> write_replies();
   void release(Exchange& exchange);
   void finish(Exchange& exchange, Reply reply);

@@ -319,5 +319,33 @@ TEST(Connections, a_reader_that_is_slow_but_steady_gets_all) {
   runtime::testing::SimulatedBackend::run(steady_reader);
 }
 
+/// The reply waits a turn for those behind it, and the host's sweep may come in that turn.
+Task<> swept_before_first_write(Seams& s, Strings requests) {
+  const ConnectionLimits limits{.max_idle = 1s};
+  Script script(s.shard.clock());
+  RequestMemory memory;
+  auto listener = co_await s.network.listen({"127.0.0.1", 0});
+  Client client{.stream = *co_await s.network.connect((*listener)->local())};
+  auto accepted = co_await (*listener)->accept();
+  co_await client.send(requests);
+  co_await s.shard.clock().sleep_for(2s);  // the node has been up for longer than the limit
+  runtime::TaskGroup tasks(s.shard.context());
+  Connection connection(s.shard, tasks, *std::move(accepted), script.open_session({}), memory,
+                        limits);
+  tasks.spawn(connection.run());
+  for (int turn = 0; turn < 20; ++turn) {
+    connection.look_after(s.shard.clock().now());
+    co_await runtime::let_others();
+  }
+  EXPECT_EQ(script.started, requests);
+  for (const std::string& request : requests) EXPECT_EQ(co_await client.receive(), request);
+  connection.close();
+  co_await tasks.join();
+}
+TEST(Connections, a_new_connection_is_not_cut_off_before_its_first_reply) {
+  runtime::testing::SimulatedBackend::run(
+      [](Seams& s) { return swept_before_first_write(s, {"echo 1", "slow 2"}); });
+}
+
 }  // namespace connection_test
 }  // namespace cairn::transport
