@@ -20,7 +20,7 @@ class SystemClock final : public Clock, private Poller::Source {
   explicit SystemClock(Context& context)
       : poller_(Poller::of(context)),
         timer_(required(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC), "timerfd_create")) {
-    if (!poller_.add(timer_.number(), EPOLLIN, *this)) required(-1, "epoll_ctl");
+    require(poller_.add(timer_.number(), EPOLLIN, *this), "epoll_ctl");
   }
   ~SystemClock() override { poller_.remove(timer_.number()); }
 

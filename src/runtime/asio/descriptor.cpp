@@ -9,12 +9,17 @@
 
 namespace cairn::runtime::asio {
 
-Descriptor required(int number, const char* call) {
-  if (number >= 0) return Descriptor(number);
+void require(bool succeeded, const char* call) {
+  if (succeeded) return;
   const int error = errno;
   logging::error("a thread cannot get its event loop: {}: {}{}", call, std::strerror(error),
                  error == EMFILE ? "; raise the limit (ulimit -n)" : "");
   std::_Exit(1);
+}
+
+Descriptor required(int number, const char* call) {
+  require(number >= 0, call);
+  return Descriptor(number);
 }
 
 }  // namespace cairn::runtime::asio

@@ -30,8 +30,9 @@ class Descriptor {
   int number_ = -1;
 };
 
-/// For what a shard cannot begin without. Ends the process, with errno's reason, if `number` is
-/// negative.
+/// For what a shard cannot begin without: ends the process, with errno's reason, if `call` failed.
+void require(bool succeeded, const char* call);
+/// The same of a call that returns a descriptor.
 Descriptor required(int number, const char* call);
 
 }  // namespace cairn::runtime::asio

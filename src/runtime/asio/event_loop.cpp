@@ -33,7 +33,7 @@ EventLoop::~EventLoop() {
 }
 
 void EventLoop::run(Poller& poller) {
-  if (!poller.add(bell_.number(), EPOLLIN, *this)) required(-1, "epoll_ctl");
+  require(poller.add(bell_.number(), EPOLLIN, *this), "epoll_ctl");
   const EventLoop* const outer = std::exchange(loop_of_thread, this);
   while (!stopped_) {
     take_inbox();
