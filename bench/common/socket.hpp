@@ -5,31 +5,17 @@
 
 #include <cstdint>
 #include <string>
-#include <utility>
 
 #include <cairn/base/bytes.hpp>
+
+#include "runtime/asio/descriptor.hpp"
 
 namespace cairn::bench {
 
 /// Prints what failed and errno, and ends the program with status 1.
 [[noreturn]] void give_up(const std::string& what);
 
-class Descriptor {
- public:
-  Descriptor() = default;
-  explicit Descriptor(int number) : number_(number) {}
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) noexcept {
-    std::swap(number_, other.number_);
-    return *this;
-  }
-  ~Descriptor();
-
-  int number() const { return number_; }
-
- private:
-  int number_ = -1;
-};
+using runtime::asio::Descriptor;
 
 /// A listener on a free port of 127.0.0.1.
 Descriptor listen_on_loopback();
