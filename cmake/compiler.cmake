@@ -14,7 +14,8 @@ endif()
 # Whoever includes our headers needs the same: they decide what Asio's objects look like.
 set(CAIRN_DEFINITIONS BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
   BOOST_ASIO_DISABLE_BOOST_COROUTINE SPDLOG_FMT_EXTERNAL)
-# What is posted lives in Asio's cache of two blocks, and in aligned_alloc's memory behind it, which is slow.
+# For the client library and the command, which Asio runs: what is posted lives in Asio's cache of two blocks,
+# and in aligned_alloc's memory behind it, which is slow.
 # One read wakes many tasks at once. The sanitizers are better off without a cache, and so is
 # the simulator: Asio makes the cache anew for each of its steps.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")

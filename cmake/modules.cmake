@@ -21,7 +21,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # what each trans
   list(APPEND CAIRN_HOT machine transaction coordinator replication client)
 endif()
 set(CAIRN_EDGE config http server cli)
-set(CAIRN_LESS_INLINING "SHELL:-mllvm -inline-threshold=10")
+set(CAIRN_LOW_THRESHOLD -inline-threshold=10)
+set(CAIRN_LESS_INLINING "SHELL:-mllvm ${CAIRN_LOW_THRESHOLD}")
 set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
 
 function(cairn_module path)
