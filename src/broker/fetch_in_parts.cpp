@@ -20,14 +20,14 @@ class FetchInParts {
   runtime::Task<FetchResponse> send(const RequestContext& context, Parts<FetchRequest> parts) {
     const auto count = static_cast<std::int32_t>(parts.size());
     for (auto& part : parts) part.request.max_bytes /= count;
-    const auto send_one = [this](Part<FetchRequest>& part, RequestContext own,
-                                 FetchResponse& answer) {
-      own.lent.gather = nullptr;
+    const auto send_one = [this](SentPart<FetchRequest> part) {
+      Lent& lent = part.context.lent;
+      lent.gather = nullptr;
       if (part.request.max_wait_ms > 0) {
-        own.lent.now = std::make_shared<AnswerNow>();
-        waiting_.emplace_back(here_.shards[static_cast<std::size_t>(part.shard)], own.lent.now);
+        lent.now = std::make_shared<AnswerNow>();
+        waiting_.emplace_back(&part.there, lent.now);
       }
-      return cross_and_tell(part, std::move(own), answer);
+      return cross_and_tell(part);
     };
     Whole whole(here_, context, parts.size());
     co_return co_await send_out(whole, parts, send_one);
@@ -35,11 +35,10 @@ class FetchInParts {
 
  private:
   /// Once one part is answered, the others have waited long enough.
-  runtime::Task<> cross_and_tell(Part<FetchRequest>& part, RequestContext own,
-                                 FetchResponse& answer) {
-    const std::shared_ptr<AnswerNow> now = own.lent.now;
-    co_await cross(here_, part, std::move(own), answer, serve_part<FetchRequest>);
-    session_.hear(part.shard, answer);
+  runtime::Task<> cross_and_tell(SentPart<FetchRequest> part) {
+    co_await cross(here_, part, serve_part<FetchRequest>);
+    session_.hear(part.there.share.index, part.answer);
+    const std::shared_ptr<AnswerNow>& now = part.context.lent.now;
     if (now == nullptr) co_return;
     for (const auto& [there, other] : std::exchange(waiting_, {})) {
       if (other != now) runtime::post(there->shard, [other] { other->say(); });

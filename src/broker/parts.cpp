@@ -19,11 +19,11 @@ Whole::Whole(Broker& here, const RequestContext& context, std::size_t parts,
 /// The parts waited side by side.
 Whole::~Whole() { context_.note_wait(std::ranges::max(parts_, {}, &OfPart::waited).waited); }
 
-RequestContext Whole::context_for(std::size_t part, int shard) {
+RequestContext& Whole::context_for(std::size_t part, int shard) {
   OfPart& one = parts_[part];
   one.crosses = shard != here_.share.index;
   KeptOnShard& kept = context_.lent.kept->on[static_cast<std::size_t>(shard)];
-  return {
+  return one.context.emplace(RequestContext{
       .api_key = context_.api_key,
       .version = context_.version,
       .correlation_id = context_.correlation_id,
@@ -33,7 +33,7 @@ RequestContext Whole::context_for(std::size_t part, int shard) {
                .release = [this, &one] { tell_once(one, one.released, &Whole::note_released); },
                .gather = &kept.gather,
                .refused = &kept.refused,
-               .waited = &one.waited}};
+               .waited = &one.waited}});
 }
 
 /// On the shard of the part.

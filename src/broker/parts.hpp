@@ -31,14 +31,15 @@ class Whole {
   ~Whole();
 
   Broker& here() const { return here_; }
-  /// What the handler of a part is given on its shard.
-  RequestContext context_for(std::size_t part, int shard);
+  /// What the handler of a part is given on its shard. It lives as long as this.
+  RequestContext& context_for(std::size_t part, int shard);
 
  private:
   /// Used on the shard of the part until that is answered.
   struct OfPart {
     bool crosses = false, in_order = false, released = false;
     Duration waited{};
+    std::optional<RequestContext> context;
   };
 
   void tell_once(const OfPart& part, bool& told, void (Whole::*what)());
@@ -52,31 +53,43 @@ class Whole {
   boost::container::small_vector<OfPart, 2> parts_;
 };
 
-/// On the shard of `there`.
+/// A part on its way. All of it stays in the frames of the connection's shard, which waits; the
+/// shard of the part uses it there, so that nothing is moved from frame to frame.
 template <class Request>
-runtime::Task<typename Request::Response> serve_part(Broker& there, RequestContext context,
-                                                     Request request) {
-  std::optional<transport::AnswerMemory> answer;
-  if (there.request_memory != nullptr) context.lent.answer = &answer.emplace(*there.request_memory);
-  co_return co_await handle(there, context, std::move(request));
+struct SentPart {
+  Broker& there;
+  RequestContext& context;
+  Request& request;
+  typename Request::Response& answer;
+};
+
+/// On the shard of the part.
+template <class Request>
+runtime::Task<> serve_part(SentPart<Request> part) {
+  std::optional<transport::AnswerMemory> memory;
+  if (part.there.request_memory != nullptr) {
+    part.context.lent.answer = &memory.emplace(*part.there.request_memory);
+  }
+  part.answer = co_await handle(part.there, part.context, std::move(part.request));
 }
 
-/// `serve(there, context, request)` runs on the shard of the part.
+/// `serve(part)` runs on the shard of the part.
 template <class Request, class Serve>
-runtime::Task<> cross(Broker& here, Part<Request>& part, RequestContext context,
-                      typename Request::Response& answer, Serve serve) {
-  Broker& there = *here.shards[static_cast<std::size_t>(part.shard)];
-  const auto call = [&] { return serve(there, std::move(context), std::move(part.request)); };
-  answer = co_await runtime::call_on(here.shard, there.shard, call);
+runtime::Task<> cross(Broker& here, SentPart<Request> part, Serve serve) {
+  return runtime::call_on(here.shard, part.there.shard, [part, serve] { return serve(part); });
 }
 
-/// `send(part, context, answer)` makes the task that has a part served on its shard. All parts are
-/// on their way when the calling task first suspends.
+/// `send(part)` makes the task that has a SentPart served on its shard. All parts are on their way
+/// when the calling task first suspends.
 template <class Request, class Send>
 runtime::Task<typename Request::Response> send_out(Whole& whole, Parts<Request>& parts, Send send) {
   boost::container::small_vector<typename Request::Response, 2> answers(parts.size());
   const auto crossing = [&](std::size_t i) {
-    return send(parts[i], whole.context_for(i, parts[i].shard), answers[i]);
+    const int shard = parts[i].shard;
+    return send(SentPart<Request>{.there = *whole.here().shards[static_cast<std::size_t>(shard)],
+                                  .context = whole.context_for(i, shard),
+                                  .request = parts[i].request,
+                                  .answer = answers[i]});
   };
   if (parts.size() == 1) {
     co_await crossing(0);
@@ -108,9 +121,8 @@ runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
   if (stays(here, parts)) {
     co_return co_await handle(here, context, std::move(parts.front().request));
   }
-  const auto send = [&here](Part<Request>& part, RequestContext own,
-                            typename Request::Response& answer) {
-    return cross(here, part, std::move(own), answer, serve_part<Request>);
+  const auto send = [&here](SentPart<Request> part) {
+    return cross(here, part, serve_part<Request>);
   };
   Whole whole(here, context, parts.size());
   co_return co_await send_out(whole, parts, send);

@@ -10,33 +10,39 @@ using protocol::ProduceResponse;
 
 namespace {
 
-/// On the shard of `there`, where the parts of a connection arrive in the order of their requests.
-runtime::Task<ProduceResponse> append_in_turn(Broker& there, std::shared_ptr<ProduceOrder> order,
-                                              RequestContext context, ProduceRequest request) {
-  std::optional<runtime::Turn::Held> turn(co_await order->turn_on(there.share.index).begin());
-  const std::function<void()> tell_whole = std::move(context.lent.start_next);
-  context.lent.start_next = [&turn, &tell_whole] {
+/// On the shard of the part, where the parts of a connection arrive in the order of their requests.
+runtime::Task<> append_in_turn(SentPart<ProduceRequest> part, KeptOnShard& kept) {
+  if (kept.produce_turn == nullptr) kept.produce_turn = std::make_shared<runtime::Turn>();
+  const std::shared_ptr<runtime::Turn> turns = kept.produce_turn;
+  std::optional<runtime::Turn::Held> turn(co_await turns->begin());
+  Lent& lent = part.context.lent;
+  const std::function<void()> tell_whole = std::move(lent.start_next);
+  lent.start_next = [&turn, &tell_whole] {
     turn.reset();
     tell_whole();
   };
-  co_return co_await handle(there, context, std::move(request));
+  part.answer = co_await handle(part.there, part.context, std::move(part.request));
+}
+
+KeptOnShard& kept_on(const Broker& shard, const RequestContext& context) {
+  return context.lent.kept->on[static_cast<std::size_t>(shard.share.index)];
 }
 
 runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext& context,
                                              Parts<ProduceRequest> parts) {
-  const std::shared_ptr<ProduceOrder>& order = context.lent.kept->produce_order;
-  order->note_sent();
+  ProduceOrder& order = *context.lent.kept->produce_order;
+  const auto parts_here = std::ranges::count(parts, here.share.index, &Part<ProduceRequest>::shard);
+  order.note_sent(parts_here);
   bool appended = false;
-  const auto note_appended = [&order, &appended] {
-    if (!std::exchange(appended, true)) order->note_appended();
+  const auto note_appended = [&] {
+    if (!std::exchange(appended, true)) order.note_appended(parts_here);
   };
-  const auto append = [&order](Broker& there, RequestContext own, ProduceRequest request) {
-    return append_in_turn(there, order, std::move(own), std::move(request));
+  const auto send = [&here, &context](SentPart<ProduceRequest> sent) {
+    return cross(here, sent, [&kept = kept_on(sent.there, context)](SentPart<ProduceRequest> part) {
+      return append_in_turn(part, kept);
+    });
   };
-  const auto send = [&](Part<ProduceRequest>& part, RequestContext own, ProduceResponse& answer) {
-    return cross(here, part, std::move(own), answer, append);
-  };
-  Whole whole(here, context, parts.size(), note_appended);
+  Whole whole(here, context, parts.size(), std::cref(note_appended));
   context.let_next_start();  // once this task suspends: its parts are sent by then
   ProduceResponse answer = co_await send_out(whole, parts, send);
   note_appended();
@@ -52,11 +58,11 @@ runtime::Task<ProduceResponse> produce_in_parts(Broker& here, const RequestConte
   std::shared_ptr<ProduceOrder>& order = context.lent.kept->produce_order;
   if (stays(here, parts)) {
     if (order != nullptr) order->note_stay();
-    if (order == nullptr || order->are_all_appended()) {
+    if (order == nullptr || order->have_all_appended_here()) {
       return handle(here, context, std::move(parts.front().request));
     }
   } else {
-    if (order == nullptr) order = std::make_shared<ProduceOrder>(here.shards.size());
+    if (order == nullptr) order = std::make_shared<ProduceOrder>();
     order->note_crossing();
   }
   return send_in_order(here, context, std::move(parts));

@@ -2,11 +2,11 @@
 // The order of one connection's produces where they go to several data shards. A produce lets the
 // next request start as soon as its parts are sent, so that the produces of one read cross together
 // and their answers leave in one write. Invariants: on each shard the parts append in the order of
-// their requests; any other request starts only when all produces before it have appended. Owner:
-// the session, by shared_ptr, and the parts that are under way.
+// their requests (KeptOnShard::produce_turn); any other request starts only when all produces
+// before it have appended. Owner: the session. Used on the shard of the connection.
 #pragma once
 
-#include <vector>
+#include <cstddef>
 
 #include <cairn/runtime/event.hpp>
 
@@ -14,20 +14,22 @@ namespace cairn::broker {
 
 class ProduceOrder {
  public:
-  explicit ProduceOrder(std::size_t shards) : turns_(shards) {}
-
-  /// Used on that shard alone; all the rest on the connection's.
-  runtime::Turn& turn_on(int shard) { return turns_[static_cast<std::size_t>(shard)]; }
-
   /// Whether one of the last produces went to another shard: only then is a task for each worth it.
   bool crossed_lately() const { return stays_in_a_row_ < lately; }
   void note_crossing() { stays_in_a_row_ = 0; }
   void note_stay() { stays_in_a_row_ += crossed_lately() ? 1 : 0; }
 
-  void note_sent() { ++not_appended_; }
-  void note_appended() {
+  /// `parts_here`: those of the produce that stay on the shard of the connection.
+  void note_sent(std::ptrdiff_t parts_here) {
+    ++not_appended_;
+    not_appended_here_ += parts_here;
+  }
+  void note_appended(std::ptrdiff_t parts_here) {
+    not_appended_here_ -= parts_here;
     if (--not_appended_ == 0) all_appended_.set();
   }
+  /// Then a produce for this shard alone needs no turn, whatever other shards still have to do.
+  bool have_all_appended_here() const { return not_appended_here_ == 0; }
   bool are_all_appended() const { return not_appended_ == 0; }
   /// False: the task was cancelled.
   runtime::Task<bool> wait_all_appended() {
@@ -40,9 +42,9 @@ class ProduceOrder {
  private:
   static constexpr int lately = 8;  // produces
 
-  std::vector<runtime::Turn> turns_;
   int stays_in_a_row_ = 0;
   int not_appended_ = 0;
+  std::ptrdiff_t not_appended_here_ = 0;
   runtime::Event all_appended_;
 };
 

@@ -44,6 +44,9 @@ inline std::string user_of(const std::string& principal) {
 struct KeptOnShard {
   replication::FetchGather gather;
   log::RefusedBatches refused;
+  /// Of the parts of produces that append here (produce_order.hpp); null before the first. A part
+  /// holds a reference, for the tasks of a node that is killed end in any order.
+  std::shared_ptr<runtime::Turn> produce_turn = {};
 };
 
 class ProduceOrder;
