@@ -55,7 +55,7 @@ std::size_t receive_some(int socket, MutableBytes into) {
 class FromFile {
  public:
   explicit FromFile(const Exchange& exchange)
-      : by_sendfile_(exchange.by_sendfile),
+      : way_(exchange.way),
         file_(exchange.file),
         size_(exchange.file_size),
         buffer_(exchange.response_size) {}
@@ -64,14 +64,17 @@ class FromFile {
     if (at_ + response_.size() > size_) at_ = 0;
     auto from = static_cast<off_t>(at_);
     at_ += response_.size();
-    const ssize_t moved = by_sendfile_ ? sendfile(socket, file_, &from, response_.size())
-                                       : pread(file_, response_.data(), response_.size(), from);
-    if (moved != static_cast<ssize_t>(response_.size())) give_up("read");
-    if (!by_sendfile_) send_all(socket, response_);
+    const auto size = static_cast<ssize_t>(response_.size());
+    if (way_ != FileOut::sendfile &&
+        pread(file_, response_.data(), response_.size(), from) != size) {
+      give_up("read");
+    }
+    if (way_ == FileOut::read_and_send) return send_all(socket, response_);
+    if (sendfile(socket, file_, &from, response_.size()) != size) give_up("sendfile");
   }
 
  private:
-  bool by_sendfile_;
+  FileOut way_;
   int file_;
   std::uint64_t size_;
   std::uint64_t at_ = 0;

@@ -10,6 +10,13 @@
 
 namespace cairn::bench {
 
+/// How the bytes of a file come to the socket.
+enum class FileOut : unsigned char {
+  read_and_send,      // through the server's memory, as Cairn's do
+  read_and_sendfile,  // read only to be checked
+  sendfile,           // unseen
+};
+
 struct Exchange {
   std::size_t request_size = 0;  // the 4 bytes of its length included
   std::size_t response_size = 64;
@@ -17,8 +24,7 @@ struct Exchange {
   std::uint64_t requests = 0;
   int file = -1;  // responses are read from this file, piece after piece; -1: from memory
   std::uint64_t file_size = 0;
-  bool by_sendfile =
-      false;  // else the file's bytes pass through the server's memory, as Cairn's do
+  FileOut way = FileOut::read_and_send;
 };
 
 struct ExchangeResult {

@@ -9,6 +9,7 @@ namespace cairn::bench {
 namespace {
 
 constexpr std::uint64_t most_requests = 100000;
+constexpr std::size_t bytes_of_a_batch = 130'300;  // of the bulk producer, which fills the logs
 
 std::uint64_t requests_for(std::uint64_t bytes, std::size_t size) {
   return std::clamp<std::uint64_t>(bytes / size, 1000, most_requests);
@@ -32,7 +33,9 @@ void report(const char* what, const Exchange& exchange, const ExchangeResult& re
 
 void measure_file_out(const FloorOptions& options) {
   AppendFile file(options.directory, Space::allocated);
-  const Bytes piece(std::size_t{1} << 20, std::byte{'f'});
+  // In batches, as a log grows: larger writes make larger pages in the cache, which are read
+  // faster.
+  const Bytes piece(bytes_of_a_batch, std::byte{'f'});
   while (file.size() < std::max(options.bytes, std::uint64_t{64} << 20)) file.append(piece);
   for (const std::size_t size : {65536U, 1048576U}) {
     if (!options.wants(size)) continue;
@@ -42,7 +45,9 @@ void measure_file_out(const FloorOptions& options) {
                       .file = file.number(),
                       .file_size = file.size()};
     report("file_out", exchange, run_exchange(exchange, [](BytesView) {}), size);
-    exchange.by_sendfile = true;
+    exchange.way = FileOut::read_and_sendfile;
+    report("file_out_read_sendfile", exchange, run_exchange(exchange, [](BytesView) {}), size);
+    exchange.way = FileOut::sendfile;
     report("file_out_sendfile", exchange, run_exchange(exchange, [](BytesView) {}), size);
   }
 }
