@@ -54,7 +54,7 @@ class Access {
   const Caller& caller() const { return context_.caller; }
   const RequestContext& context() const { return context_; }
   /// The rules as they are now, to be compared.
-  std::shared_ptr<const void> rules() const { return image_->acl_rules.identity(); }
+  const auto& rules() const { return image_->acl_rules.identity(); }
   DecidedBy decided_by() const { return by_; }
 
  private:

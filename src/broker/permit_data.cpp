@@ -120,7 +120,7 @@ PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std:
     response.error_code = ErrorCode::fetch_session_id_not_found;
     return {.refusal = std::move(response)};
   }
-  if (kept != nullptr) kept->fetches_permitted_by = access.rules();
+  if (kept != nullptr && !is_known) kept->fetches_permitted_by = access.rules();
   if (denied.empty()) return {};
   request.session_id = 0;
   request.session_epoch = without_session;

@@ -30,8 +30,8 @@ class AclIndex {
   /// Null: there are no rules for the type.
   const Names* of(AclResource type) const { return types_.find(type); }
   std::span<const AclRule> at(AclResource type, AclPattern pattern, std::string_view name) const;
-  /// Another one for each content that was different; keeps this one as long as it is held.
-  std::shared_ptr<const void> identity() const { return types_.identity(); }
+  /// As PersistentMap::identity().
+  const auto& identity() const { return types_.identity(); }
 
  private:
   PersistentMap<AclResource, Names> types_;

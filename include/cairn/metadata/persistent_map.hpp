@@ -92,8 +92,9 @@ class PersistentMap {
     return found;
   }
 
-  /// Another one for each content that was different; keeps this one as long as it is held.
-  std::shared_ptr<const void> identity() const { return root_; }
+  /// A shared_ptr, another one for each content that was different; a copy keeps this content.
+  /// By reference, so that a comparison does not write the count that all shards share.
+  const auto& identity() const { return root_; }
   bool same_as(const PersistentMap& other) const { return root_ == other.root_; }
 
   /// Calls visit(const Entry* before, const Entry* after) for each key whose entry differs, in key
