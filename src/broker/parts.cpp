@@ -17,7 +17,9 @@ Whole::Whole(Broker& here, const RequestContext& context, std::size_t parts,
       parts_(parts) {}
 
 /// The parts waited side by side.
-Whole::~Whole() { context_.note_wait(std::ranges::max(parts_, {}, &OfPart::waited).waited); }
+Whole::~Whole() {
+  context_.note_wait(std::ranges::max_element(parts_, {}, &OfPart::waited)->waited);
+}
 
 RequestContext& Whole::context_for(std::size_t part, int shard) {
   OfPart& one = parts_[part];

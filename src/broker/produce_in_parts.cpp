@@ -13,8 +13,8 @@ namespace {
 /// On the shard of the part, where the parts of a connection arrive in the order of their requests.
 runtime::Task<> append_in_turn(SentPart<ProduceRequest> part, KeptOnShard& kept) {
   if (kept.produce_turn == nullptr) kept.produce_turn = std::make_shared<runtime::Turn>();
-  const std::shared_ptr<runtime::Turn> turns = kept.produce_turn;
-  std::optional<runtime::Turn::Held> turn(co_await turns->begin());
+  const std::shared_ptr<runtime::Turn> of_shard = kept.produce_turn;
+  std::optional<runtime::Turn::Held> turn(co_await of_shard->begin());
   Lent& lent = part.context.lent;
   const std::function<void()> tell_whole = std::move(lent.start_next);
   lent.start_next = [&turn, &tell_whole] {
