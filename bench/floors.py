@@ -27,13 +27,15 @@ ON_TOP = """\
   the socket, one into the page cache, and the pages for that. Like the floor it reads several requests at once and answers
   them in one write; a request at a time costs 15 to 30 % more.
 - **One record a request**: it decodes, finds the partition and the producer, and counts. The floor has one connection.
-- **Cached fetch**: it finds and checks the batches between the floor's two copies. `sendfile` saves both, and Kafka
-  uses it. Cairn does not: what is sent unread cannot be checked.
+- **Cached fetch**: it finds and checks the batches between the floor's two copies. The floor's file was written in
+  batches of the same size, for that decides how large the pages of the cache are. `sendfile` saves both copies, and Kafka
+  uses it. Cairn does not: what is sent unread cannot be checked. To read, check and then `sendfile` saves one copy, but
+  the socket then holds the file's own pages, and a truncation changes bytes that were checked and are not yet sent.
 - **1,000 messages a second**: nothing in the kernel: no timer, no flush, no other thread, and the floor's system calls
   one for one. The difference is Cairn's own code, 33,000 instructions in 300 functions, which run with cold caches after
   each pause. Link-time optimisation, hot functions side by side and huge pages gain nothing beyond the noise. A build
-  guided by a profile of these benchmarks costs an eighth less; it is not used, for it needs either two builds or a
-  profile that ages with each change of the code.
+  guided by a profile of these benchmarks costs a tenth less; it is not used, for it needs either two builds or a
+  profile that ages with each change of the code. Lists of free blocks in front of `malloc` gain 4 % at most.
 - **The same on three nodes**: the leader reads a batch once for each follower and consumer, as the floor does. Each flush
   goes to a thread of the pool and back, so that a slow disk holds up no other partition. `io_uring` does the same
   with a thread of the kernel's and costs about as much, so Cairn does not use it.
@@ -97,7 +99,8 @@ WORKS = [
           "--connections", "10", "--in-flight", "5", "--idempotent", *LAZY], PER_REQUEST,
          [ideal_produce(1120, "--bytes", "50000000", "--files", "100", "--in-flight", "5")], goal="—"),
     Work("cached catch-up fetch, 1 MiB", ["fetch", "--topic", "filled", "--bytes", "1000000000"], PER_GB,
-         [file_out("read, send", "file_out"), file_out("`sendfile`", "file_out_sendfile")]),
+         [file_out("read, send", "file_out"), file_out("read, `sendfile`", "file_out_read_sendfile"),
+          file_out("`sendfile`", "file_out_sendfile")]),
     Work("1,000 msg/s and a consumer, acks=1", [*PACED, *LAZY], PER_MESSAGE,
          [paced("receive, append, reply, read, send", "paced", "paced_server")]),
     Work("the same on three nodes, acks=all", [*PACED, *IN_SYNC, *LAZY], PER_MESSAGE,

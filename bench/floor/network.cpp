@@ -37,6 +37,7 @@ void measure_file_out(const FloorOptions& options) {
   // faster.
   const Bytes piece(bytes_of_a_batch, std::byte{'f'});
   while (file.size() < std::max(options.bytes, std::uint64_t{64} << 20)) file.append(piece);
+  file.sync();
   for (const std::size_t size : {65536U, 1048576U}) {
     if (!options.wants(size)) continue;
     Exchange exchange{.request_size = 64,
@@ -44,6 +45,7 @@ void measure_file_out(const FloorOptions& options) {
                       .requests = requests_for(2 * options.bytes, size),
                       .file = file.number(),
                       .file_size = file.size()};
+    run_exchange(exchange, [](BytesView) {});  // the first reads of a page cost more
     report("file_out", exchange, run_exchange(exchange, [](BytesView) {}), size);
     exchange.way = FileOut::read_and_sendfile;
     report("file_out_read_sendfile", exchange, run_exchange(exchange, [](BytesView) {}), size);
