@@ -320,7 +320,8 @@ TEST(Connections, a_reader_that_is_slow_but_steady_gets_all) {
 }
 
 /// The reply waits a turn for those behind it, and the host's sweep may come in that turn.
-Task<> swept_before_first_write(Seams& s, Strings requests) {
+Task<> swept_before_first_write(Seams& s) {
+  const Strings requests{"echo 1", "slow 2"};
   const ConnectionLimits limits{.max_idle = 1s};
   Script script(s.shard.clock());
   RequestMemory memory;
@@ -343,8 +344,7 @@ Task<> swept_before_first_write(Seams& s, Strings requests) {
   co_await tasks.join();
 }
 TEST(Connections, a_new_connection_is_not_cut_off_before_its_first_reply) {
-  runtime::testing::SimulatedBackend::run(
-      [](Seams& s) { return swept_before_first_write(s, {"echo 1", "slow 2"}); });
+  runtime::testing::SimulatedBackend::run(swept_before_first_write);
 }
 
 }  // namespace connection_test
