@@ -320,16 +320,17 @@ TEST(Connections, a_reader_that_is_slow_but_steady_gets_all) {
 }
 
 /// The reply waits a turn for those behind it, and the host's sweep may come in that turn.
+/// On real sockets, where both requests come in one read.
 Task<> swept_before_first_write(Seams& s) {
   const Strings requests{"echo 1", "slow 2"};
-  const ConnectionLimits limits{.max_idle = 1s};
+  const ConnectionLimits limits{.max_idle = 5s};  // less than the clock has counted so far
   Script script(s.shard.clock());
   RequestMemory memory;
   auto listener = co_await s.network.listen({"127.0.0.1", 0});
   Client client{.stream = *co_await s.network.connect((*listener)->local())};
   auto accepted = co_await (*listener)->accept();
   co_await client.send(requests);
-  co_await s.shard.clock().sleep_for(2s);  // the node has been up for longer than the limit
+  EXPECT_TRUE(co_await (*accepted)->wait_readable());
   runtime::TaskGroup tasks(s.shard.context());
   Connection connection(s.shard, tasks, *std::move(accepted), script.open_session({}), memory,
                         limits);
@@ -344,7 +345,7 @@ Task<> swept_before_first_write(Seams& s) {
   co_await tasks.join();
 }
 TEST(Connections, a_new_connection_is_not_cut_off_before_its_first_reply) {
-  runtime::testing::SimulatedBackend::run(swept_before_first_write);
+  runtime::testing::ServersBackend::run(swept_before_first_write);
 }
 
 }  // namespace connection_test
