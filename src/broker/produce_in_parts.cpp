@@ -42,6 +42,7 @@ runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext&
       return append_in_turn(part, kept);
     });
   };
+  // By reference: a copy of the lambda would cost an allocation.
   Whole whole(here, context, parts.size(), std::cref(note_appended));
   context.let_next_start();  // once this task suspends: its parts are sent by then
   ProduceResponse answer = co_await send_out(whole, parts, send);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The order of one connection's produces where they go to several data shards. A produce lets the
-// next request start as soon as its parts are sent, so that the produces of one read cross together
-// and their answers leave in one write. Invariants: on each shard the parts append in the order of
-// their requests (KeptOnShard::produce_turn); any other request starts only when all produces
-// before it have appended. Owner: the session. Used on the shard of the connection.
+// next request start as soon as its parts are sent, so that the produces of one read cross
+// together. Invariants: on each shard the parts append in the order of their requests
+// (KeptOnShard::produce_turn); any other request starts only when all produces before it have
+// appended. Owner: the session. Used on the shard of the connection.
 #pragma once
 
 #include <cstddef>
