@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <nlohmann/json.hpp>
-
 #include <cairn/base/audit.hpp>
+#include <cairn/base/json.hpp>
 
 namespace cairn::audit {
 namespace {
 
 Sink audit_sink = nullptr;
+
+void put(Json& json, const auto& value) { json.value(value); }
+void put(Json& json, const std::vector<std::string>& values) {
+  json.begin_array();
+  for (const std::string& value : values) json.value(value);
+  json.end_array();
+}
 
 }  // namespace
 
@@ -15,13 +21,12 @@ bool is_kept() { return audit_sink != nullptr; }
 
 void write(std::string_view event, const std::vector<Field>& fields) {
   if (!is_kept()) return;
-  nlohmann::ordered_json object;
-  object["event"] = event;
+  Json json;
+  json.field("event", event);
   for (const Field& field : fields) {
-    std::visit([&](const auto& value) { object[std::string(field.name)] = value; }, field.value);
+    std::visit([&](const auto& value) { put(json.key(field.name), value); }, field.value);
   }
-  const std::string text = object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-  audit_sink(std::string_view(text).substr(1, text.size() - 2));
+  audit_sink(json.text());
 }
 
 }  // namespace cairn::audit

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <vector>
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <cairn/base/ip_address.hpp>
@@ -13,69 +13,22 @@ namespace {
 
 constexpr std::size_t four = 4, sixteen = 16;
 
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (;;) {
-    const auto at = text.find(separator);
-    parts.push_back(text.substr(0, at));
-    if (at == std::string_view::npos) return parts;
-    text.remove_prefix(at + 1);
-  }
-}
-
-std::optional<unsigned> number(std::string_view text, int base, unsigned most) {
+std::optional<unsigned> number(std::string_view text, unsigned most) {
   unsigned value = 0;
   const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, value, base);
+  const auto read = std::from_chars(text.data(), end, value);
   if (text.empty() || read.ec != std::errc() || read.ptr != end || value > most)
     return std::nullopt;
   return value;
 }
 
-std::optional<Bytes> parse_four(std::string_view text) {
-  const auto parts = split(text, '.');
-  if (parts.size() != four) return std::nullopt;
-  Bytes bytes;
-  for (const std::string_view part : parts) {
-    const auto value = number(part, 10, 255);
-    if (!value) return std::nullopt;
-    bytes.push_back(static_cast<std::byte>(*value));
+/// Java reads "010.0.0.1" as decimal numbers; inet_pton rejects leading zeros.
+std::string without_leading_zeros(std::string text) {
+  for (std::size_t at = 0; at + 1 < text.size();) {
+    const bool leads = text[at] == '0' && (at == 0 || text[at - 1] == '.') && text[at + 1] != '.';
+    leads ? void(text.erase(at, 1)) : void(++at);
   }
-  return bytes;
-}
-
-/// Groups of four hexadecimal digits; nothing for an empty text. The last two of an address may be
-/// written as an IPv4 address.
-std::optional<Bytes> parse_groups(std::string_view text, bool ends_address) {
-  Bytes bytes;
-  if (text.empty()) return bytes;
-  const auto parts = split(text, ':');
-  for (const std::string_view& part : parts) {
-    if (const auto last = parse_four(part); last && ends_address && &part == &parts.back()) {
-      append(bytes, *last);
-      break;
-    }
-    const auto value = number(part, 16, 0xffff);
-    if (!value) return std::nullopt;
-    bytes.push_back(static_cast<std::byte>(*value >> 8));
-    bytes.push_back(static_cast<std::byte>(*value & 0xff));
-  }
-  return bytes;
-}
-
-std::optional<Bytes> parse_sixteen(std::string_view text) {
-  text = text.substr(0, text.find('%'));  // a zone means nothing elsewhere
-  const auto gap = text.find("::");
-  if (gap == std::string_view::npos) {
-    auto bytes = parse_groups(text, true);
-    return bytes && bytes->size() == sixteen ? bytes : std::nullopt;
-  }
-  auto head = parse_groups(text.substr(0, gap), false);
-  const auto tail = parse_groups(text.substr(gap + 2), true);
-  if (!head || !tail || head->size() + tail->size() > sixteen - 2) return std::nullopt;
-  head->resize(sixteen - tail->size());
-  append(*head, *tail);
-  return head;
+  return text;
 }
 
 /// The IPv4 address of ::ffff:192.0.2.1.
@@ -90,11 +43,15 @@ Bytes without_mapping(Bytes bytes) {
 }  // namespace
 
 std::optional<Bytes> parse_address(std::string_view text) {
-  if (auto bytes = parse_four(text)) return bytes;
-  if (!text.contains(':')) return std::nullopt;
-  auto bytes = parse_sixteen(text);
-  if (bytes) return without_mapping(*std::move(bytes));
-  return std::nullopt;
+  if (text.contains('\0')) return std::nullopt;
+  const bool is_six = text.contains(':');
+  const std::string plain = is_six ? std::string(text.substr(0, text.find('%')))
+                                   : without_leading_zeros(std::string(text));
+  Bytes bytes(is_six ? sixteen : four);
+  if (::inet_pton(is_six ? AF_INET6 : AF_INET, plain.c_str(), bytes.data()) != 1) {
+    return std::nullopt;
+  }
+  return is_six ? without_mapping(std::move(bytes)) : bytes;
 }
 
 std::string address_text(BytesView bytes) {
@@ -123,7 +80,7 @@ std::optional<AddressRange> AddressRange::parse(std::string_view text) {
   range.first_ = *std::move(first);
   range.bits_ = all;
   if (slash == text.npos) return range;
-  const auto bits = number(text.substr(slash + 1), 10, all);
+  const auto bits = number(text.substr(slash + 1), all);
   if (!bits) return std::nullopt;
   range.bits_ = *bits;
   return range;

@@ -133,4 +133,18 @@ std::size_t find_not_utf8(std::string_view text) {
   return std::string_view::npos;
 }
 
+std::u32string code_points(std::string_view text) {
+  std::u32string characters;
+  while (!text.empty()) {
+    const auto first = static_cast<std::uint8_t>(text.front());
+    const std::size_t size = first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+    const bool is_valid = find_not_utf8(text.substr(0, size)) == text.npos;
+    char32_t c = size == 1 ? first : first & (0x7f >> size);
+    for (std::size_t i = 1; is_valid && i < size; ++i) c = c << 6 | (text[i] & 0x3f);
+    characters += is_valid ? c : U'\xfffd';
+    text.remove_prefix(is_valid ? size : 1);
+  }
+  return characters;
+}
+
 }  // namespace cairn

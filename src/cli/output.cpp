@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cmath>
 #include <cstdio>
 #include <iterator>
 
@@ -12,139 +11,15 @@
 #include <unistd.h>
 
 #include <cairn/base/format.hpp>
-#include <cairn/protocol/json_writer.hpp>
 
 namespace cairn::cli {
 
 namespace {
 
-/// Bytes of the UTF-8 character at the front of `text`, 0 if there is none.
-std::size_t utf8_length(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const auto follows = [&](std::size_t count) {
-    if (text.size() <= count) return false;
-    for (std::size_t i = 1; i <= count; i++) {
-      if ((byte(i) & 0xc0) != 0x80) return false;
-    }
-    return true;
-  };
-  if (byte(0) < 0x80) return 1;
-  if (byte(0) >= 0xc2 && byte(0) < 0xe0 && follows(1)) return 2;
-  if (byte(0) >= 0xe0 && byte(0) < 0xf0 && follows(2)) {
-    const bool overlong = byte(0) == 0xe0 && byte(1) < 0xa0;
-    const bool surrogate = byte(0) == 0xed && byte(1) >= 0xa0;
-    return overlong || surrogate ? 0 : 3;
-  }
-  if (byte(0) >= 0xf0 && byte(0) < 0xf5 && follows(3)) {
-    const bool outside =
-        (byte(0) == 0xf0 && byte(1) < 0x90) || (byte(0) == 0xf4 && byte(1) >= 0x90);
-    return outside ? 0 : 4;
-  }
-  return 0;
-}
-
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const auto length = utf8_length(text);
-    if (length == 0) return false;
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
 /// Of the first failure of standard output: a FILE remembers that it failed, not why.
 int first_output_error = 0;
 
-void append_quoted(std::string& to, std::string_view text) {
-  to += '"';
-  while (!text.empty()) {
-    const char c = text.front();
-    const auto length = utf8_length(text);
-    if (c == '"' || c == '\\') {
-      to += '\\';
-      to += c;
-    } else if (c == '\n') {
-      to += "\\n";
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      to += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-    } else if (length == 0) {
-      to += "\xef\xbf\xbd";
-    } else {
-      to += text.substr(0, length);
-    }
-    text.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  to += '"';
-}
-
 }  // namespace
-
-void Json::separate() {
-  if (comma_) text_ += ',';
-  comma_ = true;
-}
-
-Json& Json::open(char bracket) {
-  separate();
-  text_ += bracket;
-  comma_ = false;
-  return *this;
-}
-Json& Json::close(char bracket) {
-  text_ += bracket;
-  comma_ = true;
-  return *this;
-}
-Json& Json::key(std::string_view name) {
-  separate();
-  append_quoted(text_, name);
-  text_ += ':';
-  comma_ = false;
-  return *this;
-}
-Json& Json::value(std::string_view text) {
-  separate();
-  append_quoted(text_, text);
-  return *this;
-}
-Json& Json::value(std::int64_t number) {
-  separate();
-  append(text_, number);
-  return *this;
-}
-Json& Json::value(double number) {
-  separate();
-  if (std::isfinite(number)) {
-    text_ += fmt::format("{:.6g}", number);
-  } else {
-    text_ += "null";
-  }
-  return *this;
-}
-Json& Json::value(bool truth) {
-  separate();
-  text_ += truth ? "true" : "false";
-  return *this;
-}
-Json& Json::null() {
-  separate();
-  text_ += "null";
-  return *this;
-}
-
-Json& Json::raw(std::string_view json) {
-  separate();
-  text_ += json;
-  return *this;
-}
-
-Json& Json::bytes(std::string_view name, const record::OptionalBytes& content) {
-  if (!content) return key(name).null();
-  if (is_utf8(as_text(*content))) return field(name, as_text(*content));
-  protocol::JsonWriter writer;
-  writer.field(fmt::format("{}_base64", name), Bytes(content->begin(), content->end()));
-  return raw(std::move(writer).text());
-}
 
 Table::Table(std::vector<std::string> columns) : columns_(std::move(columns)) {
   for (auto& column : columns_) {

@@ -10,47 +10,11 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/json.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/record/record.hpp>
 
 namespace cairn::cli {
-
-/// Appends JSON. Commas and colons come by themselves; strings that are not UTF-8 get U+FFFD where
-/// they are not.
-class Json {
- public:
-  Json& begin_object() { return open('{'); }
-  Json& end_object() { return close('}'); }
-  Json& begin_array() { return open('['); }
-  Json& end_array() { return close(']'); }
-  Json& key(std::string_view name);
-  Json& value(std::string_view text);
-  Json& value(const char* text) { return value(std::string_view(text)); }
-  Json& value(std::int64_t number);
-  Json& value(std::int32_t number) { return value(std::int64_t{number}); }
-  Json& value(double number);
-  Json& value(bool truth);
-  Json& null();
-  /// Text that is JSON already.
-  Json& raw(std::string_view json);
-  /// A field of bytes that are text as a rule: what is not UTF-8 comes as base64, and then the
-  /// field's name ends in _base64.
-  Json& bytes(std::string_view name, const record::OptionalBytes& content);
-  template <class T>
-  Json& field(std::string_view name, const T& content) {
-    return key(name).value(content);
-  }
-
-  std::string& text() { return text_; }
-
- private:
-  Json& open(char bracket);
-  Json& close(char bracket);
-  void separate();
-
-  std::string text_;
-  bool comma_ = false;
-};
 
 /// Columns as wide as their content; numbers right-aligned where asked.
 class Table {

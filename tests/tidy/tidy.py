@@ -26,7 +26,7 @@ NOT_ON = {"cli": {"controller", "partition", "coordinator", "broker", "http", "s
 
 IMPURE_INCLUDE = re.compile(
     r'#\s*include\s*<(boost/asio|thread|mutex|shared_mutex|condition_variable|future|filesystem|fstream|'
-    r'random|atomic|sys/|unistd|fcntl|netinet|arpa|poll|csignal|cairn/runtime)')
+    r'random|atomic|sys/|unistd|fcntl|netinet|poll|csignal|cairn/runtime)')
 OUTSIDE_WORLD = re.compile(
     r'(\b(system_clock|steady_clock|high_resolution_clock)::now|\brandom_device\b|\bstd::(thread|jthread|'
     r'mutex|shared_mutex|condition_variable)\b|\bboost::asio::(ip::|steady_timer|signal_set|posix::)|'

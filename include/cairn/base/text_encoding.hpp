@@ -25,6 +25,9 @@ TextStart text_start(std::string_view first_bytes);
 /// Appends one character.
 void append_utf8(std::string& out, std::uint32_t code_point);
 
+/// The characters of UTF-8 text; a byte that belongs to none becomes U+FFFD.
+std::u32string code_points(std::string_view text);
+
 /// Turns UTF-16 that arrives in pieces into UTF-8. What is no character becomes U+FFFD.
 class Utf16Decoder {
  public:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes JSON text for generated write_json(): objects of named fields, with a comma where one
-// belongs. The text is valid JSON whatever the strings hold: bytes that are no UTF-8 become U+FFFD.
+// The types of protocol messages as JSON, for generated write_json(). The text itself is written by
+// base/json.hpp.
 #pragma once
 
 #include <concepts>
@@ -9,14 +9,15 @@
 #include <string_view>
 #include <vector>
 
+#include <cairn/base/json.hpp>
 #include <cairn/protocol/message.hpp>
 
 namespace cairn::protocol {
 
 class JsonWriter {
  public:
-  void begin_object();
-  void end_object();
+  void begin_object() { json_.begin_object(); }
+  void end_object() { json_.end_object(); }
 
   template <class T>
   void field(std::string_view name, const T& value) {
@@ -31,24 +32,22 @@ class JsonWriter {
   }
   void unknown_tags(const UnknownTags& tags);
 
-  std::string text() && { return std::move(text_); }
+  std::string text() && { return std::move(json_.text()); }
 
  private:
-  void key(std::string_view name);
-  void put_integer(std::int64_t value);
-  void put_base64(BytesView bytes);
+  void key(std::string_view name) { json_.key(name); }
 
   template <std::integral T>
   void put(T value) {
-    put_integer(static_cast<std::int64_t>(value));
+    json_.value(static_cast<std::int64_t>(value));
   }
-  void put(bool value) { text_ += value ? "true" : "false"; }
+  void put(bool value) { json_.value(value); }
   void put(double value);
-  void put(ErrorCode value) { put_integer(static_cast<std::int16_t>(value)); }
+  void put(ErrorCode value) { put(static_cast<std::int16_t>(value)); }
   void put(const Uuid& value) { put(value.text()); }
-  void put(const std::string& value);
-  void put(const Bytes& value) { put_base64(value); }
-  void put(const Records& value) { put_base64(value.view()); }
+  void put(const std::string& value) { json_.value(value); }
+  void put(const Bytes& value) { json_.base64(value); }
+  void put(const Records& value) { json_.base64(value.view()); }
 
   template <class T>
   void put(const std::optional<T>& value) {
@@ -72,19 +71,15 @@ class JsonWriter {
     put_array(values, [&](const T& value) { put_struct(value, version); });
   }
 
-  void put_null() { text_ += "null"; }
+  void put_null() { json_.null(); }
   template <class T, class Put>
   void put_array(const std::vector<T>& values, Put put_one) {
-    text_ += '[';
-    for (const T& value : values) {
-      if (&value != values.data()) text_ += ',';
-      put_one(value);
-    }
-    text_ += ']';
+    json_.begin_array();
+    for (const T& value : values) put_one(value);
+    json_.end_array();
   }
 
-  std::string text_;
-  bool comma_ = false;
+  Json json_;
 };
 
 }  // namespace cairn::protocol
