@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <cairn/config/describe.hpp>
+#include <cairn/config/unsupported.hpp>
 
 #include "text.hpp"
 #include "values.hpp"
@@ -136,23 +137,21 @@ class CrossCheck {
     }
   }
 
-  /// Keys of listeners that are not there would have no effect.
+  /// Keys of absent listeners are ignored with a warning, as in Kafka. A misspelling of a listener
+  /// that the node has is an error: that listener would lack what the key asks for.
   void listener_keys() {
-    constexpr std::string_view prefix = "listener.name.";
-    std::set<std::string> names;
-    for (const auto& listener : server_.listeners) names.insert(text::lower(listener.name));
-    // A broker alone has none, and may say how it connects to them.
-    for (const auto& name : server_.controller_listener_names) names.insert(text::lower(name));
-    for (const auto& [key, setting] : server_.settings.all()) {
-      if (!key.starts_with(prefix)) continue;
-      const auto option = find(Scope::broker, key)->name;
-      auto name = key.substr(prefix.size(), key.size() - prefix.size() - option.size() - 1);
-      const bool may_name_mechanism =
-          option.starts_with("sasl.") || option == "connections.max.reauth.ms";
-      if (may_name_mechanism && !names.contains(name)) name = name.substr(0, name.rfind('.'));
-      if (names.contains(name)) continue;
-      problems_.push_back(fmt::format("{}: {}: there is no listener {}; name one of {}",
-                                      setting.where, key, name, fmt::join(names, ", ")));
+    for (const auto& [key, name] : keys_of_absent_listeners(server_)) {
+      std::string meant = text::lower(name);
+      std::ranges::replace(meant, '.', '_');
+      for (const std::string& listener : listener_names(server_)) {
+        if (meant != listener && !meant.starts_with(listener + "_plain") &&
+            !meant.starts_with(listener + "_scram")) {
+          continue;
+        }
+        problems_.push_back(fmt::format(
+            "{}: {}: there is no listener {}; write {} (in a variable, __ stands for _)",
+            server_.settings.find(key)->where, key, name, listener));
+      }
     }
   }
 
@@ -193,6 +192,10 @@ class CrossCheck {
       problem(key, fmt::format("there is one authorizer; write {}, or remove the key: then "
                                "everybody may do everything",
                                standard));
+    }
+    for (const auto& [other, setting] : server_.settings.all()) {
+      const std::string why = why_unsupported(other, setting.value);
+      if (!why.empty()) problem(other, why);
     }
     for (const std::string& user : server_.authorizer.super_users) {
       if (user.contains(':')) continue;
@@ -310,6 +313,31 @@ class CrossCheck {
 };
 
 }  // namespace
+
+std::set<std::string> listener_names(const ServerConfig& server) {
+  std::set<std::string> names;
+  for (const auto& listener : server.listeners) names.insert(text::lower(listener.name));
+  // A broker alone has none, and may say how it connects to them.
+  for (const auto& name : server.controller_listener_names) names.insert(text::lower(name));
+  return names;
+}
+
+Overrides keys_of_absent_listeners(const ServerConfig& server) {
+  constexpr std::string_view prefix = "listener.name.";
+  const std::set<std::string> names = listener_names(server);
+  Overrides absent;
+  for (const auto& [key, setting] : server.settings.all()) {
+    if (!key.starts_with(prefix)) continue;
+    const auto option = find(Scope::broker, key)->name;
+    auto name = key.substr(prefix.size(), key.size() - prefix.size() - option.size() - 1);
+    const bool may_name_mechanism =
+        option.starts_with("sasl.") || option == "connections.max.reauth.ms";
+    const bool is_present = names.contains(name) ||
+                            (may_name_mechanism && names.contains(name.substr(0, name.rfind('.'))));
+    if (!is_present) absent.emplace(key, std::move(name));
+  }
+  return absent;
+}
 
 std::vector<BrokenRule> broken_rules(const ServerConfig& server) {
   constexpr std::int64_t least_buffer = 1 << 20;

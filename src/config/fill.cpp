@@ -200,7 +200,9 @@ std::optional<std::pair<std::string, std::int32_t>> limit_of_address(const std::
   if (colon == entry.npos || colon == 0) return std::nullopt;
   const auto count = text::parse_integer(std::string_view(entry).substr(colon + 1));
   if (!count || *count < 0 || *count > INT32_MAX) return std::nullopt;
-  return std::pair(entry.substr(0, colon), static_cast<std::int32_t>(*count));
+  std::string host = entry.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  return std::pair(std::move(host), static_cast<std::int32_t>(*count));
 }
 
 void fill(ServerConfig& server) {

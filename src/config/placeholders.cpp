@@ -66,7 +66,10 @@ std::vector<std::string_view> parts_of(std::string_view path) {
 
 class Providers {
  public:
-  explicit Providers(const StaticConfig& settings) : settings_(settings.providers()) {}
+  explicit Providers(Overrides properties) : settings_(std::move(properties)) {}
+  explicit Providers(const StaticConfig& settings) {
+    for (const auto& [key, setting] : settings.providers()) settings_[key] = setting.value;
+  }
 
   std::expected<Provider, std::string> find(std::string_view name) const {
     const auto names = split_list(value(std::string(providers_key)));
@@ -126,10 +129,10 @@ class Providers {
 
   std::string value(const std::string& key) const {
     const auto found = settings_.find(key);
-    return found == settings_.end() ? "" : std::string(text::trim(found->second.value));
+    return found == settings_.end() ? "" : std::string(text::trim(found->second));
   }
 
-  const StaticConfig::Settings& settings_;
+  Overrides settings_;
 };
 
 /// What references stand for.
@@ -218,6 +221,17 @@ std::string_view find_variable(std::string_view value) {
   return {};
 }
 
+void add_files(const Providers& providers, std::string_view value,
+               std::vector<std::string>& files) {
+  while (const auto reference = find_reference(value)) {
+    value.remove_prefix(static_cast<std::size_t>(reference->whole.data() - value.data()) +
+                        reference->whole.size());
+    const auto provider = providers.find(reference->provider);
+    if (!provider || *provider == Provider::environment) continue;
+    if (auto file = providers.file_of(*reference, *provider)) files.push_back(*std::move(file));
+  }
+}
+
 }  // namespace
 
 bool is_provider_key(std::string_view key) {
@@ -228,17 +242,29 @@ bool is_provider_key(std::string_view key) {
 std::vector<std::string> files_referred_to(const StaticConfig& settings) {
   std::vector<std::string> files;
   const Providers providers(settings);
-  for (const auto& [key, setting] : settings.all()) {
-    std::string_view value = setting.value;
-    while (const auto reference = find_reference(value)) {
-      value.remove_prefix(static_cast<std::size_t>(reference->whole.data() - value.data()) +
-                          reference->whole.size());
-      const auto provider = providers.find(reference->provider);
-      if (!provider || *provider == Provider::environment) continue;
-      if (auto file = providers.file_of(*reference, *provider)) files.push_back(*std::move(file));
+  for (const auto& [key, setting] : settings.all()) add_files(providers, setting.value, files);
+  return files;
+}
+
+std::vector<std::string> files_referred_to(const Overrides& properties) {
+  std::vector<std::string> files;
+  const Providers providers(properties);
+  for (const auto& [key, value] : properties) add_files(providers, value, files);
+  return files;
+}
+
+void replace_placeholders(Overrides& properties, const Surroundings& surroundings,
+                          Problems& problems) {
+  const Providers providers(properties);
+  const Replacement replacement(providers, surroundings);
+  for (auto& [key, value] : properties) {
+    if (auto filled = replacement.apply(value)) {
+      value = *std::move(filled);
+    } else if (key.starts_with("ssl.") || key.starts_with("sasl.") ||
+               key.starts_with("security.")) {
+      problems.push_back(fmt::format("{}: {}", key, filled.error()));
     }
   }
-  return files;
 }
 
 void replace_placeholders(StaticConfig& settings, const Surroundings& surroundings,

@@ -2,7 +2,8 @@
 // --print-config: every key of a node, its value, and where that came from.
 #include <fmt/format.h>
 
-#include "text.hpp"
+#include <cairn/base/json.hpp>
+
 #include "values.hpp"
 
 namespace cairn::config {
@@ -59,11 +60,11 @@ std::string print_json(const std::vector<Line>& lines) {
   std::string out = "[";
   for (const auto& line : lines) {
     out += out.size() > 1 ? ",\n " : "\n ";
-    out += fmt::format(R"({{"key":{},"value":{},"origin":{},"where":{},"effect":{}}})",
-                       text::json_string(line.key),
-                       line.value ? text::json_string(*line.value) : "null",
-                       text::json_string(to_string(line.origin)), text::json_string(line.where),
-                       line.honoured ? "true" : "false");
+    Json json;
+    json.begin_object().field("key", line.key).key("value");
+    line.value ? json.value(*line.value) : json.null();
+    json.field("origin", to_string(line.origin)).field("where", line.where);
+    out += json.field("effect", line.honoured).end_object().text();
   }
   return out + "\n]\n";
 }

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/ip_address.hpp>
 #include <cairn/config/server_config.hpp>
+#include <cairn/config/unsupported.hpp>
 
 #include "text.hpp"
 #include "values.hpp"
@@ -12,7 +14,10 @@
 namespace cairn::config {
 
 bool is_loopback(std::string_view host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
+  const auto address = parse_address(host);
+  if (!address) return host == "localhost";
+  return address->size() == 4 ? address->front() == std::byte{127}
+                              : address == parse_address("::1");
 }
 
 namespace {
@@ -37,10 +42,47 @@ void keys_without_effect(const ServerConfig& server, std::vector<std::string>& l
     const auto* option = find(Scope::broker, key);
     // A store is read in the format that it has, which is what these two ask for.
     if (option->name == "ssl.keystore.type" || option->name == "ssl.truststore.type") continue;
+    if (is_restricted(*option)) continue;  // its value names what Cairn does anyway
     if (option->effect == Effect::none && setting.origin != Origin::derived) keys.push_back(key);
   }
   if (!keys.empty()) {
     lines.push_back("these keys are accepted and have no effect: " + join(keys));
+  }
+}
+
+void absent_listeners(const ServerConfig& server, std::vector<std::string>& lines) {
+  std::vector<std::string> keys;
+  for (const auto& [key, name] : keys_of_absent_listeners(server)) keys.push_back(key);
+  if (keys.empty()) return;
+  lines.push_back(fmt::format("these keys are ignored, because this node's listeners are {}: {}",
+                              fmt::join(listener_names(server), ", "), join(keys)));
+}
+
+/// Entries that are well-formed and match no principal.
+void idle_super_users(const ServerConfig& server, std::vector<std::string>& lines) {
+  for (const std::string& user : server.authorizer.super_users) {
+    if (!user.starts_with("User:")) {
+      lines.push_back(fmt::format("super.users: {} matches no client; write User:{}", user,
+                                  user.substr(user.find(':') + 1)));
+    } else if (user.contains(",User:") || user.contains(", User:")) {
+      lines.push_back(fmt::format(
+          "super.users: {} is one principal; separate principals with semicolons", user));
+    }
+  }
+}
+
+/// Kafka ignores the unprefixed key on SASL_SSL listeners, which surprises operators.
+void idle_client_auth(const ServerConfig& server, std::vector<std::string>& lines) {
+  const Setting* setting = server.settings.find("ssl.client.auth");
+  if (setting == nullptr || setting->origin == Origin::derived) return;
+  if (text::trim(setting->value) == "none") return;
+  for (const auto& listener : server.listeners) {
+    const auto own = fmt::format("listener.name.{}.ssl.client.auth", text::lower(listener.name));
+    if (listener.protocol != SecurityProtocol::sasl_ssl || server.settings.contains(own)) continue;
+    lines.push_back(fmt::format(
+        "{}: ssl.client.auth does not apply to the SASL_SSL listener {}; set {} to require "
+        "certificates there",
+        setting->where, listener.name, own));
   }
 }
 
@@ -61,6 +103,9 @@ std::vector<std::string> ServerConfig::notices() const {
   for (const auto& [key, line] : settings.passed_over()) lines.push_back("passed over: " + line);
   open_listeners(*this, lines);
   keys_without_effect(*this, lines);
+  absent_listeners(*this, lines);
+  idle_super_users(*this, lines);
+  idle_client_auth(*this, lines);
   return lines;
 }
 

@@ -79,19 +79,4 @@ std::string java_double(double value) {
   return fmt::format("{}E{}", mantissa, parse_integer(text.substr(e + 1)).value_or(0));
 }
 
-std::string json_string(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
-    } else {
-      out += c;
-    }
-  }
-  return out += '"';
-}
-
 }  // namespace cairn::config::text

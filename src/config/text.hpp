@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Small text functions of this module: trimming, splitting, numbers as Java reads and prints them,
-// JSON strings. They never throw and take any bytes.
+// Small text functions of this module: trimming, splitting, numbers as Java reads and prints them.
+// They never throw and take any bytes.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,5 @@ std::optional<bool> parse_boolean(std::string_view text);
 
 /// As Java prints a double: 0.5, 2.0, 1.7976931348623157E308.
 std::string java_double(double value);
-
-/// A JSON string with its quotes.
-std::string json_string(std::string_view text);
 
 }  // namespace cairn::config::text

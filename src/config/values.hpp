@@ -66,6 +66,10 @@ struct BrokenRule {
   std::string_view key, rule;
 };
 std::vector<BrokenRule> broken_rules(const ServerConfig& server);
+/// In lower case: the node's own listeners, and those at which it reaches controllers.
+std::set<std::string> listener_names(const ServerConfig& server);
+/// Each listener.name.NAME.* key whose listener is none of those, with its NAME.
+Overrides keys_of_absent_listeners(const ServerConfig& server);
 /// The rules between keys.
 void cross_check(const ServerConfig& server, const Unread& unread, Problems& problems);
 

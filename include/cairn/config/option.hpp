@@ -35,7 +35,9 @@ enum class Scope : std::uint8_t { broker, topic, group, client_metrics, quota };
 /// How a broker key may change at run time.
 enum class UpdateMode : std::uint8_t { read_only, per_broker, cluster_wide };
 
-/// `none`: accepted for the sake of existing files, without effect; start-up says so.
+/// `none`: accepted for the sake of existing files, without effect; start-up says so. A key may be
+/// `none` only if ignoring it loses no data and weakens no protection, or if unsupported.hpp
+/// restricts it. tests/unit/config/ignored_keys_test.cpp has the reason for each.
 enum class Effect : std::uint8_t { honoured, none };
 
 /// What a value of the right type must obey beside it.

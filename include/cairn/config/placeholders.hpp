@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include <cairn/config/option.hpp>
 #include <cairn/config/settings.hpp>
 
 namespace cairn::config {
@@ -30,6 +31,12 @@ std::vector<std::string> files_referred_to(const StaticConfig& settings);
 /// Replaces the placeholders of providers. A value with one that stands for nothing is a problem,
 /// and leaves the settings.
 void replace_placeholders(StaticConfig& settings, const Surroundings& surroundings,
+                          Problems& problems);
+
+/// The same two for client properties, which hold their config.providers themselves. A placeholder
+/// that stands for nothing is a problem in security settings, and stays as text in others.
+std::vector<std::string> files_referred_to(const Overrides& properties);
+void replace_placeholders(Overrides& properties, const Surroundings& surroundings,
                           Problems& problems);
 
 /// The first part of a value that looks like a template's placeholder: ${X}, $(X), $X, {{X}}, @X@,

@@ -77,6 +77,10 @@ class StaticConfig {
   /// Puts what its placeholders stand for into a value. REQUIRES: the key was set.
   void fill_in(std::string_view key, std::string value);
   void remove(std::string_view key);
+  /// Adds a line to passed_over().
+  void pass_over(std::string name, std::string line) {
+    passed_over_[std::move(name)] = std::move(line);
+  }
 
   /// What was set for this key, without its default; null if nothing was.
   const Setting* find(std::string_view key) const;

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+// Every key without effect is either restricted to values that Cairn implements, or has a reason
+// here why ignoring it loses no data and weakens no protection.
+#include <set>
+#include <sstream>
+
+#include <cairn/config/unsupported.hpp>
+
+#include "testing.hpp"
+
+namespace cairn::config {
+namespace {
+
+constexpr const char* harmless_keys = R"(
+# Tiered storage: a tiered topic is never led or followed, and its directory is refused.
+follower.fetch.last.tiered.offset.enable local.retention.bytes local.retention.ms
+log.local.retention.bytes log.local.retention.ms log.remote.copy.lag.bytes log.remote.copy.lag.ms
+remote.copy.lag.bytes remote.copy.lag.ms remote.fetch.max.wait.ms
+remote.list.offsets.request.timeout.ms remote.log.copy.disable remote.log.delete.on.disable
+remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms
+remote.log.manager.copier.thread.pool.size remote.log.manager.copy.max.bytes.per.second
+remote.log.manager.copy.quota.window.num remote.log.manager.copy.quota.window.size.seconds
+remote.log.manager.expiration.thread.pool.size remote.log.manager.fetch.max.bytes.per.second
+remote.log.manager.fetch.quota.window.num remote.log.manager.fetch.quota.window.size.seconds
+remote.log.manager.follower.thread.pool.size remote.log.manager.task.interval.ms
+remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
+remote.log.manager.task.retry.jitter remote.log.manager.thread.pool.size
+remote.log.metadata.custom.metadata.max.bytes remote.log.metadata.manager.class.name
+remote.log.metadata.manager.class.path remote.log.metadata.manager.impl.prefix
+remote.log.metadata.manager.listener.name remote.log.reader.max.pending.tasks
+remote.log.reader.threads remote.log.storage.manager.class.name
+remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix
+remote.log.storage.system.enable remote.storage.enable
+
+# APIs that are not advertised (newer group protocols, two-phase commit, client telemetry):
+# clients are refused.
+consumer.assignment.interval.ms consumer.assignor.offload.enable consumer.heartbeat.interval.ms
+consumer.session.timeout.ms errors.deadletterqueue.auto.create.topics.enable
+errors.deadletterqueue.copy.record.enable errors.deadletterqueue.group.enable
+errors.deadletterqueue.topic.name errors.deadletterqueue.topic.name.prefix
+group.consumer.assignment.interval.ms group.consumer.assignor.offload.enable
+group.consumer.assignors group.consumer.heartbeat.interval.ms
+group.consumer.max.assignment.interval.ms group.consumer.max.heartbeat.interval.ms
+group.consumer.max.session.timeout.ms group.consumer.max.size group.consumer.migration.policy
+group.consumer.min.assignment.interval.ms group.consumer.min.heartbeat.interval.ms
+group.consumer.min.session.timeout.ms group.consumer.regex.refresh.interval.ms
+group.consumer.session.timeout.ms group.coordinator.rebalance.protocols
+group.share.assignment.interval.ms group.share.assignor.offload.enable group.share.assignors
+group.share.delivery.count.limit group.share.dlq.manager.class.name
+group.share.heartbeat.interval.ms group.share.initialize.retry.interval.ms
+group.share.max.assignment.interval.ms group.share.max.delivery.count.limit
+group.share.max.heartbeat.interval.ms group.share.max.partition.max.record.locks
+group.share.max.record.lock.duration.ms group.share.max.session.timeout.ms
+group.share.max.share.sessions group.share.max.size group.share.min.assignment.interval.ms
+group.share.min.delivery.count.limit group.share.min.heartbeat.interval.ms
+group.share.min.partition.max.record.locks group.share.min.record.lock.duration.ms
+group.share.min.session.timeout.ms group.share.partition.max.record.locks
+group.share.persister.class.name group.share.record.lock.duration.ms group.share.session.timeout.ms
+group.streams.acceptable.recovery.lag group.streams.assignment.interval.ms
+group.streams.assignor.offload.enable group.streams.assignors group.streams.heartbeat.interval.ms
+group.streams.initial.rebalance.delay.ms group.streams.max.assignment.interval.ms
+group.streams.max.heartbeat.interval.ms group.streams.max.session.timeout.ms group.streams.max.size
+group.streams.max.standby.replicas group.streams.max.warmup.replicas
+group.streams.min.assignment.interval.ms group.streams.min.heartbeat.interval.ms
+group.streams.min.session.timeout.ms group.streams.min.task.offset.interval.ms
+group.streams.num.standby.replicas group.streams.num.warmup.replicas
+group.streams.rack.aware.assignment.tags group.streams.session.timeout.ms
+group.streams.task.offset.interval.ms group.streams.topology.description.plugin.class interval.ms
+match metrics share.assignment.interval.ms share.assignor.offload.enable share.auto.offset.reset
+share.coordinator.append.linger.ms share.coordinator.cached.buffer.max.bytes
+share.coordinator.cold.partition.snapshot.interval.ms share.coordinator.load.buffer.size
+share.coordinator.snapshot.update.records.per.snapshot
+share.coordinator.state.topic.compression.codec share.coordinator.state.topic.min.isr
+share.coordinator.state.topic.num.partitions share.coordinator.state.topic.prune.interval.ms
+share.coordinator.state.topic.replication.factor share.coordinator.state.topic.segment.bytes
+share.coordinator.threads share.coordinator.write.timeout.ms share.delivery.count.limit
+share.fetch.purgatory.purge.interval.requests share.heartbeat.interval.ms share.isolation.level
+share.partition.max.record.locks share.record.lock.duration.ms share.renew.acknowledge.enable
+share.session.timeout.ms streams.acceptable.recovery.lag streams.assignment.interval.ms
+streams.assignor.name streams.assignor.offload.enable streams.heartbeat.interval.ms
+streams.initial.rebalance.delay.ms streams.num.standby.replicas streams.num.warmup.replicas
+streams.rack.aware.assignment.tags streams.session.timeout.ms streams.task.offset.interval.ms
+telemetry.max.bytes transaction.two.phase.commit.enable unstable.api.versions.enable
+unstable.feature.versions.enable
+
+# How a node obtains its own ticket or token. Without one it is refused by its peers.
+sasl.kerberos.kinit.cmd sasl.kerberos.min.time.before.relogin sasl.kerberos.ticket.renew.jitter
+sasl.kerberos.ticket.renew.window.factor sasl.login.refresh.buffer.seconds
+sasl.login.refresh.min.period.seconds sasl.login.refresh.window.jitter
+sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms sasl.oauthbearer.assertion.algorithm
+sasl.oauthbearer.assertion.claim.aud sasl.oauthbearer.assertion.claim.exp.seconds
+sasl.oauthbearer.assertion.claim.iss sasl.oauthbearer.assertion.claim.jti.include
+sasl.oauthbearer.assertion.claim.nbf.seconds sasl.oauthbearer.assertion.claim.sub
+sasl.oauthbearer.assertion.file sasl.oauthbearer.assertion.private.key.file
+sasl.oauthbearer.assertion.private.key.passphrase sasl.oauthbearer.assertion.template.file
+
+# Read by plug-ins only, which are refused.
+sasl.oauthbearer.scope.claim.name
+
+# Store types are detected, ssl.enabled.protocols limits versions, and OpenSSL supplies random
+# numbers. The checks of a new certificate's names guard against mistakes, not against clients.
+ssl.allow.dn.changes ssl.allow.san.changes ssl.keystore.type ssl.protocol
+ssl.secure.random.implementation ssl.truststore.type
+
+# Read before the option table is.
+config.providers
+
+# Threads, buffers, timers and metrics of Kafka's implementation.
+add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
+alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds
+background.threads controlled.shutdown.enable controller.performance.always.log.threshold.ms
+controller.performance.sample.period.ms controller.quorum.append.linger.ms
+controller.quorum.election.backoff.max.ms controller.socket.timeout.ms
+delete.records.purgatory.purge.interval.requests early.start.listeners
+fetch.purgatory.purge.interval.requests group.coordinator.append.linger.ms
+group.coordinator.background.threads group.coordinator.cached.buffer.max.bytes
+group.coordinator.threads internal.metadata.delete.delay.millis internal.metadata.log.segment.bytes
+internal.metadata.max.batch.size.in.bytes kafka.metrics.polling.interval.secs
+kafka.metrics.reporters log.dir.failure.timeout.ms metric.reporters metrics.num.samples
+metrics.recording.level metrics.sample.window.ms num.io.threads num.network.threads
+num.replica.alter.log.dirs.threads producer.purgatory.purge.interval.requests queued.max.requests
+replica.socket.receive.buffer.bytes replication.quota.window.num
+replication.quota.window.size.seconds server.max.startup.time.ms
+socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms
+transaction.abort.timed.out.transaction.cleanup.interval.ms
+)";
+
+TEST(IgnoredKeys, are_all_classified) {
+  std::set<std::string> classified;
+  std::istringstream lines(harmless_keys);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line.starts_with('#') ? "" : line);
+    for (std::string key; words >> key;) classified.insert(key);
+  }
+  std::set<std::string> ignored;
+  for (const Scope scope :
+       {Scope::broker, Scope::topic, Scope::group, Scope::client_metrics, Scope::quota}) {
+    for (const Option& option : options(scope)) {
+      if (option.effect == Effect::none && !is_restricted(option)) ignored.emplace(option.name);
+    }
+  }
+  for (const auto& key : ignored) EXPECT_TRUE(classified.contains(key)) << key << " needs a reason";
+  for (const auto& key : classified) EXPECT_TRUE(ignored.contains(key)) << key << " has an effect";
+}
+
+TEST(IgnoredKeys, that_name_a_plug_in_stop_the_start) {
+  for (const Option& option : options(Scope::broker)) {
+    if (!is_restricted(option)) continue;
+    const Problems problems = testing::problems_of({{std::string(option.name), "example.Custom"}});
+    ASSERT_EQ(problems.size(), 1u) << option.name;
+    EXPECT_TRUE(problems.front().contains(option.name)) << problems.front();
+  }
+  testing::server(
+      {{"principal.builder.class",
+        "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"}});
+}
+
+}  // namespace
+}  // namespace cairn::config
