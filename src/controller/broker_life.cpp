@@ -2,7 +2,7 @@
 // The node's own broker: it registers, unfences and leaves (KIP-631).
 #include <cairn/base/log.hpp>
 #include <cairn/controller/controller.hpp>
-#include <cairn/metadata/features.hpp>
+#include <cairn/metadata/flushing.hpp>
 
 #include "core.hpp"
 #include "self_description.hpp"
@@ -43,6 +43,12 @@ Task<> wait_for_next_heartbeat(Core& core, Duration pause) {
   co_await core.broker.changed.wait_until(core.shard.clock(), due);
 }
 
+std::string why_not_registered(ErrorCode code) {
+  if (code != ErrorCode::duplicate_broker_registration) return to_string(code);
+  return "waiting for the session of its previous process to expire (broker.session.timeout.ms); "
+         "this is normal after an unclean stop";
+}
+
 }  // namespace
 
 protocol::BrokerRegistrationRequest Controller::Core::registration_of(
@@ -52,6 +58,7 @@ protocol::BrokerRegistrationRequest Controller::Core::registration_of(
   request.cluster_id = identity.cluster_id;
   request.incarnation_id = identity.incarnation;
   describe_self(request, self.endpoints);
+  add_features(request, metadata::flush_declaration(config));
   request.rack = config.rack;
   request.log_dirs = self.log_dirs;
   request.previous_broker_epoch = self.previous_epoch.value();
@@ -76,7 +83,7 @@ Task<Result<BrokerEpoch>> Controller::Core::register_own(LocalBroker self) {
       break;
     }
     if (std::exchange(said, code) != code && code != ErrorCode::not_controller) {
-      logging::info("registering broker.id={}: {}", config.node_id, to_string(code));
+      logging::info("registering broker.id={}: {}", config.node_id, why_not_registered(code));
     }
     if (is_final(code)) {
       co_return fail(code, "the controller refused the broker's registration");
@@ -143,8 +150,10 @@ Task<> Controller::Core::send_heartbeats() {
       broker.fenced = response->is_fenced;
       broker.may_stop = wanted_shut_down && response->should_shut_down;
     } else if (code != broker.last_error && code != ErrorCode::not_controller) {
-      logging::warn("heartbeat of broker.id={} epoch={}: {}", config.node_id, broker.epoch,
-                    to_string(code));
+      // The controller may be stopping at the same time as this broker.
+      logging::log(broker.want_shut_down ? logging::Level::debug : logging::Level::warn,
+                   "heartbeat of broker.id={} epoch={}: {}", config.node_id, broker.epoch,
+                   to_string(code));
     }
     broker.last_error = code;
     if (code == ErrorCode::none) ++broker.answers;
@@ -217,7 +226,7 @@ Task<Result<>> Controller::leave_local() {
       silent_until = core.now() + leave_limit_unanswered;
     }
     if (core.failed.is_set() || core.now() >= silent_until) {
-      co_return fail(ErrorCode::request_timed_out, "no controller answers");
+      co_return fail(ErrorCode::not_controller, "no controller answers");
     }
     if (core.now() >= limit) {
       co_return fail(ErrorCode::request_timed_out, "its leaderships were not all moved");

@@ -3,12 +3,23 @@
 // name it alike.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/image.hpp>
 
 namespace cairn::controller {
+
+template <class Request>
+void add_features(Request& request, std::span<const metadata::SupportedFeature> features) {
+  for (const metadata::SupportedFeature& supported : features) {
+    auto& feature = request.features.emplace_back();
+    feature.name = supported.name;
+    feature.min_supported_version = supported.range.min;
+    feature.max_supported_version = supported.range.max;
+  }
+}
 
 /// Fills listeners and supported features of a BrokerRegistration or ControllerRegistration.
 template <class Request>
@@ -20,12 +31,7 @@ void describe_self(Request& request, const std::vector<metadata::Endpoint>& endp
     listener.port = endpoint.port;
     listener.security_protocol = endpoint.security_protocol;
   }
-  for (const metadata::SupportedFeature& supported : metadata::supported_features()) {
-    auto& feature = request.features.emplace_back();
-    feature.name = supported.name;
-    feature.min_supported_version = supported.range.min;
-    feature.max_supported_version = supported.range.max;
-  }
+  add_features(request, metadata::supported_features());
 }
 
 }  // namespace cairn::controller

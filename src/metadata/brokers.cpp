@@ -143,7 +143,7 @@ Decision<protocol::BrokerRegistrationResponse> register_broker(
     ASSERT(applied, "a registration applies to the image it was made on");
     add(decision.records,
         leave_partitions(after, context.server, id, clean ? Stop::clean : Stop::unclean,
-                         who_lives(after, heartbeats, context.now)));
+                         who_lives(after, heartbeats, context.now), before));
   }
   return decision;
 }

@@ -8,6 +8,9 @@
 
 #include <cairn/metadata/configs.hpp>
 #include <cairn/metadata/features.hpp>
+#include <cairn/metadata/flushing.hpp>
+#include <cairn/metadata/scram_users.hpp>
+#include <cairn/metadata/tiering.hpp>
 
 #include "assignments.hpp"
 #include "new_records.hpp"
@@ -242,12 +245,18 @@ Decision<Response> alter(const Image& image, const Request& request,
       wrong = validate(server, resource, after, changed);
       if (wrong.ok()) wrong = check_cordoning(image, resource, changed);
     }
+    if (wrong.ok() && resource.type == ResourceType::topic && abandons_remote_log(*before, after)) {
+      wrong = error(ErrorCode::invalid_config,
+                    "Disabling remote storage makes the remote records unreachable. Set "
+                    "remote.log.delete.on.disable=true in the same request to give them up.");
+    }
     const bool elr_concerned = supports_elr(image) && changes_min_isr(*before, after);
     if (wrong.ok() && elr_concerned) wrong = check_min_isr(resource, after);
     result.error_code = wrong.code;
     result.error_message = to_message(wrong);
     if (wrong.ok() && !request.validate_only) {
       add_records(resource, *before, after, decision.records);
+      std::ranges::move(withdraw_declarations(image, resource, after), std::back_inserter(kept));
       if (elr_concerned) {
         clearing.push_back(clear_elr(resource));
         keep_eligible_without_leader(image, resource, kept);
@@ -320,9 +329,13 @@ Decision<protocol::AlterConfigsResponse> alter_configs(const Image& image,
                                                        const protocol::AlterConfigsRequest& request,
                                                        const config::ServerConfig& server) {
   using Wanted = protocol::AlterConfigsRequest::AlterConfigsResource;
-  const auto replaced = [](const Wanted& wanted, const Overrides&, Overrides& after) {
+  const auto replaced = [](const Wanted& wanted, const Overrides& before, Overrides& after) {
     ApiError wrong = check_entries(wanted.configs, [](const auto&) { return false; });
     if (!wrong.ok()) return wrong;
+    // Without this key, initial users that were removed would be created again.
+    if (const auto created = before.find(created_users_key); created != before.end()) {
+      after.insert(*created);
+    }
     for (const auto& entry : wanted.configs) after[entry.name] = *entry.value;
     return ApiError{};
   };

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <cairn/metadata/features.hpp>
+#include <cairn/metadata/flushing.hpp>
 #include <cairn/metadata/partitions.hpp>
 
 #include "assignments.hpp"
@@ -13,9 +14,6 @@
 
 namespace cairn::metadata {
 namespace {
-
-constexpr std::string_view flush_key = "flush.messages",
-                           broker_flush_key = "log.flush.interval.messages";
 
 /// What is set of a key for a resource, as Kafka reads it: "True" is true, " +2" is 2.
 std::optional<std::string> value_set(const Image& image, ResourceType type, std::string_view name,
@@ -35,25 +33,12 @@ std::string topic_value(const Image& image, const Topic& topic, const config::Se
   return config::value_of(server, key).value_or("");
 }
 
-/// Whether the broker's replicas of the topic count only what they have flushed: they have after
-/// any stop what they counted before. Of the static values the controller knows its own alone.
-bool flushes_before_ack(const Image& image, const Topic& topic, const config::ServerConfig& server,
-                        BrokerId id) {
-  if (const auto own = value_set(image, ResourceType::topic, topic.name, flush_key)) {
-    return own == "1";
-  }
-  for (const std::string& broker : {fmt::format("{}", id), std::string()}) {
-    const auto set = value_set(image, ResourceType::broker, broker, broker_flush_key);
-    if (set) return set == "1";
-  }
-  return config::value_of(server, broker_flush_key) == "1";
-}
-
 /// Who leaves the partitions, if anybody does.
 struct Leaving {
   BrokerId id = no_broker;
   Stop stop = Stop::clean;
   std::function<bool(BrokerId)> lives = {};  // who else does; none: all that are active
+  const Broker* process = nullptr;           // the registration of the process that leaves
 };
 
 /// The ISR without the one that leaves; or, where nobody in it can lead on and all have what is
@@ -93,7 +78,7 @@ std::vector<Record> change_partitions(const Image& image, const config::ServerCo
       if (!rules) {
         rules = partition_rules(image, server, *topic, acceptable);
         unclean_election = unclean_election_enabled(image, *topic, server);
-        flushed = leaving.id != no_broker && flushes_before_ack(image, *topic, server, leaving.id);
+        flushed = leaving.process != nullptr && flushes_before_ack(image, *topic, *leaving.process);
         if (flushed && leaving.lives) {
           rules->acceptable = [&](BrokerId id) { return acceptable(id) && leaving.lives(id); };
         }
@@ -145,7 +130,8 @@ bool unclean_election_enabled(const Image& image, const Topic& topic,
 
 std::vector<Record> leave_partitions(const Image& image, const config::ServerConfig& server,
                                      BrokerId id, Stop stop,
-                                     const std::function<bool(BrokerId)>& lives) {
+                                     const std::function<bool(BrokerId)>& lives,
+                                     const Broker* stopped) {
   const bool leaves_elr = stop != Stop::clean && supports_elr(image);
   const auto acceptable = [&image, id](BrokerId other) {
     return other != id && image.is_active(other);
@@ -154,7 +140,8 @@ std::vector<Record> leave_partitions(const Image& image, const config::ServerCon
     return partition.in_isr(id) || partition.leader == id ||
            ((leaves_elr || partition.leader == no_broker) && contains(partition.elr, id));
   };
-  return change_partitions(image, server, acceptable, {id, stop, lives}, concerned);
+  const Broker* process = stopped != nullptr ? stopped : image.broker(id);
+  return change_partitions(image, server, acceptable, {id, stop, lives, process}, concerned);
 }
 
 std::vector<Record> leave_directories(const Image& image, const config::ServerConfig& server,
@@ -162,7 +149,8 @@ std::vector<Record> leave_directories(const Image& image, const config::ServerCo
   const auto acceptable = [&image, id](BrokerId other) {
     return other != id && image.is_active(other);
   };
-  return change_partitions(image, server, acceptable, {id}, [&](const Partition& partition) {
+  const Leaving leaving{.id = id, .process = image.broker(id)};
+  return change_partitions(image, server, acceptable, leaving, [&](const Partition& partition) {
     return (partition.in_isr(id) || partition.leader == id) &&
            std::ranges::find(failed, partition.directory_of(id)) != failed.end();
   });

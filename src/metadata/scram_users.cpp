@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <map>
+
+#include <fmt/format.h>
 
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/scram_users.hpp>
@@ -40,7 +43,39 @@ ApiError check(const Image&,
   return {};
 }
 
+void remove_tokens(const Image& image, const std::string& user, std::vector<Record>& records) {
+  const std::string owner = "User:" + user;
+  for (const auto& [id, token] : image.tokens) {
+    if (token.owner != owner) continue;
+    protocol::RemoveDelegationTokenRecord record;
+    record.token_id = id;
+    records.push_back({std::move(record)});
+  }
+}
+
 }  // namespace
+
+std::string created_user_entry(std::string_view name) {
+  std::string entry;
+  for (const char c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    entry += byte <= ' ' || c == ',' || c == '%' ? fmt::format("%{:02X}", byte) : std::string(1, c);
+  }
+  return entry;
+}
+
+bool was_created(const Image& image, std::string_view initial_user) {
+  const auto cluster = image.overrides(ResourceType::broker, "");
+  const auto created = cluster->find(created_users_key);
+  if (created == cluster->end()) return false;
+  const std::string entry = created_user_entry(initial_user);
+  return std::ranges::count(config::split_list(created->second), entry) > 0;
+}
+
+bool has_scram_credential(const Image& image, const std::string& user) {
+  return image.scram.contains(ScramKey{scram_sha_256, user}) ||
+         image.scram.contains(ScramKey{scram_sha_512, user});
+}
 
 Decision<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentials(
     const Image& image, const AlterUserScramCredentialsRequest& request, const DeriveKeys& derive) {
@@ -68,6 +103,10 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentia
     record.name = deletion.name;
     record.mechanism = deletion.mechanism;
     decision.records.push_back({record});
+    const std::int8_t other = deletion.mechanism == scram_sha_256 ? scram_sha_512 : scram_sha_256;
+    if (!image.scram.contains(ScramKey{other, deletion.name})) {
+      remove_tokens(image, deletion.name, decision.records);
+    }
   }
   for (const auto& upsertion : request.upsertions) {
     if (!users[upsertion.name].ok()) continue;

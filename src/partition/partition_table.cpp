@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/metadata/tiering.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/replication.hpp>
 
@@ -138,7 +139,8 @@ PartitionTable::Effective PartitionTable::effective(const metadata::Image& image
   Effective effective{.options = storage::log_options(config, config_->log.producer_id_expiration),
                       .min_isr = config.min_insync_replicas,
                       .throttled_leaders = config.throttled_leaders,
-                      .throttled_followers = config.throttled_followers};
+                      .throttled_followers = config.throttled_followers,
+                      .tiered = metadata::is_tiered(*overrides)};
   if (overrides->empty()) plain_ = effective;
   return effective;
 }
@@ -181,7 +183,8 @@ Task<> PartitionTable::apply_topic(const metadata::Image& image,
     if (!directories_.share().owns(topic.name, index)) continue;
     const metadata::Partition* now = topic.partition(index);
     const metadata::Partition* before = change.before ? change.before->partition(index) : nullptr;
-    if (now == nullptr || (before != nullptr && *before == *now && !local.broken[i])) continue;
+    const bool is_settled = !local.broken[i] && !wanted.tiered;
+    if (now == nullptr || (before != nullptr && *before == *now && is_settled)) continue;
     co_await apply_partition(topic, index, *now, wanted);
   }
   if (change.config_changed) reconfigure(image, topic);
@@ -197,6 +200,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
     co_await directories_.forget_removed();
     co_return;
   }
+  if (wanted.tiered) co_return co_await withhold_partition(local, i);
   if (local.partitions[i] == nullptr) {
     // adopt_recovered() comes back to it.
     if (directories_.recovering({topic.id, index})) co_return;
@@ -264,6 +268,23 @@ Task<> PartitionTable::remove_partition(Topic& topic, const TopicId& id, std::si
     logging::warn("a partition that is gone stays on disk partition={}-{} reason=\"{}\"",
                   topic.name, number, removed.error().why);
   }
+}
+
+/// The log stays on disk as it is, and the replica is offline until tiered storage is disabled.
+Task<> PartitionTable::withhold_partition(Topic& topic, std::size_t index) {
+  if (!topic.broken[index]) {
+    logging::error(
+        "partition {}-{} has remote.storage.enable=true, and Cairn has no tiered storage: this "
+        "broker neither leads nor follows it. Keep the replicas of tiered topics on Kafka brokers "
+        "only (`cairn cluster reassign`)",
+        topic.name, index);
+  }
+  topic.broken[index] = true;
+  const std::shared_ptr<Partition> partition = std::exchange(topic.partitions[index], nullptr);
+  if (partition == nullptr) co_return;
+  --count_;
+  resign(partition);
+  co_await partition->retire(Gone::elsewhere);
 }
 
 void PartitionTable::resign(const std::shared_ptr<Partition>& partition) {

@@ -102,9 +102,11 @@ enum class Stop {
 /// who is known to live; without it all who are active are taken to. Where nobody is left to lead
 /// and replicas count only what they have flushed, all members leave together: nothing is committed
 /// without a leader, so each of them may lead again, whichever comes back first (L5, L9).
+/// `stopped` is the registration of the process that left, if the image already has its successor.
 std::vector<Record> leave_partitions(const Image& image, const config::ServerConfig& server,
                                      BrokerId id, Stop stop,
-                                     const std::function<bool(BrokerId)>& lives = {});
+                                     const std::function<bool(BrokerId)>& lives = {},
+                                     const Broker* stopped = nullptr);
 /// The same where the replica lies in one of these directories, which have failed (KIP-858).
 std::vector<Record> leave_directories(const Image& image, const config::ServerConfig& server,
                                       BrokerId id, std::span<const DirectoryId> failed);

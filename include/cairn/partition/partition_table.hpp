@@ -102,7 +102,7 @@ class PartitionTable {
   struct Topic {
     std::string name;
     std::vector<std::shared_ptr<Partition>> partitions;  // by index; null: not on this broker
-    std::vector<bool> broken;                            // its log could not be opened
+    std::vector<bool> broken;  // its log could not be opened, or is withheld
     std::shared_ptr<TopicTraffic> traffic = std::make_shared<TopicTraffic>();
   };
 
@@ -111,6 +111,7 @@ class PartitionTable {
     storage::SharedLogOptions options;
     std::int32_t min_isr = 1;
     config::ThrottledReplicas throttled_leaders, throttled_followers;
+    bool tiered = false;  // its replicas are withheld (metadata/tiering.hpp)
   };
 
   Effective effective(const metadata::Image& image, std::string_view topic);
@@ -127,6 +128,7 @@ class PartitionTable {
   runtime::Task<> apply_partition(const metadata::Topic& topic, PartitionIndex index,
                                   const metadata::Partition& state, const Effective& wanted);
   runtime::Task<> remove_partition(Topic& topic, const TopicId& id, std::size_t index, Gone why);
+  runtime::Task<> withhold_partition(Topic& topic, std::size_t index);
   void resign(const std::shared_ptr<Partition>& partition);
   void reconfigure(const metadata::Image& image, const metadata::Topic& topic);
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <cairn/metadata/features.hpp>
+#include <cairn/metadata/flushing.hpp>
 #include <cairn/metadata/replay.hpp>
 #include <cairn/metadata/topics.hpp>
 
@@ -30,6 +30,12 @@ struct Cluster {
     for (const Record& record : records) ASSERT_TRUE(apply(image, record)) << record.body.index();
   }
 
+  std::vector<SupportedFeature> features_of_cairn() const {
+    std::vector<SupportedFeature> features = flush_declaration(server);
+    for (const SupportedFeature& feature : supported_features()) features.push_back(feature);
+    return features;
+  }
+
   void add_broker(int id, std::optional<std::string> rack = {}, bool fenced = false) {
     protocol::RegisterBrokerRecord record;
     record.broker_id = id;
@@ -42,7 +48,7 @@ struct Cluster {
     end.name = "PLAINTEXT";
     end.host = "host" + std::to_string(id);
     end.port = 9092;
-    for (const SupportedFeature& feature : supported_features()) {
+    for (const SupportedFeature& feature : features_of_cairn()) {
       auto& has = record.features.emplace_back();
       has.name = feature.name;
       has.min_supported_version = feature.range.min;

@@ -65,7 +65,7 @@ struct Losses : ::testing::Test {
     request.incarnation_id = Uuid{8, ++incarnation};
     request.log_dirs = std::move(disks);
     if (clean) request.previous_broker_epoch = cluster.image.broker(BrokerId(id))->epoch.value();
-    for (const SupportedFeature& feature : supported_features()) {
+    for (const SupportedFeature& feature : cluster.features_of_cairn()) {
       auto& has = request.features.emplace_back();
       has.name = feature.name;
       has.min_supported_version = feature.range.min;
@@ -246,6 +246,27 @@ TEST_F(Losses, of_flushed_records_are_none_however_the_topic_says_so) {
   fence(1);
   come_back(1, {disk(1)});
   EXPECT_EQ(partition().elr, ids({1}));
+}
+
+TEST_F(Losses, of_a_broker_that_declared_no_flushing_are_expected) {
+  finalize_elr(1);
+  create({1});
+  Broker kafka = *cluster.image.broker(BrokerId(1));
+  std::erase_if(kafka.features, [](const auto& one) { return one.first.starts_with("cairn."); });
+  kafka.features["group.version"] = {0, 1};
+  cluster.image.brokers.set(BrokerId(1), kafka);
+  fence(1);
+  come_back(1, {disk(1)});  // as Cairn, whose declaration says nothing of the process before it
+  EXPECT_TRUE(partition().elr.empty());
+}
+
+TEST_F(Losses, depend_on_the_static_setting_of_the_broker_not_of_the_controller) {
+  ASSERT_EQ(cluster.create_one(Cluster::assigned("t", {{1}})).error_code, ErrorCode::none);
+  const Topic& topic = *cluster.image.topic("t");
+  Broker process = *cluster.image.broker(BrokerId(1));
+  EXPECT_TRUE(flushes_before_ack(cluster.image, topic, process));
+  process.features.erase("cairn.flush.by.default");
+  EXPECT_FALSE(flushes_before_ack(cluster.image, topic, process));
 }
 
 TEST_F(Losses, of_an_acknowledged_copy_do_not_matter_while_another_lives) {
