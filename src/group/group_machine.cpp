@@ -74,6 +74,16 @@ void GroupMachine::remove_foreign(Decision& out, const std::string& id) const {
   }
 }
 
+/// Kafka lists a group only if its last group record is no tombstone, whatever offsets it has.
+void GroupMachine::convert_to_classic(Decision& out, const std::string& id, Now now) const {
+  const std::size_t before = out.records.size();
+  remove_foreign(out, id);
+  if (out.records.size() == before) return;
+  protocol::GroupMetadataValue empty = ClassicGroup(now.wall).stored();
+  empty.protocol_type = "consumer";
+  out.records.push_back(group_metadata_record(id, empty));
+}
+
 // ---- records ----
 
 Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, machine::Place at) {
@@ -88,6 +98,10 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
     if (group && group->state() == GroupState::completing_rebalance) {
       group->assignment_logged_at = at.offset;
       assigned_.emplace_back(at.offset, stored->group);
+    }
+    // The tombstones of a conversion, just before this record, end a group without offsets.
+    if (loaded_ && !tombstone && !find(stored->group)) {
+      groups_.emplace(stored->group, ClassicGroup(*stored->value));
     }
     durable_[stored->group].metadata = std::move(stored->value);
     if (tombstone) {
@@ -183,7 +197,7 @@ Decision GroupMachine::join(RequestId id, const Caller& caller,
   }
   ClassicGroup* group = find_classic(request.group_id);
   if (group) {
-    remove_foreign(out, request.group_id);
+    convert_to_classic(out, request.group_id, now);
   } else {
     if (!request.member_id.empty()) return refuse(ErrorCode::unknown_member_id, request.member_id);
     ClassicGroup fresh(now.wall);

@@ -246,6 +246,14 @@ void OffsetTable::remove_topics(std::vector<Record>& out,
       }
     }
   }
+  pending_.for_each(
+      [&](const std::string& id, const TopicPartition& partition, const CommittedOffset& offset) {
+        const auto topic = topics.find(partition.topic);
+        if (topic == topics.end() || !is_gone(offset, topic->second)) return;
+        // A committed offset has its tombstone above, or belongs to a successor and must stay.
+        if (find(id, partition) != nullptr || out.size() >= most_removed_at_once) return;
+        out.push_back(offset_commit_tombstone(id, partition));
+      });
 }
 
 }  // namespace cairn::group

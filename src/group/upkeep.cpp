@@ -25,7 +25,7 @@ void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
   if (due.kind == DeadlineKind::deleted_topics) return remove_deleted_topics(out, now);
   // The members of an unserved group have left by now.
   groups_.insert_or_assign(due.group, ClassicGroup(now.wall));
-  remove_foreign(out, due.group);
+  convert_to_classic(out, due.group, now);
 }
 
 /// One stride of the sweep: groups in order, until the batch is full or all have been seen.

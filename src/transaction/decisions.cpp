@@ -21,8 +21,9 @@ bool was_before(const Producer& asking, const Transaction& stored) {
          now.epoch == first_epoch;
 }
 
-/// Whether `known` is who the owner was when it asked to go on: its request comes a second time.
-bool has_asked(const Producer& known, const Transaction& stored) {
+/// Whether `known` is the owner before its last epoch bump, which it may not have heard of: the
+/// response was lost, or its transaction timed out.
+bool is_owner_before_bump(const Producer& known, const Transaction& stored) {
   return known.epoch == stored.epoch_before &&
          (known.id == stored.producer.id || known.id == stored.previous_producer);
 }
@@ -73,14 +74,11 @@ bool TransactionMachine::decide(Decision& out, const Context& context, TakeOver&
   if (known->is_decided()) return false;
   if (known->state != State::ongoing) return renew(out, context, request), true;
   if (request.known && *request.known != known->producer) {
-    // A late copy of the request that the owner of this transaction began with ends nothing.
-    const ErrorCode error =
-        has_asked(*request.known, *known) ? ErrorCode::none : ErrorCode::producer_fenced;
-    out.answer(context.id, Granted{error, known->producer}, When::once_committed);
-    return true;
+    return out.answer(context.id, Granted{ErrorCode::producer_fenced}, When::once_committed), true;
   }
-  abort_for(out, context);
-  request.known.reset();  // it has shown who it is
+  abort_for(out, context, request.known ? known->producer.epoch : no_producer_epoch);
+  // Only with an epoch for each transaction may the owner go on in the epoch of the abort marker.
+  if (rules_.level < level_with_epochs) request.known.reset();
   return false;
 }
 
@@ -90,26 +88,24 @@ void TransactionMachine::renew(Decision& out, const Context& context,
   Transaction next{.producer = known.producer,
                    .previous_producer = known.previous_producer,
                    .timeout = request.timeout};
-  if (request.known) {
-    if (has_asked(*request.known, known)) {
-      return out.answer(context.id, Granted{.producer = known.producer}, When::once_committed);
-    }
-    if (*request.known != known.producer) {
-      return out.answer(context.id, Granted{ErrorCode::producer_fenced});
-    }
-    next.epoch_before = known.producer.epoch;
+  const bool is_bumped = request.known && is_owner_before_bump(*request.known, known);
+  if (request.known && !is_bumped && *request.known != known.producer) {
+    return out.answer(context.id, Granted{ErrorCode::producer_fenced});
   }
-  if (known.producer.epoch >= last_epoch_given) {
+  if (request.known) next.epoch_before = request.known->epoch;
+  if (known.producer.epoch.value() + (is_bumped ? 0 : 1) > last_epoch_given.value()) {
     if (!request.fresh) return out.answer(context.id, NeedsProducerId{request.known});
     return change_producer(out, context, std::move(next), request.fresh);
   }
-  ++next.producer.epoch;
+  if (!is_bumped) ++next.producer.epoch;
   grant(out, context, std::move(next));
 }
 
-/// Its producer is fenced: the marker has the next epoch.
-void TransactionMachine::abort_for(Decision& out, const Context& context) const {
+/// The marker has the next epoch. The producer may go on from `epoch_before`, if there is one.
+void TransactionMachine::abort_for(Decision& out, const Context& context,
+                                   ProducerEpoch epoch_before) const {
   Transaction next = *context.known;
+  next.epoch_before = epoch_before;
   next.state = State::prepare_abort;
   if (next.producer.epoch <= last_epoch_given) ++next.producer.epoch;
   const bool raises = rules_.level >= level_with_epochs;
@@ -182,6 +178,7 @@ bool TransactionMachine::decide(Decision& out, const Context& context, const End
   Transaction next = *known;
   next.state = State::complete_abort;
   next.rule = request.rule;
+  next.epoch_before = next.producer.epoch;
   if (next.producer.epoch >= last_epoch_given) {
     return change_producer(out, context, std::move(next), request.fresh), true;
   }
@@ -194,11 +191,13 @@ void TransactionMachine::end(Decision& out, const Context& context, const End& r
   Transaction next = *context.known;
   next.state = request.outcome == Outcome::commit ? State::prepare_commit : State::prepare_abort;
   next.rule = request.rule;
+  next.epoch_before = no_producer_epoch;
   if (request.rule == record::EpochRule::raised) {
     if (next.producer.epoch >= last_epoch_given) {
       if (!request.fresh) return out.answer(context.id, NeedsProducerId{});
       next.next_producer = *request.fresh;
     }
+    next.epoch_before = next.producer.epoch;
     ++next.producer.epoch;
   }
   out.answer(context.id, Granted{.producer = next.successor()},

@@ -171,7 +171,7 @@ TransactionMachine::Decision TransactionMachine::expire(Now now) {
              time_limit(*known, now) <= now.instant) {
     logging::info("a transaction ran out of time and is aborted transactional_id={} producer={}",
                   *id, known->producer.id);
-    abort_for(out, context);
+    abort_for(out, context, known->producer.epoch);
   } else if (may_write && live && !live->waiting.empty()) {
     Waiting& next = live->waiting.front();
     if (answer(out, {next.id, *id, known, now}, next.request)) {

@@ -127,6 +127,8 @@ class GroupMachine {
   void forget_if_empty(const std::string& group);
   /// Tombstones for the records of another protocol.
   void remove_foreign(Decision& out, const std::string& group) const;
+  /// The same, with an empty classic group in their place.
+  void convert_to_classic(Decision& out, const std::string& id, Now now) const;
 
   // commits.cpp
   Result<> may_commit(const std::string& group, const Committer& who, ErrorCode if_unknown) const;

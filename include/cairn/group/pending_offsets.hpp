@@ -27,6 +27,12 @@ class PendingOffsets {
   std::vector<TopicPartition> partitions_of(std::string_view group) const;
   /// Groups with pending offsets, each once.
   std::vector<std::string> groups() const;
+  /// Calls visit(group, partition, offset) for the offsets of all transactions.
+  void for_each(const auto& visit) const {
+    for (const auto& [producer, offsets] : by_producer_) {
+      for (const auto& [key, offset] : offsets) visit(key.group, key.partition, offset);
+    }
+  }
   bool empty() const { return counts_.empty(); }
 
   bool operator==(const PendingOffsets&) const = default;

@@ -55,7 +55,7 @@ struct Transaction {
   Producer producer{};
   ProducerId previous_producer = no_producer;  // whose epochs were used up
   ProducerId next_producer = no_producer;      // takes over when this transaction has ended
-  /// What the owner had when it asked to go on (KIP-360): it may not have heard the answer.
+  /// The owner's epoch before the last bump, from which it may still go on (KIP-360).
   ProducerEpoch epoch_before = no_producer_epoch;
   Milliseconds timeout{};
   State state = State::empty;

@@ -101,7 +101,7 @@ class TransactionMachine {
                        const std::optional<ProducerId>& fresh) const;
   void grant(Decision& out, const Context& context, Transaction next) const;
   void write(Decision& out, const Context& context, Transaction next) const;
-  void abort_for(Decision& out, const Context& context) const;
+  void abort_for(Decision& out, const Context& context, ProducerEpoch epoch_before) const;
   void complete(Decision& out, const Context& context) const;
   void give_up(Decision& out, Live& live, Now now) const;
   void sweep(Decision& out, Now now);

@@ -79,6 +79,10 @@ TEST_F(LastEpochs, a_producer_that_goes_on_in_mid_transaction_gets_a_new_id) {
     world.add(producer);
     const RequestId owner = world.ask(TakeOver{.timeout = 60s, .known = producer});
     world.mark_all();
+    if (epoch == 32765) {  // the abort marker's epoch is the last that a client gets
+      EXPECT_EQ(world.told<Granted>(owner).producer, in_epoch(producer, 32766));
+      continue;
+    }
     const auto needs = world.told<NeedsProducerId>(owner);
     const RequestId again =
         world.ask(TakeOver{.timeout = 60s, .known = needs.known, .fresh = ProducerId(200)});

@@ -220,8 +220,21 @@ TEST(TransactionMachine, keeps_a_transaction_from_a_late_copy_of_its_owners_firs
   const Producer before = world.take_over().producer;
   const Producer owner = world.take_over(before).producer;
   world.add(owner);
-  EXPECT_EQ(world.take_over(before).producer, owner);
+  EXPECT_EQ(world.take_over(before).error, producer_fenced);
   EXPECT_EQ(world.state(), State::ongoing);
+}
+
+TEST(TransactionMachine, lets_the_owner_go_on_from_the_epoch_before_an_end_or_a_timeout) {
+  for (const bool times_out : {false, true}) {
+    World world;
+    const Producer before = world.open();
+    if (times_out) world.advance(60s);
+    if (!times_out) world.end(before, Outcome::commit);
+    world.mark_all();
+    const Granted again = world.take_over(before);
+    EXPECT_EQ(again.error, none);
+    EXPECT_EQ(world.add(again.producer), none);
+  }
 }
 
 // [KAFKA-9666]
