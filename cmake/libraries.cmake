@@ -15,8 +15,10 @@ pkg_check_modules(isal REQUIRED IMPORTED_TARGET GLOBAL libisal)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 # Its -pthread would set its users apart from the precompiled header; Threads::Threads is linked anyway.
 set_property(TARGET PkgConfig::re2 PROPERTY INTERFACE_COMPILE_OPTIONS "")
+pkg_check_modules(pcre2 REQUIRED IMPORTED_TARGET GLOBAL libpcre2-8)
 find_package(Snappy REQUIRED)
 find_path(CAIRN_GSSAPI_HEADERS gssapi/gssapi_ext.h REQUIRED)  # the library itself is loaded at run time
+find_path(CAIRN_CURL_HEADERS curl/curl.h REQUIRED)  # likewise
 if(PROJECT_IS_TOP_LEVEL)  # the programs' own
   find_package(CLI11 REQUIRED)
 endif()

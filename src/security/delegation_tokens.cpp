@@ -6,7 +6,6 @@
 namespace cairn::security {
 namespace {
 
-constexpr std::size_t salt_size = 20;
 constexpr std::size_t most_derived = 10'000;  // some 300 bytes each
 
 }  // namespace
@@ -32,7 +31,7 @@ ScramKeys TokenKeys::of(Digest digest, const std::string& id) const {
   if (is_new) {
     const Bytes code = token_hmac(key_, id);
     Bytes salt = hmac(Digest::sha_512, code, as_bytes(id));
-    salt.resize(salt_size);
+    salt.resize(usual_salt_size);
     place->second = derive_scram_keys(digest, token_password(code), salt, least_scram_iterations);
   }
   return place->second;

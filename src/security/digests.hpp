@@ -12,8 +12,6 @@
 namespace cairn::security {
 
 Bytes hash(Digest digest, BytesView data);
-Bytes hmac(Digest digest, BytesView key, BytesView data);
-bool equal_in_constant_time(BytesView a, BytesView b);
 /// REQUIRES: of the same size.
 Bytes exclusive_or(BytesView a, BytesView b);
 

@@ -6,6 +6,8 @@
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/security/jaas.hpp>
 
+#include "letter_case.hpp"
+
 namespace cairn::security {
 namespace {
 
@@ -36,6 +38,13 @@ class Tokens {
  private:
   static bool is_symbol(char c) { return c == '=' || c == ';' || c == '{' || c == '}'; }
 
+  /// The slashes of an unquoted URL begin no comment.
+  bool ends_word(std::size_t at) const {
+    if (is_symbol(rest_[at]) || blanks.contains(rest_[at])) return true;
+    const std::string_view next = rest_.substr(at, 2);
+    return next == "/*" || (next == "//" && !rest_.substr(0, at).contains(':'));
+  }
+
   void skip_blanks_and_comments() {
     for (;;) {
       const auto first = rest_.find_first_not_of(blanks);
@@ -65,8 +74,7 @@ class Tokens {
       read_quoted(first);
     } else {
       std::size_t size = 0;
-      while (size < rest_.size() && !is_symbol(rest_[size]) && !blanks.contains(rest_[size]))
-        ++size;
+      while (size < rest_.size() && !ends_word(size)) ++size;
       next_ = {Token::Kind::word, std::string(rest_.substr(0, size))};
       rest_.remove_prefix(size);
     }
@@ -77,7 +85,7 @@ class Tokens {
     std::size_t at = 1;
     for (; at < rest_.size() && rest_[at] != quote; ++at) {
       if (rest_[at] == '\\' && at + 1 < rest_.size()) {
-        next_.text += unescaped(rest_[++at]);
+        at = read_escape(at + 1);
       } else {
         next_.text += rest_[at];
       }
@@ -91,17 +99,20 @@ class Tokens {
     rest_.remove_prefix(at + 1);
   }
 
-  static char unescaped(char c) {
-    switch (c) {
-      case 'n':
-        return '\n';
-      case 't':
-        return '\t';
-      case 'r':
-        return '\r';
-      default:
-        return c;
+  /// As Java's StreamTokenizer: C's letters, and octal numbers up to 377. Returns where it ends.
+  std::size_t read_escape(std::size_t at) {
+    constexpr std::string_view letters = "abfnrtv", meanings = "\a\b\f\n\r\t\v";
+    const std::string_view digits = rest_.substr(at, rest_[at] <= '3' ? 3 : 2);
+    const std::size_t size = std::min(digits.find_first_not_of("01234567"), digits.size());
+    if (size == 0) {
+      const auto letter = letters.find(rest_[at]);
+      next_.text += letter == letters.npos ? rest_[at] : meanings[letter];
+      return at;
     }
+    std::uint32_t code = 0;
+    for (const char digit : digits.substr(0, size)) code = code * 8 + (digit - '0');
+    append_utf8(next_.text, code);
+    return at + size - 1;
   }
 
   std::string_view rest_;
@@ -110,8 +121,18 @@ class Tokens {
 };
 
 bool is_flag(std::string_view word) {
-  return word == "required" || word == "requisite" || word == "sufficient" || word == "optional" ||
-         word == "REQUIRED" || word == "REQUISITE" || word == "SUFFICIENT" || word == "OPTIONAL";
+  const std::string flag = ascii_lower(word);
+  return flag == "required" || flag == "requisite" || flag == "sufficient" || flag == "optional";
+}
+
+/// An escaped brace keeps config providers from taking "${...}" for a placeholder.
+std::string in_quotes(std::string_view value) {
+  std::string text = "\"";
+  for (const char c : value) {
+    if (c == '"' || c == '\\' || c == '{') text += '\\';
+    text += c;
+  }
+  return text + '"';
 }
 
 std::unexpected<std::string> complaint(const Tokens& tokens, std::string_view why) {
@@ -129,7 +150,7 @@ std::expected<JaasEntry, std::string> read_entry(Tokens& tokens) {
   }
   while (!tokens.peek().is(';')) {
     const Token name = tokens.take();
-    if (name.kind != Token::Kind::word) {
+    if (!name.is_text()) {
       return complaint(tokens, "it must end with a semicolon");
     }
     const bool has_value = tokens.take().is('=') && tokens.peek().is_text();
@@ -165,14 +186,9 @@ std::expected<std::vector<JaasEntry>, std::string> parse_jaas(std::string_view t
 std::string to_text(const std::vector<JaasEntry>& entries) {
   std::string text;
   for (const JaasEntry& entry : entries) {
-    text += entry.module + " required";
+    text += in_quotes(entry.module) + " required";
     for (const auto& [name, value] : entry.options) {
-      text += fmt::format(" {}=\"", name);
-      for (const char c : value) {
-        if (c == '"' || c == '\\') text += '\\';
-        text += c;
-      }
-      text += '"';
+      text += fmt::format(" {}={}", in_quotes(name), in_quotes(value));
     }
     text += "; ";
   }
@@ -199,6 +215,25 @@ std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text) {
     if (tokens.peek().is(';')) tokens.take();
   }
   if (!tokens.trouble().empty()) return std::unexpected(tokens.trouble());
+  return sections;
+}
+
+std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text,
+                                                     const JavaProperties& properties) {
+  auto sections = parse_jaas_file(text);
+  if (!sections) return sections;
+  for (auto& [section, entries] : *sections) {
+    for (JaasEntry& entry : entries) {
+      for (auto& [name, value] : entry.options) {
+        auto expanded = expand_properties(value, properties);
+        if (!expanded) {
+          return std::unexpected(
+              fmt::format("section {}: {}: {}", section, name, expanded.error()));
+        }
+        value = *std::move(expanded);
+      }
+    }
+  }
   return sections;
 }
 

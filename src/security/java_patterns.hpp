@@ -1,31 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-// What rules for the names of users take from Java: its replacement texts and its case of ASCII
-// letters, over RE2, whose time does not depend on what a stranger calls itself. Used inside this
-// module alone.
+// Java's regular expressions and replacement texts, for the rules that map names to principals.
+// PCRE2 does the matching, within limits: clients choose the names that are matched. Syntax that
+// PCRE2 would read differently is translated or rejected. Used inside this module only.
 #pragma once
 
 #include <expected>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include <re2/re2.h>
-
 #include <cairn/security/principal_rules.hpp>
+
+struct pcre2_real_code_8;
 
 namespace cairn::security {
 
-/// Else what is wrong with it.
-std::expected<std::shared_ptr<const re2::RE2>, std::string> compile_pattern(std::string_view text);
-bool fits_whole(const re2::RE2& pattern, std::string_view text);
-
 enum class Matches : unsigned char { first, all };
-/// As Java's replaceFirst() and replaceAll().
-std::string replace(const re2::RE2& pattern, std::string_view text, std::string_view replacement,
-                    Matches which);
 
-/// Takes the L or U off the front, if one is there.
-LetterCase take_case(std::string_view& rest);
-std::string in_case(std::string text, LetterCase letters);
+/// Immutable, so threads may share one. Both functions return nothing if the text is not UTF-8 or
+/// exceeds the match limits; the caller must then reject the name, not try the next rule.
+class JavaPattern {
+ public:
+  /// Else what is wrong with the pattern.
+  static std::expected<std::shared_ptr<const JavaPattern>, std::string> compile(
+      std::string_view text);
+  explicit JavaPattern(pcre2_real_code_8* code) : code_(code) {}
+  JavaPattern(const JavaPattern&) = delete;
+  JavaPattern& operator=(const JavaPattern&) = delete;
+  ~JavaPattern();
+
+  /// As Matcher.matches().
+  std::optional<bool> matches(std::string_view text) const;
+  /// As replaceFirst() and replaceAll().
+  std::optional<std::string> replace(std::string_view text, std::string_view replacement,
+                                     Matches which) const;
+
+ private:
+  pcre2_real_code_8* code_;
+};
 
 }  // namespace cairn::security

@@ -9,6 +9,7 @@
 
 #include "java_patterns.hpp"
 #include "key_values.hpp"
+#include "letter_case.hpp"
 
 namespace cairn::security {
 namespace {
@@ -68,7 +69,7 @@ std::expected<KerberosNames::Rule, std::string> KerberosNames::take_rule(std::st
   if (take_prefix(rest, "(")) {
     const auto pattern = take_until(rest, ')');
     if (!pattern) return malformed;
-    auto compiled = compile_pattern(*pattern);
+    auto compiled = JavaPattern::compile(*pattern);
     if (!compiled) return std::unexpected(compiled.error());
     rule.pattern = *std::move(compiled);
   }
@@ -76,7 +77,7 @@ std::expected<KerberosNames::Rule, std::string> KerberosNames::take_rule(std::st
     const auto from = take_until(rest, '/');
     const auto to = from ? take_until(rest, '/') : std::nullopt;
     if (!to) return malformed;
-    auto compiled = compile_pattern(*from);
+    auto compiled = JavaPattern::compile(*from);
     if (!compiled) return std::unexpected(compiled.error());
     rule.from = *std::move(compiled);
     rule.to = *to;
@@ -115,13 +116,14 @@ std::optional<std::string> KerberosNames::user_of(std::string_view principal,
   for (const Rule& rule : rules_) {
     if (rule.components == 0 && parts[0] == default_realm) return std::string(parts[1]);
     if (rule.components + 1 != parts.size()) continue;
-    std::string name = filled_in(rule.format, parts).value_or("");
-    if (rule.pattern != nullptr && !fits_whole(*rule.pattern, name)) continue;
-    if (rule.from != nullptr) {
-      name = replace(*rule.from, name, rule.to, rule.repeats ? Matches::all : Matches::first);
+    std::optional<std::string> name = filled_in(rule.format, parts).value_or("");
+    const std::optional<bool> fits = rule.pattern == nullptr ? true : rule.pattern->matches(*name);
+    if (fits == false) continue;
+    if (fits && rule.from != nullptr) {
+      name = rule.from->replace(*name, rule.to, rule.repeats ? Matches::all : Matches::first);
     }
-    if (name.empty() || name.find_first_of("/@") != name.npos) return std::nullopt;
-    return in_case(std::move(name), rule.letters);
+    if (!fits || !name || name->empty() || name->find_first_of("/@") != name->npos) break;
+    return in_case(*name, rule.letters);
   }
   return std::nullopt;
 }

@@ -12,6 +12,8 @@
 #include <cairn/base/time.hpp>
 #include <cairn/security/tls_settings.hpp>
 
+#include "letter_case.hpp"
+
 namespace cairn::security {
 
 template <class Number>
@@ -29,8 +31,6 @@ inline Duration milliseconds_of(const Keys& keys, std::string_view key, std::int
       longest);
 }
 
-inline bool is_true(std::string_view text) {
-  return text == "true" || text == "TRUE" || text == "True";
-}
+inline bool is_true(std::string_view text) { return ascii_lower(text) == "true"; }
 
 }  // namespace cairn::security

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <cairn/security/jaas.hpp>
 #include <cairn/security/node_settings.hpp>
 
-#include "java_patterns.hpp"
 #include "key_values.hpp"
+#include "letter_case.hpp"
 
 namespace cairn::security {
 namespace {
@@ -13,16 +15,17 @@ namespace {
 using Refusal = std::unexpected<std::string>;
 
 std::string key_of(const std::string& listener, std::string_view key) {
-  return fmt::format("listener.name.{}.{}", in_case(listener, LetterCase::lower), key);
+  return fmt::format("listener.name.{}.{}", ascii_lower(listener), key);
 }
 
 /// The values of the listener and mechanism, else of the listener, else of all.
 Keys keys_of(const config::ServerConfig& server, const std::string& listener,
              std::string_view mechanism) {
-  const std::string prefix = in_case(std::string(mechanism), LetterCase::lower);
+  const std::string prefix = ascii_lower(mechanism);
   return [&server, listener, prefix](std::string_view key) {
     const std::string own = key_of(listener, fmt::format("{}.{}", prefix, key));
-    return config::value_of(server, server.settings.contains(own) ? own : key_of(listener, key));
+    const bool is_set = server.settings.contains(own) || server.dynamic_broker.contains(own);
+    return config::value_of(server, is_set ? own : key_of(listener, key));
   };
 }
 
@@ -31,31 +34,109 @@ Refusal of_listener(const std::string& listener, std::string_view mechanism, std
   return Refusal(fmt::format("listener {} with {}: {}", listener, mechanism, why));
 }
 
-Passwords users_of(const JaasEntry& entry) {
+/// Java fills "${name}" in JAAS files only. In a key it would be the password itself.
+std::expected<void, std::string> check_password(std::string_view name, std::string_view password) {
+  if (!password.starts_with("${") || !password.ends_with('}')) return {};
+  return Refusal(fmt::format(
+      "the password of {} is a placeholder that was not replaced; write the password, or use "
+      "config.providers",
+      name));
+}
+
+std::expected<Passwords, std::string> users_of(const JaasEntry& entry) {
   constexpr std::string_view prefix = "user_";
   Passwords users;
   for (const auto& [name, password] : entry.options) {
-    if (name.starts_with(prefix)) users[name.substr(prefix.size())] = {password};
+    if (!name.starts_with(prefix)) continue;
+    if (auto usable = check_password(name, password); !usable) return Refusal(usable.error());
+    users[name.substr(prefix.size())] = {password};
   }
   return users;
 }
 
-/// Their keys are made anew at each start, from the passwords that the configuration has.
-LoginRules::ScramUsers scram_users_of(Mechanism mechanism, const JaasEntry& entry) {
-  Passwords passwords = users_of(entry);
-  if (const auto own = entry.option("username"); !own.empty()) {
-    passwords[std::string(own)] = {std::string(entry.option("password"))};
-  }
-  LoginRules::ScramUsers users;
-  for (const auto& [name, password] : passwords) {
-    users[name] =
-        derive_scram_keys(digest_of(mechanism), password, random_bytes(20), least_scram_iterations);
+/// Of a key of Cairn's own that holds a JAAS line.
+std::expected<Passwords, std::string> users_in(const config::ServerConfig& server,
+                                               const std::string& key) {
+  const std::string text = config::value_of(server, key).value_or("");
+  if (text.empty()) return Passwords{};
+  const auto entries = parse_jaas(text);
+  auto users = entries ? users_of(entries->front()) : Refusal(entries.error());
+  if (!users) return Refusal(fmt::format("{}: {}", key, users.error()));
+  for (const auto& [name, password] : *users) {
+    if (name.empty() || password.empty()) {
+      return Refusal(fmt::format("{}: user_{} needs a name and a password", key, name));
+    }
   }
   return users;
+}
+
+/// Whether other nodes authenticate on this listener with this mechanism.
+bool is_for_nodes(const config::ServerConfig& server, const std::string& listener,
+                  Mechanism mechanism) {
+  if (server.is_controller_listener(listener)) {
+    return config::value_of(server, "sasl.mechanism.controller.protocol") == to_string(mechanism);
+  }
+  return listener == server.inter_broker_listener_name &&
+         config::value_of(server, "sasl.mechanism.inter.broker.protocol") == to_string(mechanism);
+}
+
+std::expected<void, std::string> add_plain(LoginRules& rules, const JaasEntry& entry,
+                                           const config::ServerConfig& server,
+                                           const std::string& listener) {
+  auto users = users_of(entry);
+  const auto initial = read_initial_users(server);
+  if (!users || !initial) return Refusal(users ? initial.error() : users.error());
+  if (users->empty()) {
+    return Refusal(R"(sasl.jaas.config names no user; write user_NAME="PASSWORD" in it)");
+  }
+  const bool for_nodes = is_for_nodes(server, listener, Mechanism::plain);
+  for (const auto& [name, password] : *users) {
+    const auto first = initial->find(name);
+    if (first == initial->end() || first->second != password) continue;
+    if (for_nodes && name == entry.option("username")) continue;
+    rules.initial_users.emplace(name, ConfiguredPassword(password));
+  }
+  rules.plain_users = *std::move(users);
+  return {};
+}
+
+std::expected<void, std::string> add_scram(LoginRules& rules, Mechanism mechanism,
+                                           const JaasEntry& entry,
+                                           const config::ServerConfig& server,
+                                           const std::string& listener) {
+  const bool for_nodes = is_for_nodes(server, listener, mechanism);
+  std::vector<std::string_view> idle;
+  for (const auto& [name, value] : entry.options) {
+    if (name.starts_with("user_")) idle.push_back(name);
+  }
+  if (!for_nodes && !entry.option("username").empty()) idle.emplace_back("username");
+  if (!idle.empty()) {
+    rules.warnings.push_back(fmt::format(
+        "listener {} with {}: {} in sasl.jaas.config grants no access; SCRAM users are in the "
+        "metadata (`cairn user set`, cairn.scram.initial.users)",
+        listener, to_string(mechanism), fmt::join(idle, ", ")));
+  }
+  if (!for_nodes) return {};
+  auto logins = users_in(server, key_of(listener, "cairn.scram.node.logins"));
+  if (!logins) return Refusal(logins.error());
+  const auto own =
+      read_login(keys_of(server, listener, to_string(mechanism)), "", to_string(mechanism));
+  if (const auto* credentials = own ? std::get_if<Credentials>(&*own) : nullptr) {
+    if (auto usable = check_password(credentials->user, credentials->password.value); !usable) {
+      return usable;
+    }
+    (*logins)[credentials->user] = credentials->password;
+  }
+  for (const auto& [name, password] : *logins) {
+    rules.node_logins[mechanism].emplace(name, ConfiguredPassword(password));
+  }
+  return {};
 }
 
 std::expected<void, std::string> add_mechanism(LoginRules& rules, Mechanism mechanism,
-                                               const Keys& keys) {
+                                               const config::ServerConfig& server,
+                                               const std::string& listener) {
+  const Keys keys = keys_of(server, listener, to_string(mechanism));
   rules.mechanisms.push_back(mechanism);
   const Duration longest = milliseconds_of(keys, "connections.max.reauth.ms", 0);
   if (longest > Duration::zero()) rules.longest_session[mechanism] = longest;
@@ -70,12 +151,9 @@ std::expected<void, std::string> add_mechanism(LoginRules& rules, Mechanism mech
     if (!kerberos) return Refusal(kerberos.error());
     rules.kerberos = *std::move(kerberos);
   } else if (mechanism == Mechanism::plain) {
-    rules.plain_users = users_of(*entry);
-    if (rules.plain_users.empty()) {
-      return Refusal(R"(sasl.jaas.config names no user; write user_NAME="PASSWORD" in it)");
-    }
+    return add_plain(rules, *entry, server, listener);
   } else {
-    rules.scram_users[mechanism] = scram_users_of(mechanism, *entry);
+    return add_scram(rules, mechanism, *entry, server, listener);
   }
   return {};
 }
@@ -99,8 +177,12 @@ std::expected<LoginRules, std::string> read_login_rules(const config::ServerConf
           fmt::format("sasl.enabled.mechanisms of listener {}: {} is not served; there are {}",
                       listener, name, mechanism_names));
     }
-    const auto added = add_mechanism(rules, *mechanism, keys_of(server, listener, name));
+    const auto added = add_mechanism(rules, *mechanism, server, listener);
     if (!added) return of_listener(listener, name, added.error());
+  }
+  if (const auto allowed =
+          config::value_of(server, key_of(listener, "cairn.scram.allowed.users"))) {
+    rules.allowed_users = config::split_list(*allowed);
   }
   rules.token_keys = TokenKeys(read_token_key(server));
   rules.refusal_delay = server.socket.failed_authentication_delay;
@@ -116,10 +198,16 @@ std::expected<TlsSettings, std::string> read_listener_tls(const config::ServerCo
       [&](std::string_view key) { return config::value_of(server, key_of(listener, key)); });
   if (!settings) return Refusal(fmt::format("listener {}: {}", listener, settings.error()));
   // With SASL the login says who a client is: only the listener's own key asks for more.
-  if (uses_sasl(protocol) && !server.settings.contains(key_of(listener, "ssl.client.auth"))) {
+  const std::string own = key_of(listener, "ssl.client.auth");
+  if (uses_sasl(protocol) && !server.settings.contains(own) &&
+      !server.dynamic_broker.contains(own)) {
     settings->client_certificate = ClientCertificate::none;
   }
   return settings;
+}
+
+std::expected<Passwords, std::string> read_initial_users(const config::ServerConfig& server) {
+  return users_in(server, "cairn.scram.initial.users");
 }
 
 std::expected<std::optional<OwnLogin>, std::string> read_own_login(

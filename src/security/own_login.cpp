@@ -23,11 +23,18 @@ std::string_view module_of(Mechanism mechanism) {
   }
 }
 
-/// A client's module counts whatever its name: brokers alone have several.
+/// Java logs in with the first user that any module names. The mechanism's own modules come first
+/// here, so that one section can hold a login for each mechanism.
 std::expected<JaasEntry, std::string> module_to_log_in(const Keys& keys, Mechanism mechanism) {
   const auto entries = parse_jaas(keys("sasl.jaas.config").value_or(""));
   if (entries && entries->size() == 1) return entries->front();
-  return login_module(keys, mechanism);
+  auto own = login_module(keys, mechanism);
+  const bool by_password = mechanism != Mechanism::oauthbearer && mechanism != Mechanism::gssapi;
+  if (!entries || !by_password || (own && !own->option("username").empty())) return own;
+  for (const JaasEntry& entry : *entries) {
+    if (!entry.option("username").empty()) return entry;
+  }
+  return own;
 }
 
 }  // namespace
@@ -42,10 +49,13 @@ std::expected<JaasEntry, std::string> login_module(const Keys& keys, Mechanism m
   if (text.empty()) return JaasEntry{};
   const auto entries = parse_jaas(text);
   if (!entries) return std::unexpected(fmt::format("sasl.jaas.config: {}", entries.error()));
-  const auto own = std::ranges::find_if(*entries, [&](const JaasEntry& entry) {
-    return entry.module.ends_with(module_of(mechanism));
-  });
-  if (own != entries->end()) return *own;
+  std::optional<JaasEntry> merged;
+  for (const JaasEntry& entry : *entries) {
+    if (!entry.module.ends_with(module_of(mechanism))) continue;
+    if (!merged) merged = entry;
+    merged->options.insert(entry.options.begin(), entry.options.end());
+  }
+  if (merged) return *std::move(merged);
   return std::unexpected(fmt::format("sasl.jaas.config: {} needs a {}, not {}",
                                      to_string(mechanism), module_of(mechanism),
                                      entries->front().module));

@@ -12,7 +12,10 @@ SaslStep refuse_plain(std::string why) { return {.refusal = std::move(why)}; }
 
 class PlainServer : public SaslServer {
  public:
-  explicit PlainServer(const Passwords& users) : users_(users) {}
+  PlainServer(const Passwords& users, CheckPassword check)
+      : users_(users), check_(std::move(check)) {}
+
+  std::string attempted_user() const override { return user_; }
 
   SaslStep take(BytesView token) override {
     const std::string_view text = as_text(token);
@@ -24,6 +27,7 @@ class PlainServer : public SaslServer {
     const std::string_view authorized = text.substr(0, first);
     const std::string_view user = text.substr(first + 1, second - first - 1);
     const std::string_view password = text.substr(second + 1);
+    user_ = user;
     if (user.empty()) return refuse_plain("Authentication failed: username not specified");
     if (password.empty()) return refuse_plain("Authentication failed: password not specified");
     const auto found = users_.find(user);
@@ -32,7 +36,7 @@ class PlainServer : public SaslServer {
     // Hashes have one length: how long the comparison takes says nothing of the password.
     const bool fits = equal_in_constant_time(hash(Digest::sha_256, as_bytes(expected)),
                                              hash(Digest::sha_256, as_bytes(password)));
-    if (found == users_.end() || !fits) {
+    if (found == users_.end() || !check_(user_, Secret{std::string(password)}).value_or(fits)) {
       return refuse_plain("Authentication failed: Invalid username or password");
     }
     if (!authorized.empty() && authorized != user) {
@@ -45,6 +49,8 @@ class PlainServer : public SaslServer {
 
  private:
   const Passwords& users_;
+  CheckPassword check_;
+  std::string user_;
 };
 
 class PlainClient : public SaslClient {
@@ -67,7 +73,11 @@ class PlainClient : public SaslClient {
 }  // namespace
 
 std::unique_ptr<SaslServer> serve_plain(const Passwords& users) {
-  return std::make_unique<PlainServer>(users);
+  return serve_plain(users, [](const std::string&, const Secret&) { return std::nullopt; });
+}
+
+std::unique_ptr<SaslServer> serve_plain(const Passwords& users, CheckPassword check) {
+  return std::make_unique<PlainServer>(users, std::move(check));
 }
 
 std::unique_ptr<SaslClient> log_in_by_plain(Credentials credentials) {

@@ -6,6 +6,7 @@
 #include <cairn/security/principal_rules.hpp>
 
 #include "java_patterns.hpp"
+#include "letter_case.hpp"
 
 namespace cairn::security {
 namespace {
@@ -42,7 +43,7 @@ std::expected<PrincipalRules, std::string> PrincipalRules::parse(std::string_vie
       const auto pattern = take_field(rest);
       const auto replacement = pattern ? take_field(rest) : std::nullopt;
       if (!replacement) return std::unexpected("a rule is written RULE:PATTERN/REPLACEMENT/");
-      auto compiled = compile_pattern(*pattern);
+      auto compiled = JavaPattern::compile(*pattern);
       if (!compiled) return std::unexpected(compiled.error());
       rules.rules_.push_back({*std::move(compiled), std::string(*replacement), take_case(rest)});
     } else {
@@ -56,8 +57,11 @@ std::expected<PrincipalRules, std::string> PrincipalRules::parse(std::string_vie
 std::optional<std::string> PrincipalRules::name_of(std::string_view subject) const {
   for (const Rule& rule : rules_) {
     if (rule.pattern == nullptr) return std::string(subject);
-    if (!fits_whole(*rule.pattern, subject)) continue;
-    return in_case(replace(*rule.pattern, subject, rule.replacement, Matches::all), rule.letters);
+    const std::optional<bool> fits = rule.pattern->matches(subject);
+    if (fits == false) continue;
+    const auto name =
+        fits ? rule.pattern->replace(subject, rule.replacement, Matches::all) : std::nullopt;
+    return name ? in_case(*name, rule.letters) : std::nullopt;
   }
   return std::nullopt;
 }

@@ -97,23 +97,37 @@ std::optional<FirstMessage> read_first(std::string_view message) {
                       .authorized = *authorized_name};
 }
 
-/// Keys of no password, the same for a name each time: a stranger does not learn which users exist.
-ScramKeys keys_of_nobody(Digest digest, std::string_view user) {
-  static const Bytes secret = random_bytes(32);
-  Bytes salt = hmac(digest, secret, as_bytes(user));
-  return {.salt = salt,
-          .stored_key = hmac(digest, secret, salt),
-          .server_key = hmac(digest, salt, secret),
-          .iterations = least_scram_iterations};
+/// Keys of no password, so that a client does not learn which users exist. The salt has the length
+/// and alphabet of the model's (Kafka's tools write base 36, `cairn` random bytes). It is derived
+/// from the model's secret, so it is the same on every node and after a restart, as a real one is.
+ScramKeys keys_of_nobody(Digest digest, std::string_view user,
+                         const std::optional<ScramKeys>& found) {
+  static const ScramKeys usual{.salt = Bytes(usual_salt_size),
+                               .stored_key = {},
+                               .server_key = random_bytes(32),
+                               .iterations = least_scram_iterations};
+  constexpr std::string_view base36 = "0123456789abcdefghijklmnopqrstuvwxyz";
+  const ScramKeys& model = found ? *found : usual;
+  Bytes salt;
+  while (salt.size() < model.salt.size()) {
+    const std::string block = fmt::format("salt {} {}", salt.size(), user);
+    append(salt, hmac(digest, model.server_key, as_bytes(block)));
+  }
+  salt.resize(model.salt.size());
+  if (!salt.empty() && as_text(model.salt).find_first_not_of(base36) == base36.npos) {
+    for (std::byte& each : salt) each = std::byte(base36[std::to_integer<unsigned>(each) % 36]);
+    salt.front() = model.salt.front();  // the first digit of a 130-bit number is not uniform
+  }
+  const Bytes none = hash(digest, salt);
+  return {.salt = salt, .stored_key = none, .server_key = none, .iterations = model.iterations};
 }
 
 class ScramServer : public SaslServer {
  public:
-  ScramServer(Mechanism mechanism, std::string nonce, FindScramKeys find, FindScramKeys find_token)
-      : mechanism_(mechanism),
-        nonce_(std::move(nonce)),
-        find_(std::move(find)),
-        find_token_(std::move(find_token)) {}
+  ScramServer(Mechanism mechanism, std::string nonce, ScramSources sources)
+      : mechanism_(mechanism), nonce_(std::move(nonce)), sources_(std::move(sources)) {}
+
+  std::string attempted_user() const override { return first_.user; }
 
   SaslStep take(BytesView token) override {
     return asked_.empty() ? take_first(as_text(token)) : take_final(as_text(token));
@@ -129,21 +143,24 @@ class ScramServer : public SaslServer {
   SaslStep take_first(std::string_view message) {
     auto first = read_first(message);
     if (!first) return refuse();
-    if (first->by_token && !find_token_) {
+    first_ = *std::move(first);
+    if (first_.by_token && !sources_.token) {
       return {.refusal =
                   "Authentication failed: the node has no delegation tokens "
                   "(delegation.token.secret.key)"};
     }
-    if (!first->authorized.empty() && first->authorized != first->user) {
+    if (!first_.authorized.empty() && first_.authorized != first_.user) {
       return {.refusal =
                   "Authentication failed: Client requested an authorization id that is "
                   "different from username"};
     }
-    first_ = *std::move(first);
-    const Digest digest = digest_of(mechanism_);
-    const auto found = first_.by_token ? find_token_(first_.user) : find_(first_.user);
+    const bool of_user = !first_.by_token;
+    const auto found = of_user ? sources_.user(first_.user) : sources_.token(first_.user);
+    const auto model = of_user && sources_.model ? sources_.model(first_.user) : std::nullopt;
+    const ScramKeys decoy = keys_of_nobody(digest_of(mechanism_), first_.user, model);
     exists_ = found.has_value();
-    keys_ = found ? *found : keys_of_nobody(digest, first_.user);
+    keys_ = found.value_or(decoy);
+    if (of_user && sources_.configured) configured_ = sources_.configured(first_.user, keys_);
     asked_ = fmt::format("r={}{},s={},i={}", first_.nonce, nonce_, to_base64(keys_.salt),
                          keys_.iterations);
     return {.answer = to_bytes(asked_)};
@@ -166,11 +183,14 @@ class ScramServer : public SaslServer {
       return refuse();
     }
     const std::string exchanged = fmt::format("{},{},{}", first_.bare, asked_, signed_part);
-    const Bytes signature = hmac(digest, keys_.stored_key, as_bytes(exchanged));
-    const Bytes client_key = exclusive_or(signature, *proof);
-    const bool fits = equal_in_constant_time(hash(digest, client_key), keys_.stored_key);
-    if (!fits || !exists_) return refuse();
-    const Bytes own = hmac(digest, keys_.server_key, as_bytes(exchanged));
+    const auto fits = [&](const ScramKeys& keys) {
+      const Bytes signature = hmac(digest, keys.stored_key, as_bytes(exchanged));
+      return equal_in_constant_time(hash(digest, exclusive_or(signature, *proof)), keys.stored_key);
+    };
+    const bool is_stored = fits(keys_) && exists_;
+    if (!is_stored && !(configured_ && fits(*configured_))) return refuse();
+    const Bytes own =
+        hmac(digest, (is_stored ? keys_ : *configured_).server_key, as_bytes(exchanged));
     return {.answer = to_bytes("v=" + to_base64(own)),
             .user = first_.user,
             .by_token = first_.by_token};
@@ -178,11 +198,11 @@ class ScramServer : public SaslServer {
 
   Mechanism mechanism_;
   std::string nonce_;
-  FindScramKeys find_;
-  FindScramKeys find_token_;
+  ScramSources sources_;
   FirstMessage first_;
   std::string asked_;  // the server's first message; empty until the client's has come
   ScramKeys keys_;
+  std::optional<ScramKeys> configured_;
   bool exists_ = false;
 };
 
@@ -240,8 +260,13 @@ class ScramClient : public SaslClient {
 
 std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce, FindScramKeys find,
                                         FindScramKeys find_token) {
-  return std::make_unique<ScramServer>(mechanism, std::move(nonce), std::move(find),
-                                       std::move(find_token));
+  return serve_scram(mechanism, std::move(nonce),
+                     ScramSources{.user = std::move(find), .token = std::move(find_token)});
+}
+
+std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce,
+                                        ScramSources sources) {
+  return std::make_unique<ScramServer>(mechanism, std::move(nonce), std::move(sources));
 }
 
 std::unique_ptr<SaslClient> log_in_by_scram(Credentials credentials, std::string nonce) {

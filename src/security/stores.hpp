@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Key stores and trust stores in the forms that people have: PEM, PKCS#12 and Java's JKS, told
-// apart by what they hold, since ssl.keystore.type is often left at its default. Errors name the
-// key that is wrong and what to do, and quote no secret. They own what they read.
+// Key stores and trust stores in the formats that people have: PEM, PKCS#12, and Java's JKS and
+// JCEKS. The format is detected from the content, since ssl.keystore.type is often left at its
+// default. Errors name the key that is wrong and the remedy, and quote no secret.
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <vector>
 
 #include <cairn/security/tls_settings.hpp>
@@ -24,14 +25,22 @@ std::expected<Identity, std::string> read_identity(const StoreSettings& store, B
 std::expected<std::vector<CertificatePtr>, std::string> read_trusted(const StoreSettings& store,
                                                                      BytesView file);
 
-struct JksContent {
-  std::vector<Identity> identities;
+/// The entries of a store, as Java's KeyStore sees them.
+struct StoreContent {
+  std::vector<Identity> identities;  // the key is null if it was not opened
   std::vector<CertificatePtr> trusted;
 };
+using ReadStore = std::expected<StoreContent, std::string>;
 
-inline constexpr std::uint32_t jks_magic = 0xfeedfeed;
-/// `key_password` opens the private keys.
-std::expected<JksContent, std::string> read_jks(BytesView file, const Secret& password,
-                                                const Secret& key_password);
+/// For each reader: `key_password` opens the private keys; without one they stay closed.
+bool is_jks(BytesView file);
+ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_password);
+ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_password);
+
+bool is_pem(std::string_view text);
+/// Every certificate of the text, or the position of the first one that cannot be read.
+std::expected<std::vector<CertificatePtr>, std::string> read_pem_certificates(
+    std::string_view text);
+std::expected<KeyPtr, std::string> read_pem_key(std::string_view text, const Secret& password);
 
 }  // namespace cairn::security

@@ -132,13 +132,16 @@ std::string hosts_of(const X509& certificate) {
 
 std::optional<CertificateFacts> facts_of(const X509* certificate) {
   if (certificate == nullptr) return std::nullopt;
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
-  using namespace std::chrono;
-  const sys_days day(year(end.tm_year + 1900) / (end.tm_mon + 1) / end.tm_mday);
-  return CertificateFacts{
-      .subject = subject_of(*certificate),
-      .expires = day + hours(end.tm_hour) + minutes(end.tm_min) + seconds(end.tm_sec)};
+  const auto time_of = [](const ASN1_TIME* time) {
+    std::tm parts{};
+    ASN1_TIME_to_tm(time, &parts);
+    using namespace std::chrono;
+    const sys_days day(year(parts.tm_year + 1900) / (parts.tm_mon + 1) / parts.tm_mday);
+    return day + hours(parts.tm_hour) + minutes(parts.tm_min) + seconds(parts.tm_sec);
+  };
+  return CertificateFacts{.subject = subject_of(*certificate),
+                          .expires = time_of(X509_get0_notAfter(certificate)),
+                          .valid_from = time_of(X509_get0_notBefore(certificate))};
 }
 
 }  // namespace cairn::security

@@ -5,6 +5,8 @@
 #include <ctime>
 
 #include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
 
 #include "stores.hpp"
 #include "subject.hpp"
@@ -15,53 +17,67 @@ namespace {
 using Refusal = std::unexpected<std::string>;
 using Checked = std::expected<void, std::string>;
 
-struct ProtocolVersion {
-  std::string_view name;
-  int number;
+/// Java and IANA have one name for a suite; OpenSSL has another for those before TLS 1.3.
+struct Suites {
+  std::string newer, older;  // for TLS 1.3 and 1.2, separated by colons
 };
-constexpr ProtocolVersion versions[] = {{"TLSv1.2", TLS1_2_VERSION}, {"TLSv1.3", TLS1_3_VERSION}};
 
-Checked choose_versions(SSL_CTX* context, const std::vector<std::string>& names) {
-  int least = 0;
-  int most = 0;
-  for (const auto& [name, number] : versions) {
-    if (std::ranges::find(names, name) == names.end()) continue;
-    if (least == 0) least = number;
-    most = number;
-  }
-  if (least == 0) {
-    return Refusal("ssl.enabled.protocols names neither TLSv1.2 nor TLSv1.3; others are not safe");
-  }
-  SSL_CTX_set_min_proto_version(context, least);
-  SSL_CTX_set_max_proto_version(context, most);
-  return {};
-}
-
-/// Java and IANA have one name for a suite, OpenSSL another for those before TLS 1.3.
-Checked choose_suites(SSL_CTX* context, const std::vector<std::string>& names) {
-  if (names.empty()) {  // OpenSSL's own, but the cheapest first
-    SSL_CTX_set_ciphersuites(
-        context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
-    return {};
-  }
-  std::string newer;
-  std::string older;
-  const auto add = [](std::string& list, std::string_view name) {
-    list += list.empty() ? "" : ":";
-    list += name;
-  };
+std::expected<Suites, std::string> suites_named(const std::vector<std::string>& names) {
+  Suites suites;
   for (const std::string& name : names) {
+    if (name == "TLS_EMPTY_RENEGOTIATION_INFO_SCSV")
+      continue;  // a signal that Java lists as a suite
     const std::string_view known = OPENSSL_cipher_name(name.c_str());
     if (known == "(NONE)") {
       return Refusal(
           fmt::format("ssl.cipher.suites: {} is not a suite that this machine has", name));
     }
-    const bool is_newer = name.starts_with("TLS_") && !name.contains("_WITH_");
-    add(is_newer ? newer : older, is_newer ? std::string_view(name) : known);
+    std::string& list = name.contains("_WITH_") ? suites.older : suites.newer;
+    list.append(list.empty() ? "" : ":").append(known);
   }
-  SSL_CTX_set_ciphersuites(context, newer.c_str());
-  if (!older.empty()) SSL_CTX_set_cipher_list(context, older.c_str());
+  return suites;
+}
+
+/// As in Java, a version is disabled if ssl.cipher.suites lists none of its suites.
+Checked choose_versions_and_suites(SSL_CTX* context, const TlsSettings& settings) {
+  bool older = std::ranges::count(settings.protocols, "TLSv1.2") > 0;
+  bool newer = std::ranges::count(settings.protocols, "TLSv1.3") > 0;
+  if (!older && !newer) {
+    return Refusal("ssl.enabled.protocols names neither TLSv1.2 nor TLSv1.3; others are not safe");
+  }
+  if (settings.cipher_suites.empty()) {  // OpenSSL's own, but the cheapest first
+    SSL_CTX_set_ciphersuites(
+        context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+  } else {
+    const auto suites = suites_named(settings.cipher_suites);
+    if (!suites) return Refusal(suites.error());
+    const bool has_newer = SSL_CTX_set_ciphersuites(context, suites->newer.c_str()) == 1;
+    newer = newer && has_newer && !suites->newer.empty();
+    older = older && SSL_CTX_set_cipher_list(context, suites->older.c_str()) == 1 &&
+            !suites->older.empty();
+    ERR_clear_error();
+  }
+  if (!older && !newer) {
+    return Refusal("ssl.cipher.suites has no usable suite for a version in ssl.enabled.protocols");
+  }
+  SSL_CTX_set_min_proto_version(context, older ? TLS1_2_VERSION : TLS1_3_VERSION);
+  SSL_CTX_set_max_proto_version(context, newer ? TLS1_3_VERSION : TLS1_2_VERSION);
   return {};
+}
+
+/// A suite of TLS 1.2 names the type of the server's key.
+Checked check_suites_fit_key(SSL_CTX* context) {
+  if (SSL_CTX_get_max_proto_version(context) == TLS1_3_VERSION) return {};
+  const bool is_rsa = EVP_PKEY_is_a(SSL_CTX_get0_privatekey(context), "RSA") == 1;
+  const STACK_OF(SSL_CIPHER)* suites = SSL_CTX_get_ciphers(context);
+  for (int i = 0; i < sk_SSL_CIPHER_num(suites); ++i) {
+    const int signer = SSL_CIPHER_get_auth_nid(sk_SSL_CIPHER_value(suites, i));
+    if (signer == (is_rsa ? NID_auth_rsa : NID_auth_ecdsa)) return {};
+  }
+  return Refusal(
+      fmt::format("ssl.cipher.suites has no suite for the key of ssl.keystore; add one such as "
+                  "TLS_ECDHE_{}_WITH_AES_256_GCM_SHA384",
+                  is_rsa ? "RSA" : "ECDSA"));
 }
 
 Checked show(SSL_CTX* context, const StoreSettings& store, BytesView file) {
@@ -125,14 +141,23 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
                                  reinterpret_cast<const unsigned char*>(session_context.data()),
                                  static_cast<unsigned>(session_context.size()));
   SSL_CTX_set_verify(context, verify_mode(side, settings), nullptr);
-  if (auto done = choose_versions(context, settings.protocols); !done) return done;
-  if (auto done = choose_suites(context, settings.cipher_suites); !done) return done;
+  if (auto done = choose_versions_and_suites(context, settings); !done) return done;
   if (settings.identity.is_given()) {
     if (auto done = show(context, settings.identity, identity); !done) return done;
   }
+  if (auto done = is_server ? check_suites_fit_key(context) : Checked(); !done) return done;
   if (settings.trusted.is_given()) return trust(context, settings.trusted, trusted, side);
   if (side == TlsSide::client) SSL_CTX_set_default_verify_paths(context);
   return {};
+}
+
+template <class Write>
+std::string written_by(Write write) {
+  const BioPtr bio(BIO_new(BIO_s_mem()));
+  write(bio.get());
+  char* text = nullptr;
+  const long size = BIO_get_mem_data(bio.get(), &text);
+  return size > 0 ? std::string(text, static_cast<std::size_t>(size)) : std::string();
 }
 
 }  // namespace
@@ -161,5 +186,33 @@ TlsContext::TlsContext(TlsSide side, TlsSettings settings, PrincipalRules rules,
       own_(facts_of(SSL_CTX_get0_certificate(native_->ssl.get()))) {}
 
 TlsContext::~TlsContext() = default;
+
+ExportedTls TlsContext::exported() const {
+  SSL_CTX* context = native_->ssl.get();
+  Suites suites = suites_named(settings_.cipher_suites).value_or(Suites{});
+  ExportedTls out{.allows_tls_1_2 = SSL_CTX_get_min_proto_version(context) == TLS1_2_VERSION,
+                  .allows_tls_1_3 = SSL_CTX_get_max_proto_version(context) == TLS1_3_VERSION,
+                  .suites_1_2 = std::move(suites.older),
+                  .suites_1_3 = std::move(suites.newer)};
+  if (settings_.trusted.is_given()) {
+    out.trusted = written_by([context](BIO* to) {
+      STACK_OF(X509)* all = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+      for (int i = 0; i < sk_X509_num(all); ++i) PEM_write_bio_X509(to, sk_X509_value(all, i));
+      sk_X509_pop_free(all, X509_free);
+    });
+  }
+  if (!settings_.identity.is_given()) return out;
+  out.certificates = written_by([context](BIO* to) {
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(context, &chain);
+    PEM_write_bio_X509(to, SSL_CTX_get0_certificate(context));
+    for (int i = 0; i < sk_X509_num(chain); ++i) PEM_write_bio_X509(to, sk_X509_value(chain, i));
+  });
+  out.key.value = written_by([context](BIO* to) {
+    PEM_write_bio_PrivateKey(to, SSL_CTX_get0_privatekey(context), nullptr, nullptr, 0, nullptr,
+                             nullptr);
+  });
+  return out;
+}
 
 }  // namespace cairn::security

@@ -179,7 +179,9 @@ MutableBytes TlsEngine::space(std::size_t size) {
 
 void TlsEngine::filled(std::size_t size) { end_ += size; }
 
-bool TlsEngine::has_input() const { return begin_ != end_ || SSL_pending(session_->ssl.get()) > 0; }
+bool TlsEngine::has_input() const {
+  return ended_ || begin_ != end_ || SSL_pending(session_->ssl.get()) > 0;
+}
 
 void TlsEngine::release() {
   ASSERT(begin_ == end_, "what has arrived is read before its memory goes");
@@ -196,10 +198,12 @@ Result<std::optional<std::size_t>> TlsEngine::read(MutableBytes into) {
     const int done = SSL_read_ex(ssl, into.data() + total, into.size() - total, &size);
     total += size;
     if (done == 1) continue;
-    if (total > 0) break;  // what has ended it comes again at the next call
-    switch (SSL_get_error(ssl, done)) {
+    const int error = SSL_get_error(ssl, done);
+    ended_ = ended_ || error != SSL_ERROR_WANT_READ;
+    if (total > 0) break;
+    switch (error) {
       case SSL_ERROR_WANT_READ:
-        return std::nullopt;
+        return ended_ ? std::optional<std::size_t>(0) : std::nullopt;
       case SSL_ERROR_ZERO_RETURN:
         return std::size_t{0};
       default:

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <cairn/config/option.hpp>
+#include <cairn/config/unsupported.hpp>
 #include <cairn/security/tls_settings.hpp>
 
 namespace cairn::security {
@@ -27,6 +27,11 @@ std::optional<ClientCertificate> client_certificate_named(std::string_view name)
 
 std::expected<TlsSettings, std::string> read_tls_settings(const Keys& keys) {
   const auto text = [&](std::string_view key) { return keys(key).value_or(""); };
+  for (const std::string_view key : {"ssl.engine.factory.class", "ssl.provider",
+                                     "ssl.trustmanager.algorithm", "ssl.keymanager.algorithm"}) {
+    const std::string why = config::why_unsupported(key, text(key));
+    if (!why.empty()) return std::unexpected(fmt::format("{}: {}", key, why));
+  }
   TlsSettings settings;
   settings.identity = read_store(keys, "ssl.keystore");
   settings.identity.key_password = {text("ssl.key.password")};

@@ -13,6 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include <cairn/security/java_properties.hpp>
+
 namespace cairn::security {
 
 struct JaasEntry {
@@ -32,5 +34,9 @@ std::string to_text(const std::vector<JaasEntry>& entries);
 /// The sections of a file, by name.
 using JaasFile = std::map<std::string, std::vector<JaasEntry>, std::less<>>;
 std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text);
+/// The same with ${name} in values replaced by system properties, as Java does in files only. A
+/// property that is not set is an error.
+std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text,
+                                                     const JavaProperties& properties);
 
 }  // namespace cairn::security

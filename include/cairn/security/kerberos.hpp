@@ -32,8 +32,8 @@ class KerberosNames {
   struct Rule {
     std::size_t components = 0;  // 0: DEFAULT
     std::string format = {};
-    std::shared_ptr<const re2::RE2> pattern = {};  // null: it fits all
-    std::shared_ptr<const re2::RE2> from = {};     // null: nothing is replaced
+    std::shared_ptr<const JavaPattern> pattern = {};  // null: it fits all
+    std::shared_ptr<const JavaPattern> from = {};     // null: nothing is replaced
     std::string to = {};
     bool repeats = false;
     LetterCase letters = LetterCase::kept;

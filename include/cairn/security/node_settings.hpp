@@ -31,13 +31,19 @@ constexpr bool uses_sasl(config::SecurityProtocol protocol) {
 
 /// What a listener asks of those who log in. By default it asks for no login.
 struct LoginRules {
-  using ScramUsers = std::map<std::string, ScramKeys>;
+  using Users = std::map<std::string, ConfiguredPassword, std::less<>>;
 
   std::vector<Mechanism> mechanisms;
   Passwords plain_users;
-  /// The node's own name, by which others like it log in, and others that the configuration has:
-  /// they get in before the metadata that holds the users is known.
-  std::map<Mechanism, ScramUsers> scram_users;
+  /// The PLAIN users that are initial SCRAM users too. Once such a user was created, PLAIN checks
+  /// its password against the metadata, so that a change or removal there holds for PLAIN too.
+  Users initial_users;
+  /// The SCRAM logins of nodes, only on the listener and with the mechanism that nodes use. They
+  /// need no metadata, so a quorum can form. All other SCRAM users are in the metadata.
+  std::map<Mechanism, Users> node_logins;
+  std::optional<std::vector<std::string>> allowed_users;  // of the metadata; none: all
+  /// Options of the login modules that grant no access, although they look as if they did.
+  std::vector<std::string> warnings;
   TokenKeys token_keys;
   std::optional<OAuthRules> oauth;
   std::optional<KerberosRules> kerberos;
@@ -58,6 +64,9 @@ std::expected<LoginRules, std::string> read_login_rules(const config::ServerConf
 std::expected<TlsSettings, std::string> read_listener_tls(const config::ServerConfig& server,
                                                           const std::string& listener,
                                                           config::SecurityProtocol protocol);
+
+/// The users of cairn.scram.initial.users.
+std::expected<Passwords, std::string> read_initial_users(const config::ServerConfig& server);
 
 enum class Towards : std::uint8_t { brokers, controllers };
 /// How this node says who it is; none: the listener asks for no login.

@@ -17,7 +17,8 @@ using OwnLogin = std::variant<Credentials, OAuthLogin, KerberosLogin>;
 
 Mechanism mechanism_of(const OwnLogin& login);
 
-/// The module of the mechanism among those of sasl.jaas.config; an empty one if that is not set.
+/// The modules of the mechanism in sasl.jaas.config as one, in which the first value of an option
+/// holds, as in Kafka. An empty one if that key is not set.
 std::expected<JaasEntry, std::string> login_module(const Keys& keys, Mechanism mechanism);
 /// `key` is the one that names the mechanism.
 std::expected<OwnLogin, std::string> read_login(const Keys& keys, std::string_view key,

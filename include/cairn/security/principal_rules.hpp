@@ -12,11 +12,9 @@
 #include <string_view>
 #include <vector>
 
-namespace re2 {
-class RE2;
-}
-
 namespace cairn::security {
+
+class JavaPattern;
 
 enum class LetterCase : unsigned char { kept, lower, upper };
 
@@ -30,7 +28,7 @@ class PrincipalRules {
 
  private:
   struct Rule {
-    std::shared_ptr<const re2::RE2> pattern;  // null: DEFAULT
+    std::shared_ptr<const JavaPattern> pattern;  // null: DEFAULT
     std::string replacement;
     LetterCase letters = LetterCase::kept;
   };

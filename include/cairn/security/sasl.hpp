@@ -53,6 +53,8 @@ class SaslServer {
  public:
   virtual ~SaslServer() = default;
   virtual SaslStep take(BytesView token) = 0;
+  /// The name that the client has given so far, unverified; for the log.
+  virtual std::string attempted_user() const { return {}; }
 };
 
 using Passwords = std::map<std::string, Secret, std::less<>>;
@@ -60,10 +62,27 @@ using FindScramKeys = std::function<std::optional<ScramKeys>(const std::string& 
 
 /// `users` outlive it.
 std::unique_ptr<SaslServer> serve_plain(const Passwords& users);
+/// Whether the password is that of one of the users; nothing: the configured password decides.
+using CheckPassword = std::function<std::optional<bool>(const std::string& user, const Secret&)>;
+std::unique_ptr<SaslServer> serve_plain(const Passwords& users, CheckPassword check);
 /// A user that is not there is refused as one with a wrong password is, at the same step. The keys
 /// of delegation tokens are found by their ids; without `find_token` none is taken.
 std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce, FindScramKeys find,
                                         FindScramKeys find_token = {});
+
+/// Where a SCRAM server finds its users.
+struct ScramSources {
+  FindScramKeys user;
+  FindScramKeys token = {};
+  /// Whose salt and iteration count an unknown name imitates; nothing: those of `cairn user set`.
+  FindScramKeys model = {};
+  /// The keys of a password in the configuration, with the salt and iteration count of `shown`.
+  /// They are accepted beside those of `user`.
+  std::function<std::optional<ScramKeys>(const std::string& user, const ScramKeys& shown)>
+      configured = {};
+};
+std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce,
+                                        ScramSources sources);
 
 class SaslClient {
  public:

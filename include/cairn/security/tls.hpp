@@ -24,6 +24,16 @@ enum class TlsSide : unsigned char { server, client };
 struct CertificateFacts {
   std::string subject;
   WallTime expires;
+  WallTime valid_from = {};
+};
+
+/// A context in the terms of a library that does TLS itself.
+struct ExportedTls {
+  bool allows_tls_1_2 = true, allows_tls_1_3 = true;
+  std::string suites_1_2 = {}, suites_1_3 = {};  // by OpenSSL's names; empty: the library's
+  std::string trusted = {};                      // PEM; empty: the system's CAs
+  std::string certificates = {};                 // PEM; empty: there is no key store
+  Secret key = {};
 };
 
 class TlsContext {
@@ -44,6 +54,7 @@ class TlsContext {
   const PrincipalRules& principal_rules() const { return rules_; }
   const std::optional<CertificateFacts>& own_certificate() const { return own_; }
   const Native& native() const { return *native_; }
+  ExportedTls exported() const;
 
  private:
   TlsSide side_;
@@ -99,6 +110,7 @@ class TlsEngine {
   std::size_t input_size_ = 0;
   std::size_t begin_ = 0;  // of the input that was not read yet
   std::size_t end_ = 0;
+  bool ended_ = false;  // by what followed the last plain text; the next read() reports it
   Bytes output_;
   std::string trouble_;
   std::unique_ptr<Session> session_;

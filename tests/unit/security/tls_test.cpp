@@ -180,7 +180,7 @@ TEST(Tls, a_wrong_store_is_refused_with_its_key) {
   TlsSettings by_file = settings_with(nullptr, nullptr);
   by_file.identity.location = "/x/store";
   EXPECT_EQ(why(by_file, as_bytes("no store")),
-            "ssl.keystore.location /x/store: it is neither PEM, PKCS#12 nor JKS");
+            "ssl.keystore.location /x/store: it is not PEM, PKCS#12, JKS or JCEKS");
 }
 
 }  // namespace cairn::security

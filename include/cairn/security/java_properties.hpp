@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// The system properties that Kafka's start scripts would pass to Java: -Dname=value in KAFKA_OPTS
+// and the variables beside it. They name the JAAS file, fill its placeholders, and configure
+// Kerberos and proxies. Pure.
+#pragma once
+
+#include <expected>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace cairn::security {
+
+using Environment = std::vector<std::pair<std::string, std::string>>;
+using JavaProperties = std::map<std::string, std::string, std::less<>>;
+
+/// Of a property that is set twice the later value holds.
+JavaProperties java_properties(const Environment& environment);
+
+/// The file of java.security.auth.login.config; empty if it is not set.
+std::string jaas_file_of(const JavaProperties& properties);
+
+/// Replaces each ${name}; else says which property is not set.
+std::expected<std::string, std::string> expand_properties(std::string_view text,
+                                                          const JavaProperties& properties);
+
+/// One line for each property that would tighten Java's TLS and has no effect on OpenSSL.
+std::vector<std::string> unsupported_properties(const JavaProperties& properties);
+
+/// The variables by which the system's libraries learn what these properties say: KRB5_CONFIG,
+/// http_proxy, https_proxy and no_proxy.
+Environment library_variables(const JavaProperties& properties);
+
+}  // namespace cairn::security
