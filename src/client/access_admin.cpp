@@ -15,7 +15,6 @@ namespace cairn::client {
 namespace {
 
 constexpr std::int8_t sha_256 = 1;
-constexpr std::size_t salt_size = 20;
 
 template <class Filter>
 Filter to_filter(const AccessRule& rule) {
@@ -119,7 +118,7 @@ runtime::Task<Result<Answered>> AccessAdmin::set_password(ScramUser user,
                                                           security::Secret password) {
   const auto digest =
       user.mechanism == sha_256 ? security::Digest::sha_256 : security::Digest::sha_512;
-  const Bytes salt = security::random_bytes(salt_size);
+  const Bytes salt = security::random_bytes(security::usual_salt_size);
   protocol::AlterUserScramCredentialsRequest request;
   auto& upsertion = request.upsertions.emplace_back();
   upsertion.name = user.name;

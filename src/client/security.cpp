@@ -25,7 +25,16 @@ constexpr ProtocolParts protocols[] = {{"PLAINTEXT", false, false},
 
 runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
     runtime::Disk& disk, security::Keys property) {
-  const std::string name = property("security.protocol").value_or("PLAINTEXT");
+  property = [untrimmed =
+                  std::move(property)](std::string_view key) {  // as Java's clients read them
+    return untrimmed(key).transform([](std::string value) {
+      constexpr std::string_view blanks = " \t\r\n";
+      return value.erase(value.find_last_not_of(blanks) + 1)
+          .erase(0, value.find_first_not_of(blanks));
+    });
+  };
+  std::string name = property("security.protocol").value_or("PLAINTEXT");
+  for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   const auto protocol = std::ranges::find(protocols, name, &ProtocolParts::name);
   if (protocol == std::end(protocols)) {
     co_return Refusal(fmt::format(

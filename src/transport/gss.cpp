@@ -4,32 +4,20 @@
 #include <dlfcn.h>
 #include <fmt/format.h>
 #include <krb5.h>
+#include <sys/mman.h>
+
+#include "symbols.hpp"
 
 namespace cairn::transport::gss {
 namespace {
 
 constexpr const char* library_file = "libgssapi_krb5.so.2";
 
-class Symbols {
- public:
-  explicit Symbols(void* of) : of_(of) {}
-
-  template <class Pointer>
-  void find(const char* name, Pointer& into) {
-    into = reinterpret_cast<Pointer>(::dlsym(of_, name));
-    if (into == nullptr) missing_ = name;
-  }
-  gss_OID identifier(const char* name) {
-    const gss_OID* variable = nullptr;
-    find(name, variable);
-    return variable == nullptr ? nullptr : *variable;
-  }
-  const char* missing() const { return missing_; }
-
- private:
-  void* of_;
-  const char* missing_ = nullptr;
-};
+gss_OID identifier(Symbols& symbols, const char* name) {
+  const gss_OID* variable = nullptr;
+  symbols.find(name, variable);
+  return variable == nullptr ? nullptr : *variable;
+}
 
 /// GSS-API does not tell it; the library below it does.
 std::string default_realm(Symbols& symbols) {
@@ -74,9 +62,9 @@ std::expected<Library, std::string> open_library() {
   symbols.find("gss_release_name", found.release_name);
   symbols.find("gss_unwrap", found.unwrap);
   symbols.find("gss_wrap", found.wrap);
-  found.kerberos = symbols.identifier("gss_mech_krb5");
-  found.principal_name = symbols.identifier("GSS_KRB5_NT_PRINCIPAL_NAME");
-  found.service_name = symbols.identifier("GSS_C_NT_HOSTBASED_SERVICE");
+  found.kerberos = identifier(symbols, "gss_mech_krb5");
+  found.principal_name = identifier(symbols, "GSS_KRB5_NT_PRINCIPAL_NAME");
+  found.service_name = identifier(symbols, "GSS_C_NT_HOSTBASED_SERVICE");
   found.default_realm = default_realm(symbols);
   if (symbols.missing() == nullptr) return found;
   return std::unexpected(
@@ -88,6 +76,14 @@ std::expected<Library, std::string> open_library() {
 const std::expected<Library, std::string>& load() {
   static const auto loaded = open_library();
   return loaded;
+}
+
+const std::string& replay_cache() {
+  static const std::string name = [] {
+    const int file = ::memfd_create("kerberos-replay-cache", MFD_CLOEXEC);
+    return file < 0 ? std::string() : fmt::format("file2:/proc/self/fd/{}", file);
+  }();
+  return name;
 }
 
 /// The mechanism's own words say more than those of GSS-API, where it has any.

@@ -35,6 +35,10 @@ const std::expected<Library, std::string>& load();
 /// REQUIRES: it was loaded; so does all that follows.
 inline const Library& library() { return *load(); }
 
+/// The name of a replay cache in this process's memory, where Java keeps its own too. The library's
+/// default is a file in /var/tmp, which may be read-only. Empty if there is none to be had.
+const std::string& replay_cache();
+
 struct Status {
   OM_uint32 major = GSS_S_COMPLETE, minor = 0;
 

@@ -45,7 +45,9 @@ Sealed read_layers(const gss::Context& context, BytesView token) {
 }
 
 gss::Status acquire_for_listener(const security::KerberosRules& rules, gss::Credential& into) {
-  return gss::acquire(rules.principal, GSS_C_ACCEPT, {{"keytab", rules.keytab.c_str()}}, into);
+  std::vector<gss_key_value_element_desc> store{{"keytab", rules.keytab.c_str()}};
+  if (!gss::replay_cache().empty()) store.push_back({"rcache", gss::replay_cache().c_str()});
+  return gss::acquire(rules.principal, GSS_C_ACCEPT, std::move(store), into);
 }
 
 SaslStep refuse_ticket(std::string cause) {
@@ -63,6 +65,7 @@ class KerberosServer : public security::SaslServer {
     if (principal_.empty()) return accept(token);
     return offered_ ? take_choice(token) : offer();
   }
+  std::string attempted_user() const override { return principal_; }
 
  private:
   SaslStep accept(BytesView token) {

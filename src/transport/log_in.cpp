@@ -11,6 +11,8 @@
 #include <cairn/transport/frame.hpp>
 #include <cairn/transport/lasting_text.hpp>
 
+#include "tls_alert.hpp"
+
 namespace cairn::transport {
 
 using runtime::Task;
@@ -49,6 +51,10 @@ Task<Result<Frame>> call_alone(runtime::Stream& stream, protocol::ApiKey key, st
                      "the node closed the connection amid the login; does its listener use SASL?");
     }
     frames.filled(size);
+    if (answers_in_tls(frames)) {
+      co_return fail(ErrorCode::network_exception,
+                     "the node speaks TLS there: security.protocol must be SASL_SSL");
+    }
   }
 }
 
@@ -80,7 +86,9 @@ Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism
   choice.mechanism = to_string(mechanism);
   CO_TRY(const auto offered, co_await ask_in_login(call, std::move(choice), handshake_version));
   if (offered.error_code == ErrorCode::illegal_sasl_state) {
-    co_return refused(offered.error_code, "the node asks for no login at this listener");
+    co_return refused(
+        offered.error_code,
+        "the node asks for no login at this listener: security.protocol must be PLAINTEXT or SSL");
   }
   if (offered.error_code != ErrorCode::none) {
     co_return refused(offered.error_code,

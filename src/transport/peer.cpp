@@ -6,6 +6,7 @@
 #include <cairn/transport/peer.hpp>
 
 #include "log_in.hpp"
+#include "tls_alert.hpp"
 
 namespace cairn::transport {
 
@@ -22,12 +23,6 @@ std::unexpected<Error> not_connected() {
 std::unexpected<Error> timed_out() {
   return fail(ErrorCode::request_timed_out, "the node did not answer in time");
 }
-/// An alert (RFC 8446 §5.1) reads as a frame of 352 MB. No answer begins so.
-bool answers_in_tls(const FrameBuffer& frames) {
-  constexpr std::size_t alert = 0x1503;
-  return frames.next_length().value_or(0) >> 16 == alert;
-}
-
 std::unexpected<Error> stopped() {
   return fail(ErrorCode::network_exception, "the connection was closed");
 }

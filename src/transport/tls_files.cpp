@@ -7,8 +7,6 @@ namespace cairn::transport {
 
 using runtime::Task;
 
-namespace {
-
 Task<std::expected<Bytes, std::string>> read_store_file(runtime::Disk& disk,
                                                         const security::StoreSettings& store) {
   if (store.location.empty()) co_return Bytes{};
@@ -17,8 +15,6 @@ Task<std::expected<Bytes, std::string>> read_store_file(runtime::Disk& disk,
   co_return std::unexpected(fmt::format("{}.location {} cannot be read: {}", store.key,
                                         store.location, bytes.error().why));
 }
-
-}  // namespace
 
 Task<LoadedTls> load_tls(runtime::Disk& disk, security::TlsSide side,
                          security::TlsSettings settings) {

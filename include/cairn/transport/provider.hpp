@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks an identity provider: one HTTP/1.1 request on a connection of its own, or a look into the
-// file that stands in for it. No proxy, and no redirect is followed. It keeps nothing.
+// Asks an identity provider: one HTTP request on a connection of its own, or a look into the file
+// that stands in for it. Redirects are followed, and the proxy variables of the environment apply.
+// It keeps nothing.
 #pragma once
 
 #include <expected>
