@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/audit.hpp>
+#include <cairn/base/json.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/protocol/api_table.hpp>
 #include <cairn/runtime/network.hpp>
@@ -93,11 +94,14 @@ void tell_denial(const RequestContext& context, const Denial& denial) {
   audit::write("denied", fields);
 }
 
-void tell_refused_login(const Caller& caller, std::string_view why) {
-  logging::warn("closing connection client={} listener={}: {}",
-                to_string(runtime::Endpoint{caller.host, caller.port}), caller.listener,
+/// The name is the client's own text, so the log has it as a JSON string.
+void tell_refused_login(const Caller& caller, std::string_view user, std::string_view why) {
+  const std::string named = user.empty() ? "" : " user=" + Json().value(shortened(user)).text();
+  logging::warn("closing connection client={} listener={}{}: {}",
+                to_string(runtime::Endpoint{caller.host, caller.port}), caller.listener, named,
                 shortened(why));
   std::vector<audit::Field> fields = fields_of(caller);
+  if (!user.empty()) fields.push_back({"user", shortened(user)});
   fields.push_back({"reason", shortened(why)});
   audit::write("login_refused", fields);
 }

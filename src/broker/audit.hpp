@@ -23,7 +23,7 @@ struct Denial {
 };
 
 void tell_denial(const RequestContext& context, const Denial& denial);
-void tell_refused_login(const Caller& caller, std::string_view why);
+void tell_refused_login(const Caller& caller, std::string_view user, std::string_view why);
 /// `errors` are those of the answer.
 void tell_acts(const RequestContext& context, std::vector<std::string> acts,
                std::span<const ErrorCode> errors);

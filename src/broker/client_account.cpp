@@ -29,7 +29,8 @@ ClientAccount::Limits ClientAccount::find(Broker& first, const metadata::Image& 
     const Rate rate{.per_second = per_second,
                     .burst = per_second * to_seconds(first.config.socket.quota_time())};
     const std::string name = fmt::format("{} {}", to_string(keys[i]), name_of_share(*quota));
-    limits[i] = {first.client_rates.find(name, rate, first.now()), rate.burst};
+    limits[i] = {first.client_rates.find(name, rate, first.now()),
+                 per_second * to_seconds(first.config.socket.quota_window_size)};
   }
   return limits;
 }
@@ -76,11 +77,23 @@ std::size_t ClientAccount::most_fetched() const {
   return limit.rate == nullptr ? SIZE_MAX : static_cast<std::size_t>(std::max(limit.at_once, 1.0));
 }
 
+bool ClientAccount::exceeds_fetch_quota(Instant now) const {
+  const Limit& limit = limits_[of_fetches];
+  Duration wait{};
+  return limit.rate != nullptr && !limit.rate->take_if_free(0, now, wait);
+}
+
+void Charge::open(Broker& broker, protocol::ApiKey api) {
+  if (api != protocol::ApiKey::produce) return;
+  const Duration wait = account.charge(broker, {.produced = request_bytes_});
+  if (wait > Duration::zero()) free_at_ = broker.now() + wait;
+}
+
 Duration Charge::close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes) {
   ClientAccount::Usage usage{.worked = broker.now() - begun_ - times_.waited};
-  if (api == protocol::ApiKey::produce) usage.produced = request_bytes_;
   if (api == protocol::ApiKey::fetch) usage.fetched = response_bytes;
-  return account.charge(broker, usage);
+  const Duration left = holds_next_back() ? free_at_ - broker.now() : Duration::zero();
+  return std::max(left, account.charge(broker, usage));
 }
 
 }  // namespace cairn::broker

@@ -2,7 +2,8 @@
 // What the client of one connection may take by its quotas: bytes produced, bytes fetched, time of
 // the threads that serve it. All connections that share a quota count against it together, over
 // all data shards. A client that took too much gets its answer, which tells it how long to wait,
-// and its connection is not read for that long. Owner: the ClientSession.
+// and its connection is not read for that long. While a quota is exceeded, fetches return no
+// records and produce requests are not pipelined, so the debt stays small. Owner: ClientSession.
 #pragma once
 
 #include <array>
@@ -32,6 +33,7 @@ class ClientAccount {
   Duration charge(Broker& broker, const Usage& usage);
   /// The most bytes that a fetch may bring, so that none has to be paid for too long.
   std::size_t most_fetched() const;
+  bool exceeds_fetch_quota(Instant now) const;
 
  private:
   struct Limit {
@@ -55,6 +57,9 @@ class Charge {
          const RequestTimes& times)
       : account(account), request_bytes_(request_bytes), begun_(begun), times_(times) {}
 
+  /// Counts a produce request before it is served, for the next one may begin before its answer.
+  void open(Broker& broker, protocol::ApiKey api);
+  bool holds_next_back() const { return free_at_ != Instant{}; }
   /// How long the client has to wait after the answer of so many bytes.
   Duration close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes);
 
@@ -63,6 +68,7 @@ class Charge {
  private:
   std::size_t request_bytes_;
   Instant begun_;
+  Instant free_at_{};  // by the produce quota; zero: this request did not exceed it
   const RequestTimes& times_;
 };
 

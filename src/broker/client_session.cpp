@@ -64,6 +64,7 @@ RequestContext ClientSession::context_of(const protocol::RequestHeader& header) 
   context.api_key = static_cast<protocol::ApiKey>(header.request_api_key);
   context.version = header.request_api_version;
   context.correlation_id = header.correlation_id;
+  context.software = software_.name;
   context.caller.client_id = header.client_id.value_or("");
   context.caller.host = peer_.host;
   context.caller.port = peer_.port;
@@ -95,7 +96,11 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
                                           runtime::Latch& next_may_start) {
   if (login_) {
     const Instant now = service_->broker().now();
+    if (login_->is_revoked(*service_->broker().image())) {
+      return log_in({.why = "its user or token was removed", .user = user_of(principal_)});
+    }
     if (!login_->lets_pass(request.bytes, now)) {
+      login_->use(service_->login_rules());
       Login::Step step = login_->take(request.bytes, service_->broker().image(), now,
                                       service_->broker().shard.clock().wall());
       if (step.then != Login::Step::Then::serve) return log_in(std::move(step));
@@ -108,7 +113,7 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
 runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
   using enum Login::Step::Then;
   if (!step.why.empty()) {
-    tell_refused_login(context_of({}).caller, step.why);
+    tell_refused_login(context_of({}).caller, step.user, step.why);
     service_->count_login(false);
   }
   if (step.then == answer) {
@@ -121,7 +126,7 @@ runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
   }
   if (step.then == end_later) {
     runtime::Clock& clock = service_->broker().shard.clock();
-    co_await clock.sleep_for(service_->login_rules().refusal_delay);
+    co_await clock.sleep_for(service_->login_rules()->refusal_delay);
   }
   co_return Reply{.frame = std::move(step.frame), .close = true};
 }
@@ -154,7 +159,6 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   RequestContext context = context_of(*header);
   context.answer_before = answered_;
   context.lent.answer = request.answer;
-  context.lent.start_next = [&next_may_start] { next_may_start.set(); };
   context.lent.release = [&request] { request.release(); };
   KeptOnShard& kept = kept_.on[static_cast<std::size_t>(service_->broker().share.index)];
   context.lent.gather = &kept.gather;
@@ -164,6 +168,9 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   const std::size_t request_bytes = request.bytes.size();
   Charge charge(account_, request_bytes, begun, times);
   context.lent.charge = &charge;
+  context.lent.start_next = [&next_may_start, &charge] {
+    if (!charge.holds_next_back()) next_may_start.set();
+  };
   Result<Served> served =
       co_await route->serve(service_->broker(), context, software_, reader.rest());
   if (!served) co_return refuse(&*header, served.error().why);

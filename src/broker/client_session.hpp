@@ -19,15 +19,15 @@ class ClientSession : public transport::Session {
   ClientSession(ListenerService& service, RequestMetrics& metrics, runtime::Endpoint peer)
       : service_(&service), metrics_(&metrics), peer_(std::move(peer)) {
     kept_.on.resize(service.broker().shards.size());
-    const security::LoginRules& rules = service.login_rules();
-    if (rules.asks_for_login()) login_.emplace(rules, service.broker().now());
+    const Login::Rules& rules = service.login_rules();
+    if (rules->asks_for_login()) login_.emplace(rules, service.broker().now());
   }
   /// The connection goes on at another shard, that of the service.
   void move_to(ListenerService& service, RequestMetrics& metrics) {
     service_ = &service;
     metrics_ = &metrics;
     kept_.preference.note_move();
-    if (login_) login_->move_to(service.login_rules());
+    if (login_) login_->use(service.login_rules());
   }
 
   void introduce(std::string principal) override { principal_ = std::move(principal); }

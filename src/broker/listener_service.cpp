@@ -10,7 +10,7 @@ ListenerService::ListenerService(Broker& broker, std::string listener_name, List
     : broker_(broker),
       listener_name_(std::move(listener_name)),
       role_(role),
-      login_rules_(std::move(login_rules)),
+      login_rules_(std::make_shared<const security::LoginRules>(std::move(login_rules))),
       logins_(broker.metrics.counter(
           "kafka_server_socket_server_metrics_successful_authentication_total",
           "Logins that succeeded.", {{"listener", listener_name_}})),

@@ -4,12 +4,14 @@
 #include <algorithm>
 
 #include <cairn/metadata/delegation_tokens.hpp>
+#include <cairn/metadata/scram_users.hpp>
 #include <cairn/protocol/message.hpp>
 #include <cairn/protocol/messages/sasl_authenticate.hpp>
 #include <cairn/protocol/messages/sasl_handshake.hpp>
 #include <cairn/security/delegation_tokens.hpp>
 
 #include "frame_key.hpp"
+#include "listener_users.hpp"
 #include "route.hpp"
 
 namespace cairn::broker {
@@ -20,7 +22,7 @@ using security::Mechanism;
 using Then = Login::Step::Then;
 
 constexpr Duration time_to_log_in = std::chrono::seconds(30);
-constexpr Duration between_logins = std::chrono::seconds(1);
+constexpr Duration between_renewals = std::chrono::seconds(1);
 constexpr int most_requests_before = 5;  // clients ask for ApiVersions again in a lower version
 
 /// Length and bytes, without a header: the answer to a bare token.
@@ -32,30 +34,23 @@ protocol::OutgoingFrame bare_frame(BytesView bytes) {
   return std::move(writer).finish();
 }
 
-security::FindScramKeys find_keys(const security::LoginRules& rules, Mechanism mechanism,
-                                  std::shared_ptr<const metadata::Image> image) {
-  const auto number = static_cast<std::int8_t>(mechanism == Mechanism::scram_sha_256 ? 1 : 2);
-  return [&rules, mechanism, number,
-          image = std::move(image)](const std::string& user) -> std::optional<security::ScramKeys> {
-    if (const auto* known = image->scram.find(metadata::ScramKey{number, user})) {
-      return security::ScramKeys{.salt = known->salt,
-                                 .stored_key = known->stored_key,
-                                 .server_key = known->server_key,
-                                 .iterations = known->iterations};
-    }
-    const auto users = rules.scram_users.find(mechanism);
-    if (users == rules.scram_users.end()) return std::nullopt;
-    const auto found = users->second.find(user);
-    return found == users->second.end() ? std::nullopt : std::optional(found->second);
-  };
-}
-
 }  // namespace
 
-/// Once for a login: OAUTHBEARER knows the cause a step before it refuses.
-std::string Login::why_refused(const security::SaslStep& step) {
+/// The cause is reported once for a login: OAUTHBEARER knows it a step before it refuses.
+Login::Step Login::after(const security::SaslStep& step, Then then,
+                         std::optional<protocol::OutgoingFrame> frame) {
   std::string why = step.cause.empty() ? step.refusal : step.cause;
-  return why.empty() || std::exchange(is_refused_, true) ? "" : why;
+  if (!why.empty() && std::exchange(is_refused_, true)) why.clear();
+  return {.then = then, .frame = std::move(frame), .why = std::move(why), .user = attempted_};
+}
+
+/// The image of another shard may be older than the one that the login used.
+bool Login::is_revoked(const metadata::Image& image) {
+  if (stored_as_.empty() || image.offset <= seen_at_) return false;
+  const bool exists = by_token_ ? image.tokens.find(stored_as_) != nullptr
+                                : metadata::has_scram_credential(image, stored_as_);
+  if (exists) seen_at_ = image.offset;
+  return !exists;
 }
 
 bool Login::is_overdue(Instant now) const {
@@ -65,8 +60,8 @@ bool Login::is_overdue(Instant now) const {
 bool Login::lets_pass(BytesView frame, Instant now) const {
   if (state_ != State::done) return false;
   if (!expires_) return true;
-  const bool begins_anew =
-      key_of(frame) == ApiKey::sasl_handshake && now - opened_ >= between_logins;
+  const bool may_renew = !was_renewed_ || now - opened_ >= between_renewals;
+  const bool begins_anew = may_renew && key_of(frame) == ApiKey::sasl_handshake;
   return !begins_anew && !has_expired(now);
 }
 
@@ -85,7 +80,7 @@ Login::Step Login::take(BytesView frame, std::shared_ptr<const metadata::Image> 
   }
   const bool may_ask = state_ == State::start && key == ApiKey::api_versions;
   if (may_ask && ++requests_before_ <= most_requests_before) return {.then = Then::serve};
-  if (state_ == State::done) return {.then = Then::end, .why = "its login has run out"};
+  if (state_ == State::done) return {.then = Then::end, .why = "its login has expired"};
   return {.then = Then::end, .why = "it sends requests before it has logged in with SASL"};
 }
 
@@ -115,6 +110,8 @@ Login::Step Login::choose_mechanism(const protocol::RequestHeader& header, Bytes
   if (is_other) {
     return {.then = Then::end_later, .why = "a new login must use the mechanism of the first one"};
   }
+  was_renewed_ = !principal_.empty();
+  of_exchange_ = rules_;
   mechanism_ = mechanism;
   opened_ = now;
   opened_wall_ = wall;
@@ -128,9 +125,24 @@ std::unique_ptr<security::SaslServer> Login::begin_exchange() const {
   if (const auto own = rules_->servers.find(*mechanism_); own != rules_->servers.end()) {
     return own->second(opened_wall_);
   }
-  if (*mechanism_ == Mechanism::plain) return security::serve_plain(rules_->plain_users);
-  return security::serve_scram(*mechanism_, security::random_nonce(),
-                               find_keys(*rules_, *mechanism_, image_), find_token_keys());
+  // The connection may change shards before a function is called, so each reads rules_ then.
+  const auto users = [this] { return ListenerUsers(*rules_, *image_, *mechanism_); };
+  if (*mechanism_ == Mechanism::plain) {
+    return security::serve_plain(
+        rules_->plain_users, [users](const std::string& user, const security::Secret& password) {
+          return users().has_stored_password(user, password);
+        });
+  }
+  return security::serve_scram(
+      *mechanism_, security::random_nonce(),
+      security::ScramSources{
+          .user = [users](const std::string& user) { return users().stored_keys(user); },
+          .token = find_token_keys(),
+          .model = [users](const std::string& user) { return users().model_for(user); },
+          .configured =
+              [users](const std::string& user, const security::ScramKeys& shown) {
+                return users().node_keys(user, shown);
+              }});
 }
 
 /// Tokens that have expired are none, whether they are still in the metadata or not. The
@@ -140,6 +152,9 @@ security::FindScramKeys Login::find_token_keys() const {
   return [this](const std::string& id) -> std::optional<security::ScramKeys> {
     const metadata::Token* token = image_->tokens.find(id);
     if (token == nullptr || metadata::is_expired(*token, opened_wall_)) return std::nullopt;
+    if (!ListenerUsers(*rules_, *image_, *mechanism_).allows(user_of(token->owner))) {
+      return std::nullopt;
+    }
     return rules_->token_keys.of(security::digest_of(*mechanism_), id);
   };
 }
@@ -147,6 +162,7 @@ security::FindScramKeys Login::find_token_keys() const {
 /// The exchange's next step. Once it is complete the connection has its principal.
 security::SaslStep Login::exchange(BytesView token, Instant now) {
   security::SaslStep step = sasl_->take(token);
+  attempted_ = sasl_->attempted_user();
   if (step.user.empty()) return step;
   std::string principal = "User:" + step.user;
   std::optional<Instant> end;
@@ -168,8 +184,13 @@ security::SaslStep Login::exchange(BytesView token, Instant now) {
   }
   expires_ = end;
   by_token_ = step.by_token;
+  const bool is_stored =
+      by_token_ || ListenerUsers(*rules_, *image_, *mechanism_).depends_on_metadata(step.user);
+  stored_as_ = is_stored ? step.user : "";
+  seen_at_ = image_->offset;
   state_ = State::done;
   sasl_.reset();
+  of_exchange_.reset();
   image_.reset();
   return step;
 }
@@ -195,16 +216,15 @@ Login::Step Login::authenticate(const protocol::RequestHeader& header, BytesView
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*expires_ - now);
     response.session_lifetime_ms = std::max<std::int64_t>(left.count(), 1);  // 0 says: no end
   }
-  return {.then = refused ? Then::end_later : Then::answer,
-          .frame = detail::encode(response, version, header.correlation_id).frame,
-          .why = why_refused(step)};
+  return after(step, refused ? Then::end_later : Then::answer,
+               detail::encode(response, version, header.correlation_id).frame);
 }
 
 Login::Step Login::take_bare_token(BytesView token, Instant now) {
   security::SaslStep step = exchange(token, now);
-  if (!step.refusal.empty()) return {.then = Then::end_later, .why = why_refused(step)};
+  if (!step.refusal.empty()) return after(step, Then::end_later, std::nullopt);
   if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::answer};  // it is silent
-  return {.then = Then::answer, .frame = bare_frame(step.answer), .why = why_refused(step)};
+  return after(step, Then::answer, bare_frame(step.answer));
 }
 
 }  // namespace cairn::broker

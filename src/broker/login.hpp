@@ -30,11 +30,13 @@ class Login {
     };
     Then then = Then::end;
     std::optional<protocol::OutgoingFrame> frame = {};
-    std::string why = {};  // it is refused, now or at its next step
+    std::string why = {};   // it is refused, now or at its next step
+    std::string user = {};  // the name that the refused client gave, unverified
   };
 
-  /// `rules` outlive it.
-  Login(const security::LoginRules& rules, Instant now) : rules_(&rules), opened_(now) {}
+  using Rules = std::shared_ptr<const security::LoginRules>;
+
+  Login(Rules rules, Instant now) : rules_(std::move(rules)), opened_(now) {}
   Login(const Login&) = delete;  // its exchange looks at it
   Login& operator=(const Login&) = delete;
 
@@ -42,6 +44,9 @@ class Login {
   bool lets_pass(BytesView frame, Instant now) const;
   Step take(BytesView frame, std::shared_ptr<const metadata::Image> image, Instant now,
             WallTime wall);
+
+  /// Whether the user or token that logged in was removed from the metadata since.
+  bool is_revoked(const metadata::Image& image);
 
   bool is_done() const { return state_ == State::done; }
   /// "User:name"; empty until the first login is done.
@@ -52,8 +57,8 @@ class Login {
   std::size_t max_request_bytes() const {
     return principal_.empty() ? rules_->max_request_bytes : SIZE_MAX;
   }
-  /// The connection goes on under the same rules elsewhere.
-  void move_to(const security::LoginRules& rules) { rules_ = &rules; }
+  /// The listener's current rules on the connection's current shard.
+  void use(Rules rules) { rules_ = std::move(rules); }
 
  private:
   enum class State : std::uint8_t { start, exchange, bare_exchange, done };
@@ -65,10 +70,12 @@ class Login {
   Step take_bare_token(BytesView token, Instant now);
   std::unique_ptr<security::SaslServer> begin_exchange() const;
   security::FindScramKeys find_token_keys() const;
-  std::string why_refused(const security::SaslStep& step);
+  Step after(const security::SaslStep& step, Step::Then then,
+             std::optional<protocol::OutgoingFrame> frame);
   security::SaslStep exchange(BytesView token, Instant now);
 
-  const security::LoginRules* rules_;
+  Rules rules_;
+  Rules of_exchange_;  // which may refer to them after the listener has new ones
   State state_ = State::start;
   Instant opened_;  // or when the latest login began
   int requests_before_ = 0;
@@ -79,6 +86,10 @@ class Login {
   std::string principal_;
   bool by_token_ = false;
   bool is_refused_ = false;
+  bool was_renewed_ = false;
+  std::string attempted_;
+  std::string stored_as_;  // the user or token id in the metadata; empty: the login is not there
+  Offset seen_at_ = no_offset;  // the newest metadata that had it
   std::optional<Instant> expires_;
 };
 

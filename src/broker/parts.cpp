@@ -35,7 +35,8 @@ RequestContext& Whole::context_for(std::size_t part, int shard) {
                .release = [this, &one] { tell_once(one, one.released, &Whole::note_released); },
                .gather = &kept.gather,
                .refused = &kept.refused,
-               .waited = &one.waited}});
+               .waited = &one.waited,
+               .over_quota = context_.lent.over_quota}});
 }
 
 /// On the shard of the part.

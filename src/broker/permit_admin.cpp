@@ -383,6 +383,25 @@ PermitFor<DeleteAclsRequest> permit(const Access& access, DeleteAclsRequest& req
   return {.refusal = std::move(response)};
 }
 
+/// Java's client expects every partition in the response, also beside a top-level error.
+PermitFor<AlterPartitionReassignmentsRequest> permit(const Access& access,
+                                                     AlterPartitionReassignmentsRequest& request,
+                                                     std::int16_t) {
+  auto permitted = need_on_cluster<AlterPartitionReassignmentsRequest>(access);
+  if (!permitted.refusal) return permitted;
+  for (const auto& topic : request.topics) {
+    auto& result = permitted.refusal->responses.emplace_back();
+    result.name = topic.name;
+    for (const auto& partition : topic.partitions) {
+      auto& answer = result.partitions.emplace_back();
+      answer.partition_index = partition.partition_index;
+      answer.error_code = cluster_denied;
+      answer.error_message = permitted.refusal->error_message;
+    }
+  }
+  return permitted;
+}
+
 PermitFor<ElectLeadersRequest> permit(const Access& access, ElectLeadersRequest& request,
                                       std::int16_t) {
   if (access.may_on_cluster(on_cluster<ElectLeadersRequest>)) return {};

@@ -135,6 +135,9 @@ PermitFor<protocol::CreateAclsRequest> permit(const Access& access,
 PermitFor<protocol::DeleteAclsRequest> permit(const Access& access,
                                               protocol::DeleteAclsRequest& request,
                                               std::int16_t version);
+PermitFor<protocol::AlterPartitionReassignmentsRequest> permit(
+    const Access& access, protocol::AlterPartitionReassignmentsRequest& request,
+    std::int16_t version);
 PermitFor<protocol::ElectLeadersRequest> permit(const Access& access,
                                                 protocol::ElectLeadersRequest& request,
                                                 std::int16_t version);

@@ -38,7 +38,7 @@ struct Served {
 };
 
 struct Route {
-  using Serve = runtime::Task<Result<Served>> (*)(Broker&, const RequestContext&, ClientSoftware&,
+  using Serve = runtime::Task<Result<Served>> (*)(Broker&, RequestContext&, ClientSoftware&,
                                                   BytesView body);
 
   protocol::ApiKey key;
@@ -100,11 +100,24 @@ inline bool counts(const Broker& broker, const RequestContext& context, bool fro
 }
 
 template <class Request>
-void bound(Request&, const ClientAccount&) {}
-inline void bound(protocol::FetchRequest& request, const ClientAccount& account) {
+void bound(Request&, Lent&, Instant) {}
+inline void bound(protocol::FetchRequest& request, Lent& lent, Instant now) {
+  const ClientAccount& account = lent.charge->account;
+  lent.over_quota = account.exceeds_fetch_quota(now);
+  if (lent.over_quota) request.max_wait_ms = 0;
   const std::size_t most = account.most_fetched();
   if (static_cast<std::size_t>(std::max(request.max_bytes, 0)) > most) {
     request.max_bytes = static_cast<std::int32_t>(most);
+  }
+}
+
+/// Other connections may have used up a shared quota while this fetch waited or read.
+template <class Response>
+void withhold(Response&, const ClientAccount&, Instant) {}
+inline void withhold(protocol::FetchResponse& response, const ClientAccount& account, Instant now) {
+  if (!account.exceeds_fetch_quota(now)) return;
+  for (auto& topic : response.responses) {
+    for (auto& partition : topic.partitions) partition.records.emplace();
   }
 }
 
@@ -188,7 +201,7 @@ void settle(Broker& broker, const RequestContext& context, bool counts, Response
 }
 
 template <class Request>
-runtime::Task<Result<Served>> serve(Broker& broker, const RequestContext& context,
+runtime::Task<Result<Served>> serve(Broker& broker, RequestContext& context,
                                     ClientSoftware& software, BytesView body) {
   CO_TRY(Request request, detail::decode_request<Request>(body, context.version));
   detail::remember(software, request);
@@ -200,13 +213,15 @@ runtime::Task<Result<Served>> serve(Broker& broker, const RequestContext& contex
     if (!account.is_current(broker, context.caller)) {
       co_await account.look_up(broker, context.caller);
     }
-    detail::bound(request, account);
+    detail::bound(request, context.lent, broker.now());
+    context.lent.charge->open(broker, context.api_key);
   }
   Acts acts;
   if constexpr (Administrative<Request>) {
     if (tells_of_acts(broker.config, context.caller)) acts = acts_to_tell(request);
   }
   typename Request::Response response = co_await answer_caller(broker, context, std::move(request));
+  if (counts) detail::withhold(response, context.lent.charge->account, broker.now());
   Served served;
   if (wanted || detail::failed(response)) {
     served = detail::encode(response, context.version, context.correlation_id);

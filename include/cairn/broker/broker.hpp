@@ -20,6 +20,7 @@
 #include <cairn/broker/awakening.hpp>
 #include <cairn/broker/departures.hpp>
 #include <cairn/broker/hanging_transactions.hpp>
+#include <cairn/broker/node_security.hpp>
 #include <cairn/broker/other_coordinators.hpp>
 #include <cairn/broker/producer_ids.hpp>
 #include <cairn/broker/refusals.hpp>
@@ -62,6 +63,7 @@ class Broker {
     controller::Controller& controller;
     std::string cluster_id;
     ShardShare share = {};
+    NodeSecurity* security = nullptr;
   };
 
   explicit Broker(Parts parts)
@@ -83,6 +85,7 @@ class Broker {
         cluster_id(std::move(parts.cluster_id)),
         names_near_replicas(config::value_of(config, "replica.selector.class").has_value()),
         share(parts.share),
+        security(parts.security),
         image_(std::make_shared<metadata::Image>()),
         effective_config_(std::make_shared<const config::ServerConfig>(parts.config)) {}
   Broker(const Broker&) = delete;
@@ -109,6 +112,7 @@ class Broker {
   std::string cluster_id;          // empty while an empty node looks for its cluster
   const bool names_near_replicas;  // to consumers (KIP-392)
   const ShardShare share;          // of the node's partitions
+  NodeSecurity* const security;    // null: the broker runs outside a node
   /// Those of all data shards of the node, in their order: each is used on its own shard alone.
   std::vector<Broker*> shards{this};
   transport::RequestMemory* request_memory = nullptr;  // once it serves clients

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <string_view>
 
 #include <cairn/base/time.hpp>
 #include <cairn/metadata/image.hpp>
@@ -21,6 +22,8 @@ class Departures {
 
   /// Every image, in order, and the one before.
   void publish(const metadata::Image& before, const metadata::Image& image, Instant now);
+  /// Java's AdminClient sends its metadata requests to any listed broker and waits for a dead one.
+  static bool are_listed_for(std::string_view software) { return software != "apache-kafka-java"; }
   /// Fenced, and yet to be named to clients.
   bool is_listed(BrokerId id, Instant now) const;
 

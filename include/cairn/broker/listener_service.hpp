@@ -30,14 +30,18 @@ class ListenerService : public transport::Service {
   Broker& broker() { return broker_; }
   const std::string& listener_name() const { return listener_name_; }
   ListenerRole role() const { return role_; }
-  const security::LoginRules& login_rules() const { return login_rules_; }
+  const std::shared_ptr<const security::LoginRules>& login_rules() const { return login_rules_; }
+  /// For the logins that begin from now on.
+  void renew(security::LoginRules rules) {
+    login_rules_ = std::make_shared<const security::LoginRules>(std::move(rules));
+  }
   void count_login(bool succeeded) { (succeeded ? logins_ : refused_logins_).add(); }
 
  private:
   Broker& broker_;
   std::string listener_name_;
   ListenerRole role_;
-  security::LoginRules login_rules_;
+  std::shared_ptr<const security::LoginRules> login_rules_;
   Counter& logins_;
   Counter& refused_logins_;
   std::unique_ptr<RequestMetrics> metrics_;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <cairn/base/time.hpp>
@@ -85,13 +86,15 @@ struct Lent {
   std::shared_ptr<AnswerNow> now = {};         // null: it waits its time
   KeptOverShards* kept = nullptr;              // null: a part of a request
   Charge* charge = nullptr;                    // null: no quota counts for it
+  bool over_quota = false;                     // a fetch is answered at once, without records
 };
 
 struct RequestContext {
   protocol::ApiKey api_key{};
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
-  Instant answer_before{};  // when the connection's answer before this request was ready
+  Instant answer_before{};         // when the connection's answer before this request was ready
+  std::string_view software = {};  // the client library's name, from its ApiVersions request
   Caller caller;
   Lent lent;
 

@@ -5,6 +5,7 @@
 #include "admin.hpp"
 #include "config_targets.hpp"
 #include "forward.hpp"
+#include "security_configs.hpp"
 
 namespace cairn::broker {
 
@@ -12,6 +13,8 @@ runtime::Task<protocol::AlterConfigsResponse> handle(Broker& broker, const Reque
                                                      protocol::AlterConfigsRequest request) {
   protocol::AlterConfigsResponse refused;
   refuse_brokers(broker, context, request.resources, refused.responses);
+  if (!context.caller.forwarded)
+    co_await refuse_unusable(broker, request.resources, refused.responses);
   if (request.resources.empty()) co_return refused;
   protocol::AlterConfigsResponse response = co_await on_active_controller(
       broker, &controller::Controller::alter_configs, context, std::move(request));

@@ -11,6 +11,7 @@
 #include "admin.hpp"
 #include "config_targets.hpp"
 #include "loggers.hpp"
+#include "security_configs.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -150,6 +151,11 @@ runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestConte
       if (config::is_asked_for(keys, entry.name)) add_entry(entry, request, result);
     }
     if (is_usual) usual = &result;
+    const bool is_this_node = ResourceType(resource.resource_type) == ResourceType::broker &&
+                              !resource.resource_name.empty() && found.error == ErrorCode::none;
+    if (!is_this_node) continue;
+    std::vector<config::Entry> status = co_await describe_security(broker, keys);
+    for (config::Entry& entry : status) add_entry(entry, request, result);
   }
   co_return response;
 }

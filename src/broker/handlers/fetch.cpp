@@ -221,8 +221,9 @@ class Fetch {
         in_this_turn = 0;
         co_await runtime::let_others();
       }
-      const std::int64_t left = take_room(bytes, one);
-      read.push_back(co_await reader_.read(one, left, bytes == 0));
+      const bool may_read = !context_.lent.over_quota;
+      const std::int64_t left = may_read ? take_room(bytes, one) : 0;
+      read.push_back(co_await reader_.read(one, left, may_read && bytes == 0));
       if (one.error.code != ErrorCode::none) fail_partition(one, read.back());
       const PartitionData& data = read.back();
       if (data.records && !data.records->empty()) {

@@ -7,6 +7,7 @@
 #include "config_targets.hpp"
 #include "forward.hpp"
 #include "loggers.hpp"
+#include "security_configs.hpp"
 
 namespace cairn::broker {
 
@@ -16,6 +17,8 @@ runtime::Task<protocol::IncrementalAlterConfigsResponse> handle(
   protocol::IncrementalAlterConfigsResponse refused;
   refuse_brokers(broker, context, request.resources, refused.responses);
   alter_loggers(broker.node_id(), request, refused);
+  if (!context.caller.forwarded)
+    co_await refuse_unusable(broker, request.resources, refused.responses);
   if (request.resources.empty()) co_return refused;
   protocol::IncrementalAlterConfigsResponse response = co_await on_active_controller(
       broker, &controller::Controller::incremental_alter_configs, context, std::move(request));

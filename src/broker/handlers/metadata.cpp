@@ -87,7 +87,9 @@ void add_cluster(const Broker& broker, const metadata::Image& image, const Reque
   const bool all = !anybody_serves(image);
   for (const auto& [id, registered] : image.brokers) {
     const bool serves = !registered.fenced;
-    if (!serves && !all && !broker.departures.is_listed(id, broker.now())) continue;
+    const bool lingers = Departures::are_listed_for(context.software) &&
+                         broker.departures.is_listed(id, broker.now());
+    if (!serves && !all && !lingers) continue;
     const metadata::Endpoint* endpoint = registered.endpoint(context.caller.listener);
     if (endpoint == nullptr) continue;
     auto& entry = response.brokers.emplace_back();

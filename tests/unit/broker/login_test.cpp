@@ -70,7 +70,7 @@ struct Logins : ::testing::Test {
   std::shared_ptr<const metadata::Image> image = std::make_shared<metadata::Image>();
   Instant now{};
   WallTime wall{};
-  Login login{rules, now};
+  Login login{Login::Rules(Login::Rules(), &rules), now};
 };
 
 constexpr std::int16_t metadata_key = 3;
@@ -170,6 +170,21 @@ TEST_F(Logins, by_a_token_are_its_owners_until_it_expires) {
   EXPECT_FALSE(passes(metadata_key));
   wall += 5001ms;
   EXPECT_EQ(try_it().then, Then::end_later) << "it is still in the metadata";
+}
+
+TEST_F(Logins, may_be_renewed_at_once_but_not_twice_in_a_second) {
+  constexpr std::int16_t handshake_key = 17;
+  rules.longest_session[security::Mechanism::plain] = 10s;
+  for (const bool is_taken_as_login : {true, false}) {
+    take(handshake("PLAIN"));
+    take(authenticate("alice", "one"));
+    EXPECT_NE(passes(handshake_key), is_taken_as_login);
+  }
+}
+
+TEST_F(Logins, name_the_user_that_was_refused) {
+  take(handshake("PLAIN"));
+  EXPECT_EQ(take(authenticate("mallory", "x")).user, "mallory");
 }
 
 TEST_F(Logins, that_take_too_long_are_overdue) {
