@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The three nodes of compose.yaml with closed doors: TLS and logins at every listener, and an administrator `admin`
-# who alone may do anything before he allows it (docs/SECURITY.md).
+# The three nodes of compose.yaml with TLS, SASL and ACLs on every listener. Until ACLs are added, only the
+# administrator `admin` has access (docs/SECURITY.md).
 #
 #   export CAIRN_ADMIN_PASSWORD=...
 #   docker compose --file docker/compose.yaml --file docker/secure.yaml up --build --detach
@@ -10,6 +10,8 @@ x-protected: &protected
   environment:
     CAIRN_ADMIN_PASSWORD: ${CAIRN_ADMIN_PASSWORD:?choose the password of the administrator}
     CAIRN_COMMAND_CONFIG: /etc/cairn/certificates/client.properties  # of the cairn command in here
+    # Metrics name every topic and need no login. To publish them: CAIRN_HTTP_LISTENER=0.0.0.0:9404
+    KAFKA_CAIRN_HTTP_LISTENER: ${CAIRN_HTTP_LISTENER:-127.0.0.1:9404}
   volumes: ["certificates:/etc/cairn/certificates"]
 
 services:

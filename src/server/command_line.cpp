@@ -28,6 +28,8 @@ std::optional<CommandLine> parse_command_line(int argc, const char* const* argv,
       ->allow_extra_args(false);
   app.add_flag("--print-config", line.print_config,
                "Shows every key, its value and where that came from, and exits");
+  app.add_flag("--image-variables", line.image_variables,
+               "Also reads the security variables and files of Kafka's container images");
   const auto set_level = [&](const std::string& word) {
     const auto level = levels.find(CLI::ignore_case(word));
     if (level == levels.end()) {

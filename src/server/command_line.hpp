@@ -16,6 +16,7 @@ struct CommandLine {
   std::string config_file;             // empty: none
   std::vector<std::string> overrides;  // key=value
   bool print_config = false;
+  bool image_variables = false;
   logging::Level log_level = logging::Level::info;
 };
 

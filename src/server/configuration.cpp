@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/config/placeholders.hpp>
+#include <cairn/security/image_variables.hpp>
 #include <cairn/security/jaas.hpp>
 
 namespace cairn::server {
@@ -23,22 +24,29 @@ runtime::Task<std::expected<std::string, std::string>> read_referred(runtime::Di
   co_return std::string(as_text(*bytes));
 }
 
-/// The section KafkaServer is for all listeners, NAME.KafkaServer for one. What a key says itself
-/// counts before it.
+/// The section KafkaServer is for all listeners, NAME.KafkaServer for one. A listener's own key
+/// comes before it. Kafka's brokers never read the key without a listener, so the file replaces it.
 runtime::Task<> add_login_file(runtime::Disk& disk, std::string path,
+                               const security::JavaProperties& properties,
                                config::StaticConfig& settings, config::Problems& problems) {
   const auto bytes = co_await runtime::read_file(disk, path);
-  const auto sections = bytes ? security::parse_jaas_file(as_text(*bytes))
+  const auto sections = bytes ? security::parse_jaas_file(as_text(*bytes), properties)
                               : std::unexpected(std::string(bytes.error().why));
   if (!sections) {
-    problems.push_back(fmt::format("KAFKA_OPTS: {}: {}", path, sections.error()));
+    problems.push_back(fmt::format("JAAS file {}: {}", path, sections.error()));
     co_return;
   }
   constexpr std::string_view of_server = "KafkaServer";
   std::vector<config::Setting> found;
   for (const auto& [name, entries] : *sections) {
-    if (!name.ends_with(of_server)) continue;
+    if (name != of_server && !name.ends_with(".KafkaServer")) continue;
     const std::string listener = name.substr(0, name.size() - of_server.size());
+    if (const config::Setting* key = settings.find("sasl.jaas.config"); key && listener.empty()) {
+      settings.pass_over(key->where, fmt::format("{}: the section KafkaServer of {} replaces "
+                                                 "sasl.jaas.config",
+                                                 key->where, path));
+      settings.remove("sasl.jaas.config");
+    }
     found.push_back({.key = listener.empty()
                                 ? "sasl.jaas.config"
                                 : fmt::format("listener.name.{}sasl.jaas.config", listener),
@@ -50,16 +58,27 @@ runtime::Task<> add_login_file(runtime::Disk& disk, std::string path,
   settings.add(std::move(found), problems);
 }
 
-}  // namespace
-
-std::string java_property(const Environment& environment, std::string_view name) {
-  const std::string option = fmt::format("-D{}=", name);
-  const std::string_view options = value_of(environment, "KAFKA_OPTS");
-  const auto at = options.find(option);
-  if (at == options.npos) return "";
-  const std::string_view value = options.substr(at + option.size());
-  return std::string(value.substr(0, value.find_first_of(" \t\n\"'")));
+/// A file that exists but cannot be read is a problem: it may be what protects the node.
+runtime::Task<security::Container> read_container(runtime::Disk& disk, Environment environment,
+                                                  config::Problems& problems) {
+  security::Container container{std::move(environment), {}};
+  for (const std::string& path : security::files_of_image(container.environment)) {
+    const auto status = co_await disk.stat(path);
+    if (!status || !status->exists) continue;
+    auto text = co_await read_referred(disk, path);
+    if (text) container.files[path] = *std::move(text);
+    if (!text) problems.push_back(fmt::format("{}: {}", path, text.error()));
+  }
+  co_return container;
 }
+
+bool has_protected_listener(const config::ServerConfig& server) {
+  return std::ranges::any_of(server.listeners, [](const config::ListenerConfig& listener) {
+    return listener.protocol != config::SecurityProtocol::plaintext;
+  });
+}
+
+}  // namespace
 
 std::string default_data_directory(const Environment& environment) {
   if (const auto data = value_of(environment, "CAIRN_DATA_DIRECTORY"); !data.empty()) {
@@ -87,11 +106,15 @@ runtime::Task<std::expected<config::ServerConfig, config::Problems>> load_config
       settings.add(config::parse_file(as_text(*text), line.config_file, problems), problems);
     }
   }
-  settings.add(config::parse_environment(environment), problems);
-  if (std::string logins = java_property(environment, "java.security.auth.login.config");
-      !logins.empty()) {
-    co_await add_login_file(disk, std::move(logins), settings, problems);
-  }
+  security::Container container;
+  if (line.image_variables) container = co_await read_container(disk, environment, problems);
+  const Environment direct =
+      line.image_variables ? security::without_image_variables(environment) : environment;
+  settings.add(config::parse_environment(direct), problems);
+  const security::JavaProperties properties = security::java_properties(environment);
+  std::string logins = security::jaas_file_of(properties);
+  if (logins.empty()) logins = security::mounted_jaas_file(container);
+  if (!logins.empty()) co_await add_login_file(disk, logins, properties, settings, problems);
   settings.add(config::parse_overrides(line.overrides, problems), problems);
   config::Surroundings surroundings{.environment = environment, .files = {}};
   for (std::string& file : config::files_referred_to(settings)) {
@@ -99,8 +122,15 @@ runtime::Task<std::expected<config::ServerConfig, config::Problems>> load_config
     surroundings.files.insert_or_assign(std::move(file), std::move(text));
   }
   config::replace_placeholders(settings, surroundings, problems);
+  if (line.image_variables) security::apply_image_variables(container, settings, problems);
   if (problems.empty()) {
-    co_return config::make_server_config(std::move(settings), default_data_directory(environment));
+    auto server =
+        config::make_server_config(std::move(settings), default_data_directory(environment));
+    if (server && has_protected_listener(*server)) {
+      problems = security::unsupported_properties(properties);
+    }
+    if (problems.empty()) co_return server;
+    co_return std::unexpected(std::move(problems));
   }
   std::ranges::move(settings.check_values(), std::back_inserter(problems));
   co_return std::unexpected(std::move(problems));

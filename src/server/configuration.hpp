@@ -8,16 +8,14 @@
 
 #include <cairn/config/server_config.hpp>
 #include <cairn/runtime/disk.hpp>
+#include <cairn/security/java_properties.hpp>
 
 #include "command_line.hpp"
 
 namespace cairn::server {
 
 /// Names and values of the process's environment, as main finds them.
-using Environment = std::vector<std::pair<std::string, std::string>>;
-
-/// As Kafka's start scripts are told of it in KAFKA_OPTS; empty: it is not there.
-std::string java_property(const Environment& environment, std::string_view name);
+using security::Environment;
 
 /// $CAIRN_DATA_DIRECTORY, else $XDG_DATA_HOME/cairn or ~/.local/share/cairn; "cairn-data" here for
 /// a user without a home.

@@ -13,9 +13,19 @@ ControlSide::ControlSide(broker::Broker::Parts parts, std::vector<Socket> socket
   for (Socket& socket : sockets) {
     auto service = std::make_unique<broker::ListenerService>(
         broker_, socket.name, broker::ListenerRole::controller, std::move(socket.login_rules));
+    listeners_.push_back(service.get());
     services_.push_back(std::make_unique<WatchedService>(std::move(service), watch_));
     acceptors_.open(socket.name, std::move(socket.listener), std::move(socket.tls),
                     *services_.back());
+  }
+}
+
+void ControlSide::renew(const std::string& listener,
+                        std::shared_ptr<const security::TlsContext> tls,
+                        const security::LoginRules& rules) {
+  acceptors_.renew(listener, std::move(tls));
+  for (broker::ListenerService* service : listeners_) {
+    if (service->listener_name() == listener) service->renew(rules);
   }
 }
 

@@ -28,10 +28,14 @@ class ControlSide {
   ControlSide(broker::Broker::Parts parts, std::vector<Socket> sockets,
               std::uint64_t machine_memory, transport::ConnectionDescriptors& descriptors);
 
-  /// New certificates of a listener.
-  void renew(const std::string& listener, std::shared_ptr<const security::TlsContext> tls) {
-    acceptors_.renew(listener, std::move(tls));
+  /// New certificates and login rules of a listener.
+  void renew(const std::string& listener, std::shared_ptr<const security::TlsContext> tls,
+             const security::LoginRules& rules);
+  /// The ACLs and users that hold until the first publish().
+  void begin_with(metadata::Image rules) {
+    broker_.publish(std::make_shared<const metadata::Image>(std::move(rules)), effective_);
   }
+  std::shared_ptr<const config::ServerConfig> effective_config() const { return effective_; }
   runtime::Task<> stop(Duration patience);
   /// Every image, in order; whatever the quorum has committed.
   void publish(std::shared_ptr<const metadata::Image> image);
@@ -43,6 +47,7 @@ class ControlSide {
   std::shared_ptr<const config::ServerConfig> effective_;
   std::shared_ptr<const metadata::Overrides> own_, all_;  // what effective_ was made from
   std::vector<std::unique_ptr<WatchedService>> services_;
+  std::vector<broker::ListenerService*> listeners_;  // inside services_
   Acceptors acceptors_;
 };
 

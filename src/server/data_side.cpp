@@ -66,6 +66,7 @@ broker::Broker::Parts DataSide::broker_parts(runtime::Shard& on, runtime::Networ
       .controller = controller,
       .cluster_id = std::move(cluster_id),
       .share = &on == &seams.shard ? directories.share() : ShardShare{},
+      .security = security,
   };
 }
 
@@ -126,6 +127,12 @@ transport::ConnectionHost* DataSide::host_of(const std::string& listener,
   hosts.push_back(std::make_unique<transport::ConnectionHost>(seams.shard, seams.network,
                                                               *services.back(), *request_memory));
   return hosts.back().get();
+}
+
+void DataSide::renew(const std::string& listener, const security::LoginRules& rules) {
+  for (const auto& service : services) {
+    if (service->listener_name() == listener) service->renew(rules);
+  }
 }
 
 void DataSide::expose() {

@@ -42,6 +42,7 @@ struct DataSide {
   /// A host for connections that another shard accepts, with so much memory for their requests.
   transport::ConnectionHost* host_of(const std::string& listener, security::LoginRules login_rules,
                                      std::int64_t memory);
+  void renew(const std::string& listener, const security::LoginRules& rules);
   /// Once this broker serves.
   void look_after_clients();
   void expose();
@@ -75,6 +76,7 @@ struct DataSide {
   std::vector<std::unique_ptr<broker::ListenerService>> services;
   std::vector<std::unique_ptr<transport::ConnectionHost>> hosts;
   std::vector<DataSide*> others;  // each used on its own shard alone
+  broker::NodeSecurity* security = nullptr;
   std::string load_failure;
   bool loaded = false;  // the partitions, from the first image
   runtime::TaskGroup tasks;

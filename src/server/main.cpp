@@ -34,10 +34,12 @@ void complain(std::string_view line) {
   std::fprintf(stderr, "cairnd: %.*s\n", static_cast<int>(line.size()), line.data());
 }
 
-/// The system's Kerberos reads the file that Java's was told of. REQUIRES: there is one thread.
-void name_kerberos_file() {
-  const std::string file = java_property(process_environment(), "java.security.krb5.conf");
-  if (!file.empty()) ::setenv("KRB5_CONFIG", file.c_str(), /*replace=*/0);
+/// Kerberos and libcurl use the file and the proxy that Java was told of. REQUIRES: one thread.
+void configure_libraries() {
+  const auto properties = security::java_properties(process_environment());
+  for (const auto& [name, value] : security::library_variables(properties)) {
+    ::setenv(name.c_str(), value.c_str(), /*replace=*/0);
+  }
 }
 
 /// A shard, and the seams on it.
@@ -245,7 +247,7 @@ int main(int argc, char** argv) {
   const auto line = server::parse_command_line(argc, argv, exit_code);
   if (!line) return exit_code;
   runtime::asio::log_to_stderr(line->log_level);
-  server::name_kerberos_file();
+  server::configure_libraries();
   const std::size_t descriptors = runtime::asio::prepare_process();
   (void)runtime::asio::process_usage();  // the first look says when the process started
   server::Machine machine;

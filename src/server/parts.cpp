@@ -62,7 +62,9 @@ Node::Parts::Parts(Seams with, config::ServerConfig configured, const Descriptor
       shards(make_shards(seams.data, config, shares.files)),
       data(*shards.front()),
       protection(config, seams),
-      tasks(data.seams.shard.context()) {}
+      tasks(data.seams.shard.context()) {
+  for (const auto& side : shards) side->security = &protection;
+}
 
 Task<StartResult> Node::Parts::start() {
   starting = true;
@@ -85,45 +87,12 @@ Task<StartResult> Node::Parts::take_steps() {
   tasks.spawn(watch_metadata_log());
   if (auto done = co_await find_cluster(); !done) co_return done;
   if (auto done = co_await start_controller(); !done) co_return done;
+  if (auto done = co_await check_metadata(); !done) co_return done;
   if (config.broker_role) {
     if (auto done = co_await join_cluster(); !done) co_return done;
   }
   state = NodeState::running;
   co_return StartResult{};
-}
-
-/// What protects is there before anything can be reached.
-Task<StartResult> Node::Parts::protect() {
-  if (auto loaded = co_await protection.load(); !loaded) co_return loaded;
-  introduce_self();
-  protection.watch(tasks, [this] { renew_certificates(); });
-  co_return StartResult{};
-}
-
-/// How this node connects to others from now on.
-void Node::Parts::introduce_self() {
-  using security::Towards;
-  for (const auto& side : shards) {
-    const auto how = protection.towards(Towards::brokers, side->seams.disk);
-    runtime::post(side->seams.shard, [&side = *side, how] { side.to_brokers.protect(how); });
-  }
-  const auto how = protection.towards(Towards::controllers, seams.control_disk);
-  runtime::post(seams.control, [this, how] { protection.to_controllers.protect(how); });
-}
-
-void Node::Parts::renew_certificates() {
-  introduce_self();
-  for (const BoundListener& listener : listeners) {
-    const auto tls = protection.tls_of(listener.name);
-    if (tls == nullptr) continue;
-    if (!listener.for_controllers) {
-      if (acceptors != nullptr) acceptors->renew(listener.name, tls);
-      continue;
-    }
-    runtime::post(seams.control, [this, name = listener.name, tls] {
-      if (control != nullptr) control->renew(name, tls);
-    });
-  }
 }
 
 Task<StartResult> Node::Parts::lock_and_format() {
@@ -211,15 +180,16 @@ void Node::Parts::start_accepting() {
   acceptors->limit_rates(*data.broker->image());
   data.broker->request_memory = &acceptors->memory();
   for (ControlSide::Socket& socket : bound.for_clients) {
-    services.push_back(std::make_unique<broker::ListenerService>(
-        *data.broker, socket.name, broker::ListenerRole::broker, socket.login_rules));
+    // Rules and certificates may have been renewed since the port was bound.
+    const security::LoginRules rules = protection.login_rules_of(socket.name);
+    data.services.push_back(std::make_unique<broker::ListenerService>(
+        *data.broker, socket.name, broker::ListenerRole::broker, rules));
     std::vector<transport::ConnectionHost*> others;
     for (const auto& side : shards | std::views::drop(1)) {
-      others.push_back(side->host_of(socket.name, socket.login_rules, acceptors->memory().limit()));
+      others.push_back(side->host_of(socket.name, rules, acceptors->memory().limit()));
     }
-    // They may have been renewed since the port was bound.
     acceptors->open(socket.name, std::move(socket.listener), protection.tls_of(socket.name),
-                    *services.back(), others);
+                    *data.services.back(), others);
   }
   bound.for_clients.clear();
 }
@@ -261,7 +231,11 @@ Task<> Node::Parts::stop(Duration patience) {
     co_await on_each_shard([limit](DataSide& side) { return side.finish_appends(limit); });
     auto leave = [this] { return controller->leave_local(); };
     const auto left = co_await runtime::call_on(data.seams.shard, seams.control, leave);
-    if (!left) logging::warn("controlled shutdown failed: {}", left.error().why);
+    if (!left && left.error().code == ErrorCode::not_controller) {
+      logging::info("stopping without moving leaderships: no controller is active");
+    } else if (!left) {
+      logging::warn("controlled shutdown failed: {}", left.error().why);
+    }
     co_await on_each_shard([](DataSide& side) { side.partitions.produce_gate().open(); });
   }
   co_await on_each_shard([](DataSide& side) { return side.stop_coordinators(); });

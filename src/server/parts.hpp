@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include <cairn/broker/initial_users.hpp>
 #include <cairn/broker/listener_service.hpp>
 #include <cairn/controller/controller.hpp>
 #include <cairn/http/server.hpp>
@@ -36,13 +37,15 @@ struct Node::Parts {
   Protection protection;
   std::unique_ptr<controller::Controller> controller;
   std::unique_ptr<ControlSide> control;  // of a node with the controller role
+  std::unique_ptr<broker::InitialUsers> initial_users;
+  metadata::Image
+      stored_rules;  // ACLs and users on disk, for controller listeners until the quorum
   struct Sockets {
     std::vector<ControlSide::Socket> for_clients, for_controllers;
   };
   Sockets bound;  // and not served yet
   std::vector<BoundListener> listeners;
   std::string machine_name;  // once it was asked for
-  std::vector<std::unique_ptr<broker::ListenerService>> services;
   std::unique_ptr<Acceptors> acceptors;
   std::unique_ptr<http::Server> http;
   runtime::Latch failed;
@@ -60,7 +63,6 @@ struct Node::Parts {
  private:
   Parts(Seams with, config::ServerConfig configured, const DescriptorShares& shares);
   runtime::Task<StartResult> take_steps();
-  runtime::Task<StartResult> protect();
   runtime::Task<StartResult> lock_and_format();
   runtime::Task<storage::MetaProperties> metadata_identity();
   runtime::Task<bool> has_lost_metadata();
@@ -82,8 +84,14 @@ struct Node::Parts {
   std::string load_failure() const;
   void introduce(DataSide& side) const;
   runtime::Task<> deliver(std::shared_ptr<const metadata::Image> image);
+  runtime::Task<StartResult> protect();  // parts_security.cpp, as are the next seven
+  runtime::Task<StartResult> read_stored_metadata();
+  std::shared_ptr<const config::ServerConfig> effective_by(const metadata::Image& image) const;
+  runtime::Task<StartResult> check_metadata();
   void introduce_self();
-  void renew_certificates();
+  void renew_protection();
+  runtime::Task<> create_initial_users();
+  runtime::Task<> retry_initial_users();
   runtime::Task<> watch_directories();
   runtime::Task<> watch_metadata_log();
   void give_up(std::string_view why);

@@ -160,10 +160,15 @@ void Node::Parts::open_control() {
   control = std::make_unique<ControlSide>(
       data.broker_parts(seams.control, seams.control_network, *controller, cluster_id),
       std::exchange(bound.for_controllers, {}), seams.memory_bytes, descriptors);
+  control->begin_with(std::exchange(stored_rules, {}));
 }
 
 Task<> Node::Parts::deliver_to_control(std::shared_ptr<const metadata::Image> image) {
+  const auto before = control->effective_config();
   control->publish(std::move(image));
+  if (const auto now = control->effective_config(); now != before && !config.broker_role) {
+    runtime::post(data.seams.shard, [this, now] { protection.configure(now); });
+  }
   co_return;
 }
 
@@ -253,6 +258,8 @@ Task<StartResult> Node::Parts::join_cluster() {
   broker_epoch = *epoch;
   report_failed_directories();  // while it registered
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
+  co_await create_initial_users();
+  if (auto applied = co_await protection.catch_up(); !applied) co_return applied;
   // Before it leads: followers and clients that hear of it sooner than this node wait a moment,
   // instead of being refused. They are answered by an image in which this broker serves.
   if (auto open = open_listeners(); !open) co_return open;

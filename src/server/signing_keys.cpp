@@ -27,9 +27,11 @@ Task<std::expected<void, std::string>> SigningKeys::load() {
   co_return std::expected<void, std::string>{};
 }
 
-Task<> SigningKeys::watch() {
+Task<> SigningKeys::watch(std::shared_ptr<SigningKeys> keys) { co_await keys->keep_current(); }
+
+Task<> SigningKeys::keep_current() {
   runtime::Clock& clock = seams_.shard.clock();
-  while (co_await clock.sleep_for(between_looks_at_keys)) {
+  while (co_await clock.sleep_for(between_looks_at_keys) && !is_retired_) {
     const bool searches = one_is_missed_ && clock.now() >= asked_ + between_searches;
     if (!searches && clock.now() < due_) continue;
     const auto again = co_await read();

@@ -2,7 +2,7 @@
 // The keys by which a listener verifies tokens, kept up to date: read again every
 // sasl.oauthbearer.jwks.endpoint.refresh.ms, a file every few seconds, and soon after a token has
 // named a key that is not there. Without keys no token gets in; those that could not be confirmed
-// for an hour are given up. Runs on the node's first shard; verify() is for any. Owner: Protection.
+// for an hour are given up. Runs on the node's first shard; verify() is for any. Owner: SaslSetup.
 #pragma once
 
 #include <atomic>
@@ -22,12 +22,14 @@ class SigningKeys {
 
   /// Fails where a file cannot be used. A provider may be away when a node starts: that is logged.
   runtime::Task<std::expected<void, std::string>> load();
-  /// Until it is cancelled.
-  runtime::Task<> watch();
+  /// Until it is cancelled, or the keys are retired.
+  static runtime::Task<> watch(std::shared_ptr<SigningKeys> keys);
+  void retire() { is_retired_ = true; }
   std::expected<security::Bearer, std::string> verify(std::string_view token, WallTime now);
 
  private:
   bool is_file() const { return rules_.keys.url.scheme == security::Url::Scheme::file; }
+  runtime::Task<> keep_current();
   runtime::Task<std::expected<void, std::string>> read();
   void note_failure(const std::string& why);
 
@@ -38,6 +40,7 @@ class SigningKeys {
   std::string text_;     // that keys_ was made from
   std::string trouble_;  // that the log has told of
   Instant asked_{}, due_{}, trusted_until_{};
+  bool is_retired_ = false;
   Duration pause_{};  // after the latest failure
 };
 

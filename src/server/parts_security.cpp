@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// The steps of a node's start that put its protection in force before anything can connect, and
+// that refuse metadata which Cairn cannot honour.
+#include <cairn/config/unsupported.hpp>
+#include <cairn/log/names.hpp>
+#include <cairn/storage/metadata_rescue.hpp>
+
+#include "parts.hpp"
+#include "tiered_logs.hpp"
+
+namespace cairn::server {
+
+using runtime::Task;
+
+namespace {
+
+constexpr Duration between_attempts_at_users = std::chrono::seconds(2);
+
+}  // namespace
+
+Task<StartResult> Node::Parts::protect() {
+  if (auto loaded = co_await protection.load(); !loaded) co_return loaded;
+  introduce_self();
+  protection.watch(tasks, [this] { renew_protection(); });
+  co_return co_await read_stored_metadata();
+}
+
+/// Controller listeners serve before the quorum has said what is committed, and a tiered log must
+/// be found before a byte is written. So the node's own copy of the metadata is read first.
+Task<StartResult> Node::Parts::read_stored_metadata() {
+  runtime::Disk& disk = data.seams.disk;
+  const bool may_be_tiered = config.broker_role && co_await has_traces_of_tiering(disk, config);
+  if (!may_be_tiered && !protection.is_in_use() && !config.authorizer.enabled) {
+    co_return StartResult{};
+  }
+  const std::string directory =
+      fmt::format("{}/{}", config.metadata_log.dir, log::metadata_log_directory);
+  const auto status = co_await disk.stat(directory);
+  if (!status || !status->exists) co_return StartResult{};
+  const auto stored = co_await storage::salvage_metadata(data.environment, directory);
+  if (!stored) co_return StartResult{};  // the controller says what is wrong with it
+  if (may_be_tiered) {
+    std::string why = co_await why_tiered_logs_prevent_start(disk, config, *stored->image);
+    if (!why.empty()) co_return std::unexpected(std::move(why));
+  }
+  stored_rules.acls = stored->image->acls;
+  stored_rules.acl_rules = stored->image->acl_rules;
+  stored_rules.scram = stored->image->scram;
+  protection.configure(effective_by(*stored->image));
+  // The cluster may have corrected a setting since; check_metadata() decides by the current one.
+  (void)co_await protection.catch_up();
+  co_return StartResult{};
+}
+
+std::shared_ptr<const config::ServerConfig> Node::Parts::effective_by(
+    const metadata::Image& image) const {
+  using metadata::ResourceType;
+  return std::make_shared<const config::ServerConfig>(config::with_dynamic(
+      config, *image.overrides(ResourceType::broker, fmt::format("{}", config.node_id)),
+      *image.overrides(ResourceType::broker, "")));
+}
+
+/// With the cluster's current metadata, before this node's broker registers.
+Task<StartResult> Node::Parts::check_metadata() {
+  auto newest = [this] { return controller->image(); };
+  const auto image = co_await runtime::call_on(data.seams.shard, seams.control, newest);
+  std::string why = co_await why_tiered_logs_prevent_start(data.seams.disk, config, *image);
+  if (!why.empty()) co_return std::unexpected(std::move(why));
+  for (const std::string& name : {fmt::format("{}", config.node_id), std::string()}) {
+    why = config::why_unsupported(config, *image->overrides(metadata::ResourceType::broker, name));
+    if (why.empty()) continue;
+    co_return std::unexpected(fmt::format(
+        "dynamic broker configuration {}. To delete the setting, start the server that stored it "
+        "and use kafka-configs.sh --delete-config",
+        why));
+  }
+  protection.configure(effective_by(*image));
+  co_return co_await protection.catch_up();
+}
+
+/// How this node connects to others from now on.
+void Node::Parts::introduce_self() {
+  using security::Towards;
+  for (const auto& side : shards) {
+    const auto how = protection.towards(Towards::brokers, side->seams.disk);
+    runtime::post(side->seams.shard, [&side = *side, how] { side.to_brokers.protect(how); });
+  }
+  const auto how = protection.towards(Towards::controllers, seams.control_disk);
+  runtime::post(seams.control, [this, how] { protection.to_controllers.protect(how); });
+}
+
+void Node::Parts::renew_protection() {
+  introduce_self();
+  for (const BoundListener& listener : listeners) {
+    const std::string& name = listener.name;
+    const auto tls = protection.tls_of(name);
+    const security::LoginRules rules = protection.login_rules_of(name);
+    if (listener.for_controllers) {
+      runtime::post(seams.control, [this, name, tls, rules] {
+        if (control != nullptr) control->renew(name, tls, rules);
+      });
+    } else if (acceptors != nullptr) {
+      acceptors->renew(name, tls);
+      for (const auto& side : shards) {
+        runtime::post(side->seams.shard, [&side = *side, name, rules] { side.renew(name, rules); });
+      }
+    }
+  }
+}
+
+/// The first attempt delays the start, so that a node that is ready has its users.
+Task<> Node::Parts::create_initial_users() {
+  if (!config.settings.contains("cairn.scram.initial.users")) co_return;
+  initial_users = std::make_unique<broker::InitialUsers>(*data.broker);
+  if (!co_await initial_users->create()) tasks.spawn(retry_initial_users());
+}
+
+Task<> Node::Parts::retry_initial_users() {
+  while (co_await data.seams.shard.clock().sleep_for(between_attempts_at_users)) {
+    if (co_await initial_users->create()) co_return;
+  }
+}
+
+}  // namespace cairn::server
