@@ -4,11 +4,13 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/ip_address.hpp>
 #include <cairn/client/access_admin.hpp>
 #include <cairn/metadata/authorizer.hpp>
 #include <cairn/metadata/replay.hpp>
 
 #include "output.hpp"
+#include "principal_names.hpp"
 #include "program.hpp"
 
 namespace cairn::cli {
@@ -53,7 +55,17 @@ std::string check_operation(const std::string& text) {
 
 /// People write the name alone.
 std::string principal_of(const std::string& text) {
-  return text.contains(':') ? text : "User:" + text;
+  const std::string name = bare_user_name(text);
+  return name.contains(':') && name == text ? text : "User:" + name;
+}
+
+/// The authorizer compares addresses, and never looks a name up.
+void warn_of_host_name(const std::string& host) {
+  if (host.empty() || host == "*" || AddressRange::parse(host)) return;
+  fmt::print(stderr,
+             "cairn: warning: --host {} is not an IP address, so this ACL matches no client; "
+             "write an address or a range, such as 127.0.0.1 or 10.0.0.0/8\n",
+             host);
 }
 
 /// Without a resource it fits all.
@@ -115,6 +127,7 @@ Task<int> list_rules(Session& session, Globals globals, AclArguments arguments) 
 
 Task<int> add_rules(Session& session, Globals globals, AclArguments arguments,
                     AclPermission permission) {
+  warn_of_host_name(arguments.host);
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto answers = co_await admin.add_rules(rules_of(arguments, permission));
   co_await admin.stop();
@@ -139,7 +152,15 @@ Task<int> deny(Session& session, Globals globals, AclArguments arguments) {
 Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments) {
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   std::size_t removed = 0;
-  for (const AccessRule& rule : rules_of(arguments, AclPermission::any)) {
+  std::vector<AccessRule> filters = rules_of(arguments, AclPermission::any);
+  if (arguments.principal.contains(':') &&
+      principal_of(arguments.principal) != arguments.principal) {
+    for (AccessRule as_typed : rules_of(arguments, AclPermission::any)) {  // other tools store that
+      as_typed.principal = arguments.principal;
+      filters.push_back(std::move(as_typed));
+    }
+  }
+  for (const AccessRule& rule : filters) {
     const auto count = co_await admin.remove_rules(rule);
     if (!count) {
       co_await admin.stop();

@@ -2,10 +2,13 @@
 // cairn cluster health: exit code 0 if nothing needs somebody, 1 if something does.
 #include <fmt/format.h>
 
+#include <cairn/config/status_keys.hpp>
+
 #include "cluster_commands.hpp"
 #include "cluster_status.hpp"
 #include "copying.hpp"
 #include "health_report.hpp"
+#include "node_status.hpp"
 #include "output.hpp"
 #include "trouble.hpp"
 
@@ -33,9 +36,21 @@ std::vector<Copying> catching_up(const std::vector<Problem>& problems) {
   return out;
 }
 
+/// Adds nothing of a broker that does not answer, or does not permit the question.
+Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& status) {
+  if (status.is_as_last_known()) co_return;
+  const NodeStatus answers = co_await ask_node_status(
+      session, globals.client_options(), status.cluster.brokers, config::status_problems_key);
+  for (const auto& [id, lines] : answers) {
+    if (!lines) continue;
+    for (const std::string& line : *lines) status.security_problems.emplace(id, line);
+  }
+}
+
 /// Looks for transactions, too, where nothing else is wrong.
 Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
-  auto seen = co_await look_at(session, std::move(globals), admin);
+  auto seen = co_await look_at(session, globals, admin);
+  if (seen) co_await add_security_problems(session, std::move(globals), *seen);
   if (seen && judge(*seen).empty()) co_await add_open_transactions(admin, *seen);
   co_return seen;
 }

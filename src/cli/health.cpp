@@ -234,6 +234,10 @@ std::vector<Problem> judge(const ClusterStatus& status) {
     problems.push_back(on_node(Kind::silent_broker, fmt::format("broker {}", id),
                                fmt::format("cannot be reached ({})", why), id));
   }
+  for (const auto& [id, what] : status.security_problems) {
+    problems.push_back(
+        on_node(Kind::security, fmt::format("broker {}", id), "reports: " + what, id));
+  }
   for (const auto& topic : status.topics) {
     if (topic.error != ErrorCode::none) {
       problems.push_back(on_node(Kind::unknown_topic, topic.name,

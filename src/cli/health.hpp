@@ -41,6 +41,7 @@ struct ClusterStatus {
   /// Without a leader of the quorum all of the above is as last known, and these brokers were asked
   /// for a sign of life in vain.
   Silent silent;
+  std::multimap<BrokerId, std::string> security_problems;
 
   bool is_as_last_known() const;
 };
@@ -63,6 +64,7 @@ struct Problem {
     voteless_controller,
     fenced_broker,
     silent_broker,  // as found from here, where no controller knows better
+    security,       // a certificate or setting of a broker was rejected or has expired
     unknown_topic,  // its metadata cannot be had
     offline,        // no leader: neither written nor read
     under_min_isr,  // acks=all is refused

@@ -42,6 +42,8 @@ const char* name_of(Problem::Kind kind) {
       return "fenced_broker";
     case Kind::silent_broker:
       return "silent_broker";
+    case Kind::security:
+      return "security";
     case Kind::unknown_topic:
       return "unknown_topic";
     case Kind::offline:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What protects a local cluster that was begun with --secure: certificates of its own authority,
-// and an administrator with whose password the nodes log in to one another, too. All of it lies in
-// the cluster's folder. Owner: the command.
+// an administrator, and a separate login for the nodes. All of it lies in the cluster's folder.
+// Owner: the command.
 #pragma once
 
 #include "local_cluster.hpp"
@@ -14,7 +14,8 @@ namespace cairn::cli {
 runtime::Task<std::expected<std::string, std::string>> protect_local_cluster(
     Session& session, const LocalCluster& cluster);
 
-/// For clients of the cluster: where it is and how to log in. Else why not.
+/// For `cairn local` itself: where the cluster is, and the nodes' login, which an administrator's
+/// new password leaves alone. Else why not.
 runtime::Task<std::expected<Globals, std::string>> globals_of(Session& session, Globals globals,
                                                               const LocalCluster& cluster);
 

@@ -12,6 +12,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/runtime/asio.hpp>
+#include <cairn/security/java_properties.hpp>
 
 #include "cli.hpp"
 
@@ -180,9 +181,25 @@ Task<> run_command(const cli::Command& command, cli::Session& session, runtime::
   thread.stop();
 }
 
+security::Environment environment_of_process() {
+  security::Environment environment;
+  for (char** at = environ; *at != nullptr; ++at) {
+    const std::string_view variable = *at;
+    const auto equals = std::min(variable.find('='), variable.size() - 1);
+    environment.emplace_back(variable.substr(0, equals), variable.substr(equals + 1));
+  }
+  return environment;
+}
+
 class RealMachine : public cli::Machine {
  public:
   int run(const cli::Command& command) override {
+    const security::Environment environment = environment_of_process();
+    // Kerberos and libcurl use what KAFKA_OPTS would tell Java; set before there are threads.
+    for (const auto& [name, value] :
+         security::library_variables(security::java_properties(environment))) {
+      ::setenv(name.c_str(), value.c_str(), /*replace=*/0);
+    }
     runtime::asio::Pool pool(1, 1);
     runtime::asio::ShardThread thread(0, runtime::asio::random_seed());
     runtime::asio::Network network(thread.context());
@@ -193,11 +210,7 @@ class RealMachine : public cli::Machine {
     runtime::Latch stop;
     runtime::Latch insistence;  // set when it is asked a second time
     cli::Session session{thread.shard(), network, disk, processes, input, output, stop};
-    for (char** at = environ; *at != nullptr; ++at) {
-      const std::string_view variable = *at;
-      const auto equals = std::min(variable.find('='), variable.size() - 1);
-      session.environment.emplace_back(variable.substr(0, equals), variable.substr(equals + 1));
-    }
+    session.environment = environment;
     runtime::asio::ShardThread watcher(1, 0);
     watcher.shard().tasks().spawn(watch_for_stop(watcher.shard(), session, insistence));
     watcher.start("signals");

@@ -8,6 +8,7 @@
 #include <cairn/metadata/client_quotas.hpp>
 
 #include "output.hpp"
+#include "principal_names.hpp"
 #include "program.hpp"
 
 namespace cairn::cli {
@@ -131,6 +132,7 @@ Task<int> alter_quota(Session& session, Globals globals, ClientQuota change, std
 }
 
 Task<int> set_quota(Session& session, Globals globals, QuotaArguments arguments) {
+  arguments.names[0] = bare_user_name(arguments.names[0]);
   ClientQuota change = quota_of(arguments);
   for (const std::string& text : arguments.limits) {
     const auto equals = text.find('=');
@@ -140,7 +142,20 @@ Task<int> set_quota(Session& session, Globals globals, QuotaArguments arguments)
   return alter_quota(session, std::move(globals), std::move(change), "set the quota", done);
 }
 
+/// An earlier release stored "User:alice" as it was typed; such a quota is found by that name.
+Task<std::string> stored_user_name(Session& session, Globals globals, QuotaArguments arguments) {
+  const std::string bare = bare_user_name(arguments.names[0]);
+  if (bare == arguments.names[0]) co_return bare;
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto quotas = co_await admin.quotas();
+  co_await admin.stop();
+  const bool is_stored =
+      quotas && std::ranges::count(*quotas, quota_of(arguments).entity, &ClientQuota::entity) > 0;
+  co_return is_stored ? arguments.names[0] : bare;
+}
+
 Task<int> remove_quota(Session& session, Globals globals, QuotaArguments arguments) {
+  arguments.names[0] = co_await stored_user_name(session, globals, arguments);
   ClientQuota change = quota_of(arguments);
   for (const std::string& key : arguments.limits) change.limits[key] = std::nullopt;
   if (change.limits.empty()) {

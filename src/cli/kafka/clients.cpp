@@ -11,6 +11,7 @@
 #include <cairn/config/settings.hpp>
 
 #include "../text_file.hpp"
+#include "client_logins.hpp"
 
 namespace cairn::cli::kafka {
 
@@ -146,11 +147,13 @@ Task<std::expected<client::ClientOptions, std::string>> client_options(Session& 
 
 Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
     Session& session, Properties properties) {
-  auto property = [properties = std::move(properties)](std::string_view key) {
+  auto complete = co_await complete_logins(session, std::move(properties));
+  if (!complete) co_return std::unexpected(complete.error());
+  auto property = [properties = *std::move(complete)](std::string_view key) {
     const auto found = properties.find(key);
     return found == properties.end() ? std::nullopt : std::optional(found->second);
   };
-  return client::load_security(session.disk, std::move(property));
+  co_return co_await client::load_security(session.disk, std::move(property));
 }
 
 std::expected<client::ProducerOptions, std::string> producer_options(const Properties& properties) {
