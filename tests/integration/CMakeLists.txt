@@ -9,7 +9,7 @@ foreach(name kill_test traps_test protocol_traps_test start_test first_contact_t
     disk_fault_test full_disk_test damage_test compaction_test quorum_test replaced_disks_test scale_test failed_directory_test cluster_test emergency_test
     local_test losses_test metrics_test stop_test descriptors_test released_test image_start_test docker_test
     compositions_test testcontainers_test exactly_once_test security_test authorization_test delegation_tokens_test quotas_test
-    transaction_traps_test advisories_test shard_order_test)
+    transaction_traps_test advisories_test shard_order_test protection_faults_test)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300 LABELS integration
     ENVIRONMENT CAIRN_BUILD=${PROJECT_BINARY_DIR})
@@ -19,8 +19,11 @@ endforeach()
 add_test(NAME chaos_test COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chaos_test.py 60 4)
 set_tests_properties(chaos_test PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1800 LABELS integration RUN_SERIAL ON
   ENVIRONMENT CAIRN_BUILD=${PROJECT_BINARY_DIR})
+add_test(NAME released_5b542d8_test COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/released_test.py)
+set_tests_properties(released_5b542d8_test PROPERTIES SKIP_RETURN_CODE 77 LABELS integration
+  ENVIRONMENT "CAIRN_BUILD=${PROJECT_BINARY_DIR};CAIRN_RELEASED=5b542d8")
 # It may build the released examples with what install_test has installed.
-set_tests_properties(released_test PROPERTIES TIMEOUT 900 FIXTURES_REQUIRED installed)
+set_tests_properties(released_test released_5b542d8_test PROPERTIES TIMEOUT 900 FIXTURES_REQUIRED installed)
 # These take no time where there is no engine. The first compiles everything anew, inside.
 set_tests_properties(docker_test PROPERTIES TIMEOUT 2400)
 set_tests_properties(compositions_test testcontainers_test PROPERTIES TIMEOUT 900)

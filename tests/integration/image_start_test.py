@@ -111,8 +111,13 @@ def a_mounted_file_is_the_configuration():
 
 
 def logins_and_certificates_come_as_other_images_have_them():
-    hidden = {"sasl.jaas.config": "[hidden]", "sasl.enabled.mechanisms": "PLAIN"}
-    expect(hidden, KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS='c"d,e', KAFKA_CFG_SASL_ENABLED_MECHANISMS="PLAIN")
+    hidden = {"listener.name.client.plain.sasl.jaas.config": "[hidden]", "sasl.enabled.mechanisms": "PLAIN"}
+    expect(hidden, KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS='c"d,e', KAFKA_CFG_SASL_ENABLED_MECHANISMS="PLAIN",
+           KAFKA_CFG_LISTENERS="CLIENT://:9092,CONTROLLER://:9093", KAFKA_CFG_INTER_BROKER_LISTENER_NAME="CLIENT",
+           KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP="CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
+    expect({"ssl.client.auth": "required"}, KAFKA_TLS_CLIENT_AUTH="required")
+    expect({"cairn.http.listener": "127.0.0.1:9404"}, CAIRN_ADMIN_PASSWORD="a")
+    refused("KAFKA_TLS_UNKNOWN", KAFKA_TLS_UNKNOWN="required")
     refused("as many users", KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS="c")
     refused("/etc/kafka/jaas.conf", KAFKA_OPTS="-Djava.security.auth.login.config=/etc/kafka/jaas.conf")
     status, text = container("bash", "-c", SECRETS, KAFKA_SSL_KEYSTORE_FILENAME="a.jks", KAFKA_SSL_KEYSTORE_CREDENTIALS="word",

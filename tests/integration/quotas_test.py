@@ -82,6 +82,18 @@ def a_fetch_brings_no_more_than_it_can_pay_for(folder):
         assert fetch(Client(node.bootstrap), "another")[1] == 0  # a default is for each
 
 
+def consumers_that_share_a_quota_wait_briefly(folder):
+    with cairn(**WINDOW) as node:
+        clients = [Client(node.bootstrap) for _ in range(12)]
+        assert clients[0].create_topic("t") == 0
+        for _ in range(20):
+            produce(clients[0], RATE // 4, "writer")
+        quota(node, "set", "--client-id", "group", f"consumer_byte_rate={RATE}")
+        began = time.monotonic()
+        sizes, waits = zip(*(fetch(client, "group") for client in clients), strict=True)
+        assert max(waits) < 2 and sum(sizes) < RATE * (2.1 + time.monotonic() - began), (sizes, waits)
+
+
 def quotas_hold_over_all_shards(folder):
     with cairn(**WINDOW, **{"cairn.data.shards": 2}) as node:
         clients = [Client(node.bootstrap) for _ in range(4)]
@@ -172,5 +184,6 @@ def the_command_shows_what_holds(folder):
 
 if __name__ == "__main__":
     run_checks(a_producer_waits_for_as_long_as_it_was_told, a_fetch_brings_no_more_than_it_can_pay_for,
+               consumers_that_share_a_quota_wait_briefly,
                quotas_hold_over_all_shards, partitions_are_made_as_fast_as_allowed, addresses_connect_as_fast_as_allowed,
                requests_may_take_their_share_of_a_thread, the_command_shows_what_holds)

@@ -15,14 +15,17 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from cairn_process import CACHE, CAIRN, CAIRND, ROOT, Cairn, cairn_cluster, run, skip  # noqa: E402
+from cairn_process import CACHE, CAIRN, CAIRND, ROOT, Cairn, cairn_cluster, run, skip, wait_until  # noqa: E402
+from left_open import Producer  # noqa: E402
+from protection import cairn_as, write_properties  # noqa: E402
 
-RELEASED = CACHE / "cairn-ac03813"
+COMMIT = os.environ.get("CAIRN_RELEASED", "ac03813")
+RELEASED = CACHE / f"cairn-{COMMIT}"
 RECORDS = 3000
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 # Checks of the released command_test.py that today's command fails on purpose: it takes --partition for --partitions, and
 # its completion scripts ask it for words instead of holding them.
-CHANGED = ("a_mistyped_command_or_option_is_told", "shells_complete")
+CHANGED = ("a_mistyped_command_or_option_is_told", "shells_complete") if COMMIT == "ac03813" else ()
 
 
 def lines(count, of="record"):
@@ -189,6 +192,60 @@ def rolling_cluster():
         Cairn.program = program
 
 
+def transactions_open_whole():
+    with released_node() as node:
+        run(RELEASED / "bin/cairn", "-b", node.bootstrap, "topic", "create", "t")
+        run(RELEASED / "bin/cairn", "-b", node.bootstrap, "produce", "t", "--transactional-id", "done", stdin="committed\n")
+        Producer(node.bootstrap).leave_open("open", "t")
+        node.kill()
+        node.program = CAIRND
+        node.start()
+        run(CAIRN, "-b", node.bootstrap, "produce", "t", "--transactional-id", "open", stdin="after\n")  # aborts the open one
+        wait_until(lambda: run(CAIRN, "-b", node.bootstrap, "consume", "t", "--exit", "--isolation", "committed").split() ==
+                   ["committed", "after"], 20, "reading the committed records alone")
+
+
+def end_node(pid):
+    os.kill(pid, signal.SIGTERM)
+    wait_until(lambda: not pathlib.Path(f"/proc/{pid}/exe").exists(), 30, "the end of a node")
+
+
+def a_secured_cluster_is_upgraded_node_by_node():
+    """Its users, ACLs, quotas and tokens go on working, and its nodes get their own login at the next full restart."""
+    old = RELEASED / "bin/cairn"
+    with tempfile.TemporaryDirectory(prefix="cairn-test-released-") as name:
+        folder = pathlib.Path(name) / "local"
+        where, admin = ("--directory", folder), folder / "client.properties"
+        try:
+            run(old, "local", "start", "--secure", "--port", 0, *where, env={**os.environ, "KAFKA_DELEGATION_TOKEN_SECRET_KEY": "key"})
+            settings = dict(line.split("=", 1) for line in admin.read_text().splitlines() if "=" in line)
+            bootstrap = settings["bootstrap.servers"]
+
+            def call(program, *words, stdin=None):
+                return run(program, "--command-config", admin, "-b", bootstrap, *words, stdin=stdin)
+            call(old, "topic", "create", "t")
+            call(old, "user", "set", "alice", stdin="wonder\n")
+            call(old, "acl", "allow", "--principal", "alice", "--operation", "Write", "--topic", "t")
+            call(old, "quota", "set", "--user", "alice", "producer_byte_rate=123456789")
+            token = dict(line.split("=", 1) for line in call(old, "token", "create").splitlines() if line.startswith("sasl."))
+            login = settings["sasl.jaas.config"].split("username")[0] + 'username="alice" password="wonder";'
+            clients = [write_properties(folder / "alice", settings | {"sasl.jaas.config": login}),
+                       write_properties(folder / "token", settings | token)]
+            for stopped in ("1", "2", "3", None):
+                if stopped:
+                    end_node(int(next(folder.glob(f"*{stopped}/pid")).read_text()))
+                else:
+                    run(CAIRN, "local", "stop", *where)
+                run(CAIRN, "local", "start", *where, env={**os.environ, "KAFKA_DELEGATION_TOKEN_SECRET_KEY": "key"})
+                for client in clients:
+                    said = cairn_as(client, bootstrap, "produce", "t", stdin="one\n")
+                    assert said[0] == 0, (stopped, client, said)
+            assert len(call(CAIRN, "consume", "t", "--exit").split()) == 8
+            assert "123456789" in call(CAIRN, "quota", "list", "--json") and "cairn-node" in call(CAIRN, "user", "list")
+        finally:
+            run(CAIRN, "local", "stop", *where, check=False)
+
+
 def the_command_takes_what_it_took():
     """Its own test of that time, with today's programs."""
     left_out = "".join(f"test.{name} = None\n" for name in CHANGED)
@@ -221,6 +278,8 @@ def main():
     checks = [examples_are_built_with_the_library_of_today, the_command_takes_what_it_took,
               after_a_clean_stop_directories_open_whole, after_kill_9_directories_open_whole,
               three_nodes_are_replaced_under_load]
+    if COMMIT != "ac03813":  # which had neither
+        checks += [transactions_open_whole, a_secured_cluster_is_upgraded_node_by_node]
     wanted = set(sys.argv[1:])
     for check in checks:
         if wanted and check.__name__ not in wanted:

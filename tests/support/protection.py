@@ -47,6 +47,7 @@ def add_all_kinds(node, folder):
     node.settings.update(issue(folder, "broker", "localhost", "127.0.0.1"))
     node.settings["listeners"] += "".join(f",{name.upper()}://127.0.0.1:{port}" for name, port in ports.items())
     node.settings["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"
+    node.settings["cairn.scram.initial.users"] = f'{MODULES["SCRAM-SHA-256"]} required user_{ADMIN}="{PASSWORD}";'
     for name in ("sasl_plaintext", "sasl_ssl"):
         node.settings[f"listener.name.{name}.plain.sasl.jaas.config"] = jaas("PLAIN", admin=PASSWORD, alice="wonder")
         for mechanism in ("scram-sha-256", "scram-sha-512"):

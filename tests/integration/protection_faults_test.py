@@ -1,0 +1,212 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Protection that is requested is applied: logins are scoped and revocable, stores are read as Java reads them, and a bad
+certificate or setting never replaces a good one. Stores come from keytool and OpenSSL."""
+import base64
+import json
+import os
+import pathlib
+import shutil
+import ssl
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from cairn_process import CAIRN, Cairn, run, skip, wait_until  # noqa: E402
+from checks import run_checks  # noqa: E402
+from protection import MODULES, add_all_kinds, cairn_as, client_settings, jaas, running, write_properties  # noqa: E402
+from wire import METADATA, Client, array, crc32c  # noqa: E402
+
+SCRAM = "SCRAM-SHA-256"
+
+
+def node_of_all_kinds(folder, name, **settings):
+    node = Cairn(folder / name)
+    node.directory.mkdir()
+    node.addresses, node.trust = add_all_kinds(node, node.directory)
+    node.settings.update(settings)
+    return node
+
+
+def cairn(node, *words, stdin=None):
+    return subprocess.run([CAIRN, "-b", node.bootstrap, *map(str, words)], input=stdin, capture_output=True, timeout=60, check=False)
+
+
+def logs_in(node, mechanism, user, password):
+    settings = client_settings("SASL_PLAINTEXT", mechanism, user=user, password=password)
+    return cairn_as(write_properties(node.directory / "login", settings), node.addresses["SASL_PLAINTEXT"], "topic", "list")[0] == 0
+
+
+def is_served(node, version=None, certificate=None):
+    """Whether the SSL listener answers a request."""
+    context = ssl.create_default_context(cafile=node.trust["ssl.truststore.location"])
+    if version:
+        context.minimum_version = context.maximum_version = version
+    if certificate:
+        context.load_cert_chain(certificate)
+    client = Client(node.addresses["SSL"])
+    try:
+        client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
+        client.call(METADATA, 1, array([]))
+    except OSError:
+        return False
+    return True
+
+
+def refusal(node):
+    done = subprocess.run(node.command(), capture_output=True, text=True, timeout=30, check=False)
+    assert done.returncode == 1, done.stderr
+    return done.stderr
+
+
+def only_users_of_the_metadata_log_in_with_scram(folder):
+    sample = {"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": jaas(SCRAM, "root", "sample", gone="x")}
+    with running(node_of_all_kinds(folder, "scram", **sample)) as node:
+        assert logs_in(node, SCRAM, "admin", "admin-secret")
+        assert not logs_in(node, SCRAM, "root", "sample") and not logs_in(node, SCRAM, "gone", "x")
+        assert 'user="root"' in node.log.read_text() and "grants no access" in node.log.read_text()
+
+        def salt_of(user):
+            client = Client(node.addresses["SASL_PLAINTEXT"])
+            client.choose_mechanism(SCRAM)
+            return base64.b64decode(client.authenticate(f"n,,n={user},r=abc".encode())[2].split(b",")[1][2:])
+        assert len(salt_of("unknown")) == len(salt_of("admin")) and salt_of("unknown") == salt_of("unknown")
+
+
+def users_are_listed_and_their_removal_is_final(folder):
+    with running(node_of_all_kinds(folder, "removal")) as node:
+        listed = {(user["user"], user["mechanism"]) for user in json.loads(cairn(node, "user", "list", "--json").stdout)}
+        assert listed == {("admin", SCRAM), ("admin", "SCRAM-SHA-512"), ("alice", "PLAIN")}, listed
+        assert cairn(node, "user", "set", "User:admin", stdin="changed\r\n".encode("utf-16")).returncode == 0
+        node.stop()
+        node.start()
+        assert logs_in(node, SCRAM, "admin", "changed") and not logs_in(node, "PLAIN", "admin", "admin-secret")
+        connected = Client(node.addresses["SASL_PLAINTEXT"]).log_in("admin", "changed")
+        assert cairn(node, "user", "remove", "admin").returncode == 0
+        connected.send(METADATA, 1, array([]))
+        assert connected.socket.recv(1) == b"", "the connection of a removed user is served"
+        node.stop()
+        node.start()
+        assert not any(logs_in(node, mechanism, "admin", "admin-secret") for mechanism in (SCRAM, "PLAIN"))
+        left = cairn(node, "user", "remove", "alice")
+        assert left.returncode == 1 and b"sasl.jaas.config" in left.stderr, left
+
+
+def dynamic_settings_are_checked_and_hold_from_the_first_connection(folder):
+    with running(node_of_all_kinds(folder, "dynamic")) as node:
+        def change(setting):
+            return cairn(node, "config", "set", "broker", 1, setting)
+        missing = change("listener.name.ssl.ssl.keystore.location=/does/not/exist")
+        assert missing.returncode == 1 and b"cannot be read" in missing.stderr, missing
+        plain = f'{MODULES["PLAIN"]} required user_carol="new";'
+        assert change(f"listener.name.sasl_plaintext.plain.sasl.jaas.config={plain}").returncode == 0
+        wait_until(lambda: logs_in(node, "PLAIN", "carol", "new"), 10, "the dynamic login")
+        assert is_served(node) and change("listener.name.ssl.ssl.client.auth=required").returncode == 0
+        node.stop()
+        node.start()
+        assert not is_served(node) and is_served(node, certificate=node.settings["ssl.keystore.location"])
+
+
+def an_expired_certificate_does_not_replace_a_valid_one(folder):
+    with running(node_of_all_kinds(folder, "expired")) as node:
+        store = node.directory / "expired.p12"
+        run("keytool", "-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost", "-startdate", "-9d", "-validity", 1,
+            "-keystore", store, "-storepass", "secret")
+        pem = run("openssl", "pkcs12", "-in", store, "-passin", "pass:secret", "-nodes")
+        pathlib.Path(node.settings["ssl.keystore.location"]).write_text(pem)
+        wait_until(lambda: b"expired on" in cairn(node, "cluster", "health").stdout, 20, "the report of the certificate")
+        assert is_served(node)
+
+
+def a_tls_version_without_a_listed_suite_is_off(folder):
+    for name, suite, version, other in (
+            ("new", "TLS_AES_256_GCM_SHA384", ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2),
+            ("old", "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)):
+        with running(node_of_all_kinds(folder, name, **{"ssl.cipher.suites": suite})) as node:
+            assert is_served(node, version) and is_served(node) and not is_served(node, other), suite
+
+
+def stores_are_read_as_java_reads_them(folder):
+    node = node_of_all_kinds(folder, "stores")
+    pem, authority = node.settings["ssl.keystore.location"], node.trust["ssl.truststore.location"]
+    bare, source = node.directory / "bare.p12", node.directory / "source.p12"
+    run("openssl", "pkcs12", "-export", "-in", pem, "-out", bare, "-passout", "pass:", "-nomac", "-keypbe", "NONE", "-certpbe", "NONE")
+    run("openssl", "pkcs12", "-export", "-in", pem, "-certfile", authority, "-name", "key", "-out", source, "-passout", "pass:secret")
+    stores = [(bare, "")]
+    for kind, password in (("JKS", "grün123"), ("JCEKS", "secret2")):
+        stores.append((node.directory / kind, password))
+        run("keytool", "-importkeystore", "-srckeystore", source, "-srcstorepass", "secret", "-srcalias", "key", "-deststoretype", kind,
+            "-destkeystore", node.directory / kind, "-deststorepass", password, "-destkeypass", password,
+            env={**os.environ, "LC_ALL": "C.UTF-8"})
+    for store, password in stores:
+        node.settings.update({"ssl.keystore.location": store, "ssl.keystore.password": password})
+        with running(node):
+            assert is_served(node), store
+    whole = pathlib.Path(authority).read_text()
+    (node.directory / "bundle.pem").write_text(whole + whole[:80] + whole[120:] + whole)
+    node.settings["ssl.truststore.location"] = node.directory / "bundle.pem"
+    assert "ssl.truststore" in refusal(node)
+
+
+def jaas_files_are_read_as_java_reads_them(folder):
+    node = node_of_all_kinds(folder, "jaas", **{"sasl.enabled.mechanisms": "PLAIN", "listener.name.absent.ssl.client.auth": "none"})
+    del node.settings["listener.name.sasl_plaintext.plain.sasl.jaas.config"]
+    module, file = MODULES["PLAIN"], node.directory / "jaas.conf"
+    file.write_text(f'KafkaServer {{ {module} REQUIRED user_a="${{a.password}}"; {module} optional user_b="two"; }};\n'
+                    f'KafkaClient {{ {module} required username="b" password="two"; }};\n')
+    options = {"KAFKA_OPTS": f"-Djava.security.auth.login.config={file} -Da.password=one"}
+    with running(node, start=lambda: node.start(environment=options)):
+        assert logs_in(node, "PLAIN", "a", "one") and not logs_in(node, "PLAIN", "a", "${a.password}")
+        client = write_properties(node.directory / "client", {"security.protocol": "sasl_plaintext ", "sasl.mechanism": "PLAIN"})
+        run(CAIRN, "--command-config", client, "-b", node.addresses["SASL_PLAINTEXT"], "topic", "list", env={**os.environ, **options})
+        code, _, said = cairn_as(write_properties(client, client_settings("SASL_PLAINTEXT", "PLAIN")), node.addresses["SASL_SSL"],
+                                 "topic", "list")
+        assert code != 0 and "security.protocol" in said, said
+
+
+def a_local_cluster_starts_after_the_administrator_changed_the_password(folder):
+    where = ("--directory", folder / "local")
+    try:
+        run(CAIRN, "local", "start", "--secure", "--brokers", 2, "--port", 0, *where)
+        properties = folder / "local/client.properties"
+        bootstrap = properties.read_text().split("bootstrap.servers=")[1].split()[0]
+        assert cairn_as(properties, bootstrap, "user", "set", "admin", stdin="another\n")[0] == 0
+        run(CAIRN, "local", "stop", *where)
+        run(CAIRN, "local", "start", *where)
+        assert cairn_as(properties, bootstrap, "topic", "list")[0] != 0, "the old password works"
+        if shutil.which("kcat"):
+            run("kcat", "-F", folder / "local/librdkafka.properties", "-X", "sasl.password=another", "-L")
+    finally:
+        run(CAIRN, "local", "stop", *where, check=False)
+
+
+def a_directory_with_a_tiered_topic_is_refused_unchanged(folder):
+    """Kafka's controller stores this record for a tiered topic; Cairn's refuses to, so the stored batch is rewritten."""
+    with running(Cairn(folder / "tiered")) as node:
+        assert cairn(node, "topic", "create", "archive", "-c", "remote.storage.enable=false").returncode == 0
+        assert cairn(node, "produce", "archive", stdin=b"record\n").returncode == 0
+    segment = next((node.directory / "data/__cluster_metadata-0").glob("*.log"))
+    data = bytearray(segment.read_bytes())
+    at = data.index(b"false", data.index(b"remote.storage.enable"))
+    data[at:at + 5] = b"true "
+    begin = 0
+    while (end := begin + 12 + int.from_bytes(data[begin + 8:begin + 12], "big")) <= at:
+        begin = end
+    data[begin + 17:begin + 21] = crc32c(bytes(data[begin + 21:end])).to_bytes(4, "big")
+    segment.write_bytes(data)
+    (node.directory / "data/remote-log-index-cache").mkdir()
+
+    def files():
+        return {path: path.read_bytes() for path in (node.directory / "data").rglob("*") if path.is_file()}
+    before = files()
+    said = refusal(node)
+    assert "archive" in said and "Start Kafka" in said and files() == before, said
+
+
+if __name__ == "__main__":
+    if not shutil.which("keytool") or not shutil.which("openssl"):
+        skip("needs keytool and openssl (scripts/test --with-clients installs them)")
+    run_checks(only_users_of_the_metadata_log_in_with_scram, users_are_listed_and_their_removal_is_final,
+               dynamic_settings_are_checked_and_hold_from_the_first_connection, an_expired_certificate_does_not_replace_a_valid_one,
+               a_tls_version_without_a_listed_suite_is_off, stores_are_read_as_java_reads_them, jaas_files_are_read_as_java_reads_them,
+               a_local_cluster_starts_after_the_administrator_changed_the_password, a_directory_with_a_tiered_topic_is_refused_unchanged)
