@@ -217,7 +217,11 @@ def a_secured_cluster_is_upgraded_node_by_node():
         folder = pathlib.Path(name) / "local"
         where, admin = ("--directory", folder), folder / "client.properties"
         try:
-            run(old, "local", "start", "--secure", "--port", 0, *where, env={**os.environ, "KAFKA_DELEGATION_TOKEN_SECRET_KEY": "key"})
+            run(old, "local", "start", "--secure", "--port", 0, *where)
+            run(old, "local", "stop", *where)
+            for file in folder.glob("*/cairn.yaml"):
+                file.write_text(file.read_text() + "delegation.token.secret.key: key\n")
+            run(old, "local", "start", *where)
             settings = dict(line.split("=", 1) for line in admin.read_text().splitlines() if "=" in line)
             bootstrap = settings["bootstrap.servers"]
 
@@ -236,7 +240,7 @@ def a_secured_cluster_is_upgraded_node_by_node():
                     end_node(int(next(folder.glob(f"*{stopped}/pid")).read_text()))
                 else:
                     run(CAIRN, "local", "stop", *where)
-                run(CAIRN, "local", "start", *where, env={**os.environ, "KAFKA_DELEGATION_TOKEN_SECRET_KEY": "key"})
+                run(CAIRN, "local", "start", *where)
                 for client in clients:
                     said = cairn_as(client, bootstrap, "produce", "t", stdin="one\n")
                     assert said[0] == 0, (stopped, client, said)
