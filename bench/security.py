@@ -29,7 +29,8 @@ def protect(server: Cairn | Kafka, certificates: dict[str, str]) -> None:
     server.configure(certificates | {
         "listeners": ",".join([server.listeners, *(f"{name}://{server.places[name]}" for name in LISTENERS)]),
         "listener.security.protocol.map": ",".join(["CONTROLLER:PLAINTEXT", *(f"{name}:{name}" for name in ("PLAINTEXT", *LISTENERS))]),
-        "sasl.enabled.mechanisms": "SCRAM-SHA-512", "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": SCRAM})
+        "sasl.enabled.mechanisms": "SCRAM-SHA-512", "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": SCRAM,
+        "cairn.scram.initial.users": SCRAM.replace('username="bench" password', "user_bench")})
 
 
 def connecting(name: str, listener: str, properties: dict[str, str], bound: str) -> Row:

@@ -15,6 +15,7 @@
 #include <cairn/runtime/disk.hpp>
 #include <cairn/runtime/shard.hpp>
 #include <cairn/security/node_settings.hpp>
+#include <cairn/security/tls.hpp>
 
 namespace cairn::server {
 

@@ -350,7 +350,7 @@ TEST(ServerConfig, limits_connections_by_listener_and_address) {
   const auto node = server({{"max.connections", "100"},
                             {"listener.name.plaintext.max.connections", "7"},
                             {"listener.name.plaintext.max.connection.creation.rate", "3"},
-                            {"max.connections.per.ip.overrides", "127.0.0.1:5,::1:6"}});
+                            {"max.connections.per.ip.overrides", "127.0.0.1:5,[::1]:6"}});
   EXPECT_EQ(node.socket.listener_max_connections.at("PLAINTEXT"), 7);
   EXPECT_EQ(node.socket.listener_max_connections.at("CONTROLLER"), 100);
   EXPECT_EQ(node.socket.listener_max_connection_creation_rate.at("PLAINTEXT"), 3);

@@ -30,6 +30,17 @@ TEST(TransactionalOffsets, count_when_the_transaction_commits) {
   EXPECT_EQ(world.offset("g"), 5);
 }
 
+TEST(TransactionalOffsets, of_a_topic_that_is_deleted_before_the_commit_are_removed) {
+  TransactionalWorld world;
+  world.commit_in(producer, "g", {.offset = 5});
+  world.machine.topics_deleted({{"t", {7, 7}}}, world.now);
+  world.advance(1s);
+  world.end_transaction(producer, Outcome::commit);
+  EXPECT_EQ(world.offset("g"), -1);
+  world.crash();
+  EXPECT_EQ(world.offset("g"), -1);
+}
+
 TEST(TransactionalOffsets, are_gone_when_it_aborts) {
   TransactionalWorld world;
   world.commit("g", {.offset = 1});

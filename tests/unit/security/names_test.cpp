@@ -55,6 +55,12 @@ std::string name_by(std::string_view rules, std::string_view subject) {
   return parsed->name_of(subject).value_or("no rule fits");
 }
 
+TEST(PrincipalRules, have_javas_patterns_and_letter_case) {
+  EXPECT_EQ(name_by("RULE:^CN=(.*)$/$1/L", "CN=JÖRG"), "jörg");
+  EXPECT_EQ(name_by("RULE:^CN=(?!root)(?<name>[^,]+).*$/$1/", "CN=alice,O=x"), "alice");
+  EXPECT_EQ(name_by("RULE:^CN=(?!root)([^,]+).*$/$1/", "CN=root,O=x"), "no rule fits");
+}
+
 TEST(PrincipalRules, map_as_kafka_does) {
   constexpr std::string_view subject = "CN=kafka1,OU=Servers,O=Example,C=DE";
   EXPECT_EQ(name_by("DEFAULT", subject), subject);
