@@ -228,20 +228,17 @@ TEST(ServerConfig, names_a_bad_listener_and_not_what_follows_from_it) {
 }
 
 TEST(ServerConfig, knows_the_listeners_whose_keys_it_is_given) {
-  EXPECT_THAT(
-      problems_of({{"listener.name.outside.max.connections", "3"}}),
-      ElementsAre("cairn.yaml:1: listener.name.outside.max.connections: there is no listener "
-                  "outside; name one of controller, plaintext"));
-  EXPECT_THAT(
-      problems_of({{"listener.name.PLAINTEXT.max.connections", "3"}}),
-      ElementsAre(HasSubstr("there is no listener PLAINTEXT; name one of controller, plaintext")));
+  EXPECT_THAT(server({{"listener.name.outside.max.connections", "3"}}).notices(),
+              ElementsAre(HasSubstr("listener.name.outside.max.connections")));
+  EXPECT_THAT(problems_of({{"listener.name.PLAINTEXT.max.connections", "3"}}),
+              ElementsAre(HasSubstr("there is no listener PLAINTEXT; write plaintext")));
   const auto node = server({{"listener.name.plaintext.num.network.threads", "3"}});
   EXPECT_THAT(node.notices(),
               ElementsAre(HasSubstr("listener.name.plaintext.num.network.threads")));
   EXPECT_THAT(problems_of({{"listener.name.plaintext.oauthbearer.sasl.jaas.config", "x"}}),
               IsEmpty());
-  EXPECT_THAT(problems_of({{"listener.name.plaintext.oauthbearer.max.connections", "3"}}),
-              ElementsAre(HasSubstr("there is no listener plaintext.oauthbearer;")));
+  EXPECT_THAT(server({{"listener.name.plaintext.oauthbearer.max.connections", "3"}}).notices(),
+              ElementsAre(HasSubstr("these keys are ignored")));
 }
 
 TEST(ServerConfig, has_listeners_with_dots_in_their_names) {
