@@ -33,7 +33,7 @@ def start_kdc():
         f"[kdcdefaults]\nkdc_listen = \"\"\nkdc_tcp_listen = 127.0.0.1:{port}\n[realms]\n{REALM} = {{\ndatabase_name = {HOME}/principals\n"
         f"key_stash_file = {HOME}/stash\n}}\n[logging]\ndefault = FILE:{HOME}/kdc.log\n")
     os.environ.update({"KRB5_CONFIG": f"{HOME}/krb5.conf", "KRB5_KDC_PROFILE": f"{HOME}/kdc.conf", "KRB5CCNAME": f"{HOME}/tickets",
-                       "KRB5RCACHEDIR": str(HOME), "JAVA_TOOL_OPTIONS": f"-Djava.security.krb5.conf={HOME}/krb5.conf"})
+                       "JAVA_TOOL_OPTIONS": f"-Djava.security.krb5.conf={HOME}/krb5.conf"})
     run("kdb5_util", "create", "-s", "-P", "master-secret")
     for keytab, principals in PRINCIPALS.items():
         for principal in principals:

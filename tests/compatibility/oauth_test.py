@@ -3,12 +3,14 @@
 """OAUTHBEARER with the tokens of a provider that PyJWT signs for: other people's clients and `cairn` at real nodes, the
 nodes among themselves, and `cairn` at a real Kafka. Keys change, tokens run out, the provider is away."""
 import contextlib
+import http.server
 import json
 import os
 import pathlib
 import ssl
 import subprocess
 import sys
+import threading
 import time
 import urllib.parse
 import urllib.request
@@ -132,7 +134,25 @@ def a_node_is_closed_without_keys_and_finds_new_ones(folder):
             assert provider.get("/counts")["/keys"] <= asked + 3, "unknown keys are not searched for each time"
         assert show(node, second), "the provider may be away for a while"
     with provider, running(add_listener(Cairn(folder / "untrusted"), f"{provider.url}/keys")) as node:
-        assert "the certificate of" in node.log_tail() and not show(node, provider.mint())
+        assert "certificate problem" in node.log_tail() and not show(node, provider.mint())
+
+
+def keys_come_through_a_proxy_a_redirect_and_an_interim_response(folder):
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):  # noqa: N802
+            final = self.path == "http://provider.invalid/moved"
+            body = json.dumps(provider.get("/keys")) if final else ""
+            head = "200 OK" if final else "302 Found\r\nLocation: /moved"
+            self.wfile.write(f"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 {head}\r\nContent-Length: {len(body)}\r\n"
+                             f"Connection: close\r\n\r\n{body}".encode())
+
+    with Provider() as provider, http.server.HTTPServer(("127.0.0.1", free_port()), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        node = add_listener(Cairn(folder / "proxied"), "http://provider.invalid/keys")
+        variables = {"http_proxy": f"http://127.0.0.1:{proxy.server_port}", "no_proxy": ""}
+        with running(node, start=lambda: node.start(environment=variables)):
+            assert show(node, provider.mint())
+        proxy.shutdown()
 
 
 def keys_and_tokens_may_be_files(folder):
@@ -221,6 +241,7 @@ def nodes_log_in_to_one_another_by_tokens_that_run_out(folder):
 if __name__ == "__main__":
     need_clients(PYTHON)
     need_jars()
-    run_checks(clients_that_others_wrote_get_in, each_algorithm_counts_and_each_refusal_has_its_cause_in_the_log,
+    run_checks(keys_come_through_a_proxy_a_redirect_and_an_interim_response,
+               clients_that_others_wrote_get_in, each_algorithm_counts_and_each_refusal_has_its_cause_in_the_log,
                a_node_is_closed_without_keys_and_finds_new_ones, keys_and_tokens_may_be_files, cairn_logs_in_again_at_cairn,
                cairn_logs_in_again_at_kafka, nodes_log_in_to_one_another_by_tokens_that_run_out)

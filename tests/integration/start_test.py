@@ -101,7 +101,7 @@ def a_bad_listener_is_one_line(folder):
 
 def a_key_that_no_listener_has_is_refused(folder):
     assert "num.partitions" in refused("--override", "listener.name.plaintext.num.partitions=3", *free(folder / "o"))
-    assert "no listener outside" in refused("--override", "listener.name.outside.max.connections=3", *free(folder / "o"))
+    assert "no listener PLAINTEXT" in refused("--override", "listener.name.PLAINTEXT.max.connections=3", *free(folder / "o"))
 
 
 def an_unknown_option_is_named(folder):
