@@ -19,9 +19,9 @@ void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) {
 
 /// Stores of older Java are encrypted with ciphers that OpenSSL 3 keeps in a separate module.
 bool load_old_ciphers() {
-  static const bool loaded = OSSL_PROVIDER_load(nullptr, "legacy") != nullptr &&
-                             OSSL_PROVIDER_load(nullptr, "default") != nullptr;
-  return loaded;
+  using Provider = std::unique_ptr<OSSL_PROVIDER, FreeBy<OSSL_PROVIDER_unload>>;
+  static const Provider legacy(OSSL_PROVIDER_try_load(nullptr, "legacy", /*retain_fallbacks=*/1));
+  return legacy != nullptr;
 }
 
 /// Returns decrypt(password, length), or null. An empty password has two encodings.

@@ -66,8 +66,11 @@ runtime::Task<security::Container> read_container(runtime::Disk& disk, Environme
     const auto status = co_await disk.stat(path);
     if (!status || !status->exists) continue;
     auto text = co_await read_referred(disk, path);
-    if (text) container.files[path] = *std::move(text);
-    if (!text) problems.push_back(fmt::format("{}: {}", path, text.error()));
+    if (text) {
+      container.files[path] = *std::move(text);
+    } else {
+      problems.push_back(fmt::format("{}: {}", path, text.error()));
+    }
   }
   co_return container;
 }
