@@ -3,21 +3,24 @@
 """Protection that is requested is applied: logins are scoped and revocable, stores are read as Java reads them, and a bad
 certificate or setting never replaces a good one. Stores come from keytool and OpenSSL."""
 import base64
+import contextlib
 import json
 import os
 import pathlib
 import shutil
 import ssl
+import struct
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from cairn_process import CAIRN, Cairn, run, skip, wait_until  # noqa: E402
 from checks import run_checks  # noqa: E402
-from protection import MODULES, add_all_kinds, cairn_as, client_settings, jaas, running, write_properties  # noqa: E402
-from wire import METADATA, Client, array, crc32c  # noqa: E402
+from protection import MODULES, add_all_kinds, add_authorizer, cairn_as, client_settings, issue, jaas, running, write_properties  # noqa: E402
+from wire import METADATA, Client, array, compact, compact_array, crc32c  # noqa: E402
 
 SCRAM = "SCRAM-SHA-256"
+CLUSTER_AUTHORIZATION_FAILED = 31
 
 
 def node_of_all_kinds(folder, name, **settings):
@@ -148,6 +151,49 @@ def stores_are_read_as_java_reads_them(folder):
     assert "ssl.truststore" in refusal(node)
 
 
+def the_chain_of_a_key_entry_is_not_trusted(folder):
+    node = node_of_all_kinds(folder, "chain", **{"listener.name.ssl.ssl.client.auth": "required"})
+    (node.directory / "other").mkdir()
+    other, store = issue(node.directory / "other", "stranger", "localhost"), node.directory / "trust.p12"
+    run("openssl", "pkcs12", "-export", "-in", other["ssl.keystore.location"], "-certfile", other["ssl.truststore.location"],
+        "-out", store, "-passout", "pass:secret")
+    run("keytool", "-importcert", "-noprompt", "-file", node.trust["ssl.truststore.location"], "-keystore", store, "-storepass", "secret")
+    node.settings.update({"ssl.truststore.location": store, "ssl.truststore.password": "secret"})
+    with running(node):
+        assert is_served(node, certificate=node.settings["ssl.keystore.location"])
+        assert not is_served(node, certificate=issue(node.directory / "other", "sibling", "localhost")["ssl.keystore.location"])
+
+
+def a_close_notify_behind_a_request_closes_the_connection(folder):
+    with running(node_of_all_kinds(folder, "notify")) as node:
+        incoming, outgoing, peer = ssl.MemoryBIO(), ssl.MemoryBIO(), Client(node.addresses["SSL"]).socket
+        context = ssl.create_default_context(cafile=node.trust["ssl.truststore.location"])
+        session = context.wrap_bio(incoming, outgoing, server_hostname="localhost")
+        while True:
+            with contextlib.suppress(ssl.SSLWantReadError):
+                session.do_handshake()
+                break
+            peer.sendall(outgoing.read())
+            incoming.write(peer.recv(1 << 16))
+        session.write(struct.pack(">ihhih", 10, 18, 0, 1, -1))
+        with contextlib.suppress(ssl.SSLWantReadError):
+            session.unwrap()
+        peer.sendall(outgoing.read())
+        while peer.recv(1 << 16):  # raises at its timeout if the connection stays open
+            pass
+
+
+def a_refused_reassignment_names_its_partitions(folder):
+    node = Cairn(folder / "reassign")
+    address = add_authorizer(node, alice="wonder")
+    with running(node):
+        client = Client(address).log_in("alice", "wonder")
+        topics = compact_array([compact("moved") + compact_array([struct.pack(">i", 7) + b"\0\0"]) + b"\0"])
+        body = struct.pack(">hhih", 45, 0, 1, -1) + b"\0" + struct.pack(">i", 1000) + topics + b"\0"
+        client.socket.sendall(struct.pack(">i", len(body)) + body)
+        assert b"moved\2" + struct.pack(">ih", 7, CLUSTER_AUTHORIZATION_FAILED) in client.receive()[1].data
+
+
 def jaas_files_are_read_as_java_reads_them(folder):
     node = node_of_all_kinds(folder, "jaas", **{"sasl.enabled.mechanisms": "PLAIN", "listener.name.absent.ssl.client.auth": "none"})
     del node.settings["listener.name.sasl_plaintext.plain.sasl.jaas.config"]
@@ -209,4 +255,6 @@ if __name__ == "__main__":
     run_checks(only_users_of_the_metadata_log_in_with_scram, users_are_listed_and_their_removal_is_final,
                dynamic_settings_are_checked_and_hold_from_the_first_connection, an_expired_certificate_does_not_replace_a_valid_one,
                a_tls_version_without_a_listed_suite_is_off, stores_are_read_as_java_reads_them, jaas_files_are_read_as_java_reads_them,
+               the_chain_of_a_key_entry_is_not_trusted, a_close_notify_behind_a_request_closes_the_connection,
+               a_refused_reassignment_names_its_partitions,
                a_local_cluster_starts_after_the_administrator_changed_the_password, a_directory_with_a_tiered_topic_is_refused_unchanged)
