@@ -53,7 +53,7 @@ void FailureDetector::miss(BrokerId id, Instant now, Duration patience) {
 
 void FailureDetector::ended(BrokerId id, Instant now) {
   miss(id, now, Duration::zero());
-  contacts_[id].ended = true;
+  contacts_[id].ended = contacts_[id].restarted = true;
 }
 
 /// An address that never answered may lead nowhere from here, though the node is well.
@@ -174,7 +174,7 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
     doubts = true;
     contact.others = std::max(contact.others, middle);
     if (const std::string_view why = why_lost(contact, some_missing, now); !why.empty()) {
-      orders.lost.push_back({id, why});
+      orders.lost.push_back({id, why, contact.restarted});
       contact.lost_at = now;
     } else if (!contact.ended && (!contact.asked_at || now >= contact.next_question)) {
       orders.ask.push_back(id);

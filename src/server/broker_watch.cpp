@@ -202,7 +202,7 @@ Task<> BrokerWatch::look_after_brokers() {
   while (controller_.is_active() && !co_await runtime::cancelled()) {
     const auto orders = detector_.look(expected(), now());
     for (const BrokerId id : orders.ask) tasks_.spawn(ask(id));
-    for (const auto& lost : orders.lost) tasks_.spawn(fence(lost.id, lost.why));
+    for (const auto& lost : orders.lost) tasks_.spawn(fence(lost));
     co_await look_now_.wait_until(shard_.clock(), orders.next);
   }
   looking_ = false;
@@ -245,10 +245,23 @@ Task<> BrokerWatch::ask(BrokerId id) {
   co_await runtime::do_all(shard_.context(), std::move(questions));
 }
 
-Task<> BrokerWatch::fence(BrokerId id, std::string_view why) {
+Task<> BrokerWatch::fence(metadata::FailureDetector::Lost lost) {
+  const BrokerId id = lost.id;
   const metadata::Broker* broker = image_->broker(id);
   if (broker == nullptr || broker->fenced || !controller_.is_active()) co_return;
-  logging::warn("fencing broker.id={}: {}", id, why);
+  // A restart of all nodes is no failure: some start later than others, and some exit before their
+  // controlled shutdown is recorded.
+  const metadata::Broker* own = image_->broker(config_.node_id);
+  if (lost.restarted) {
+    logging::info("fencing broker.id={}: it has restarted and is registering again", id);
+  } else if (contacts_[id].connection == 0 &&
+             now() < started_ + config_.controller.broker_session_timeout) {
+    logging::info("fencing broker.id={}: it has not connected since this node started", id);
+  } else if (broker->in_controlled_shutdown || (own != nullptr && own->in_controlled_shutdown)) {
+    logging::info("fencing broker.id={} during a shutdown: {}", id, lost.why);
+  } else {
+    logging::warn("fencing broker.id={}: {}", id, lost.why);
+  }
   protocol::BrokerHeartbeatRequest request;
   request.broker_id = id.value();
   request.broker_epoch = broker->epoch.value();

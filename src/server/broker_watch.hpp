@@ -51,7 +51,7 @@ class BrokerWatch {
   std::vector<BrokerId> expected() const;
   std::vector<runtime::Endpoint> addresses_of(BrokerId id) const;
   runtime::Task<> ask(BrokerId id);
-  runtime::Task<> fence(BrokerId id, std::string_view why);
+  runtime::Task<> fence(metadata::FailureDetector::Lost lost);
   runtime::Task<> restore_leaders();
   Instant now() const { return shard_.clock().now(); }
 
@@ -62,6 +62,7 @@ class BrokerWatch {
   std::shared_ptr<const metadata::Image> image_;
   metadata::FailureDetector detector_;
   std::map<BrokerId, Contact> contacts_;
+  const Instant started_ = now();
   std::uint64_t connections_ = 0;
   Epoch active_in_ = no_epoch;  // the epoch in which this node became the active controller
   bool looking_ = false;

@@ -13,7 +13,7 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from cairn_process import CAIRN, cairn, run, wait_until  # noqa: E402
+from cairn_process import CAIRN, cairn, cairn_cluster, run, wait_until  # noqa: E402
 from wire import Client, record_batch  # noqa: E402
 
 STOPS, PRODUCERS = 6, 4
@@ -95,7 +95,30 @@ def give_line(process, line):
     wait_until(lambda: unread() == 0, 10, "reading")
 
 
+def a_restart_of_all_nodes_is_not_reported_as_a_failure():
+    with cairn_cluster() as cluster:
+        run(CAIRN, "topic", "create", "t", "--partitions", "3", "--bootstrap", cluster.bootstrap)
+        for node in cluster.nodes:
+            node.process.kill()
+        cluster.kill()
+        for node in cluster.nodes:
+            node.log.unlink()
+        for _ in range(2):
+            cluster.start()
+            for node in cluster.nodes:
+                node.process.terminate()
+            for node in cluster.nodes:
+                node.process.wait(30)
+        cluster.start()
+        for node in cluster.nodes:
+            alarms = [line for line in node.log.read_text().splitlines()
+                      if "controlled shutdown failed" in line or "DUPLICATE_BROKER_REGISTRATION" in line
+                      or ("warning fencing" in line and "process has ended" in line)]
+            assert not alarms, alarms
+
+
 def main():
+    a_restart_of_all_nodes_is_not_reported_as_a_failure()
     with cairn() as node:
         for check in (what_is_stored_is_acknowledged, a_stopped_command_delivers_what_it_has):
             check(node)

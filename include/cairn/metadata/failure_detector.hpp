@@ -56,6 +56,7 @@ class FailureDetector {
   struct Lost {
     BrokerId id;
     std::string_view why;
+    bool restarted = false;  // a new process of the broker is registering
   };
   struct Orders {
     std::vector<BrokerId> ask;
@@ -80,6 +81,7 @@ class FailureDetector {
     Instant next_question{};
     Duration others{};  // the longest that the node in the middle was silent meanwhile
     bool ended = false;
+    bool restarted = false;
     bool accepted = false;  // its address has, since it fell silent
     bool reached = false;   // its address has ever answered to us
   };

@@ -172,6 +172,15 @@ TEST_F(FailureDetection, a_successor_does_not_speak_for_the_process_before) {
   EXPECT_TRUE(lost.contains(2));
 }
 
+TEST_F(FailureDetection, tells_a_restart_from_a_crash) {
+  detector.ended(BrokerId(2), now);
+  detector.refused(BrokerId(3), now);
+  const auto orders = detector.look(nodes, now);
+  ASSERT_EQ(orders.lost.size(), 2U);
+  EXPECT_TRUE(orders.lost[0].restarted);
+  EXPECT_FALSE(orders.lost[1].restarted);
+}
+
 TEST_F(FailureDetection, what_was_known_of_a_leader_before_counts_for_its_broker) {
   detector.begin(now);
   detector.suspect(BrokerId(2), now - 900ms);
