@@ -148,7 +148,58 @@ def stores_are_read_as_java_reads_them(folder):
     whole = pathlib.Path(authority).read_text()
     (node.directory / "bundle.pem").write_text(whole + whole[:80] + whole[120:] + whole)
     node.settings["ssl.truststore.location"] = node.directory / "bundle.pem"
-    assert "ssl.truststore" in refusal(node)
+    said, line = refusal(node), whole.count("\n") + 1
+    assert "ssl.truststore" in said and f"certificate 2, at line {line}, is corrupt" in said, said
+
+
+def the_key_of_a_pkcs12_store_may_have_its_own_password(folder):
+    """Neither keytool nor OpenSSL writes such a store, but Java's KeyStore does."""
+    node = node_of_all_kinds(folder, "key-password")
+    store = node.directory / "store.p12"
+    run("openssl", "pkcs12", "-export", "-in", node.settings["ssl.keystore.location"], "-name", "key", "-out", store,
+        "-passout", "pass:of-store")
+    run("java", pathlib.Path(__file__).with_name("ChangeKeyPassword.java"), store, "of-store", "key", "of-key")
+    node.settings.update({"ssl.keystore.type": "PKCS12", "ssl.keystore.location": store, "ssl.keystore.password": "of-store"})
+    assert "ssl.key.password" in refusal(node)
+    node.settings["ssl.key.password"] = "of-key"
+    with running(node):
+        assert is_served(node)
+
+
+def client_properties_are_read_as_java_reads_them(folder):
+    with running(node_of_all_kinds(folder, "client")) as node:
+        secrets = write_properties(node.directory / "secrets", {"password": "wonder"})
+
+        def listing(password, first_lines=""):
+            settings = client_settings("SASL_PLAINTEXT", "PLAIN", user="alice", password=password) | {
+                "config.providers": "file", "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider"}
+            file = write_properties(node.directory / "client", settings)
+            file.write_text(first_lines + file.read_text())
+            return cairn_as(file, node.addresses["SASL_PLAINTEXT"], "topic", "list")
+        assert listing(f"${{file:{secrets}:password}}")[0] == 0
+        for path, key, named in ((secrets, "absent", "absent"), (node.directory / "missing", "password", "missing")):
+            code, _, said = listing(f"${{file:{path}:{key}}}")
+            assert code != 0 and named in said, said
+        assert 'user="alice"' not in node.log.read_text(), "a placeholder was sent as the password"
+        assert listing("wonder", "security.protocol=PLAINTEXT\n")[0] == 0, "the last line of a repeated key counts"
+
+
+def names_that_match_no_client_are_corrected_or_reported(folder):
+    node = Cairn(folder / "names")
+    address = add_authorizer(node, dora="explorer")
+    node.settings["super.users"] += ";User:a,User:b"
+    with running(node):
+        assert "super.users: User:a,User:b is one principal; separate principals with semicolons" in node.log.read_text()
+        dora = write_properties(node.directory / "dora", client_settings("SASL_PLAINTEXT", "PLAIN", user="dora", password="explorer"))
+        warnings = {}
+        for topic, host in (("by-name", "localhost"), ("by-address", "127.0.0.1")):
+            assert cairn(node, "topic", "create", topic).returncode == 0
+            added = cairn(node, "acl", "allow", "--principal", "user:dora", "--host", host, "--operation", "describe", "--topic", topic)
+            assert added.returncode == 0 and added.stdout.startswith(b"User:dora may"), added
+            warnings[host] = added.stderr
+        assert b"--host localhost is not an IP address" in warnings["localhost"] and not warnings["127.0.0.1"], warnings
+        wait_until(lambda: "by-address" in cairn_as(dora, address, "topic", "list")[1], 10, "the corrected principal's access")
+        assert "by-name" not in cairn_as(dora, address, "topic", "list")[1]
 
 
 def the_chain_of_a_key_entry_is_not_trusted(folder):
@@ -256,5 +307,6 @@ if __name__ == "__main__":
                dynamic_settings_are_checked_and_hold_from_the_first_connection, an_expired_certificate_does_not_replace_a_valid_one,
                a_tls_version_without_a_listed_suite_is_off, stores_are_read_as_java_reads_them, jaas_files_are_read_as_java_reads_them,
                the_chain_of_a_key_entry_is_not_trusted, a_close_notify_behind_a_request_closes_the_connection,
-               a_refused_reassignment_names_its_partitions,
+               a_refused_reassignment_names_its_partitions, the_key_of_a_pkcs12_store_may_have_its_own_password,
+               client_properties_are_read_as_java_reads_them, names_that_match_no_client_are_corrected_or_reported,
                a_local_cluster_starts_after_the_administrator_changed_the_password, a_directory_with_a_tiered_topic_is_refused_unchanged)

@@ -128,7 +128,9 @@ Task<std::expected<Properties, std::string>> load_properties(Session& session, s
   const auto text = co_await read_text_file(session, file);
   if (!text) co_return std::unexpected(text.error());
   config::Problems problems;
-  for (auto& setting : config::parse_properties(*text, file, problems)) {
+  auto settings = config::parse_properties(*text, file, problems);
+  std::ranges::reverse(settings);  // as in Java, the last line of a repeated key counts
+  for (auto& setting : settings) {
     over.try_emplace(std::move(setting.key), std::move(setting.value));
   }
   if (!problems.empty()) co_return std::unexpected(problems.front());
