@@ -120,6 +120,7 @@ class LineReader {
       auto line = skip_blanks(natural_line());
       first_line_ = line_;
       if (line.empty() || line.front() == '#' || line.front() == '!') continue;
+      if (line == "\\") continue;  // it continues nothing, so a comment may follow
       std::string logical(line);
       while (is_continued(logical)) {
         logical.pop_back();

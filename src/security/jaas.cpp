@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <optional>
 
 #include <fmt/format.h>
@@ -11,13 +12,15 @@
 namespace cairn::security {
 namespace {
 
-constexpr std::string_view blanks = " \t\r\n\f";
+/// As in Java's StreamTokenizer, control characters are whitespace too.
+bool is_jaas_space(char c) { return static_cast<unsigned char>(c) <= ' '; }
 
 /// A word, a quoted text or one of the characters = ; { }.
 struct Token {
   enum class Kind { word, quoted, symbol, end };
   Kind kind = Kind::end;
   std::string text;
+  bool begins_line = false;
 
   bool is(char symbol) const { return kind == Kind::symbol && text.front() == symbol; }
   bool is_text() const { return kind == Kind::word || kind == Kind::quoted; }
@@ -40,30 +43,29 @@ class Tokens {
 
   /// The slashes of an unquoted URL begin no comment.
   bool ends_word(std::size_t at) const {
-    if (is_symbol(rest_[at]) || blanks.contains(rest_[at])) return true;
+    if (is_symbol(rest_[at]) || is_jaas_space(rest_[at])) return true;
     const std::string_view next = rest_.substr(at, 2);
     return next == "/*" || (next == "//" && !rest_.substr(0, at).contains(':'));
   }
 
   void skip_blanks_and_comments() {
     for (;;) {
-      const auto first = rest_.find_first_not_of(blanks);
-      rest_ = first == rest_.npos ? std::string_view{} : rest_.substr(first);
-      std::string_view end;
+      while (!rest_.empty() && is_jaas_space(rest_.front())) rest_.remove_prefix(1);
       if (rest_.starts_with("//")) {
-        end = "\n";
+        rest_.remove_prefix(std::min(rest_.find_first_of("\r\n"), rest_.size()));
       } else if (rest_.starts_with("/*")) {
-        end = "*/";
+        const auto at = rest_.find("*/", 2);
+        rest_.remove_prefix(at == rest_.npos ? rest_.size() : at + 2);
       } else {
         return;
       }
-      const auto at = rest_.find(end, 2);
-      rest_ = at == rest_.npos ? std::string_view{} : rest_.substr(at + end.size());
     }
   }
 
   void advance() {
+    const std::string_view before = rest_;
     skip_blanks_and_comments();
+    const std::string_view skipped = before.substr(0, before.size() - rest_.size());
     next_ = Token{};
     if (rest_.empty()) return;
     const char first = rest_.front();
@@ -78,6 +80,7 @@ class Tokens {
       next_ = {Token::Kind::word, std::string(rest_.substr(0, size))};
       rest_.remove_prefix(size);
     }
+    next_.begins_line = skipped.find_first_of("\r\n") != skipped.npos;
   }
 
   void read_quoted(char quote) {
@@ -125,6 +128,14 @@ bool is_flag(std::string_view word) {
   return flag == "required" || flag == "requisite" || flag == "sufficient" || flag == "optional";
 }
 
+/// Java ignores the rest of a line from a slash outside quotes. After a plain word that can leave a
+/// valid entry, unless the semicolon is on that line too.
+bool is_cut_short_in_java(const Token& value) {
+  const std::size_t slash = value.text.find('/');
+  return value.kind == Token::Kind::word && slash != value.text.npos && slash > 0 &&
+         value.text.find(':') > slash;
+}
+
 /// An escaped brace keeps config providers from taking "${...}" for a placeholder.
 std::string in_quotes(std::string_view value) {
   std::string text = "\"";
@@ -143,21 +154,35 @@ std::unexpected<std::string> complaint(const Tokens& tokens, std::string_view wh
 std::expected<JaasEntry, std::string> read_entry(Tokens& tokens) {
   JaasEntry entry;
   const Token module = tokens.take();
-  if (!module.is_text()) return complaint(tokens, "it must begin with the name of a login module");
+  if (!module.is_text() || module.text.empty()) {
+    return complaint(tokens, "it must begin with the name of a login module");
+  }
   entry.module = module.text;
   if (const Token flag = tokens.take(); !is_flag(flag.text)) {
     return complaint(tokens, fmt::format("'required' must follow {}", entry.module));
   }
-  while (!tokens.peek().is(';')) {
+  std::string cut_short;  // the name of such an option
+  for (;;) {
+    if (!cut_short.empty() && tokens.peek().begins_line) {
+      return complaint(tokens, fmt::format("the value of {} has a slash; quote it", cut_short));
+    }
+    if (tokens.peek().is(';')) break;
     const Token name = tokens.take();
     if (!name.is_text()) {
       return complaint(tokens, "it must end with a semicolon");
+    }
+    if (name.kind == Token::Kind::word && (name.text[0] == '#' || name.text[0] == '/')) {
+      return complaint(tokens, "a comment must begin with // or /*");
+    }
+    if (name.kind == Token::Kind::word && name.text[0] == ',') {
+      return complaint(tokens, "options are separated by spaces, not commas");
     }
     const bool has_value = tokens.take().is('=') && tokens.peek().is_text();
     if (!has_value) {
       return complaint(tokens,
                        fmt::format("{} has no value; write {}=\"...\"", name.text, name.text));
     }
+    if (is_cut_short_in_java(tokens.peek())) cut_short = name.text;
     entry.options[name.text] = tokens.take().text;
   }
   tokens.take();
@@ -226,6 +251,9 @@ std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text,
     for (JaasEntry& entry : entries) {
       for (auto& [name, value] : entry.options) {
         auto expanded = expand_properties(value, properties);
+        if (expanded && expanded->empty() && !value.empty()) {
+          expanded = std::unexpected("its property is empty; give it a value in KAFKA_OPTS");
+        }
         if (!expanded) {
           return std::unexpected(
               fmt::format("section {}: {}: {}", section, name, expanded.error()));

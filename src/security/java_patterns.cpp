@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "java_patterns.hpp"
 
+#include <algorithm>
 #include <array>
+#include <charconv>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 #include <pcre2.h>
@@ -23,79 +27,176 @@ constexpr std::pair<std::string_view, std::string_view> ascii_classes[] = {
     {"Print", "print"}, {"XDigit", "xdigit"}, {"Blank", "blank"}, {"Cntrl", "cntrl"},
     {"Space", "space"}};
 
+bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
+
 /// Rewrites a pattern of Java for PCRE2, token by token.
 class Translation {
  public:
   explicit Translation(std::string_view java) : rest_(java) {}
 
   std::expected<std::string, std::string> run() {
-    while (!rest_.empty()) {
+    while (!rest_.empty() && error_.empty()) {
+      const bool follows_quantifier = std::exchange(at_quantifier_end_, false);
       if (rest_.starts_with('\\')) {
         escape();
+      } else if (!is_ascii(rest_.front())) {
+        wide_character();
       } else if (in_class_) {
-        if (!member()) return std::unexpected("nested character classes and && are not supported");
+        member();
       } else if (rest_.starts_with('[')) {
         in_class_ = true;
         copy(rest_.starts_with("[^") ? 2 : 1);
         if (rest_.starts_with(']')) copy(1);
-      } else if (rest_.starts_with("(?")) {
-        if (!flags()) return std::unexpected("the flags U and d are not supported");
+      } else if (rest_.starts_with('(')) {
+        open_group();
+      } else if (rest_.starts_with('{') && follows_quantifier) {
+        error_ = "a quantifier follows another one; put the first in a group";
       } else {
+        if (rest_.starts_with(')') && scopes_.size() > 1) scopes_.pop_back();
+        at_quantifier_end_ = std::string_view("*+?}").contains(rest_.front());
         copy(1);
       }
     }
+    if (!error_.empty()) return std::unexpected(error_);
     return std::move(out_);
   }
 
+  /// The strictest of all parts of the pattern.
+  CaseFolding folding() const { return folding_; }
+
  private:
-  void copy(std::size_t size) {
-    size = std::min(size, rest_.size());
-    out_ += rest_.substr(0, size);
-    rest_.remove_prefix(size);
+  struct Flags {
+    bool ignores_case = false;  // i
+    bool unicode_case = false;  // u
+  };
+
+  /// Without the flag u Java ignores the case of ASCII letters only; PCRE2 ignores that of all.
+  bool folds_ascii_only() const {
+    return scopes_.back().ignores_case && !scopes_.back().unicode_case;
+  }
+
+  void require_unicode_case() {
+    if (folds_ascii_only()) error_ = "with characters outside ASCII, write (?iu) instead of (?i)";
+  }
+
+  void copy(std::size_t size) { replace(size, rest_.substr(0, size)); }
+
+  void replace(std::size_t size, std::string_view by) {
+    out_ += by;
+    rest_.remove_prefix(std::min(size, rest_.size()));
+  }
+
+  void wide_character() {
+    std::size_t size = 1;
+    while (size < rest_.size() && (rest_[size] & 0xc0) == 0x80) ++size;
+    if (in_class_) require_unicode_case();
+    if (!folds_ascii_only()) return copy(size);
+    replace(size, fmt::format("(?-i:{})", rest_.substr(0, size)));
   }
 
   void escape() {
-    constexpr std::size_t unicode_size = 6;
-    if (rest_.starts_with("\\Q")) return copy(std::min(rest_.find("\\E"), rest_.size()));
-    if (rest_.starts_with("\\u") && rest_.size() >= unicode_size) {
-      out_ += fmt::format("\\x{{{}}}", rest_.substr(2, 4));
-      return rest_.remove_prefix(unicode_size);
+    const char letter = rest_.size() > 1 ? rest_[1] : '\\';
+    if (!is_ascii(letter)) return rest_.remove_prefix(1);
+    if (letter == 'Q') return quotation();
+    if (letter == 'u' || letter == 'x' || letter == '0') return character_code();
+    const bool is_long_reference = is_digit(letter) && rest_.size() > 2 && is_digit(rest_[2]);
+    if (std::string_view("cgoKN").contains(letter) || is_long_reference ||
+        rest_.starts_with("\\b{")) {
+      error_ = fmt::format("the escape at {} is not supported", rest_);
+      return;
     }
-    const bool negated = rest_.starts_with("\\P{");
+    letter == 'p' || letter == 'P' ? property() : copy(2);
+    // After a predefined class Java takes a hyphen literally; PCRE2 rejects it as a range.
+    const bool is_class = std::string_view("dDhHpPsSwW").contains(letter);
+    if (in_class_ && is_class && rest_.starts_with('-')) out_ += '\\';
+  }
+
+  void quotation() {
+    const std::string_view quoted = rest_.substr(0, rest_.find("\\E"));
+    if (!std::ranges::all_of(quoted, is_ascii)) require_unicode_case();
+    copy(quoted.size());
+  }
+
+  /// \uHHHH, \xHH, \x{H...}, and \0 with an octal number up to 377.
+  void character_code() {
+    const bool is_octal = rest_[1] == '0', has_braces = rest_.starts_with("\\x{");
+    std::string_view digits = rest_.substr(2, rest_[1] == 'u' ? 4 : 2);
+    bool is_complete = digits.size() == (rest_[1] == 'u' ? 4u : 2u);
+    if (has_braces) {
+      digits = rest_.substr(3, rest_.find('}') - 3);
+      is_complete = rest_.contains('}');
+    } else if (is_octal) {
+      digits = rest_.substr(2, digits < "4" ? 3 : 2);
+      digits = digits.substr(0, digits.find_first_not_of("01234567"));
+      is_complete = true;
+    }
+    std::uint32_t code = 0;
+    const char* end = digits.data() + digits.size();
+    const auto read = std::from_chars(digits.data(), end, code, is_octal ? 8 : 16);
+    if (code >= 0x80) require_unicode_case();
+    if (!is_complete || read.ec != std::errc() || read.ptr != end) {
+      error_ = fmt::format("the escape at {} lacks digits", rest_);
+    }
+    replace(digits.size() + (has_braces ? 4 : 2), fmt::format("\\x{{{:x}}}", code));
+  }
+
+  void property() {
+    const auto close = rest_.find('}');
+    if (!rest_.substr(2).starts_with('{') || close == rest_.npos) return copy(3);
+    const std::string_view name = rest_.substr(3, close - 3);
+    if (scopes_.back().ignores_case && (name == "Lu" || name == "Ll" || name == "Lt")) {
+      return replace(close + 1, fmt::format("\\{}{{L&}}", rest_[1]));
+    }
     for (const auto& [java, posix] : ascii_classes) {
-      if (!rest_.starts_with(fmt::format("\\{}{{{}}}", negated ? 'P' : 'p', java))) continue;
-      const std::string named = fmt::format("[:{}{}:]", negated ? "^" : "", posix);
-      out_ += in_class_ ? named : "[" + named + "]";
-      return rest_.remove_prefix(rest_.find('}') + 1);
+      if (name != java) continue;
+      const std::string named = fmt::format("[:{}{}:]", rest_[1] == 'P' ? "^" : "", posix);
+      return replace(close + 1, in_class_ ? named : "[" + named + "]");
     }
-    copy(2);
+    copy(close + 1);
   }
 
-  bool member() {
+  void member() {
     if (const auto end = rest_.find(":]"); rest_.starts_with("[:") && end != rest_.npos) {
-      return copy(end + 2), true;
+      return copy(end + 2);
     }
-    if (rest_.starts_with('[') || rest_.starts_with("&&")) return false;
+    if (rest_.starts_with('[') || rest_.starts_with("&&")) {
+      error_ = "nested character classes and && are not supported";
+    }
     in_class_ = !rest_.starts_with(']');
-    return copy(1), true;
+    copy(1);
   }
 
-  /// PCRE2 folds the case of all letters, so Java's u has nothing to add. Its U means "ungreedy".
-  bool flags() {
-    copy(2);
-    const auto end = rest_.find_first_not_of("idmsuxU-");
-    if (end == rest_.npos || (rest_[end] != ')' && rest_[end] != ':')) return true;
-    for (const char flag : rest_.substr(0, end)) {
-      if (flag == 'U' || flag == 'd') return false;
-      if (flag != 'u') out_ += flag;
+  void open_group() {
+    scopes_.push_back(scopes_.back());
+    for (const std::string_view start : {"(?=", "(?!", "(?>", "(?<", "(?P<"}) {
+      if (rest_.starts_with(start)) return copy(start.size());
     }
-    rest_.remove_prefix(end);
-    return true;
+    if (!rest_.starts_with("(?") && !rest_.starts_with("(*")) return copy(1);
+    const auto end = rest_.find_first_not_of("imsu-", 2);
+    if (rest_[1] == '*' || end == rest_.npos || (rest_[end] != ')' && rest_[end] != ':')) {
+      error_ = fmt::format("the group at {} is not supported; the flags are i, m, s and u", rest_);
+      return;
+    }
+    if (rest_[end] == ')') scopes_.pop_back();  // the flags hold for the enclosing group
+    copy(2);
+    bool on = true;
+    for (const char flag : rest_.substr(0, end - 2)) {
+      if (flag == '-') on = false;
+      if (flag == 'i') scopes_.back().ignores_case = on;
+      if (flag == 'u') scopes_.back().unicode_case = on;
+      replace(1, flag == 'u' ? "" : rest_.substr(0, 1));
+    }
+    copy(1);
+    if (folds_ascii_only()) folding_ = CaseFolding::ascii_only;
   }
 
   std::string_view rest_;
   std::string out_;
+  std::string error_;
+  std::vector<Flags> scopes_{Flags{}};  // of the pattern, then of each open group
+  CaseFolding folding_ = CaseFolding::as_in_pcre2;
   bool in_class_ = false;
+  bool at_quantifier_end_ = false;
 };
 
 /// The matches of one pattern in one text.
@@ -120,18 +221,23 @@ class Matcher {
   std::size_t end() const { return pcre2_get_ovector_pointer(groups_.get())[1]; }
 
   /// $1 and ${name} are groups, and a backslash escapes the next character. A number that no group
-  /// has loses digits until one fits.
-  void append_replacement(std::string& to, std::string_view rest) const {
+  /// has loses digits until one fits. False: it refers to a group that does not exist.
+  bool append_replacement(std::string& to, std::string_view rest, MissingGroup missing) const {
+    const bool keeps_numbers =
+        missing == MissingGroup::is_literal && pcre2_get_ovector_count(groups_.get()) > 1;
     while (!rest.empty()) {
       if (rest.front() == '\\' && rest.size() > 1) {
         rest.remove_prefix(1);
       } else if (const auto number = take_reference(rest)) {
         to += group(*number);
         continue;
+      } else if (rest.front() == '$' && rest.size() > 1) {
+        if (rest[1] == '{' || (is_digit(rest[1]) && !keeps_numbers)) return false;
       }
       to += rest.front();
       rest.remove_prefix(1);
     }
+    return true;
   }
 
  private:
@@ -173,7 +279,8 @@ std::expected<std::shared_ptr<const JavaPattern>, std::string> JavaPattern::comp
   const auto unusable = [text](std::string_view why) {
     return std::unexpected(fmt::format("the pattern {} cannot be used: {}", text, why));
   };
-  const auto translated = Translation(text).run();
+  Translation translation(text);
+  const auto translated = translation.run();
   if (!translated) return unusable(translated.error());
   const std::unique_ptr<pcre2_compile_context, FreeBy<pcre2_compile_context_free>> context(
       pcre2_compile_context_create(nullptr));
@@ -183,7 +290,7 @@ std::expected<std::shared_ptr<const JavaPattern>, std::string> JavaPattern::comp
   pcre2_code* code =
       pcre2_compile(reinterpret_cast<PCRE2_SPTR>(translated->data()), translated->size(),
                     PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C, &error, &at, context.get());
-  if (code != nullptr) return std::make_shared<const JavaPattern>(code);
+  if (code != nullptr) return std::make_shared<const JavaPattern>(code, translation.folding());
   std::array<PCRE2_UCHAR, 256> message{};
   pcre2_get_error_message(error, message.data(), message.size());
   return unusable(reinterpret_cast<const char*>(message.data()));
@@ -191,13 +298,22 @@ std::expected<std::shared_ptr<const JavaPattern>, std::string> JavaPattern::comp
 
 JavaPattern::~JavaPattern() { pcre2_code_free(code_); }
 
+/// PCRE2 takes VT and FF for line ends, and the Kelvin sign and the long s for cases of k and s.
+bool JavaPattern::differs_from_java_on(std::string_view text) const {
+  if (text.find_first_of("\v\f") != text.npos) return true;
+  return folding_ == CaseFolding::ascii_only &&
+         (text.contains("\u212a") || text.contains("\u017f"));
+}
+
 std::optional<bool> JavaPattern::matches(std::string_view text) const {
+  if (differs_from_java_on(text)) return std::nullopt;
   return Matcher(code_, text).find(0, PCRE2_ANCHORED | PCRE2_ENDANCHORED);
 }
 
 /// An empty match right behind another match counts too.
 std::optional<std::string> JavaPattern::replace(std::string_view text, std::string_view replacement,
-                                                Matches which) const {
+                                                Matches which, MissingGroup missing) const {
+  if (differs_from_java_on(text)) return std::nullopt;
   Matcher matcher(code_, text);
   std::string result;
   std::size_t copied = 0;
@@ -206,7 +322,7 @@ std::optional<std::string> JavaPattern::replace(std::string_view text, std::stri
     if (!found) return std::nullopt;
     if (!*found || matcher.begin() < copied) break;
     result += text.substr(copied, matcher.begin() - copied);
-    matcher.append_replacement(result, replacement);
+    if (!matcher.append_replacement(result, replacement, missing)) return std::nullopt;
     from = copied = matcher.end();
     if (which == Matches::first) break;
     if (matcher.begin() != matcher.end()) continue;

@@ -17,27 +17,34 @@ struct pcre2_real_code_8;
 namespace cairn::security {
 
 enum class Matches : unsigned char { first, all };
+enum class CaseFolding : unsigned char { as_in_pcre2, ascii_only };
+/// What $3 means in a replacement if the pattern has groups, but fewer than three.
+enum class MissingGroup : unsigned char { is_error, is_literal };
 
-/// Immutable, so threads may share one. Both functions return nothing if the text is not UTF-8 or
-/// exceeds the match limits; the caller must then reject the name, not try the next rule.
+/// Immutable, so threads may share one. Both functions return nothing if the text is not UTF-8,
+/// exceeds the match limits or might match differently in Java; the caller must then reject the
+/// name, not try the next rule.
 class JavaPattern {
  public:
   /// Else what is wrong with the pattern.
   static std::expected<std::shared_ptr<const JavaPattern>, std::string> compile(
       std::string_view text);
-  explicit JavaPattern(pcre2_real_code_8* code) : code_(code) {}
+  JavaPattern(pcre2_real_code_8* code, CaseFolding folding) : code_(code), folding_(folding) {}
   JavaPattern(const JavaPattern&) = delete;
   JavaPattern& operator=(const JavaPattern&) = delete;
   ~JavaPattern();
 
   /// As Matcher.matches().
   std::optional<bool> matches(std::string_view text) const;
-  /// As replaceFirst() and replaceAll().
+  /// As replaceFirst() and replaceAll(). Nothing also if the replacement names a missing group.
   std::optional<std::string> replace(std::string_view text, std::string_view replacement,
-                                     Matches which) const;
+                                     Matches which, MissingGroup missing) const;
 
  private:
+  bool differs_from_java_on(std::string_view text) const;
+
   pcre2_real_code_8* code_;
+  CaseFolding folding_;
 };
 
 }  // namespace cairn::security

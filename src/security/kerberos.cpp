@@ -112,7 +112,8 @@ std::optional<std::string> KerberosNames::user_of(std::string_view principal,
   for (const auto part : std::views::split(principal.substr(0, at), '/')) {
     parts.emplace_back(part.begin(), part.end());
   }
-  if (parts.size() < 2 || parts.size() > 3 || parts[1].empty()) return std::nullopt;
+  if (parts.size() < 2 || parts.size() > 3 || parts[1].empty() || parts[0].contains('/'))
+    return std::nullopt;
   for (const Rule& rule : rules_) {
     if (rule.components == 0 && parts[0] == default_realm) return std::string(parts[1]);
     if (rule.components + 1 != parts.size()) continue;
@@ -120,7 +121,8 @@ std::optional<std::string> KerberosNames::user_of(std::string_view principal,
     const std::optional<bool> fits = rule.pattern == nullptr ? true : rule.pattern->matches(*name);
     if (fits == false) continue;
     if (fits && rule.from != nullptr) {
-      name = rule.from->replace(*name, rule.to, rule.repeats ? Matches::all : Matches::first);
+      name = rule.from->replace(*name, rule.to, rule.repeats ? Matches::all : Matches::first,
+                                MissingGroup::is_error);
     }
     if (!fits || !name || name->empty() || name->find_first_of("/@") != name->npos) break;
     return in_case(*name, rule.letters);

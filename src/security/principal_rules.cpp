@@ -49,7 +49,10 @@ std::expected<PrincipalRules, std::string> PrincipalRules::parse(std::string_vie
     } else {
       return std::unexpected(fmt::format("'{}' begins with neither DEFAULT nor RULE:", rest));
     }
-    const bool separated = rest.empty() || between_rules.contains(rest.front());
+    // Kafka silently drops a rule that a line break without a comma follows.
+    const std::string_view gap = rest.substr(0, rest.find_first_not_of(between_rules));
+    const bool is_on_one_line = !gap.empty() && gap.find_first_of("\r\n") == gap.npos;
+    const bool separated = gap == rest || gap.contains(',') || is_on_one_line;
     if (!separated) return std::unexpected(fmt::format("a comma is missing before '{}'", rest));
   }
 }
@@ -59,8 +62,9 @@ std::optional<std::string> PrincipalRules::name_of(std::string_view subject) con
     if (rule.pattern == nullptr) return std::string(subject);
     const std::optional<bool> fits = rule.pattern->matches(subject);
     if (fits == false) continue;
-    const auto name =
-        fits ? rule.pattern->replace(subject, rule.replacement, Matches::all) : std::nullopt;
+    const auto name = fits ? rule.pattern->replace(subject, rule.replacement, Matches::all,
+                                                   MissingGroup::is_literal)
+                           : std::nullopt;
     return name ? in_case(*name, rule.letters) : std::nullopt;
   }
   return std::nullopt;

@@ -71,7 +71,8 @@ TEST(PrincipalRules, map_as_kafka_does) {
   EXPECT_EQ(name_by("RULE:^OU=.*$/x/", subject), "no rule fits");
   EXPECT_EQ(name_by("", subject), "no rule fits");
   EXPECT_EQ(name_by("RULE:^CN=(\\w+).*$/$13/", subject), "kafka13");
-  EXPECT_EQ(name_by("RULE:^CN=a\\/b$/$4/", "CN=a/b"), "$4");
+  EXPECT_EQ(name_by("RULE:^CN=(a)\\/b$/$4/", "CN=a/b"), "$4");
+  EXPECT_EQ(name_by("RULE:^CN=.*$/$1/,DEFAULT", "CN=a"), "no rule fits");
 }
 
 /// Java's replaceAll() finds an empty match at the end, too.
