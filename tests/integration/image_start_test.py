@@ -38,7 +38,8 @@ while [ "$1" != -- ]; do
 done
 shift
 ip link set lo up
-exec chroot --userspec "$user:0" --groups '' "$PWD" /usr/local/lib/cairn/start "$@"
+# Docker does not give root the capability to look into the processes of other users.
+exec setpriv --bounding-set -sys_ptrace chroot --userspec "$user:0" --groups '' "$PWD" /usr/local/lib/cairn/start "$@"
 """
 
 
