@@ -24,7 +24,7 @@ from cairn_process import CAIRN, ROOT, free_port, run, wait_until  # noqa: E402
 from container_image import find_compose, need_engine, succeeds  # noqa: E402
 
 IMAGE = "cairn-docker-test"
-IMAGE_BYTES = 110e6  # at most; Debian, OpenSSL and Kerberos are 83 MB of it
+IMAGE_BYTES = 120e6  # at most; Debian, OpenSSL, Kerberos and libcurl are 95 MB of it
 STOP_SECONDS = 10  # at most: what docker gives a container before it kills it
 PROJECT = f"cairntest{os.getpid()}"
 RATE = 200  # records a second, at most
