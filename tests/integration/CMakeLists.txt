@@ -8,6 +8,7 @@ target_link_options(cairn_fault_shim PRIVATE -fno-sanitize=all)
 foreach(name kill_test traps_test protocol_traps_test start_test first_contact_test dynamic_config_test command_test transaction_command_test
     disk_fault_test full_disk_test damage_test compaction_test quorum_test replaced_disks_test scale_test failed_directory_test cluster_test emergency_test
     local_test losses_test metrics_test stop_test descriptors_test released_test image_start_test docker_test
+    secure_image_test node_login_test
     compositions_test testcontainers_test exactly_once_test security_test authorization_test delegation_tokens_test quotas_test
     transaction_traps_test advisories_test shard_order_test protection_faults_test)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
@@ -26,4 +27,4 @@ set_tests_properties(released_5b542d8_test PROPERTIES SKIP_RETURN_CODE 77 LABELS
 set_tests_properties(released_test released_5b542d8_test PROPERTIES TIMEOUT 900 FIXTURES_REQUIRED installed)
 # These take no time where there is no engine. The first compiles everything anew, inside.
 set_tests_properties(docker_test PROPERTIES TIMEOUT 2400)
-set_tests_properties(compositions_test testcontainers_test PROPERTIES TIMEOUT 900)
+set_tests_properties(compositions_test secure_image_test testcontainers_test PROPERTIES TIMEOUT 900)

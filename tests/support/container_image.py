@@ -44,17 +44,17 @@ def find_compose():
 
 
 @contextlib.contextmanager
-def built_image(name):
-    """The image under this name, gone afterwards."""
+def built_image(name, source=ROOT, programs=CAIRND.parent):
+    """The image under this name, gone afterwards. `source` holds the folder docker, `programs` cairnd and cairn."""
     with tempfile.TemporaryDirectory(prefix="cairn-image-") as folder:
         context = pathlib.Path(folder)
-        last_stage = (ROOT / "docker/Dockerfile").read_text().rpartition("\nFROM ")[2]
+        last_stage = (source / "docker/Dockerfile").read_text().rpartition("\nFROM ")[2]
         last_stage = re.sub(r"--from=build (\S+/)(\w+) \S+/(\w+)", r"\2 \3", last_stage)
         settings = " ".join(f"{name}={value}" for name, value in NO_LEAKS.items())
         (context / "Dockerfile").write_text("FROM " + last_stage.replace("\n", f"\nENV {settings}\n", 1))
-        shutil.copytree(ROOT / "docker", context / "docker")
+        shutil.copytree(source / "docker", context / "docker")
         for program in (CAIRND, CAIRN):
-            run("strip", "-o", context / program.name, program)
+            run("strip", "-o", context / program.name, programs / program.name)
         run("docker", "build", "--network", "host", "--tag", name, context, seconds=600)
     try:
         yield name
