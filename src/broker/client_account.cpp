@@ -60,7 +60,8 @@ Duration ClientAccount::charge(Broker& broker, const Usage& usage) {
   Duration longest{};
   for (std::size_t i = 0; i < limits_.size(); ++i) {
     if (limits_[i].rate == nullptr || amounts[i] <= 0) continue;
-    Duration wait = limits_[i].rate->take(amounts[i], now);
+    Duration wait =
+        i == of_fetches ? charge_fetch(broker, usage) : limits_[i].rate->take(amounts[i], now);
     if (i == of_time) wait = std::min<Duration>(wait, broker.config.socket.quota_window_size);
     if (wait <= longest) continue;
     broker.metrics
@@ -70,6 +71,18 @@ Duration ClientAccount::charge(Broker& broker, const Usage& usage) {
     longest = wait;
   }
   return longest;
+}
+
+/// A withheld response is free: otherwise the retries of several consumers use up their quota.
+/// Their waits would all end together, and the same consumer could lose every time. So each wait is
+/// extended by up to a quarter, and least for the connection that has gone without records longest.
+Duration ClientAccount::charge_fetch(const Broker& broker, const Usage& usage) {
+  constexpr int ranks = 32;
+  withheld_fetches_ = usage.withheld ? std::min(withheld_fetches_ + 1, ranks) : 0;
+  const double bytes = usage.withheld ? 0 : static_cast<double>(usage.fetched);
+  const Duration wait = limits_[of_fetches].rate->take(bytes, broker.now());
+  const Duration spread = std::min<Duration>(wait, broker.config.socket.quota_window_size) / 4;
+  return wait + spread * (ranks - withheld_fetches_) / ranks;
 }
 
 std::size_t ClientAccount::most_fetched() const {
@@ -90,7 +103,8 @@ void Charge::open(Broker& broker, protocol::ApiKey api) {
 }
 
 Duration Charge::close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes) {
-  ClientAccount::Usage usage{.worked = broker.now() - begun_ - times_.waited};
+  ClientAccount::Usage usage{.worked = broker.now() - begun_ - times_.waited,
+                             .withheld = withheld_};
   if (api == protocol::ApiKey::fetch) usage.fetched = response_bytes;
   const Duration left = holds_next_back() ? free_at_ - broker.now() : Duration::zero();
   return std::max(left, account.charge(broker, usage));

@@ -23,6 +23,7 @@ class ClientAccount {
     std::size_t produced = 0;
     std::size_t fetched = 0;
     Duration worked{};
+    bool withheld = false;  // a fetch returned no records because the quota was exceeded
   };
 
   /// Whether the limits are known that hold for the client now.
@@ -44,10 +45,12 @@ class ClientAccount {
 
   static Limits find(Broker& first, const metadata::Image& image, const std::string& user,
                      const std::string& client_id);
+  Duration charge_fetch(const Broker& broker, const Usage& usage);
 
   std::shared_ptr<const void> quotas_;  // by which the limits were found
   std::string principal_, client_id_;
   Limits limits_;
+  int withheld_fetches_ = 0;  // in a row
 };
 
 /// One request on the account of its connection. Owner: the task that serves it.
@@ -60,6 +63,7 @@ class Charge {
   /// Counts a produce request before it is served, for the next one may begin before its answer.
   void open(Broker& broker, protocol::ApiKey api);
   bool holds_next_back() const { return free_at_ != Instant{}; }
+  void note_withheld() { withheld_ = true; }
   /// How long the client has to wait after the answer of so many bytes.
   Duration close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes);
 
@@ -70,6 +74,7 @@ class Charge {
   Instant begun_;
   Instant free_at_{};  // by the produce quota; zero: this request did not exceed it
   const RequestTimes& times_;
+  bool withheld_ = false;
 };
 
 }  // namespace cairn::broker

@@ -113,9 +113,10 @@ inline void bound(protocol::FetchRequest& request, Lent& lent, Instant now) {
 
 /// Other connections may have used up a shared quota while this fetch waited or read.
 template <class Response>
-void withhold(Response&, const ClientAccount&, Instant) {}
-inline void withhold(protocol::FetchResponse& response, const ClientAccount& account, Instant now) {
-  if (!account.exceeds_fetch_quota(now)) return;
+void withhold(Response&, Lent&, Instant) {}
+inline void withhold(protocol::FetchResponse& response, Lent& lent, Instant now) {
+  if (!lent.over_quota && !lent.charge->account.exceeds_fetch_quota(now)) return;
+  lent.charge->note_withheld();
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitions) partition.records.emplace();
   }
@@ -221,7 +222,7 @@ runtime::Task<Result<Served>> serve(Broker& broker, RequestContext& context,
     if (tells_of_acts(broker.config, context.caller)) acts = acts_to_tell(request);
   }
   typename Request::Response response = co_await answer_caller(broker, context, std::move(request));
-  if (counts) detail::withhold(response, context.lent.charge->account, broker.now());
+  if (counts) detail::withhold(response, context.lent, broker.now());
   Served served;
   if (wanted || detail::failed(response)) {
     served = detail::encode(response, context.version, context.correlation_id);

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Quotas against a real node: whoever took too much is told how long to wait, and its connection is not served for that
 long; others go on. A second of each limit may come at once here (quota.window.num=2)."""
+import concurrent.futures
 import json
 import pathlib
 import struct
@@ -94,6 +95,40 @@ def consumers_that_share_a_quota_wait_briefly(folder):
         assert max(waits) < 2 and sum(sizes) < RATE * (2.1 + time.monotonic() - began), (sizes, waits)
 
 
+def consumers_that_share_a_quota_use_it_and_take_turns(folder):
+    """The quota is so low that the responses without records alone would exceed it."""
+    rate, members = 2000, 6
+    with cairn(**WINDOW) as node:
+        clients = [Client(node.bootstrap) for _ in range(members)]
+        assert clients[0].create_topic("t") == 0
+        for _ in range(4):
+            produce(clients[0], rate // 2, "writer")
+        quota(node, "set", "--client-id", "group", f"consumer_byte_rate={rate}")
+        turns, deadline = [], time.monotonic() + 30
+
+        def consume(member):
+            while len(turns) < 3 * members and time.monotonic() < deadline:
+                if fetch(clients[member], "group")[0] > rate // 2:
+                    turns.append(member)
+        with concurrent.futures.ThreadPoolExecutor(members) as pool:
+            list(pool.map(consume, range(members)))
+        assert len(turns) >= 3 * members and len(set(turns)) == members, turns
+
+
+def a_producer_that_pipelines_waits_for_one_request_at_a_time(folder):
+    with cairn(**WINDOW) as node:
+        client = Client(node.bootstrap)
+        assert client.create_topic("t") == 0
+        quota(node, "set", "--client-id", "slow", f"producer_byte_rate={RATE}")
+        body = client.produce_body("t", 0, record_batch([b"x" * (RATE // 4)]))
+        began = time.monotonic()
+        for _ in range(12):
+            client.send(PRODUCE, 3, body, "slow")
+        waits = [int.from_bytes(client.receive()[1].data[-4:], "big") / 1000 for _ in range(12)]
+        # Each request costs 0.25 s, and the first four are the burst.
+        assert 0 < max(waits) < 0.3 and time.monotonic() - began > 1.5, waits
+
+
 def quotas_hold_over_all_shards(folder):
     with cairn(**WINDOW, **{"cairn.data.shards": 2}) as node:
         clients = [Client(node.bootstrap) for _ in range(4)]
@@ -184,6 +219,7 @@ def the_command_shows_what_holds(folder):
 
 if __name__ == "__main__":
     run_checks(a_producer_waits_for_as_long_as_it_was_told, a_fetch_brings_no_more_than_it_can_pay_for,
-               consumers_that_share_a_quota_wait_briefly,
+               consumers_that_share_a_quota_wait_briefly, consumers_that_share_a_quota_use_it_and_take_turns,
+               a_producer_that_pipelines_waits_for_one_request_at_a_time,
                quotas_hold_over_all_shards, partitions_are_made_as_fast_as_allowed, addresses_connect_as_fast_as_allowed,
                requests_may_take_their_share_of_a_thread, the_command_shows_what_holds)
