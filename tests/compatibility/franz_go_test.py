@@ -43,8 +43,11 @@ def main():
     need = tests_that_need_a_broker()
     chosen = [f"-test.run=^({'|'.join(sorted(need))})$"] if REPLICAS == "3" else []
     start = cairn_cluster if REPLICAS == "3" else cairn
-    with start(auto_create_topics_enable="false", group_min_session_timeout_ms=1000) as node:
+    with start(auto_create_topics_enable="false", group_min_session_timeout_ms=1000,
+               transaction_abort_timed_out_transaction_cleanup_interval_ms=1000) as node:
         print(run(GO_CLIENT, node.bootstrap, seconds=120))
+        for fault in ("timeout", "lost-commit"):
+            print(run(GO_CLIENT, node.bootstrap, "recover", fault, seconds=120))
         environment = {"KGO_SEEDS": node.bootstrap, "KGO_TEST_RF": REPLICAS, "KGO_TEST_RECORDS": RECORDS,
                        "KGO_LOG_LEVEL": "none", "PATH": "/usr/bin:/bin", "HOME": "/tmp"}
         done = subprocess.run([CACHE / "kgo.test", "-test.v", "-test.timeout=9m", *chosen,

@@ -24,7 +24,7 @@ CACHE = pathlib.Path(os.environ.get("CAIRN_TEST_CACHE",
 SKIPPED = 77
 # Other people's clients, as scripts/fetch-clients leaves them.
 PYTHON = CACHE / "python/bin/python"
-GO_CLIENT = CACHE / "go-client-3"
+GO_CLIENT = CACHE / "go-client-4"
 
 
 def skip(why):
@@ -37,6 +37,11 @@ def need_clients(*programs):
     for program in programs:
         if not program.exists():
             skip(f"{program.name} is not there (scripts/test --with-clients fetches it)")
+
+
+def need_long_tests():
+    if not os.environ.get("CAIRN_LONG_TESTS"):
+        skip("it is too long for every run (CAIRN_LONG_TESTS=1 runs it)")
 
 
 def go_without(part, why):

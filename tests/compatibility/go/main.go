@@ -132,6 +132,10 @@ func main() {
 	defer cancel()
 	admin := kadm.NewClient(client())
 	defer admin.Close()
+	if len(os.Args) == 4 && os.Args[2] == "recover" {
+		recoverProducer(ctx, admin, os.Args[3])
+		return
+	}
 	topic := fmt.Sprintf("go-%d", time.Now().UnixNano())
 	ask(ctx, "create topic", kerr.TopicAlreadyExists, func() error {
 		_, err := admin.CreateTopic(ctx, 6, -1, map[string]*string{"retention.ms": kadm.StringPtr("3600000")}, topic)
