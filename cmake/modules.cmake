@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# cairn_module(NAME [ASIO] LINK ...)  library cairn_NAME of src/NAME/*.cpp, with its unit tests
+# cairn_module(NAME [ASIO] LINK ...)  library cairn_NAME of src/NAME and its sub-folders, with its unit tests
 # cairn_program(NAME SOURCE LINK ...) a program
 
 # Two precompiled headers: one for the pure modules, one for those above Asio.
@@ -28,12 +28,10 @@ set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
 function(cairn_module path)
   cmake_parse_arguments(arg "ASIO" "" "LINK" ${ARGN})
   string(REPLACE "/" "_" name cairn_${path})
-  file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${path}/*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${path}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
-  # broker: one file a request; cli: one a tool of Kafka's; group: one folder a protocol of groups.
-  if(path MATCHES "^(broker|cli|group)$")
-    file(GLOB below CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${path}/*/*.cpp)
-    list(APPEND sources ${below})
+  if(path STREQUAL "runtime")  # its sub-folder is a library of its own
+    list(FILTER sources EXCLUDE REGEX "/runtime/asio/")
   endif()
   if(sources)
     add_library(${name} STATIC ${sources})

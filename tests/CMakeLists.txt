@@ -45,6 +45,7 @@ foreach(module ${modules})
       # Asio's bodies, for what the precompiled header declares.
       cairn_test_program(cairn_${name}_tests SOURCES ${sources} LINK cairn_${name} cairn_runtime_asio)
     endif()
+    target_include_directories(cairn_${name}_tests PRIVATE ${PROJECT_SOURCE_DIR}/src/${module})
   endif()
 endforeach()
 

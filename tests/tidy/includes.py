@@ -33,7 +33,7 @@ def includes(root, files):
         """What is included from elsewhere, by this header and by those of ours that it includes."""
         names = set()
         for quote, name in INCLUDE.findall(headers[path].text):
-            folders = [root / "include"] if quote == "<" else [path.parent, path.parent.parent, root, root / "tests"]
+            folders = [root / "include"] if quote == "<" else [*path.parents, root / "tests"]
             ours = next((folder / name for folder in folders if folder / name in headers), None)
             names |= reached(ours) if ours else {name}
         return names

@@ -91,9 +91,9 @@ def private_headers(file):
     for number, line in enumerate(file.lines, 1):
         if (match := re.match(r'#\s*include\s*"([^"]+)"', line)) and file.name.startswith("src/"):
             beside = file.path.parent / match[1]
-            above = file.path.parent.parent / match[1]
-            if not beside.exists() and not (file.name.startswith("src/broker/handlers/") and above.exists()):
-                yield number, f'"{match[1]}" is not in this folder: a private header serves its own folder only'
+            module = file.path.parents[file.name.count("/") - 2]
+            if ".." in match[1] or not (beside.exists() or (module / match[1]).exists()):
+                yield number, f'"{match[1]}" is not in this module: a private header serves its own module only'
 
 
 def purity(file):
