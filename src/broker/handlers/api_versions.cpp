@@ -14,7 +14,7 @@
 #include <cairn/metadata/features.hpp>
 #include <cairn/protocol/api_table.hpp>
 
-#include "../route.hpp"
+#include "dispatch/route.hpp"
 #include "session.hpp"
 
 namespace cairn::broker {

@@ -9,7 +9,7 @@
 #include <cairn/base/ip_address.hpp>
 #include <cairn/protocol/records/embedded/default_principal_data.hpp>
 
-#include "../route.hpp"
+#include "dispatch/route.hpp"
 #include "forward.hpp"
 
 namespace cairn::broker {

@@ -10,7 +10,7 @@
 #include <cairn/protocol/header.hpp>
 #include <cairn/protocol/messages/envelope.hpp>
 
-#include "../permits.hpp"
+#include "authorization/permits.hpp"
 #include "on_controller.hpp"
 
 namespace cairn::broker {

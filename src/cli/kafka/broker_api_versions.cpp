@@ -5,8 +5,8 @@
 
 #include <cairn/protocol/api_table.hpp>
 
-#include "../output.hpp"
 #include "clients.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -8,9 +8,9 @@
 
 #include <cairn/client/access_admin.hpp>
 
-#include "../output.hpp"
 #include "config_changes.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -10,8 +10,8 @@
 #include <cairn/client/security.hpp>
 #include <cairn/config/settings.hpp>
 
-#include "../text_file.hpp"
 #include "client_logins.hpp"
+#include "text_file.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -7,11 +7,11 @@
 #include <cairn/config/settings.hpp>
 #include <cairn/protocol/messages/list_config_resources.hpp>
 
-#include "../output.hpp"
 #include "client_configs.hpp"
 #include "clients.hpp"
 #include "config_changes.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -2,8 +2,8 @@
 // kafka-console-consumer
 #include <fmt/format.h>
 
-#include "../consume.hpp"
 #include "clients.hpp"
+#include "consume.hpp"
 #include "record_printer.hpp"
 #include "tool_list.hpp"
 #include "topic_pattern.hpp"

@@ -6,10 +6,10 @@
 
 #include <cairn/client/producer.hpp>
 
-#include "../line_source.hpp"
-#include "../output.hpp"
 #include "clients.hpp"
 #include "line_reader.hpp"
+#include "line_source.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

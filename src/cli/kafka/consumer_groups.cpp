@@ -9,11 +9,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "../group_reset.hpp"
-#include "../output.hpp"
 #include "clients.hpp"
 #include "columns.hpp"
 #include "exceptions.hpp"
+#include "group_reset.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -3,10 +3,10 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "../output.hpp"
-#include "../perf.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
+#include "perf.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

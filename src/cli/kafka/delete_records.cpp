@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "../output.hpp"
-#include "../text_file.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
+#include "text_file.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "../output.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 #include "topic_pattern.hpp"
 

@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "../output.hpp"
 #include "clients.hpp"
 #include "columns.hpp"
 #include "consumer_groups.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "../output.hpp"
 #include "clients.hpp"
 #include "columns.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -6,10 +6,10 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "../output.hpp"
-#include "../text_file.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
+#include "text_file.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

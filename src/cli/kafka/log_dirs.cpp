@@ -7,9 +7,9 @@
 
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 
-#include "../output.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

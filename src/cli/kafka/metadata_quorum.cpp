@@ -7,11 +7,11 @@
 
 #include <cairn/protocol/messages/describe_cluster.hpp>
 
-#include "../output.hpp"
 #include "clients.hpp"
 #include "columns.hpp"
 #include "exceptions.hpp"
 #include "node_storage.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

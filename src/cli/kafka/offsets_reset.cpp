@@ -4,14 +4,14 @@
 
 #include <fmt/format.h>
 
-#include "../group_reset.hpp"
-#include "../output.hpp"
-#include "../text_file.hpp"
 #include "clients.hpp"
 #include "columns.hpp"
 #include "consumer_groups.hpp"
 #include "exceptions.hpp"
+#include "group_reset.hpp"
 #include "iso_duration.hpp"
+#include "output.hpp"
+#include "text_file.hpp"
 
 namespace cairn::cli::kafka {
 

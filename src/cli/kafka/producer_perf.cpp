@@ -2,10 +2,10 @@
 // kafka-producer-perf-test
 #include <fmt/format.h>
 
-#include "../output.hpp"
-#include "../perf.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
+#include "perf.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

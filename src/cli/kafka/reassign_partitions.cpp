@@ -7,13 +7,13 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "../output.hpp"
-#include "../reassignment_file.hpp"
-#include "../spread.hpp"
-#include "../text_file.hpp"
-#include "../throttle.hpp"
 #include "clients.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
+#include "reassignment_file.hpp"
+#include "spread.hpp"
+#include "text_file.hpp"
+#include "throttle.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

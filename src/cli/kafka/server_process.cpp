@@ -3,8 +3,8 @@
 // -daemon. What was started beside is noted in a file, and only that is stopped.
 #include <fmt/format.h>
 
-#include "../output.hpp"
 #include "clients.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

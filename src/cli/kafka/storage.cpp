@@ -14,9 +14,9 @@
 #include <cairn/raft/control_records.hpp>
 #include <cairn/security/sasl.hpp>
 
-#include "../output.hpp"
 #include "clients.hpp"
 #include "node_storage.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "../output.hpp"
 #include "clients.hpp"
+#include "output.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "../output.hpp"
 #include "clients.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
 #include "topic_descriptions.hpp"
 #include "topic_pattern.hpp"

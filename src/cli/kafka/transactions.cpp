@@ -5,12 +5,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "../output.hpp"
-#include "../transaction_search.hpp"
 #include "clients.hpp"
 #include "columns.hpp"
 #include "exceptions.hpp"
+#include "output.hpp"
 #include "tool_list.hpp"
+#include "transaction_search.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests among three data shards: each part names what its shard owns, and nothing is lost on the
 // way there or back.
-#include "src/broker/divide.hpp"
+#include "src/broker/sharding/divide.hpp"
 
 #include <set>
 

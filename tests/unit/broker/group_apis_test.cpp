@@ -3,7 +3,7 @@
 // wait.
 #include <cairn/protocol/messages/offset_fetch.hpp>
 
-#include "src/broker/handlers/group.hpp"
+#include "src/broker/handlers/group/group.hpp"
 #include "unit/client/fake_cluster.hpp"
 #include "unit/coordinator/group_stage.hpp"
 

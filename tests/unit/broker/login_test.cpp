@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A connection to a listener with SASL, frame by frame.
-#include "src/broker/login.hpp"
+#include "src/broker/session/login.hpp"
 
 #include <gtest/gtest.h>
 

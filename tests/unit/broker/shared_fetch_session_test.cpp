@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One client's session over three data shards: what each of them is asked, and what the client is
 // told. The shards are the test.
-#include "src/broker/shared_fetch_session.hpp"
+#include "src/broker/sharding/shared_fetch_session.hpp"
 
 #include <algorithm>
 #include <map>

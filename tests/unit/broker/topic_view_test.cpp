@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What answers say of brokers that do not serve.
-#include "src/broker/handlers/topic_view.hpp"
+#include "src/broker/handlers/admin/topic_view.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each version of a client hears of its transaction in errors that it knows what to do with.
-#include "src/broker/handlers/transaction_errors.hpp"
+#include "src/broker/handlers/transaction/transaction_errors.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What asks about thousands of topics is answered in turns: who asks for little does not wait.
 #include "data_stage.hpp"
-#include "src/broker/handlers/admin.hpp"
+#include "src/broker/handlers/admin/admin.hpp"
 
 namespace cairn::broker {
 namespace turns_test {

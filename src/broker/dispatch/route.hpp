@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+// The table from API key to handler. A Route decodes a request of one API, calls its handler (the
+// overload of `handle` for that request) and encodes the answer. An API is served, and advertised,
+// if and only if it has a Route: dispatch_*.cpp list the requests of a slice, one line each.
+#pragma once
+
+#include <array>
+#include <span>
+
+#include <cairn/base/log.hpp>
+#include <cairn/broker/broker.hpp>
+#include <cairn/protocol/header.hpp>
+#include <cairn/protocol/messages/api_versions.hpp>
+#include <cairn/protocol/messages/fetch.hpp>
+#include <cairn/protocol/messages/produce.hpp>
+#include <cairn/transport/session.hpp>
+
+#include "authorization/audit.hpp"
+#include "authorization/permits.hpp"
+#include "quota/client_account.hpp"
+#include "sharding/parts.hpp"
+
+namespace cairn::broker {
+
+/// What a session learns from its ApiVersions request.
+struct ClientSoftware {
+  std::string name;
+  std::string version;
+};
+
+/// A request that was understood and answered; or why not, and then the connection is closed.
+struct Served {
+  std::optional<protocol::OutgoingFrame> frame{};  // none: nothing is to be sent
+  std::vector<ErrorCode> errors{};                 // that the answer tells of, for the metrics
+  bool close = false;                              // it failed, and nothing else can tell
+  bool from_follower = false;                      // a fetch of another broker's
+  Duration pause{};                                // what the client has to wait for its quotas
+};
+
+struct Route {
+  using Serve = runtime::Task<Result<Served>> (*)(Broker&, RequestContext&, ClientSoftware&,
+                                                  BytesView body);
+
+  protocol::ApiKey key;
+  Serve serve;
+};
+
+/// Whether an API that has a Route is served on such a listener.
+inline bool is_served(const protocol::ApiEntry& api, bool controller_listener) {
+  return controller_listener ? api.on_controller : api.on_broker;
+}
+
+/// All of them, in order of key.
+std::span<const Route> routes();
+/// Null if the API is not served.
+const Route* find_route(std::int16_t key);
+
+std::span<const Route> session_routes();
+std::span<const Route> data_routes();
+std::span<const Route> group_routes();
+std::span<const Route> admin_routes();
+std::span<const Route> quorum_routes();
+
+namespace detail {
+
+inline void remember(ClientSoftware& software, const protocol::ApiVersionsRequest& request) {
+  software = {request.client_software_name, request.client_software_version};
+}
+template <class Request>
+void remember(ClientSoftware&, const Request&) {}
+
+/// Produce with acks=0 has no answer, and where it failed the connection is closed to tell.
+template <class Request>
+bool wants_answer(const Request&) {
+  return true;
+}
+inline bool wants_answer(const protocol::ProduceRequest& request) { return request.acks != 0; }
+
+template <class Response>
+bool failed(const Response&) {
+  return false;
+}
+bool failed(const protocol::ProduceResponse& response);
+
+template <class Request>
+bool is_from_follower(const Request&) {
+  return false;
+}
+inline bool is_from_follower(const protocol::FetchRequest& request) {
+  return request.replica_id >= 0 || request.replica_state.replica_id >= 0;
+}
+
+/// Whether it counts for the quotas of its client. What nodes ask of one another does not. Without
+/// access rules nothing but the listener tells a follower from a client that says it is one.
+inline bool counts(const Broker& broker, const RequestContext& context, bool from_follower) {
+  if (context.lent.charge == nullptr || !broker.has_quotas()) return false;
+  if (protocol::api_entry(context.api_key).cluster_action) return false;
+  return !from_follower || !(broker.config.authorizer.enabled ||
+                             context.caller.listener == broker.config.inter_broker_listener_name);
+}
+
+template <class Request>
+void bound(Request&, Lent&, Instant) {}
+inline void bound(protocol::FetchRequest& request, Lent& lent, Instant now) {
+  const ClientAccount& account = lent.charge->account;
+  lent.over_quota = account.exceeds_fetch_quota(now);
+  if (lent.over_quota) request.max_wait_ms = 0;
+  const std::size_t most = account.most_fetched();
+  if (static_cast<std::size_t>(std::max(request.max_bytes, 0)) > most) {
+    request.max_bytes = static_cast<std::int32_t>(most);
+  }
+}
+
+/// Other connections may have used up a shared quota while this fetch waited or read.
+template <class Response>
+void withhold(Response&, Lent&, Instant) {}
+inline void withhold(protocol::FetchResponse& response, Lent& lent, Instant now) {
+  if (!lent.over_quota && !lent.charge->account.exceeds_fetch_quota(now)) return;
+  lent.charge->note_withheld();
+  for (auto& topic : response.responses) {
+    for (auto& partition : topic.partitions) partition.records.emplace();
+  }
+}
+
+template <class Response>
+Served encode(const Response& response, std::int16_t version, std::int32_t correlation_id) {
+  protocol::Writer writer;
+  const std::size_t length = writer.reserve_length();
+  protocol::write_response_header(writer, Response::api_key, version, correlation_id);
+  write(writer, response, version);
+  // A field that this version cannot carry is left out; the rest is worth more than nothing.
+  if (!writer.ok()) {
+    logging::warn("answer lacks a field version={} field={}", version, writer.refusal());
+  }
+  writer.set_length(length);
+  Served served{.errors = writer.take_errors()};
+  served.frame = std::move(writer).finish();
+  return served;
+}
+
+/// Bytes behind the message are passed over, as Kafka does: librdkafka 2.16 leaves some behind
+/// Metadata 13.
+template <class Request>
+Result<Request> decode_request(BytesView body, std::int16_t version) {
+  protocol::Reader reader(body, protocol::request_memory(body.size()));
+  Request request;
+  read(reader, request, version);
+  if (!reader.ok()) return fail(ErrorCode::invalid_request, reader.why());
+  return request;
+}
+
+}  // namespace detail
+
+template <class Request>
+runtime::Task<typename Request::Response> answer_permitted(Broker& broker, Access access,
+                                                           const RequestContext& context,
+                                                           Request request) {
+  auto permitted = permit(access, request, context.version);
+  if (permitted.refusal) co_return *std::move(permitted.refusal);
+  auto response = co_await answer(broker, context, std::move(request));
+  if (permitted.amend) permitted.amend(response);
+  co_return response;
+}
+
+template <class Request>
+runtime::Task<typename Request::Response> answer_caller(Broker& broker,
+                                                        const RequestContext& context,
+                                                        Request request) {
+  if constexpr (PermittedByBroker<Request>) {
+    if (broker.config.authorizer.enabled) {
+      Access access(broker.config, broker.image(), context, DecidedBy::broker);
+      access.count_denials_in(broker.refusals, broker.now());
+      if (access.is_limited()) {
+        return answer_permitted(broker, std::move(access), context, std::move(request));
+      }
+    }
+  }
+  return answer(broker, context, std::move(request));
+}
+
+/// The answer tells the client how long to wait for its quotas, and those of the controller. Its
+/// size may be what used them up, so it is written anew if it has to say so.
+template <class Response>
+void settle(Broker& broker, const RequestContext& context, bool counts, Response& response,
+            Served& served) {
+  using std::chrono::milliseconds;
+  if constexpr (requires { response.throttle_time_ms; }) {
+    served.pause = milliseconds(response.throttle_time_ms);
+  }
+  if (!counts) return;
+  const std::size_t bytes = served.frame ? served.frame->size() : 0;
+  const Duration wait = context.lent.charge->close(broker, context.api_key, bytes);
+  if (wait <= served.pause) return;
+  served.pause = wait;
+  if constexpr (requires { response.throttle_time_ms; }) {
+    response.throttle_time_ms =
+        static_cast<std::int32_t>(std::chrono::ceil<milliseconds>(wait).count());
+    if (!served.frame) return;
+    Served again = detail::encode(response, context.version, context.correlation_id);
+    served.frame = std::move(again.frame);
+  }
+}
+
+template <class Request>
+runtime::Task<Result<Served>> serve(Broker& broker, RequestContext& context,
+                                    ClientSoftware& software, BytesView body) {
+  CO_TRY(Request request, detail::decode_request<Request>(body, context.version));
+  detail::remember(software, request);
+  const bool wanted = detail::wants_answer(request);
+  const bool from_follower = detail::is_from_follower(request);
+  const bool counts = detail::counts(broker, context, from_follower);
+  if (counts) {
+    ClientAccount& account = context.lent.charge->account;
+    if (!account.is_current(broker, context.caller)) {
+      co_await account.look_up(broker, context.caller);
+    }
+    detail::bound(request, context.lent, broker.now());
+    context.lent.charge->open(broker, context.api_key);
+  }
+  Acts acts;
+  if constexpr (Administrative<Request>) {
+    if (tells_of_acts(broker.config, context.caller)) acts = acts_to_tell(request);
+  }
+  typename Request::Response response = co_await answer_caller(broker, context, std::move(request));
+  if (counts) detail::withhold(response, context.lent, broker.now());
+  Served served;
+  if (wanted || detail::failed(response)) {
+    served = detail::encode(response, context.version, context.correlation_id);
+  }
+  if constexpr (Administrative<Request>) tell_acts(context, std::move(acts), served.errors);
+  served.from_follower = from_follower;
+  settle(broker, context, counts, response, served);
+  if (!wanted && served.frame) {
+    served.frame.reset();
+    served.close = true;
+  }
+  co_return served;
+}
+
+template <class... Requests>
+constexpr std::array<Route, sizeof...(Requests)> routes_of() {
+  return {Route{Requests::api_key, &serve<Requests>}...};
+}
+
+}  // namespace cairn::broker

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// DescribeTransactions (key 65), version 0: what this broker's coordinator knows of ids (KIP-664).
+#include <cairn/coordinator/transaction_coordinator.hpp>
+
+#include "handlers/admin/admin.hpp"
+
+namespace cairn::broker {
+
+runtime::Task<protocol::DescribeTransactionsResponse> handle(
+    Broker& broker, const RequestContext&, protocol::DescribeTransactionsRequest request) {
+  protocol::DescribeTransactionsResponse response;
+  for (const std::string& id : request.transactional_ids) {
+    if (!id.empty()) {
+      response.transaction_states.push_back(broker.transactions.describe(id));
+    } else {
+      response.transaction_states.emplace_back().error_code = ErrorCode::invalid_request;
+    }
+  }
+  co_return response;
+}
+
+}  // namespace cairn::broker

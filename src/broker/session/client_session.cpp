@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client_session.hpp"
+
+#include "frame_key.hpp"
+#include "handlers/elections.hpp"
+#include "handlers/session.hpp"
+#include "sharding/produce_order.hpp"
+
+namespace cairn::broker {
+
+using transport::Reply;
+
+namespace {
+
+constexpr std::int16_t first_flexible_produce = 9;
+
+/// Whether a produce request asks for acks=all, read from its front.
+bool asks_for_all(BytesView frame) {
+  protocol::Reader reader(frame);
+  const Result<protocol::RequestHeader> header = protocol::read_request_header(reader);
+  if (!header) return false;
+  std::optional<std::string> transactional_id;
+  reader.read(transactional_id,
+              protocol::compact_if(header->request_api_version >= first_flexible_produce));
+  std::int16_t acks = 0;
+  reader.read(acks);
+  return reader.ok() && acks == -1;
+}
+
+}  // namespace
+
+/// The records of a produce stay in its frame; all else is copied.
+std::size_t ClientSession::memory_for(BytesView begun, std::size_t size) const {
+  const bool is_produce = key_of(begun) == protocol::ApiKey::produce;
+  return is_produce ? size : size + protocol::request_memory(size);
+}
+
+/// A produce waits for its commit after its append; who leads may be known only after an election.
+/// All others are served one by one, which costs no task of their own.
+bool ClientSession::may_overlap(const transport::Frame& request) const {
+  if (login_ && !login_->is_done()) return false;
+  switch (key_of(request.bytes)) {
+    case protocol::ApiKey::produce:
+      return asks_for_all(request.bytes);
+    case protocol::ApiKey::add_partitions_to_txn:  // brokers send those of many producers
+    case protocol::ApiKey::write_txn_markers:
+      return true;
+    case protocol::ApiKey::metadata:
+    case protocol::ApiKey::find_coordinator:
+      return service_->role() == ListenerRole::broker && election_is_due(service_->broker());
+    default:
+      return false;
+  }
+}
+
+bool ClientSession::may_go_ahead(const transport::Frame& request) const {
+  if (kept_.produce_order == nullptr || (login_ && !login_->is_done())) return false;
+  return kept_.produce_order->crossed_lately() &&
+         key_of(request.bytes) == protocol::ApiKey::produce;
+}
+
+RequestContext ClientSession::context_of(const protocol::RequestHeader& header) const {
+  RequestContext context;
+  context.api_key = static_cast<protocol::ApiKey>(header.request_api_key);
+  context.version = header.request_api_version;
+  context.correlation_id = header.correlation_id;
+  context.software = software_.name;
+  context.caller.client_id = header.client_id.value_or("");
+  context.caller.host = peer_.host;
+  context.caller.port = peer_.port;
+  context.caller.principal = principal_;
+  context.caller.by_token = login_ && login_->by_token();
+  context.caller.listener = service_->listener_name();
+  context.caller.on_controller_listener = service_->role() == ListenerRole::controller;
+  return context;
+}
+
+bool ClientSession::is_served_here(const protocol::ApiEntry& api) const {
+  return is_served(api, service_->role() == ListenerRole::controller);
+}
+
+Reply ClientSession::refuse(const protocol::RequestHeader* header, const char* why) {
+  metrics_->count_refused();
+  if (header == nullptr) {
+    logging::warn("closing connection client={} listener={}: {}", to_string(peer_),
+                  service_->listener_name(), why);
+  } else {
+    logging::warn("closing connection client={} client_id={} listener={} api_key={} version={}: {}",
+                  to_string(peer_), header->client_id.value_or(""), service_->listener_name(),
+                  header->request_api_key, header->request_api_version, why);
+  }
+  return Reply::closing();
+}
+
+runtime::Task<Reply> ClientSession::serve(transport::Frame request,
+                                          runtime::Latch& next_may_start) {
+  if (login_) {
+    const Instant now = service_->broker().now();
+    if (login_->is_revoked(*service_->broker().image())) {
+      return log_in({.why = "its user or token was removed", .user = user_of(principal_)});
+    }
+    if (!login_->lets_pass(request.bytes, now)) {
+      login_->use(service_->login_rules());
+      Login::Step step = login_->take(request.bytes, service_->broker().image(), now,
+                                      service_->broker().shard.clock().wall());
+      if (step.then != Login::Step::Then::serve) return log_in(std::move(step));
+    }
+  }
+  return serve_request(std::move(request), next_may_start);
+}
+
+/// A refusal comes late, so that passwords are not tried as fast as the processor allows.
+runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
+  using enum Login::Step::Then;
+  if (!step.why.empty()) {
+    tell_refused_login(context_of({}).caller, step.user, step.why);
+    service_->count_login(false);
+  }
+  if (step.then == answer) {
+    if (login_->is_done()) {
+      principal_ = login_->principal();
+      service_->count_login(true);
+      if (tell_of_login_) std::exchange(tell_of_login_, nullptr)();
+    }
+    co_return Reply{.frame = std::move(step.frame), .close = false};
+  }
+  if (step.then == end_later) {
+    runtime::Clock& clock = service_->broker().shard.clock();
+    co_await clock.sleep_for(service_->login_rules()->refusal_delay);
+  }
+  co_return Reply{.frame = std::move(step.frame), .close = true};
+}
+
+runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
+                                                  runtime::Latch& next_may_start) {
+  protocol::Reader reader(request.bytes);
+  const Result<protocol::RequestHeader> header = protocol::read_request_header(reader);
+  if (!header) co_return refuse(nullptr, header.error().why);
+
+  const Route* route = find_route(header->request_api_key);
+  if (route == nullptr) co_return refuse(&*header, "the API is not served");
+  const protocol::ApiEntry& api = protocol::api_entry(route->key);
+  if (!is_served_here(api)) co_return refuse(&*header, "the API is not served on this listener");
+  if (!api.supported.contains(header->request_api_version)) {
+    if (api.key != protocol::ApiKey::api_versions) {
+      co_return refuse(&*header, "the version of the API is not supported");
+    }
+    Served refusal = detail::encode(unsupported_api_versions(), 0, header->correlation_id);
+    co_return Reply{.frame = std::move(refusal.frame), .close = false};
+  }
+
+  ProduceOrder* const order = kept_.produce_order.get();
+  if (order != nullptr && api.key != protocol::ApiKey::produce && !order->are_all_appended()) {
+    if (!co_await order->wait_all_appended()) co_return Reply::closing();
+  }
+
+  const Instant begun = service_->broker().now();
+  RequestTimes times{.queued = begun - request.received};
+  RequestContext context = context_of(*header);
+  context.answer_before = answered_;
+  context.lent.answer = request.answer;
+  context.lent.release = [&request] { request.release(); };
+  KeptOnShard& kept = kept_.on[static_cast<std::size_t>(service_->broker().share.index)];
+  context.lent.gather = &kept.gather;
+  context.lent.refused = &kept.refused;
+  context.lent.kept = &kept_;
+  context.lent.waited = &times.waited;
+  const std::size_t request_bytes = request.bytes.size();
+  Charge charge(account_, request_bytes, begun, times);
+  context.lent.charge = &charge;
+  context.lent.start_next = [&next_may_start, &charge] {
+    if (!charge.holds_next_back()) next_may_start.set();
+  };
+  Result<Served> served =
+      co_await route->serve(service_->broker(), context, software_, reader.rest());
+  if (!served) co_return refuse(&*header, served.error().why);
+  const std::size_t response_bytes = served->frame ? served->frame->size() : 0;
+  answered_ = service_->broker().now();
+  times.total = answered_ - request.received;
+  const CountedApi counted{api, served->from_follower};
+  metrics_->count(counted, context.version, request_bytes, response_bytes, times);
+  if (!served->errors.empty()) metrics_->count_errors(api, served->errors);
+  if (served->close) co_return refuse(&*header, "a request without acknowledgement failed");
+  co_return Reply{.frame = std::move(served->frame),
+                  .close = false,
+                  .pause = served->pause,
+                  .queue_time = &metrics_->answer_queue_time(counted),
+                  .send_time = &metrics_->send_time(counted)};
+}
+
+}  // namespace cairn::broker

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// One client connection as the broker sees it: who it is, and each frame's way through header,
+// route and handler. Kafka's rules for what cannot be served: an API or a version we do not have
+// closes the connection, except for ApiVersions, whose answer tells the client what we have. Owner:
+// the connection.
+#pragma once
+
+#include <cairn/broker/listener_service.hpp>
+#include <cairn/broker/request_metrics.hpp>
+
+#include "dispatch/route.hpp"
+#include "login.hpp"
+#include "quota/client_account.hpp"
+
+namespace cairn::broker {
+
+class ClientSession : public transport::Session {
+ public:
+  ClientSession(ListenerService& service, RequestMetrics& metrics, runtime::Endpoint peer)
+      : service_(&service), metrics_(&metrics), peer_(std::move(peer)) {
+    kept_.on.resize(service.broker().shards.size());
+    const Login::Rules& rules = service.login_rules();
+    if (rules->asks_for_login()) login_.emplace(rules, service.broker().now());
+  }
+  /// The connection goes on at another shard, that of the service.
+  void move_to(ListenerService& service, RequestMetrics& metrics) {
+    service_ = &service;
+    metrics_ = &metrics;
+    kept_.preference.note_move();
+    if (login_) login_->use(service.login_rules());
+  }
+
+  void introduce(std::string principal) override { principal_ = std::move(principal); }
+  std::size_t max_request_bytes() const override {
+    return login_ ? login_->max_request_bytes() : SIZE_MAX;
+  }
+  void after_login(const std::function<void()>& done) override {
+    if (!login_) return done();
+    tell_of_login_ = done;
+  }
+  bool is_overdue(Instant now) const override { return login_ && login_->is_overdue(now); }
+  std::size_t memory_for(BytesView begun, std::size_t size) const override;
+  bool may_overlap(const transport::Frame& request) const override;
+  bool may_go_ahead(const transport::Frame& request) const override;
+  runtime::Task<transport::Reply> serve(transport::Frame request,
+                                        runtime::Latch& next_may_start) override;
+  std::optional<int> better_shard() const override {
+    return kept_.preference.better_than(service_->broker().share.index);
+  }
+
+ private:
+  runtime::Task<transport::Reply> log_in(Login::Step step);
+  runtime::Task<transport::Reply> serve_request(transport::Frame request,
+                                                runtime::Latch& next_may_start);
+  RequestContext context_of(const protocol::RequestHeader& header) const;
+  bool is_served_here(const protocol::ApiEntry& api) const;
+  transport::Reply refuse(const protocol::RequestHeader* header, const char* why);
+
+  ListenerService* service_;
+  RequestMetrics* metrics_;
+  runtime::Endpoint peer_;
+  ClientSoftware software_;
+  std::string principal_ = "User:ANONYMOUS";
+  std::optional<Login> login_;           // none: the listener asks for none
+  std::function<void()> tell_of_login_;  // empty after the first
+  KeptOverShards kept_;
+  ClientAccount account_;
+  Instant answered_{};  // the latest request
+};
+
+}  // namespace cairn::broker
