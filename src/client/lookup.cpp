@@ -2,7 +2,7 @@
 // Where the positions of a consumer's partitions come from: what the group committed, else what
 // auto.offset.reset says. Each broker is asked once, beside poll(), and what it does not answer is
 // asked again; an answer is taken only if the partition still waits for it.
-#include "consumer_state.hpp"
+#include "consumer/consumer_state.hpp"
 #include "errors.hpp"
 
 namespace cairn::client {

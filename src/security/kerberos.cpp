@@ -8,8 +8,8 @@
 #include <cairn/security/kerberos.hpp>
 
 #include "java_patterns.hpp"
-#include "key_values.hpp"
 #include "letter_case.hpp"
+#include "sasl/key_values.hpp"
 
 namespace cairn::security {
 namespace {

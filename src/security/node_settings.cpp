@@ -6,8 +6,8 @@
 #include <cairn/security/jaas.hpp>
 #include <cairn/security/node_settings.hpp>
 
-#include "key_values.hpp"
 #include "letter_case.hpp"
+#include "sasl/key_values.hpp"
 
 namespace cairn::security {
 namespace {

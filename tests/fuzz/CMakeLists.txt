@@ -14,7 +14,7 @@ foreach(source ${targets})
     # What reads is compiled in, for libFuzzer to see: the libraries run in the simulator, which
     # instrumented ones would slow down.
     file(GLOB readers ${PROJECT_SOURCE_DIR}/src/metadata/*.cpp ${PROJECT_SOURCE_DIR}/src/raft/*.cpp)
-    list(APPEND readers ${PROJECT_SOURCE_DIR}/src/storage/meta_properties.cpp)
+    list(APPEND readers ${PROJECT_SOURCE_DIR}/src/storage/directories/meta_properties.cpp)
     target_sources(${name} PRIVATE ${readers})
     target_link_libraries(${name} PRIVATE cairn_group cairn_config cairn_protocol_json)
     cairn_unite(${name} 16)

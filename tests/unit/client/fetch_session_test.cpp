@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/client/fetch_session.hpp"
+#include "src/client/consumer/fetch_session.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/client/partition_queue.hpp"
+#include "src/client/producer/partition_queue.hpp"
 
 #include <gtest/gtest.h>
 

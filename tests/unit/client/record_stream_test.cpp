@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/client/record_stream.hpp"
+#include "src/client/consumer/record_stream.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What may follow what, and what each answer of a broker calls for.
-#include "src/client/transaction.hpp"
+#include "src/client/producer/transaction.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <cairn/storage/verify.hpp>
 
 #include "damaged_log.hpp"
-#include "src/storage/log_move.hpp"
+#include "src/storage/directories/log_move.hpp"
 #include "tests/unit/record/batches.hpp"
 #include "tests/unit/record/golden_java.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Moves between log directories: while others append and read, with power lost at any step, given
 // up, and on disks that fail.
-#include "src/storage/log_move.hpp"
+#include "src/storage/directories/log_move.hpp"
 
 #include <cairn/log/index.hpp>
 

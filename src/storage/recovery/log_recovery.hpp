@@ -12,7 +12,7 @@
 #include <cairn/log/recovery.hpp>
 #include <cairn/storage/partition_log.hpp>
 
-#include "segment.hpp"
+#include "log/segment.hpp"
 
 namespace cairn::storage {
 

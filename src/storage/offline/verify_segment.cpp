@@ -5,7 +5,7 @@
 
 #include <cairn/record/record.hpp>
 
-#include "segment_walk.hpp"
+#include "log/segment_walk.hpp"
 
 namespace cairn::storage {
 

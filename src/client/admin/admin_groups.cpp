@@ -8,7 +8,7 @@
 #include <cairn/protocol/messages/offset_delete.hpp>
 
 #include "admin_state.hpp"
-#include "group_offsets.hpp"
+#include "consumer/group_offsets.hpp"
 
 namespace cairn::client {
 

@@ -8,7 +8,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/log_files.hpp>
 
-#include "producer_tail.hpp"
+#include "recovery/producer_tail.hpp"
 #include "segment.hpp"
 #include "segment_walk.hpp"
 

@@ -9,7 +9,7 @@
 #include <cairn/protocol/messages/end_txn.hpp>
 #include <cairn/protocol/messages/init_producer_id.hpp>
 
-#include "group_offsets.hpp"
+#include "consumer/group_offsets.hpp"
 #include "in_versions.hpp"
 
 namespace cairn::client {

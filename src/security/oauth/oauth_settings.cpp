@@ -9,7 +9,7 @@
 
 #include "digests.hpp"
 #include "json.hpp"
-#include "key_values.hpp"
+#include "sasl/key_values.hpp"
 
 namespace cairn::security {
 namespace {

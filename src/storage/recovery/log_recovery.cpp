@@ -7,8 +7,8 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
 
-#include "cleaner_recovery.hpp"
-#include "segment_walk.hpp"
+#include "cleaner/cleaner_recovery.hpp"
+#include "log/segment_walk.hpp"
 
 namespace cairn::storage {
 

@@ -12,7 +12,7 @@
 #include <cairn/storage/partition_log.hpp>
 
 #include "cleaner_segment.hpp"
-#include "segment_walk.hpp"
+#include "log/segment_walk.hpp"
 
 namespace cairn::storage {
 

@@ -9,8 +9,8 @@
 #include <cairn/storage/meta_properties.hpp>
 #include <cairn/storage/verify.hpp>
 
-#include "segment_walk.hpp"
-#include "set_aside.hpp"
+#include "log/segment_walk.hpp"
+#include "recovery/set_aside.hpp"
 #include "verify_segment.hpp"
 
 namespace cairn::storage {

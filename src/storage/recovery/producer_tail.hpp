@@ -7,7 +7,7 @@
 
 #include <cairn/log/producer_recall.hpp>
 
-#include "segment.hpp"
+#include "log/segment.hpp"
 
 namespace cairn::storage {
 

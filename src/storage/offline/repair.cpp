@@ -11,7 +11,7 @@
 #include <cairn/storage/partition_log.hpp>
 #include <cairn/storage/verify.hpp>
 
-#include "set_aside.hpp"
+#include "recovery/set_aside.hpp"
 
 namespace cairn::storage {
 

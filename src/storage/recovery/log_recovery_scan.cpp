@@ -7,8 +7,8 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/segment_walk.hpp"
 #include "log_recovery.hpp"
-#include "segment_walk.hpp"
 #include "set_aside.hpp"
 
 namespace cairn::storage {

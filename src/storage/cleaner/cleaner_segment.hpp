@@ -4,7 +4,7 @@
 // run of the cleaner.
 #pragma once
 
-#include "segment.hpp"
+#include "log/segment.hpp"
 
 namespace cairn::storage {
 

@@ -6,7 +6,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/log/names.hpp>
 
-#include "segment_walk.hpp"
+#include "log/segment_walk.hpp"
 
 namespace cairn::storage {
 
