@@ -14,7 +14,7 @@
 #include <cairn/runtime/asio.hpp>
 #include <cairn/security/java_properties.hpp>
 
-#include "cli.hpp"
+#include "core/cli.hpp"
 
 namespace {
 

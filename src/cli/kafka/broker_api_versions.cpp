@@ -6,7 +6,7 @@
 #include <cairn/protocol/api_table.hpp>
 
 #include "clients.hpp"
-#include "output.hpp"
+#include "core/output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

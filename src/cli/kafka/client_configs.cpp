@@ -9,8 +9,8 @@
 #include <cairn/client/access_admin.hpp>
 
 #include "config_changes.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -6,7 +6,7 @@
 #include <cairn/config/placeholders.hpp>
 #include <cairn/security/jaas.hpp>
 
-#include "text_file.hpp"
+#include "core/text_file.hpp"
 
 namespace cairn::cli::kafka {
 

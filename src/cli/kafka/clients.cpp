@@ -11,7 +11,7 @@
 #include <cairn/config/settings.hpp>
 
 #include "client_logins.hpp"
-#include "text_file.hpp"
+#include "core/text_file.hpp"
 
 namespace cairn::cli::kafka {
 

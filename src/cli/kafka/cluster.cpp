@@ -4,8 +4,8 @@
 
 #include "clients.hpp"
 #include "columns.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

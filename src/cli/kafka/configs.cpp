@@ -10,8 +10,8 @@
 #include "client_configs.hpp"
 #include "clients.hpp"
 #include "config_changes.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

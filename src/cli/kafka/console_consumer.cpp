@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "clients.hpp"
-#include "consume.hpp"
 #include "record_printer.hpp"
+#include "records/consume.hpp"
 #include "tool_list.hpp"
 #include "topic_pattern.hpp"
 

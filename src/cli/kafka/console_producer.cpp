@@ -7,9 +7,9 @@
 #include <cairn/client/producer.hpp>
 
 #include "clients.hpp"
+#include "core/output.hpp"
 #include "line_reader.hpp"
-#include "line_source.hpp"
-#include "output.hpp"
+#include "records/line_source.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

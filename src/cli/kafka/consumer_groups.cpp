@@ -11,9 +11,9 @@
 
 #include "clients.hpp"
 #include "columns.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "group_reset.hpp"
-#include "output.hpp"
+#include "group/group_reset.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "clients.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
 #include "metadata_versions.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

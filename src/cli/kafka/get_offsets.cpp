@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "clients.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 #include "topic_pattern.hpp"
 

@@ -8,8 +8,8 @@
 #include "clients.hpp"
 #include "columns.hpp"
 #include "consumer_groups.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 
 namespace cairn::cli::kafka {
 

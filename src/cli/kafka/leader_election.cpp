@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "clients.hpp"
+#include "core/output.hpp"
+#include "core/text_file.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
-#include "text_file.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

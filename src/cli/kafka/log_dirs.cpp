@@ -8,8 +8,8 @@
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 
 #include "clients.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

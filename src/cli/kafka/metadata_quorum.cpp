@@ -9,9 +9,9 @@
 
 #include "clients.hpp"
 #include "columns.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
 #include "node_storage.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -8,7 +8,7 @@
 
 #include <cairn/config/placeholders.hpp>
 
-#include "text_file.hpp"
+#include "core/text_file.hpp"
 
 namespace cairn::cli::kafka {
 

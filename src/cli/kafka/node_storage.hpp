@@ -9,7 +9,7 @@
 #include <cairn/config/server_config.hpp>
 #include <cairn/storage/meta_properties.hpp>
 
-#include "cli.hpp"
+#include "core/cli.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -7,11 +7,11 @@
 #include "clients.hpp"
 #include "columns.hpp"
 #include "consumer_groups.hpp"
+#include "core/output.hpp"
+#include "core/text_file.hpp"
 #include "exceptions.hpp"
-#include "group_reset.hpp"
+#include "group/group_reset.hpp"
 #include "iso_duration.hpp"
-#include "output.hpp"
-#include "text_file.hpp"
 
 namespace cairn::cli::kafka {
 

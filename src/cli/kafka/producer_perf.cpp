@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "clients.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
-#include "perf.hpp"
+#include "records/perf.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

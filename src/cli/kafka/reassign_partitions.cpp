@@ -8,12 +8,12 @@
 #include <nlohmann/json.hpp>
 
 #include "clients.hpp"
+#include "cluster/reassignment_file.hpp"
+#include "cluster/spread.hpp"
+#include "cluster/throttle.hpp"
+#include "core/output.hpp"
+#include "core/text_file.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
-#include "reassignment_file.hpp"
-#include "spread.hpp"
-#include "text_file.hpp"
-#include "throttle.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

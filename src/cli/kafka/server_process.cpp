@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "clients.hpp"
-#include "output.hpp"
+#include "core/output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

@@ -15,8 +15,8 @@
 #include <cairn/security/sasl.hpp>
 
 #include "clients.hpp"
+#include "core/output.hpp"
 #include "node_storage.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

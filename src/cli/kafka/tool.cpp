@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "clients.hpp"
-#include "output.hpp"
+#include "core/output.hpp"
 
 namespace cairn::cli::kafka {
 

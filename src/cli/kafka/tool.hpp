@@ -6,7 +6,7 @@
 
 #include <cairn/client/admin.hpp>
 
-#include "cli.hpp"
+#include "core/cli.hpp"
 #include "options.hpp"
 
 namespace cairn::cli::kafka {

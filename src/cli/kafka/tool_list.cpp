@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "output.hpp"
-#include "program.hpp"
+#include "core/output.hpp"
+#include "core/program.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "clients.hpp"
-#include "output.hpp"
+#include "core/output.hpp"
 #include "tool_list.hpp"
 #include "topic_descriptions.hpp"
 #include "topic_pattern.hpp"

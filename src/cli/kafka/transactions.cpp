@@ -7,10 +7,10 @@
 
 #include "clients.hpp"
 #include "columns.hpp"
+#include "core/output.hpp"
 #include "exceptions.hpp"
-#include "output.hpp"
 #include "tool_list.hpp"
-#include "transaction_search.hpp"
+#include "transaction/transaction_search.hpp"
 
 namespace cairn::cli::kafka {
 

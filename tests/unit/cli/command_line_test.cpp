@@ -6,11 +6,11 @@
 
 #include <cairn/runtime/asio.hpp>
 
-#include "src/cli/cli.hpp"
-#include "src/cli/dump_record.hpp"
-#include "src/cli/histogram.hpp"
-#include "src/cli/producer_arguments.hpp"
-#include "src/cli/program.hpp"
+#include "src/cli/core/cli.hpp"
+#include "src/cli/core/program.hpp"
+#include "src/cli/log/dump_record.hpp"
+#include "src/cli/records/histogram.hpp"
+#include "src/cli/records/producer_arguments.hpp"
 
 namespace cairn::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "src/cli/completion_place.hpp"
+#include "src/cli/core/completion_place.hpp"
 #include "unit/cli/desk.hpp"
 
 namespace cairn::cli {

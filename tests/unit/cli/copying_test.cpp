@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/cli/copying.hpp"
+#include "src/cli/records/copying.hpp"
 
 #include <gtest/gtest.h>
 

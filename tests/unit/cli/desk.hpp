@@ -3,7 +3,7 @@
 // output that may be slow, gone or a full disk. Owner: the test.
 #pragma once
 
-#include "src/cli/program.hpp"
+#include "src/cli/core/program.hpp"
 #include "unit/client/consuming.hpp"
 
 namespace cairn::cli::testing {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A member of a group that reads up to the end, while answers come late or know little.
-#include "src/cli/end_of_reading.hpp"
+#include "src/cli/records/end_of_reading.hpp"
 
 #include "unit/client/consuming.hpp"
 

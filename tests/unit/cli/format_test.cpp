@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/cli/format.hpp"
+#include "src/cli/records/format.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cairn/record/builder.hpp>
 
-#include "src/cli/output.hpp"
+#include "src/cli/core/output.hpp"
 
 namespace cairn::cli {
 namespace {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "src/cli/health_report.hpp"
+#include "src/cli/cluster/health_report.hpp"
 
 namespace cairn::cli {
 namespace {

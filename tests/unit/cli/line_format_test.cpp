@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/cli/line_format.hpp"
+#include "src/cli/records/line_format.hpp"
 
 #include <gtest/gtest.h>
 

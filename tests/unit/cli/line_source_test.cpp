@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What becomes a line of input that people, Windows and spreadsheets saved.
-#include "src/cli/line_source.hpp"
+#include "src/cli/records/line_source.hpp"
 
 #include <gmock/gmock.h>
 

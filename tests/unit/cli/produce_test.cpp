@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "desk.hpp"
-#include "src/cli/line_source.hpp"
+#include "src/cli/records/line_source.hpp"
 #include "unit/client/fake_transactions.hpp"
 
 namespace cairn::cli {

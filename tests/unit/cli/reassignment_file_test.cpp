@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/cli/reassignment_file.hpp"
+#include "src/cli/cluster/reassignment_file.hpp"
 
 #include <gtest/gtest.h>
 
-#include "src/cli/local_cluster.hpp"
+#include "src/cli/local/local_cluster.hpp"
 
 namespace cairn::cli {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/cli/spread.hpp"
+#include "src/cli/cluster/spread.hpp"
 
 #include <set>
 

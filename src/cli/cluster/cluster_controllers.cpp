@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn cluster add-controller ID, cairn cluster remove-controller ID
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/client/admin.hpp>
+
+#include "cluster_commands.hpp"
+#include "core/output.hpp"
+#include "core/trouble.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using client::Admin;
+using client::QuorumDescription;
+using client::QuorumReplica;
+using runtime::Task;
+
+struct ControllerArguments {
+  std::int32_t id = 0;
+  std::string directory;  // empty: the only one that can be meant
+  std::string listener = "CONTROLLER";
+  std::string address;  // empty: as the quorum knows it
+};
+
+/// The replica that is meant. Whoever had another disk before stands there once for each.
+std::expected<QuorumReplica, std::string> find_replica(const std::vector<QuorumReplica>& replicas,
+                                                       const ControllerArguments& arguments,
+                                                       const char* none) {
+  std::vector<QuorumReplica> found;
+  std::ranges::copy_if(replicas, std::back_inserter(found), [&](const QuorumReplica& replica) {
+    return replica.id == BrokerId(arguments.id) &&
+           (arguments.directory.empty() || replica.directory.text() == arguments.directory);
+  });
+  if (found.empty()) return std::unexpected(fmt::format("controller {} {}", arguments.id, none));
+  if (found.size() == 1) return found.front();
+  std::string directories;
+  for (const auto& replica : found) directories += "\n  --directory " + replica.directory.text();
+  return std::unexpected(fmt::format("controller {} has several directories, give one of them:{}",
+                                     arguments.id, directories));
+}
+
+/// The quorum with its leader; says why it has none, and returns 1 then.
+Task<std::expected<QuorumDescription, int>> find_quorum(Admin& admin, const Globals& globals,
+                                                        const std::string& doing) {
+  auto quorum = co_await admin.describe_quorum_as_known();
+  if (!quorum) co_return std::unexpected(report(globals, doing, quorum.error()));
+  if (quorum->why_leaderless.empty()) co_return *std::move(quorum);
+  co_return std::unexpected(
+      report(doing, ErrorCode::not_leader_or_follower, quorum->why_leaderless));
+}
+
+int conclude_change(const std::string& doing, const std::string& done,
+                    const client::Answered& answer) {
+  if (answer.error != ErrorCode::none) return report(doing, answer.error, answer.message);
+  say("{}\n", done);
+  return 0;
+}
+
+Task<int> remove(Session& session, Globals globals, ControllerArguments arguments) {
+  const std::string doing = fmt::format("remove controller {}", arguments.id);
+  Admin admin(session.shard, session.network, globals.client_options());
+  const auto quorum = co_await find_quorum(admin, globals, doing);
+  Result<client::Answered> answer;
+  std::expected<QuorumReplica, std::string> voter;
+  if (quorum) {
+    voter = find_replica(quorum->voters, arguments, "has no vote: see `cairn cluster quorum`");
+    if (voter) answer = co_await admin.remove_voter(voter->id, voter->directory);
+  }
+  co_await admin.stop();
+  if (!quorum) co_return quorum.error();
+  if (!voter) co_return refuse(voter.error());
+  if (!answer) co_return report(globals, doing, answer.error());
+  co_return conclude_change(doing, fmt::format("controller {} has no vote any more", arguments.id),
+                            *answer);
+}
+
+/// Where it listens, as the quorum knows it unless that is given.
+std::vector<client::ControllerListener> listeners_of(const QuorumDescription& quorum,
+                                                     const ControllerArguments& arguments) {
+  if (!arguments.address.empty()) {
+    const auto addresses = client::parse_bootstrap(arguments.address);
+    return {{arguments.listener, addresses->front()}};
+  }
+  const auto known = quorum.listeners.find(BrokerId(arguments.id));
+  return known == quorum.listeners.end() ? std::vector<client::ControllerListener>()
+                                         : known->second;
+}
+
+Task<int> add(Session& session, Globals globals, ControllerArguments arguments) {
+  const std::string doing = fmt::format("add controller {}", arguments.id);
+  Admin admin(session.shard, session.network, globals.client_options());
+  const auto quorum = co_await find_quorum(admin, globals, doing);
+  Result<client::Answered> answer;
+  std::expected<QuorumReplica, std::string> observer;
+  if (quorum) {
+    observer = find_replica(quorum->observers, arguments,
+                            "does not follow the quorum: start it, and see `cairn cluster quorum`");
+    auto at = listeners_of(*quorum, arguments);
+    if (observer && at.empty()) {
+      observer = std::unexpected(fmt::format(
+          "the quorum does not say where controller {} listens: add --address HOST:PORT",
+          arguments.id));
+    }
+    if (observer) {
+      answer = co_await admin.add_voter(observer->id, observer->directory, std::move(at));
+    }
+  }
+  co_await admin.stop();
+  if (!quorum) co_return quorum.error();
+  if (!observer) co_return refuse(observer.error());
+  if (!answer) co_return report(globals, doing, answer.error());
+  co_return conclude_change(doing, fmt::format("controller {} has a vote", arguments.id), *answer);
+}
+
+std::string host_and_port(const std::string& text) {
+  const auto addresses = client::parse_bootstrap(text);
+  const bool one = addresses && addresses->size() == 1;
+  return one ? "" : fmt::format("expected HOST:PORT, found '{}'", text);
+}
+
+std::shared_ptr<ControllerArguments> add_arguments(CLI::App& command) {
+  auto arguments = std::make_shared<ControllerArguments>();
+  command.add_option("ID", arguments->id, "The controller's node.id")
+      ->required()
+      ->check(not_negative);
+  command.add_option("--directory", arguments->directory,
+                     "Its directory.id, where it had several disks");
+  return arguments;
+}
+
+}  // namespace
+
+void add_cluster_controllers(CLI::App& cluster, Program& program) {
+  auto* adding = add_command(cluster, "add-controller",
+                             "Give a controller that runs and follows the quorum a vote",
+                             "cairn cluster add-controller 4");
+  auto added = add_arguments(*adding);
+  adding->add_option("--address", added->address, "Where it listens for controllers, as host:port")
+      ->check(host_and_port);
+  adding->add_option("--listener", added->listener, "With --address: the listener's name")
+      ->capture_default_str();
+  choose(*adding, program, added, add);
+  auto* removing = add_command(cluster, "remove-controller",
+                               "Take the vote of a controller that is stopped for good",
+                               "cairn cluster remove-controller 3");
+  choose(*removing, program, add_arguments(*removing), remove);
+}
+
+}  // namespace cairn::cli

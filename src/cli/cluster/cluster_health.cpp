@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn cluster health: exit code 0 if nothing needs somebody, 1 if something does.
+#include <fmt/format.h>
+
+#include <cairn/config/status_keys.hpp>
+
+#include "cluster_commands.hpp"
+#include "cluster_status.hpp"
+#include "core/output.hpp"
+#include "core/trouble.hpp"
+#include "health_report.hpp"
+#include "node_status.hpp"
+#include "records/copying.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using client::Admin;
+using runtime::Task;
+
+/// One line on what is waited for: the worst, and how many more there are.
+std::string awaited(const std::vector<Problem>& problems) {
+  const Problem& worst = problems.front();
+  return fmt::format("waits: {}{}{}{}", worst.subject, worst.subject.empty() ? "" : " ", worst.what,
+                     problems.size() > 1 ? fmt::format(" (and {} more)", problems.size() - 1) : "");
+}
+
+/// Replicas that catch up.
+std::vector<Copying> catching_up(const std::vector<Problem>& problems) {
+  std::vector<Copying> out;
+  for (const Problem& problem : problems) {
+    if (problem.kind < Problem::Kind::under_min_isr || problem.open) continue;
+    out.push_back({problem.partition, problem.metadata.isr, problem.missing});
+  }
+  return out;
+}
+
+/// Adds nothing of a broker that does not answer, or does not permit the question.
+Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& status) {
+  if (status.is_as_last_known()) co_return;
+  const NodeStatus answers = co_await ask_node_status(
+      session, globals.client_options(), status.cluster.brokers, config::status_problems_key);
+  for (const auto& [id, lines] : answers) {
+    if (!lines) continue;
+    for (const std::string& line : *lines) status.security_problems.emplace(id, line);
+  }
+}
+
+/// Looks for transactions, too, where nothing else is wrong.
+Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
+  auto seen = co_await look_at(session, globals, admin);
+  if (seen) co_await add_security_problems(session, std::move(globals), *seen);
+  if (seen && judge(*seen).empty()) co_await add_open_transactions(admin, *seen);
+  co_return seen;
+}
+
+struct HealthArguments {
+  double patience_seconds = 0;
+  bool all = false;
+};
+
+Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
+  // A quorum without a leader does not answer: that is found after a few seconds, not all.
+  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_patience_seconds);
+  Admin admin(session.shard, session.network, globals.client_options());
+  auto& clock = session.shard.clock();
+  const Instant deadline = clock.now() + duration_of(arguments.patience_seconds);
+  auto seen = co_await look(session, globals, admin);
+  CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
+  while (!session.stop.is_set() && clock.now() < deadline && (!seen || !judge(*seen).empty())) {
+    const auto waits_for = seen ? judge(*seen) : std::vector<Problem>();
+    co_await progress.show(seen ? awaited(waits_for) : "waits: no broker answers",
+                           catching_up(waits_for));
+    if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) break;
+    seen = co_await look(session, globals, admin);
+  }
+  progress.end();
+  if (seen && seen->open.empty() && !judge(*seen).empty()) {
+    co_await add_open_transactions(admin, *seen);
+  }
+  co_await admin.stop();
+  if (!seen) co_return report(globals, "look at the cluster", seen.error());
+  if (seen->is_as_last_known()) {
+    seen->silent = co_await find_silent(session, seen->cluster.brokers);
+  }
+  const auto problems = judge(*seen);
+  Printer out;
+  out.buffer() = globals.json
+                     ? health_as_json(*seen, problems) + '\n'
+                     : health_as_text(*seen, problems, arguments.all ? Detail::all : Detail::ten);
+  co_return problems.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+void add_cluster_health(CLI::App& cluster, Program& program) {
+  auto arguments = std::make_shared<HealthArguments>();
+  auto* command = add_command(cluster, "health",
+                              "Name what needs somebody; exit code 0 if nothing does, 1 if not",
+                              "cairn cluster health --wait 30");
+  command
+      ->add_option("--wait", arguments->patience_seconds,
+                   "Seconds to wait for health, at most; default: look once")
+      ->check(not_negative);
+  command->add_flag("--all", arguments->all, "Name every partition, not only ten");
+  add_json(*command, program);
+  choose(*command, program, arguments, health, [&program](const HealthArguments& given) {
+    program.explains_itself = true;
+    program.awaits_cluster = given.patience_seconds > 0;
+  });
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "reassign_wait.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "records/copying.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using client::Admin;
+using runtime::Task;
+
+/// Of the partitions that are being moved those of the plan, with who has them and who gets them.
+std::vector<Copying> still_moving(const Plan& plan,
+                                  const std::map<TopicPartition, client::Reassignment>& moves) {
+  std::vector<Copying> out;
+  for (const auto& [id, move] : moves) {
+    if (!plan.contains(id)) continue;
+    Copying copying{id, move.replicas, move.adding};
+    std::erase_if(copying.from,
+                  [&](BrokerId broker) { return std::ranges::count(move.adding, broker) > 0; });
+    out.push_back(std::move(copying));
+  }
+  return out;
+}
+
+/// How many partitions still move when the waiting ends.
+Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, Admin& admin,
+                                      const Plan& plan) {
+  auto& clock = session.shard.clock();
+  CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
+  while (true) {
+    CO_TRY(const auto under_way, co_await admin.list_reassignments());
+    auto moving = still_moving(plan, under_way);
+    const std::size_t left = moving.size();
+    if (left == 0 || session.stop.is_set()) co_return left;
+    co_await progress.show(fmt::format("{} of {} partitions still move", left, plan.size()),
+                           std::move(moving));
+    if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) co_return left;
+  }
+}
+
+/// Those of the plan's partitions whose replicas are others, with these.
+Task<Result<Plan>> not_arrived(Admin& admin, const Plan& plan) {
+  std::vector<std::string> names;
+  for (const auto& [id, replicas] : plan) {
+    if (names.empty() || names.back() != id.topic) names.push_back(id.topic);
+  }
+  CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
+  Plan others;
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) {
+      const TopicPartition id{topic.name, partition.index};
+      const auto wanted = plan.find(id);
+      if (wanted == plan.end() || wanted->second == partition.replicas) continue;
+      others.emplace(id, partition.replicas);
+    }
+  }
+  co_return others;
+}
+
+/// After the moves have ended; the broker that is asked may hear of that a little later.
+Task<int> check_arrival(Session& session, Admin& admin, const Globals& globals, const Plan& plan) {
+  auto& clock = session.shard.clock();
+  const Instant deadline = clock.now() + std::chrono::seconds(10);
+  while (true) {
+    const auto others = co_await not_arrived(admin, plan);
+    if (!others) co_return report(globals, "describe topics", others.error());
+    if (others->empty()) co_return 0;
+    if (clock.now() < deadline && co_await clock.sleep_for(std::chrono::milliseconds(50))) continue;
+    for (const auto& [id, replicas] : *others) {
+      fmt::print(stderr, "cairn: {} was not moved to {}: it is on {} (was the move cancelled?)\n",
+                 id, with_commas(plan.at(id)), with_commas(replicas));
+    }
+    co_return 1;
+  }
+}
+
+}  // namespace
+
+std::string with_commas(const std::vector<BrokerId>& brokers) {
+  return brokers.empty() ? "-" : fmt::format("{}", fmt::join(brokers, ","));
+}
+
+Task<int> await_arrival(Session& session, const Globals& globals, Admin& admin, const Plan& plan) {
+  const auto left = co_await await_moves(session, globals, admin, plan);
+  if (!left) co_return report(globals, "follow the moves", left.error());
+  if (*left > 0) {
+    fmt::print(stderr, "cairn: {} partitions still move; see `cairn cluster reassign --list`\n",
+               *left);
+    co_return 1;
+  }
+  co_return co_await check_arrival(session, admin, globals, plan);
+}
+
+}  // namespace cairn::cli

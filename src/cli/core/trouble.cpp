@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "trouble.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/protocol/messages/describe_cluster.hpp>
+
+#include "cluster/cluster_status.hpp"
+
+namespace cairn::cli {
+
+using runtime::Task;
+
+namespace {
+
+constexpr Duration sign_of_life = std::chrono::seconds(1);
+/// Nearly all commands are done by then. With the search below a word comes within five seconds.
+constexpr Duration silence = std::chrono::milliseconds(1500);
+constexpr double search_seconds = 2.5;
+
+Task<> listen_for(Session& session, client::BrokerNode broker, Silent& silent) {
+  transport::Peer peer(session.shard, session.network, broker.endpoint, {});
+  const Instant deadline = session.shard.clock().now() + sign_of_life;
+  const auto ready = co_await peer.ready(deadline);
+  const bool in_time = session.shard.clock().now() < deadline;
+  co_await peer.stop();
+  if (!ready) silent[broker.id] = in_time ? ready.error().why : "no answer";
+}
+
+/// One line; empty if nothing is found.
+Task<std::string> find_trouble(Session& session, Globals globals) {
+  globals.timeout_seconds = std::min(globals.timeout_seconds, search_seconds);
+  client::Admin admin(session.shard, session.network, globals.client_options());
+  client::Cluster& cluster = admin.cluster();
+  const auto reached = co_await cluster.refresh(cluster.now() + sign_of_life);
+  Result<client::QuorumDescription> quorum;
+  if (reached) quorum = co_await admin.describe_quorum_as_known();
+  std::vector<client::BrokerNode> brokers;
+  for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(node);
+  co_await admin.stop();
+  if (!reached) co_return fmt::format("no answer from {}", globals.bootstrap);
+  if (quorum && !quorum->why_leaderless.empty()) co_return quorum->why_leaderless;
+  if (quorum && !describe_lost_majority(*quorum).empty()) {
+    co_return describe_lost_majority(*quorum);
+  }
+  // Kafka says nothing while its quorum has no leader; where the controllers are brokers, too,
+  // these are missing.
+  co_return describe_silent(co_await find_silent(session, std::move(brokers)));
+}
+
+Task<> explain_silence(Session& session, Globals globals) {
+  if (!co_await session.shard.clock().sleep_for(silence)) co_return;
+  const std::string trouble = co_await find_trouble(session, std::move(globals));
+  if (trouble.empty() || co_await runtime::cancelled()) co_return;
+  fmt::print(stderr, "cairn: still waiting: {}\n", trouble);
+}
+
+}  // namespace
+
+Task<Silent> find_silent(Session& session, std::vector<client::BrokerNode> brokers) {
+  Silent silent;
+  std::vector<Task<>> listening;
+  for (auto& broker : brokers) listening.push_back(listen_for(session, std::move(broker), silent));
+  co_await runtime::do_all(session.shard.context(), std::move(listening));
+  co_return silent;
+}
+
+std::string describe_silent(const Silent& silent) {
+  std::map<std::string, std::vector<BrokerId>> by_reason;
+  for (const auto& [id, why] : silent) by_reason[why].push_back(id);
+  std::string out;
+  for (const auto& [why, ids] : by_reason) {
+    out += fmt::format("{}{} cannot be reached ({})", out.empty() ? "" : "; ",
+                       name_all("broker", ids), why);
+  }
+  return out;
+}
+
+Task<std::string> why_unacknowledged(Session& session, Globals globals, std::string topic) {
+  globals.timeout_seconds = std::min(globals.timeout_seconds, 1.0);
+  client::Admin admin(session.shard, session.network, globals.client_options());
+  const std::vector<std::string> names = {std::move(topic)};
+  auto topics = co_await admin.describe_topics(names);
+  auto min_isr = co_await min_isr_of(admin, names);
+  co_await admin.stop();
+  ClusterStatus seen;
+  seen.quorum = fail(ErrorCode::unsupported_version);  // it is not asked for
+  if (topics) seen.topics = *std::move(topics);
+  if (min_isr) seen.min_isr = *std::move(min_isr);
+  const auto problems = judge(seen);
+  const auto worst = std::ranges::find_if(problems, [](const Problem& problem) {
+    return problem.kind == Problem::Kind::offline || problem.kind == Problem::Kind::under_min_isr;
+  });
+  if (worst == problems.end()) co_return co_await find_trouble(session, std::move(globals));
+  const bool refuses = worst->kind == Problem::Kind::under_min_isr;
+  co_return fmt::format(
+      "{}{} {}{}", refuses ? "NOT_ENOUGH_REPLICAS: " : "", worst->subject, worst->what,
+      problems.size() > 1 ? fmt::format(" (and {} more)", problems.size() - 1) : "");
+}
+
+Task<int> report_silent_quorum(Session& session, Globals globals, Error error) {
+  client::Cluster cluster(session.shard, session.network, globals.client_options());
+  const auto reached = co_await cluster.refresh(cluster.now() + sign_of_life);
+  std::vector<client::BrokerNode> brokers;
+  for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(node);
+  co_await cluster.stop();
+  const std::string silent = describe_silent(co_await find_silent(session, std::move(brokers)));
+  if (!reached || silent.empty()) co_return report(globals, "describe the quorum", error);
+  co_return report("describe the quorum", error.code, "no leader answers; " + silent);
+}
+
+Task<int> run_and_explain(Session& session, Globals globals, Command command) {
+  runtime::TaskGroup beside(session.shard.context());
+  beside.spawn(explain_silence(session, std::move(globals)));
+  const int code = co_await command(session);
+  beside.cancel();
+  co_await beside.join();
+  co_return code;
+}
+
+/// The controller says where brokers are in its refusal to list them.
+Task<int> refuse_controller(Session& session, Globals globals,
+                            std::shared_ptr<transport::Peer> controller) {
+  const Instant deadline = session.shard.clock().now() + sign_of_life;
+  const auto answer =
+      co_await controller->call_by(protocol::DescribeClusterRequest{}, std::nullopt, deadline);
+  constexpr std::string_view sign = "brokers are at ";
+  const std::string said = answer ? answer->error_message.value_or("") : "";
+  const auto at = said.find(sign);
+  co_return refuse(
+      fmt::format("{} is a controller; {}", to_string(controller->endpoint()),
+                  at == std::string::npos ? "give the address of a broker" : said.substr(at)));
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn log rescue DIRECTORY...: the last resort of a cluster whose metadata is damaged or lost.
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include <cairn/log/checkpoint.hpp>
+#include <cairn/log/names.hpp>
+#include <cairn/protocol/messages/describe_quorum.hpp>
+#include <cairn/storage/metadata_rescue.hpp>
+#include <cairn/transport/peer.hpp>
+
+#include "core/output.hpp"
+#include "core/trouble.hpp"
+#include "log_commands.hpp"
+#include "log_paths.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using runtime::Task;
+using storage::RescuedDirectory;
+using storage::SalvagedMetadata;
+
+struct RescueArguments {
+  std::vector<std::string> directories;
+  std::string from;
+  std::vector<std::string> partitions;  // TOPIC=COUNT
+  bool dry_run = false;
+};
+
+/// The directories of one node, and their locks.
+struct Node {
+  std::vector<RescuedDirectory> directories;
+  std::vector<std::unique_ptr<runtime::DirectoryLock>> locks;
+  std::size_t metadata = 0;  // which of them has the metadata log, or is to have it
+  bool has_metadata = false;
+};
+
+/// The exit code if the directory cannot be worked on; it has said why.
+Task<std::expected<void, int>> take(Session& session, std::string given, Node& node) {
+  const std::string path = co_await place_of(session, std::move(given));
+  const auto file = co_await runtime::read_file(
+      session.disk, path + "/" + std::string(log::file_names::meta_properties));
+  const auto meta =
+      file ? storage::decode_meta_properties(*file)
+           : Result<storage::MetaProperties>(fail(file.error().code, "it has no meta.properties"));
+  if (!meta) {
+    co_return std::unexpected(
+        refuse(fmt::format("{} is no log directory: {}", path, meta.error().why)));
+  }
+  if (!is_own(session, PathKind::log_directory, path)) {
+    co_return std::unexpected(
+        refuse(fmt::format("{} belongs to another user: do this as the node's user", path)));
+  }
+  auto lock = co_await lock_for(session.disk, PathKind::log_directory, path);
+  if (!lock) co_return std::unexpected(in_use(path, lock.error()));
+  if (!node.directories.empty()) {
+    const auto& first = node.directories.front();
+    if (first.meta.cluster_id != meta->cluster_id || first.meta.node_id != meta->node_id) {
+      co_return std::unexpected(
+          refuse(fmt::format("{} and {} are of different nodes", first.path, path)));
+    }
+  }
+  const auto log =
+      co_await session.disk.stat(path + "/" + std::string(log::metadata_log_directory));
+  if (log && log->exists) {
+    node.metadata = node.directories.size();
+    node.has_metadata = true;
+  }
+  node.directories.push_back({path, *meta});
+  node.locks.push_back(*std::move(lock));
+  co_return std::expected<void, int>();
+}
+
+/// What an earlier run set aside, or left when it was cut off between its last two steps.
+Task<std::string> find_stray_log(runtime::Disk& disk, const std::string& directory) {
+  const auto entries = co_await disk.list(directory);
+  if (!entries) co_return std::string();
+  for (const runtime::DirectoryEntry& entry : *entries) {
+    const auto name = log::parse_directory_name(entry.name);
+    if (name && name->state == log::DirectoryState::stray &&
+        name->partition.topic == log::metadata_topic_name) {
+      co_return directory + "/" + entry.name;
+    }
+  }
+  co_return std::string();
+}
+
+/// Whether it leads the quorum that it is of.
+Task<bool> leads(Session& session, const raft::Voter& voter) {
+  if (voter.endpoints.empty()) co_return false;
+  const raft::Endpoint& at = voter.endpoints.front();
+  transport::Peer peer(session.shard, session.network, {at.host, at.port}, {});
+  protocol::DescribeQuorumRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_name = log::metadata_topic_name;
+  topic.partitions.emplace_back();
+  const Instant deadline = session.shard.clock().now() + std::chrono::seconds(1);
+  const auto answer = co_await peer.call_by(std::move(request), std::nullopt, deadline);
+  co_await peer.stop();
+  co_return answer && !answer->topics.empty() && !answer->topics.front().partitions.empty() &&
+      answer->topics.front().partitions.front().error_code == ErrorCode::none;
+}
+
+/// Why another quorum than the one that is there must not be made; empty if nothing speaks against.
+Task<std::string> find_objection(Session& session, const RescuedDirectory& at,
+                                 const raft::VoterSet& voters) {
+  std::vector<BrokerId> ids;
+  for (const raft::Voter& voter : voters.voters()) ids.push_back(voter.key.id);
+  if (!ids.empty() && voters.find(at.meta.node_id) == nullptr) {
+    co_return fmt::format(
+        "node {} was no controller: {} had a vote. Give one of them, with its node.id and an empty "
+        "directory, this copy of the metadata (--from)",
+        at.meta.node_id, name_all("controller", ids));
+  }
+  for (const raft::Voter& voter : voters.voters()) {
+    if (voter.key.id == at.meta.node_id || !co_await leads(session, voter)) continue;
+    co_return fmt::format(
+        "the cluster has a quorum, which controller {} leads: empty {}/{} and start this node, and "
+        "it gets all of it from there",
+        voter.key.id, at.path, log::metadata_log_directory);
+  }
+  co_return std::string();
+}
+
+std::map<std::string, std::int32_t> read_counts(const std::vector<std::string>& texts) {
+  std::map<std::string, std::int32_t> counts;
+  for (const std::string& text : texts) {
+    const auto equals = text.find('=');
+    std::from_chars(text.data() + equals + 1, text.data() + text.size(),
+                    counts[text.substr(0, equals)]);
+  }
+  return counts;
+}
+
+std::string topic_count(const std::string& text) {
+  const auto equals = text.find('=');
+  std::int32_t count = 0;
+  const char* const end = text.data() + text.size();
+  const auto read = equals == std::string::npos
+                        ? std::from_chars_result{}
+                        : std::from_chars(text.data() + equals + 1, end, count);
+  const bool good = read.ptr == end && count > 0 && equals > 0;
+  return good ? "" : fmt::format("expected TOPIC=NUMBER, found '{}'", text);
+}
+
+void print_found(const RescuedDirectory& at, const SalvagedMetadata& salvaged) {
+  const metadata::Image& image = *salvaged.image;
+  say("metadata of cluster {} up to offset {}: {} topics, {} brokers\n", at.meta.cluster_id,
+      salvaged.end, image.topics.size(), image.brokers.size());
+  if (salvaged.damaged_places == 0 && salvaged.unusable_records == 0) return;
+  say("{} places of it are damaged, and {} records behind them had lost their meaning\n",
+      salvaged.damaged_places, salvaged.unusable_records);
+}
+
+void print_votes(const RescuedDirectory& at, const raft::VoterSet& before) {
+  std::vector<BrokerId> others;
+  for (const raft::Voter& voter : before.voters()) {
+    if (voter.key.id != at.meta.node_id) others.push_back(voter.key.id);
+  }
+  if (others.empty()) return;
+  say("node {} is the only voter now. {} will follow it, whatever they still have: do this on no "
+      "other node\n",
+      at.meta.node_id, name_all("Controller", others));
+}
+
+Task<Result<SalvagedMetadata>> salvage(storage::Environment& environment, const std::string& from) {
+  if (from.empty()) {
+    SalvagedMetadata nothing;
+    nothing.image = std::make_shared<const metadata::Image>();
+    co_return nothing;
+  }
+  co_return co_await storage::salvage_metadata(environment, from);
+}
+
+Task<int> rescue_node(Session& session, Node& node, std::string from,
+                      const RescueArguments& arguments) {
+  storage::Environment environment(session.disk, session.shard.clock(),
+                                   session.shard.random().fork());
+  auto salvaged = co_await salvage(environment, from);
+  if (!salvaged) {
+    co_return refuse(fmt::format("{} cannot be read: {}", from, salvaged.error().why));
+  }
+  RescuedDirectory& at = node.directories[node.metadata];
+  const std::string objection = co_await find_objection(session, at, salvaged->voters);
+  if (!objection.empty()) co_return refuse(objection);
+  // Brokers know the quorum by its voters' directories. That of a lost disk goes on here.
+  const raft::Voter* const before = salvaged->voters.find(at.meta.node_id);
+  if (before != nullptr && !before->key.directory.is_zero()) {
+    at.meta.directory_id = before->key.directory;
+  }
+  std::vector<std::string> lines;
+  auto found = co_await storage::find_partitions(environment, node.directories, lines);
+  if (!found) co_return refuse(fmt::format("a directory cannot be read: {}", found.error().why));
+  const metadata::Rebuilt rebuilt = metadata::rebuild(
+      *salvaged->image, *std::move(found), {at.meta.node_id, read_counts(arguments.partitions)});
+  print_found(at, *salvaged);
+  std::ranges::copy(rebuilt.lines, std::back_inserter(lines));
+  for (const std::string& line : lines) say("{}\n", line);
+  if (arguments.dry_run) {
+    say("nothing was changed\n");
+    co_return 0;
+  }
+  const raft::VoterSet voters = salvaged->voters;
+  const auto kept =
+      co_await storage::write_rescued(environment, at, *std::move(salvaged), rebuilt.image);
+  if (!kept) {
+    fmt::print(stderr, "cairn: the metadata could not be written: {}\n", kept.error().why);
+    co_return 1;
+  }
+  print_votes(at, voters);
+  if (!kept->empty()) say("the old metadata log is kept as {}\n", *kept);
+  say("start the node now\n");
+  co_return 0;
+}
+
+Task<int> rescue(Session& session, Globals, RescueArguments arguments) {
+  Node node;
+  for (const std::string& given : arguments.directories) {
+    const auto taken = co_await take(session, given, node);
+    if (!taken) co_return taken.error();
+  }
+  const std::string& path = node.directories[node.metadata].path;
+  std::string from = arguments.from;
+  if (from.empty() && node.has_metadata) {
+    from = path + "/" + std::string(log::metadata_log_directory);
+  } else if (from.empty()) {
+    const std::string stray = co_await find_stray_log(session.disk, path);
+    if (!stray.empty()) {
+      co_return refuse(
+          fmt::format("{} has no metadata log, but {}: take that with --from, or move "
+                      "it away",
+                      path, stray));
+    }
+  }
+  co_return co_await rescue_node(session, node, std::move(from), arguments);
+}
+
+}  // namespace
+
+void add_log_rescue(CLI::App& log, Program& program) {
+  auto arguments = std::make_shared<RescueArguments>();
+  auto* command = add_command(
+      log, "rescue",
+      "Last resort for a node that is stopped: make its cluster's metadata anew from what is left "
+      "of "
+      "it and from the partitions on its disks, with this node as the only controller that votes",
+      "cairn log rescue --dry-run /data/a /data/b");
+  command
+      ->add_option("DIRECTORY", arguments->directories,
+                   "All of the node's log.dirs, and its metadata.log.dir if it has one")
+      ->required();
+  command->add_option("--from", arguments->from,
+                      "Another copy of __cluster_metadata-0 than the node's own");
+  command
+      ->add_option(
+          "--partitions", arguments->partitions,
+          "TOPIC=NUMBER of a topic that is made anew; those without a record left no trace")
+      ->check(topic_count);
+  command->add_flag("-n,--dry-run", arguments->dry_run, "Only say what would be made");
+  choose(*command, program, arguments, rescue);
+}
+
+}  // namespace cairn::cli

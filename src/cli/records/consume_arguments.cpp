@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "consume_arguments.hpp"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "core/program.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+/// One pattern for all: a topic matches if it matches any.
+std::expected<std::string, std::string> any_of(const std::vector<std::string>& patterns) {
+  std::string any;
+  for (const auto& pattern : patterns) {
+    const re2::RE2 alone(pattern, re2::RE2::Quiet);
+    if (!alone.ok()) {
+      return std::unexpected(
+          fmt::format("--regex: '{}' is no pattern: {}", pattern, alone.error()));
+    }
+    any += (any.empty() ? "(?:" : "|(?:") + pattern + ")";
+  }
+  return any;
+}
+
+client::ConsumerOptions options_of(const ConsumeArguments& arguments, const StartPoint& start) {
+  client::ConsumerOptions options;
+  options.group_id = arguments.group;
+  options.group_instance_id = arguments.instance_id;
+  options.auto_commit = false;
+  options.max_poll_records = 5000;
+  options.offset_reset = start.kind == StartPoint::Kind::end ? client::OffsetReset::latest
+                                                             : client::OffsetReset::earliest;
+  options.isolation = arguments.isolation == "committed" ? client::Isolation::read_committed
+                                                         : client::Isolation::read_uncommitted;
+  options.session_timeout = duration_of(arguments.session_seconds);
+  options.heartbeat_interval = std::min(options.heartbeat_interval, options.session_timeout / 3);
+  if (!arguments.assignors.empty()) options.assignors.clear();
+  for (const auto& name : arguments.assignors) {
+    options.assignors.push_back(*group::assignor_named(name));
+  }
+  return options;
+}
+
+}  // namespace
+
+std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
+  ConsumePlan plan;
+  const auto begin = StartPoint::parse(start);
+  if (!begin) return std::unexpected(fmt::format("--offset: {}", begin.error().why));
+  plan.start = *begin;
+  std::string why;
+  auto parsed = RecordFormat::parse(format, why);
+  if (!parsed) return std::unexpected("--format: " + why);
+  plan.print = [format = *std::move(parsed)](std::string& to, const client::PolledRecords& among,
+                                             const record::RecordView& record) {
+    format.append(to, among.partition, record);
+  };
+  if (idle_seconds) plan.idle_limit = duration_of(*idle_seconds);
+  if (regex) {
+    auto any = any_of(topics);
+    if (!any) return std::unexpected(any.error());
+    plan.pattern = *std::move(any);
+  }
+  if (!group.empty() && !partitions.empty()) {
+    return std::unexpected(
+        "--partition and --group exclude each other: a group assigns partitions");
+  }
+  using Kind = StartPoint::Kind;
+  if (!group.empty() && begin->kind != Kind::beginning && begin->kind != Kind::end) {
+    return std::unexpected(
+        "with --group, --offset is beginning or end: where to begin without a committed offset "
+        "(see `cairn group reset` for others)");
+  }
+  if (!group.empty() && commit != "never") {
+    plan.commit = commit == "before" ? CommitWhen::before_output : CommitWhen::after_output;
+  }
+  plan.options = options_of(*this, *begin);
+  return plan;
+}
+
+void ConsumeArguments::declare(CLI::App& command) {
+  command.add_option("TOPIC", topics, "Topics, or patterns with --regex")->required();
+  command.add_flag("--regex", regex, "TOPIC is a pattern (RE2) of whole names");
+  command.add_option("-p,--partition", partitions, "Only these; default: all")->check(not_negative);
+  command
+      .add_option("-o,--offset", start,
+                  "Where to begin: beginning, end, an offset, -N, @TIME; with a group: where "
+                  "nothing is committed")
+      ->capture_default_str();
+  command.add_flag("-e,--exit", exit_at_end, "End at the end instead of following");
+  command.add_option("-c,--count", count, "End after so many records")->check(not_negative);
+  command.add_option("--idle", idle_seconds, "End when no record has come for so many seconds")
+      ->check(positive);
+  command
+      .add_option("-f,--format", format,
+                  "%t topic, %p partition, %o offset, %k key, %s value, %T time, %h headers, "
+                  "%K %S lengths; \\n \\t \\xHH")
+      ->capture_default_str();
+  command.add_option("--isolation", isolation, "Of transactions")
+      ->check(CLI::IsMember({"uncommitted", "committed"}))
+      ->capture_default_str();
+  command.add_option("-g,--group", group, "Join this group");
+  command.add_option("--instance-id", instance_id, "Static membership");
+  command.add_option("--assignor", assignors, "Preferred first; default: range")
+      ->check(CLI::IsMember({"range", "roundrobin", "sticky", "cooperative-sticky"}));
+  command
+      .add_option("--commit", commit,
+                  "Of a group: after printing (at least once), before (at most once), never")
+      ->check(CLI::IsMember({"after", "before", "never"}))
+      ->capture_default_str();
+  command.add_option("--session-timeout", session_seconds, "Seconds")
+      ->check(positive)
+      ->capture_default_str();
+}
+
+}  // namespace cairn::cli

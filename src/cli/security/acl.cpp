@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn acl list|allow|deny|remove|explain
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/base/ip_address.hpp>
+#include <cairn/client/access_admin.hpp>
+#include <cairn/metadata/authorizer.hpp>
+#include <cairn/metadata/replay.hpp>
+
+#include "core/output.hpp"
+#include "core/program.hpp"
+#include "principal_names.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using client::AccessAdmin;
+using client::AccessRule;
+using metadata::AclOperation;
+using metadata::AclPattern;
+using metadata::AclPermission;
+using metadata::AclResource;
+using runtime::Task;
+
+struct AclArguments {
+  std::string topic, group, transactional_id;
+  std::string user;  // whose delegation tokens it is about
+  bool cluster = false;
+  bool prefix = false;
+  std::string principal;
+  std::string host;
+  std::vector<std::string> operations;
+};
+
+std::optional<AclOperation> operation_named(const std::string& text) {
+  const auto same = [&](AclOperation operation) {
+    return CLI::detail::to_lower(std::string(to_string(operation))) == CLI::detail::to_lower(text);
+  };
+  for (int number = 2; number <= static_cast<int>(AclOperation::two_phase_commit); ++number) {
+    if (same(AclOperation(number))) return AclOperation(number);
+  }
+  return std::nullopt;
+}
+
+std::string check_operation(const std::string& text) {
+  return operation_named(text) ? ""
+                               : "there are Read, Write, Create, Delete, Alter, Describe, "
+                                 "DescribeConfigs, AlterConfigs, ClusterAction, IdempotentWrite "
+                                 "and All, not " +
+                                     text;
+}
+
+/// People write the name alone.
+std::string principal_of(const std::string& text) {
+  const std::string name = bare_user_name(text);
+  return name.contains(':') && name == text ? text : "User:" + name;
+}
+
+/// The authorizer compares addresses, and never looks a name up.
+void warn_of_host_name(const std::string& host) {
+  if (host.empty() || host == "*" || AddressRange::parse(host)) return;
+  fmt::print(stderr,
+             "cairn: warning: --host {} is not an IP address, so this ACL matches no client; "
+             "write an address or a range, such as 127.0.0.1 or 10.0.0.0/8\n",
+             host);
+}
+
+/// Without a resource it fits all.
+AccessRule rule_of(const AclArguments& arguments) {
+  AccessRule rule;
+  const auto choose = [&](AclResource type, std::string_view name) {
+    rule.resource_type = static_cast<std::int8_t>(type);
+    rule.name = name;
+  };
+  if (!arguments.topic.empty()) choose(AclResource::topic, arguments.topic);
+  if (!arguments.group.empty()) choose(AclResource::group, arguments.group);
+  if (!arguments.transactional_id.empty()) {
+    choose(AclResource::transactional_id, arguments.transactional_id);
+  }
+  const std::string user = principal_of(arguments.user);
+  if (!arguments.user.empty()) choose(AclResource::user, user);
+  if (arguments.cluster) choose(AclResource::cluster, metadata::the_cluster);
+  if (rule.name) {
+    rule.pattern =
+        static_cast<std::int8_t>(arguments.prefix ? AclPattern::prefixed : AclPattern::literal);
+  }
+  if (!arguments.principal.empty()) rule.principal = principal_of(arguments.principal);
+  if (!arguments.host.empty()) rule.host = arguments.host;
+  return rule;
+}
+
+/// One for each operation that was named, or one for any.
+std::vector<AccessRule> rules_of(const AclArguments& arguments, AclPermission permission) {
+  std::vector<AccessRule> rules;
+  AccessRule rule = rule_of(arguments);
+  rule.permission = static_cast<std::int8_t>(permission);
+  for (const std::string& text : arguments.operations) {
+    rule.operation = static_cast<std::int8_t>(*operation_named(text));
+    rules.push_back(rule);
+  }
+  if (rules.empty()) rules.push_back(rule);
+  return rules;
+}
+
+Task<int> list_rules(Session& session, Globals globals, AclArguments arguments) {
+  AccessRule filter = rule_of(arguments);
+  if (filter.name) filter.pattern = static_cast<std::int8_t>(AclPattern::match);
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto rules = co_await admin.rules(std::move(filter));
+  co_await admin.stop();
+  if (!rules) co_return report(globals, "list the access rules", rules.error());
+  Table table({"PERMISSION", "PRINCIPAL", "HOST", "OPERATION", "RESOURCE", "PATTERN", "NAME"});
+  for (const AccessRule& rule : *rules) {
+    table.add({AclPermission(rule.permission) == AclPermission::allow ? "allow" : "deny",
+               rule.principal.value_or(""), rule.host.value_or(""),
+               std::string(to_string(AclOperation(rule.operation))),
+               std::string(to_string(AclResource(rule.resource_type))),
+               AclPattern(rule.pattern) == AclPattern::prefixed ? "prefix" : "name",
+               rule.name.value_or("")});
+  }
+  Printer out(globals.json ? table.json() + '\n' : table.text());
+  co_return 0;
+}
+
+Task<int> add_rules(Session& session, Globals globals, AclArguments arguments,
+                    AclPermission permission) {
+  warn_of_host_name(arguments.host);
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto answers = co_await admin.add_rules(rules_of(arguments, permission));
+  co_await admin.stop();
+  const std::string doing = "add the access rule";
+  if (!answers) co_return report(globals, doing, answers.error());
+  for (const client::Answered& answer : *answers) {
+    if (answer.error != ErrorCode::none) co_return report(doing, answer.error, answer.message);
+  }
+  say("{} {} {}\n", principal_of(arguments.principal),
+      permission == AclPermission::allow ? "may" : "may not",
+      fmt::format("{}", fmt::join(arguments.operations, ", ")));
+  co_return 0;
+}
+
+Task<int> allow(Session& session, Globals globals, AclArguments arguments) {
+  return add_rules(session, std::move(globals), std::move(arguments), AclPermission::allow);
+}
+Task<int> deny(Session& session, Globals globals, AclArguments arguments) {
+  return add_rules(session, std::move(globals), std::move(arguments), AclPermission::deny);
+}
+
+Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments) {
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  std::size_t removed = 0;
+  std::vector<AccessRule> filters = rules_of(arguments, AclPermission::any);
+  if (arguments.principal.contains(':') &&
+      principal_of(arguments.principal) != arguments.principal) {
+    for (AccessRule as_typed : rules_of(arguments, AclPermission::any)) {  // other tools store that
+      as_typed.principal = arguments.principal;
+      filters.push_back(std::move(as_typed));
+    }
+  }
+  for (const AccessRule& rule : filters) {
+    const auto count = co_await admin.remove_rules(rule);
+    if (!count) {
+      co_await admin.stop();
+      co_return report(globals, "remove the access rules", count.error());
+    }
+    removed += *count;
+  }
+  co_await admin.stop();
+  say("removed {} access rules\n", removed);
+  co_return 0;
+}
+
+/// The rules as a broker holds them.
+metadata::Image image_with(const std::vector<AccessRule>& rules, Random& random) {
+  metadata::Image image;
+  for (const AccessRule& rule : rules) {
+    protocol::AccessControlEntryRecord record;
+    record.id = Uuid::random(random);
+    record.resource_type = rule.resource_type;
+    record.resource_name = rule.name.value_or("");
+    record.pattern_type = rule.pattern;
+    record.principal = rule.principal.value_or("");
+    record.host = rule.host.value_or("");
+    record.operation = rule.operation;
+    record.permission_type = rule.permission;
+    static_cast<void>(metadata::apply(image, {record}));  // an id of its own never fails
+  }
+  return image;
+}
+
+Task<int> explain(Session& session, Globals globals, AclArguments arguments) {
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto rules = co_await admin.rules({});
+  co_await admin.stop();
+  if (!rules) co_return report(globals, "read the access rules", rules.error());
+  const metadata::Image image = image_with(*rules, session.shard.random());
+  const AccessRule asked = rule_of(arguments);
+  const std::string host = arguments.host.empty() ? "any host" : arguments.host;
+  const metadata::AclAsker asker{.principal = *asked.principal, .host = host};
+  config::AuthorizerConfig authorizer;
+  authorizer.enabled = true;
+  bool all = true;
+  Printer out;
+  for (const std::string& text : arguments.operations) {
+    const AclOperation operation = *operation_named(text);
+    const auto type = AclResource(asked.resource_type);
+    const auto verdict = metadata::judge(authorizer, image, asker, operation, type, *asked.name);
+    all = all && verdict.allowed;
+    out.line(metadata::explain(verdict, asker, operation, type, *asked.name));
+  }
+  if (!all) out.line("(the brokers' super.users may do everything all the same)");
+  co_return all ? 0 : 1;
+}
+
+void check_whole(const AclArguments& arguments) {
+  const int resources = !arguments.topic.empty() + !arguments.group.empty() +
+                        !arguments.transactional_id.empty() + !arguments.user.empty() +
+                        arguments.cluster;
+  if (resources != 1) {
+    throw CLI::ValidationError(
+        "name one of --topic, --group, --transactional-id, --user and --cluster");
+  }
+  if (arguments.principal.empty()) throw CLI::RequiredError("--principal");
+  if (arguments.operations.empty()) throw CLI::RequiredError("--operation");
+}
+
+}  // namespace
+
+void add_acl(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<AclArguments>();
+  auto* acl = add_command(app, "acl", "Who may do what with topics, groups and the cluster",
+                          "cairn acl allow --principal alice --operation Read --topic orders");
+  acl->require_subcommand(1);
+  const auto add = [&](const std::string& name, const std::string& what, const std::string& example,
+                       Action<AclArguments> action,
+                       std::function<void(const AclArguments&)> check) {
+    auto* command = add_command(*acl, name, what, example);
+    command->add_option("--topic", arguments->topic, "A topic; * is every one");
+    command->add_option("--group", arguments->group, "A consumer group");
+    command->add_option("--transactional-id", arguments->transactional_id, "A producer's id");
+    command->add_option("--user", arguments->user,
+                        "Whose delegation tokens it is about: CreateTokens, DescribeTokens");
+    command->add_flag("--cluster", arguments->cluster, "The cluster as a whole");
+    command->add_flag("--prefix", arguments->prefix, "All whose names begin so");
+    command->add_option("--principal", arguments->principal, "alice, User:alice, or User:*");
+    command->add_option("--host", arguments->host,
+                        "An address or a range, 10.0.0.0/8; default: any");
+    command
+        ->add_option("--operation", arguments->operations,
+                     "Read, Write, ..., or All; more than once")
+        ->check(check_operation);
+    choose(*command, program, arguments, action, std::move(check));
+    return command;
+  };
+  auto* list = add("list", "Show the rules, of a name also those that cover it",
+                   "cairn acl list --topic orders", list_rules, {});
+  add_json(*list, program);
+  add("allow", "Let a principal do something",
+      "cairn acl allow --principal alice --operation Read --operation Write --topic orders", allow,
+      check_whole);
+  add("deny", "Keep a principal from doing something, whatever else allows it",
+      "cairn acl deny --principal bob --operation All --topic secrets --prefix", deny, check_whole);
+  add("remove", "Remove the rules that fit", "cairn acl remove --principal alice --topic orders",
+      remove_rules, [](const AclArguments& given) {
+        if (given.principal.empty() && !rule_of(given).name) {
+          throw CLI::ValidationError("say which: by --principal, --topic, --group, ...");
+        }
+      });
+  add("explain", "Whether a principal may do something, and by which rule",
+      "cairn acl explain --principal alice --operation Write --topic orders", explain, check_whole);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn certificate
+#include <algorithm>
+
+#include <fmt/chrono.h>
+
+#include "certificate_files.hpp"
+#include "core/output.hpp"
+#include "core/program.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using runtime::Task;
+
+struct CertificateArguments {
+  std::string name;
+  std::vector<std::string> hosts;
+  std::string directory = "certificates";
+  int days = 365;
+};
+
+/// It becomes a file, and a name in ACLs.
+std::string file_name(const std::string& text) {
+  constexpr std::string_view signs = "-_.";
+  const auto fits = [&](unsigned char c) {
+    return std::isalnum(c) != 0 || signs.contains(static_cast<char>(c));
+  };
+  const bool good = !text.empty() && text.front() != '.' && std::ranges::all_of(text, fits);
+  if (text.starts_with("authority"))
+    return "names that begin with authority are the authority's own";
+  return good ? "" : "letters, digits, '-', '_' and '.' alone";
+}
+
+Task<int> make_certificate(Session& session, Globals, CertificateArguments arguments) {
+  const std::string directory = session.processes.absolute(arguments.directory);
+  CertificateFiles files(session, directory);
+  const WallTime now = session.shard.clock().wall();
+  const std::chrono::days valid_for(arguments.days);
+  const auto made = co_await files.issue(
+      {.name = arguments.name, .hosts = arguments.hosts, .from = now, .valid_for = valid_for});
+  if (!made) {
+    fmt::print(stderr, "cairn: {}\n", made.error());
+    co_return 1;
+  }
+  say("# {} is known by this certificate until {:%F}.\n", arguments.name, now + valid_for);
+  say("# The authority's key lies beside it in clear text: for first steps and tests, not for\n");
+  say("# machines that others depend on.\n");
+  say("ssl.keystore.type=PEM\nssl.keystore.location={}\n", files.key_store(arguments.name));
+  say("ssl.truststore.type=PEM\nssl.truststore.location={}\n", files.trust_store());
+  co_return 0;
+}
+
+}  // namespace
+
+void add_certificate(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<CertificateArguments>();
+  auto* command = add_command(
+      app, "certificate", "Make a certificate for TLS, for first steps and tests",
+      "cairn certificate broker1 --host localhost --host 127.0.0.1 >> server.properties");
+  command->add_option("name", arguments->name, "Whose it is: a broker, a client")
+      ->required()
+      ->check(file_name);
+  command->add_option("--host", arguments->hosts,
+                      "A name or address by which clients reach it; a client needs none");
+  command->add_option("--directory", arguments->directory, "Where it is stored, with its authority")
+      ->capture_default_str();
+  command->add_option("--days", arguments->days, "How long it is valid")
+      ->check(CLI::Range(1, 3650))
+      ->capture_default_str();
+  choose(*command, program, arguments, make_certificate,
+         [&program](const CertificateArguments&) { program.needs_cluster = false; });
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn quota list|set|remove: how much clients may take.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/client/access_admin.hpp>
+#include <cairn/metadata/client_quotas.hpp>
+
+#include "core/output.hpp"
+#include "core/program.hpp"
+#include "principal_names.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using client::AccessAdmin;
+using client::ClientQuota;
+using runtime::Task;
+
+/// Whom a quota is for: names of a type each, or the default of the type.
+struct Part {
+  const char* type;      // Kafka's
+  const char* option;    // --user
+  const char* defaults;  // --default-user
+  const char* what;
+};
+
+constexpr Part parts[] = {
+    {"user", "--user", "--default-user", "user"},
+    {"client-id", "--client-id", "--default-client-id", "client id"},
+    {"ip", "--ip", "--default-ip", "address"},
+};
+
+struct QuotaArguments {
+  std::string names[std::size(parts)];
+  bool defaults[std::size(parts)] = {};
+  std::vector<std::string> limits;  // key=value, or keys
+};
+
+ClientQuota quota_of(const QuotaArguments& arguments) {
+  ClientQuota quota;
+  for (std::size_t i = 0; i < std::size(parts); ++i) {
+    if (arguments.defaults[i]) quota.entity[parts[i].type] = std::nullopt;
+    if (!arguments.names[i].empty()) quota.entity[parts[i].type] = arguments.names[i];
+  }
+  return quota;
+}
+
+std::string check_key(const std::string& text) {
+  using enum metadata::QuotaKey;
+  std::vector<std::string_view> all;
+  for (const auto key : {producer_byte_rate, consumer_byte_rate, request_percentage,
+                         controller_mutation_rate, connection_creation_rate}) {
+    all.push_back(to_string(key));
+  }
+  const std::string_view key = std::string_view(text).substr(0, text.find('='));
+  if (std::ranges::find(all, key) != all.end()) return "";
+  return fmt::format("there is no quota {}; there are {}", key, fmt::join(all, ", "));
+}
+
+std::string check_limit(const std::string& text) {
+  if (std::string wrong = key_value(text); !wrong.empty()) return wrong;
+  if (std::string wrong = check_key(text); !wrong.empty()) return wrong;
+  return positive(text.substr(text.find('=') + 1));
+}
+
+/// "alice", "(default)", or nothing where the part is not named.
+std::string shown(const ClientQuota& quota, const char* type) {
+  const auto part = quota.entity.find(type);
+  return part == quota.entity.end() ? "" : part->second.value_or("(default)");
+}
+
+/// A default is null, and a part that is not named is not there.
+std::string as_json(const std::vector<ClientQuota>& quotas) {
+  Json json;
+  json.begin_array();
+  for (const ClientQuota& quota : quotas) {
+    json.begin_object();
+    for (const auto& [type, name] : quota.entity) {
+      json.key(type == "client-id" ? "client_id" : type);
+      if (name) {
+        json.value(*name);
+      } else {
+        json.null();
+      }
+    }
+    for (const auto& [key, limit] : quota.limits) json.field(key, *limit);
+    json.end_object();
+  }
+  json.end_array();
+  return json.text() + '\n';
+}
+
+Task<int> list_quotas(Session& session, Globals globals, QuotaArguments) {
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto quotas = co_await admin.quotas();
+  co_await admin.stop();
+  if (!quotas) co_return report(globals, "list the quotas", quotas.error());
+  Table table({"USER", "CLIENT-ID", "IP", "QUOTA", ">LIMIT"});
+  for (const ClientQuota& quota : *quotas) {
+    for (const auto& [key, limit] : quota.limits) {
+      table.add({shown(quota, "user"), shown(quota, "client-id"), shown(quota, "ip"), key,
+                 fmt::format("{}", *limit)});
+    }
+  }
+  Printer out(globals.json ? as_json(*quotas) : table.text());
+  co_return 0;
+}
+
+std::string whom(const ClientQuota& quota) {
+  std::vector<std::string> names;
+  for (const Part& part : parts) {
+    const auto found = quota.entity.find(part.type);
+    if (found == quota.entity.end()) continue;
+    names.push_back(found->second ? fmt::format("{} {}", part.what, *found->second)
+                                  : fmt::format("each {} without a quota of its own", part.what));
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+Task<int> alter_quota(Session& session, Globals globals, ClientQuota change, std::string doing,
+                      std::string done) {
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto answer = co_await admin.alter_quota(std::move(change));
+  co_await admin.stop();
+  if (!answer) co_return report(globals, doing, answer.error());
+  if (answer->error != ErrorCode::none) co_return report(doing, answer->error, answer->message);
+  say("{}\n", done);
+  co_return 0;
+}
+
+Task<int> set_quota(Session& session, Globals globals, QuotaArguments arguments) {
+  arguments.names[0] = bare_user_name(arguments.names[0]);
+  ClientQuota change = quota_of(arguments);
+  for (const std::string& text : arguments.limits) {
+    const auto equals = text.find('=');
+    change.limits[text.substr(0, equals)] = std::stod(text.substr(equals + 1));
+  }
+  const std::string done = fmt::format("{}: {}", whom(change), fmt::join(arguments.limits, ", "));
+  return alter_quota(session, std::move(globals), std::move(change), "set the quota", done);
+}
+
+/// An earlier release stored "User:alice" as it was typed; such a quota is found by that name.
+Task<std::string> stored_user_name(Session& session, Globals globals, QuotaArguments arguments) {
+  const std::string bare = bare_user_name(arguments.names[0]);
+  if (bare == arguments.names[0]) co_return bare;
+  AccessAdmin admin(session.shard, session.network, globals.client_options());
+  const auto quotas = co_await admin.quotas();
+  co_await admin.stop();
+  const bool is_stored =
+      quotas && std::ranges::count(*quotas, quota_of(arguments).entity, &ClientQuota::entity) > 0;
+  co_return is_stored ? arguments.names[0] : bare;
+}
+
+Task<int> remove_quota(Session& session, Globals globals, QuotaArguments arguments) {
+  arguments.names[0] = co_await stored_user_name(session, globals, arguments);
+  ClientQuota change = quota_of(arguments);
+  for (const std::string& key : arguments.limits) change.limits[key] = std::nullopt;
+  if (change.limits.empty()) {
+    AccessAdmin admin(session.shard, session.network, globals.client_options());
+    const auto quotas = co_await admin.quotas();
+    co_await admin.stop();
+    if (!quotas) co_return report(globals, "read the quotas", quotas.error());
+    const auto there = std::ranges::find(*quotas, change.entity, &ClientQuota::entity);
+    if (there == quotas->end()) co_return refuse(whom(change) + ": there is no quota");
+    for (const auto& [key, limit] : there->limits) change.limits[key] = std::nullopt;
+  }
+  const std::string done = whom(change) + ": no such quota any more";
+  co_return co_await alter_quota(session, std::move(globals), std::move(change), "remove the quota",
+                                 done);
+}
+
+void check_entity(const QuotaArguments& arguments) {
+  const ClientQuota quota = quota_of(arguments);
+  if (quota.entity.empty()) {
+    throw CLI::ValidationError("say whose: --user, --client-id, --ip, or one of their defaults");
+  }
+  if (quota.entity.contains("ip") && quota.entity.size() > 1) {
+    throw CLI::ValidationError("a quota of an address is for no user and no client id");
+  }
+}
+
+}  // namespace
+
+void add_quota(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<QuotaArguments>();
+  auto* quota = add_command(app, "quota", "How much clients may take of each broker",
+                            "cairn quota set --user alice producer_byte_rate=1048576");
+  quota->require_subcommand(1);
+  auto* list = add_command(*quota, "list", "Show them", "cairn quota list");
+  add_json(*list, program);
+  choose(*list, program, arguments, list_quotas);
+  const auto about_one = [&](CLI::App* command, Action<QuotaArguments> action) {
+    for (std::size_t i = 0; i < std::size(parts); ++i) {
+      auto* named = command->add_option(parts[i].option, arguments->names[i],
+                                        fmt::format("Of this {}", parts[i].what));
+      command
+          ->add_flag(parts[i].defaults, arguments->defaults[i],
+                     fmt::format("Of each {} without one of its own", parts[i].what))
+          ->excludes(named);
+    }
+    choose(*command, program, arguments, action, check_entity);
+  };
+  auto* set = add_command(*quota, "set", "Limit a client, or change its limits",
+                          "cairn quota set --user alice producer_byte_rate=1048576");
+  set->add_option("LIMIT", arguments->limits,
+                  "producer_byte_rate=, consumer_byte_rate= (bytes a second), request_percentage= "
+                  "(of a thread), controller_mutation_rate= (partitions a second), "
+                  "connection_creation_rate= (of an address)")
+      ->required()
+      ->check(check_limit);
+  about_one(set, set_quota);
+  auto* remove = add_command(*quota, "remove", "End limits: those named, or all of the client",
+                             "cairn quota remove --user alice");
+  remove->add_option("QUOTA", arguments->limits, "producer_byte_rate, ...")->check(check_key);
+  about_one(remove, remove_quota);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn token create|renew|expire|list: delegation tokens. A token is named by its id, for its
+// secret would be seen by all who list processes.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/client/token_admin.hpp>
+#include <cairn/security/delegation_tokens.hpp>
+
+#include "core/output.hpp"
+#include "core/program.hpp"
+
+namespace cairn::cli {
+
+namespace {
+
+using client::DelegationToken;
+using client::TokenAdmin;
+using runtime::Task;
+
+struct TokenArguments {
+  std::string id;
+  std::string owner;
+  std::vector<std::string> renewers;
+  std::optional<double> hours;
+};
+
+/// People write a user's name alone.
+std::string user_named(const std::string& text) {
+  return text.contains(':') ? text : "User:" + text;
+}
+
+std::optional<TokenAdmin::Period> period_of(const TokenArguments& arguments) {
+  if (!arguments.hours) return std::nullopt;
+  const std::chrono::duration<double, std::ratio<3600>> meant(*arguments.hours);
+  return std::chrono::duration_cast<TokenAdmin::Period>(meant);
+}
+
+std::string time_text(WallTime time) { return utc_text(to_timestamp(time)); }
+
+void describe(Json& out, const DelegationToken& token) {
+  out.begin_object().field("id", token.id).field("owner", token.owner);
+  out.field("requester", token.requester).key("renewers").begin_array();
+  for (const std::string& renewer : token.renewers) out.value(renewer);
+  out.end_array().field("issued", to_timestamp(token.issued));
+  out.field("expires", to_timestamp(token.expires)).field("ends", to_timestamp(token.ends));
+}
+
+/// As client.properties have it, so that the output can become a file of them.
+void print_login(const Globals& globals, const DelegationToken& token) {
+  const std::string password = security::token_password(token.hmac).value;
+  if (globals.json) {
+    Json out;
+    describe(out, token);
+    out.field("hmac", password).end_object();
+    say("{}\n", out.text());
+    return;
+  }
+  say("# {} of {}, valid until {}; `cairn token renew` prolongs that until {} at most.\n", token.id,
+      token.owner, time_text(token.expires), time_text(token.ends));
+  say("security.protocol={}\nsasl.mechanism=SCRAM-SHA-512\n",
+      globals.security.tls == nullptr ? "SASL_PLAINTEXT" : "SASL_SSL");
+  say("sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
+      "username=\"{}\" password=\"{}\" tokenauth=\"true\";\n",
+      token.id, password);
+}
+
+Task<int> create_token(Session& session, Globals globals, TokenArguments arguments) {
+  std::optional<std::string> owner;
+  if (!arguments.owner.empty()) owner = user_named(arguments.owner);
+  std::ranges::transform(arguments.renewers, arguments.renewers.begin(), user_named);
+  TokenAdmin admin(session.shard, session.network, globals.client_options());
+  const auto token =
+      co_await admin.create(std::move(owner), arguments.renewers, period_of(arguments));
+  co_await admin.stop();
+  if (!token) co_return report(globals, "make a token", token.error());
+  print_login(globals, *token);
+  co_return 0;
+}
+
+Task<int> list_tokens(Session& session, Globals globals, TokenArguments) {
+  TokenAdmin admin(session.shard, session.network, globals.client_options());
+  const auto tokens = co_await admin.list();
+  co_await admin.stop();
+  if (!tokens) co_return report(globals, "list the tokens", tokens.error());
+  if (globals.json) {
+    Json out;
+    out.begin_array();
+    for (const DelegationToken& token : *tokens) {
+      describe(out, token);
+      out.end_object();
+    }
+    out.end_array();
+    say("{}\n", out.text());
+    co_return 0;
+  }
+  Table table({"ID", "OWNER", "REQUESTER", "RENEWERS", "EXPIRES", "ENDS"});
+  for (const DelegationToken& token : *tokens) {
+    table.add({token.id, token.owner, token.requester,
+               fmt::format("{}", fmt::join(token.renewers, ",")), time_text(token.expires),
+               time_text(token.ends)});
+  }
+  Printer out(table.text());
+  co_return 0;
+}
+
+/// The secret of a token that the caller may see.
+Task<Result<Bytes>> find_hmac(TokenAdmin& admin, std::string id) {
+  CO_TRY(auto tokens, co_await admin.list());
+  const auto found = std::ranges::find(tokens, id, &DelegationToken::id);
+  if (found == tokens.end()) {
+    co_return fail(ErrorCode::delegation_token_not_found,
+                   "there is no token of that id to be seen");
+  }
+  co_return std::move(found->hmac);
+}
+
+using ChangeToken = Task<Result<WallTime>> (TokenAdmin::*)(Bytes,
+                                                           std::optional<TokenAdmin::Period>);
+
+Task<int> change_token(Session& session, Globals globals, TokenArguments arguments,
+                       ChangeToken change, std::string doing) {
+  TokenAdmin admin(session.shard, session.network, globals.client_options());
+  Result<WallTime> until = WallTime{};
+  auto hmac = co_await find_hmac(admin, arguments.id);
+  if (hmac) {
+    until = co_await (admin.*change)(*std::move(hmac), period_of(arguments));
+  } else {
+    until = std::unexpected(hmac.error());
+  }
+  co_await admin.stop();
+  if (!until) co_return report(globals, doing + " " + arguments.id, until.error());
+  say("{} is valid until {}\n", arguments.id, time_text(*until));
+  co_return 0;
+}
+
+Task<int> renew_token(Session& session, Globals globals, TokenArguments arguments) {
+  return change_token(session, std::move(globals), std::move(arguments), &TokenAdmin::renew,
+                      "renew");
+}
+Task<int> expire_token(Session& session, Globals globals, TokenArguments arguments) {
+  return change_token(session, std::move(globals), std::move(arguments), &TokenAdmin::expire,
+                      "end");
+}
+
+}  // namespace
+
+void add_token(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<TokenArguments>();
+  auto* token = add_command(app, "token", "Delegation tokens, by which others act for a user",
+                            "cairn token create > client.properties");
+  token->require_subcommand(1);
+  auto* create = add_command(*token, "create", "Make one and print how to log in with it",
+                             "cairn token create --renewer scheduler > client.properties");
+  create->add_option("--owner", arguments->owner, "For whom; without it for oneself");
+  create->add_option("--renewer", arguments->renewers, "Who may renew it beside the owner");
+  create->add_option("--hours", arguments->hours, "How long it can be renewed, at most")
+      ->check(positive);
+  add_json(*create, program);
+  choose(*create, program, arguments, create_token);
+  auto* list = add_command(*token, "list", "Show them, without their secrets", "cairn token list");
+  add_json(*list, program);
+  choose(*list, program, arguments, list_tokens);
+  const auto about_one = [&](CLI::App* command, const char* hours, Action<TokenArguments> action) {
+    command->add_option("ID", arguments->id, "The token, as `cairn token list` has it")->required();
+    command->add_option("--hours", arguments->hours, hours)->check(positive);
+    choose(*command, program, arguments, action);
+  };
+  about_one(add_command(*token, "renew", "Let one go on", "cairn token renew ID"),
+            "For how long from now on", renew_token);
+  about_one(add_command(*token, "expire", "End one, at once or later", "cairn token expire ID"),
+            "In how many hours; without it at once", expire_token);
+}
+
+}  // namespace cairn::cli

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "transaction_search.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <cairn/transaction/hanging.hpp>
+
+#include "core/output.hpp"
+
+namespace cairn::cli {
+
+using client::Admin;
+using client::TransactionDescription;
+using runtime::Task;
+using Fate = OpenTransaction::Fate;
+
+PartitionsByLeader by_leader(const std::vector<client::TopicMetadata>& topics) {
+  PartitionsByLeader out;
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.leader == no_broker) continue;
+      out[partition.leader].push_back({topic.name, partition.index});
+    }
+  }
+  return out;
+}
+
+namespace {
+
+/// Coordinators look for them every ten seconds, and markers take their time.
+constexpr std::chrono::milliseconds grace = std::chrono::seconds(30);
+
+Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partitions partitions) {
+  CO_TRY(const auto told, co_await admin.describe_producers(std::move(partitions)));
+  std::vector<OpenTransaction> out;
+  for (const auto& [partition, producers] : told) {
+    if (!producers) continue;
+    for (const auto& producer : *producers) {
+      if (producer.open_since != no_offset) out.push_back({partition, producer, {}, {}});
+    }
+  }
+  std::ranges::sort(out, {}, [](const OpenTransaction& open) {
+    return std::pair(open.partition, open.producer.open_since);
+  });
+  co_return out;
+}
+
+/// How to end it, if its coordinator does not.
+std::optional<machine::Outcome> end_of(const OpenTransaction& open) {
+  std::vector<transaction::Statement> statements;
+  if (open.owner) {
+    const auto& owner = *open.owner;
+    const auto state = transaction::state_named(owner.state);
+    statements.push_back(
+        {.state = state.value_or(transaction::State::ongoing),
+         .producer = {owner.producer, owner.epoch},
+         .lists_partition = std::ranges::count(owner.partitions, open.partition) > 0});
+  }
+  const ProducerEpoch epoch(static_cast<std::int16_t>(open.producer.epoch));
+  return transaction::end_of_hanging({open.producer.id, epoch}, statements);
+}
+
+Fate fate_of(const OpenTransaction& open, std::int64_t now_ms, bool is_judged) {
+  if (end_of(open)) return is_judged ? Fate::hanging : Fate::unknown;
+  const std::int64_t started = open.owner->started;
+  const std::int64_t patience = (open.owner->timeout + grace).count();
+  return started != no_timestamp && now_ms - started > patience ? Fate::overdue : Fate::awaited;
+}
+
+/// Asks the coordinators for the transactional ids of these producers, and what each is about.
+Task<Result<>> find_owners(Admin& admin, OpenTransactions& open) {
+  client::TransactionFilter filter;
+  for (const auto& each : open.all) filter.producers.push_back(each.producer.id);
+  std::ranges::sort(filter.producers);
+  const auto repeated = std::ranges::unique(filter.producers);
+  filter.producers.erase(repeated.begin(), repeated.end());
+  CO_TRY(const auto listings, co_await admin.list_transactions(std::move(filter)));
+  open.untold = listings.untold;
+  open.is_judged = listings.is_whole;
+  std::vector<std::string> ids;
+  for (const auto& listing : listings.all) ids.push_back(listing.id);
+  CO_TRY(const auto described, co_await admin.describe_transactions(std::move(ids)));
+  for (const auto& owner : described) {
+    const bool is_gone = owner.error == ErrorCode::transactional_id_not_found;
+    if (owner.error != ErrorCode::none && !is_gone) {
+      open.is_judged = false;
+    }
+  }
+  const std::int64_t now_ms = to_timestamp(admin.cluster().shard().clock().wall());
+  for (auto& each : open.all) {
+    const auto owner =
+        std::ranges::find(described, each.producer.id, &TransactionDescription::producer);
+    if (owner != described.end() && owner->error == ErrorCode::none) each.owner = *owner;
+    each.fate = fate_of(each, now_ms, open.is_judged);
+    each.outcome = end_of(each).value_or(machine::Outcome::abort);
+  }
+  co_return Result<>{};
+}
+
+/// What a coordinator no longer knew may have been ended just before it was asked.
+Task<Result<>> forget_ended(Admin& admin, std::vector<OpenTransaction>& open) {
+  client::Partitions doubtful;
+  for (const auto& each : open) {
+    if (each.fate != Fate::awaited) doubtful.push_back(each.partition);
+  }
+  if (doubtful.empty()) co_return Result<>{};
+  CO_TRY(const auto still, co_await open_in(admin, std::move(doubtful)));
+  std::erase_if(open, [&](const OpenTransaction& each) {
+    return each.fate != Fate::awaited &&
+           std::ranges::none_of(still, [&](const OpenTransaction& other) {
+             return other.partition == each.partition && other.producer.id == each.producer.id &&
+                    other.producer.open_since == each.producer.open_since;
+           });
+  });
+  co_return Result<>{};
+}
+
+}  // namespace
+
+Task<Result<OpenTransactions>> find_open_transactions(Admin& admin, PartitionsByLeader where) {
+  OpenTransactions out;
+  CO_TRY(const auto undecided, co_await admin.undecided_offsets(std::move(where)));
+  if (undecided.empty()) co_return out;
+  client::Partitions partitions;
+  for (const auto& [partition, offset] : undecided) partitions.push_back(partition);
+  CO_TRY(out.all, co_await open_in(admin, std::move(partitions)));
+  if (out.all.empty()) co_return out;
+  CO_TRY(co_await find_owners(admin, out));
+  CO_TRY(co_await forget_ended(admin, out.all));
+  co_return out;
+}
+
+std::string describe_open(const OpenTransaction& open) {
+  const std::string written = utc_text(open.producer.last_write);
+  const std::string who = open.owner ? fmt::format("producer {} of transactional id '{}'",
+                                                   open.producer.id, open.owner->id)
+                                     : fmt::format("producer {}", open.producer.id);
+  switch (open.fate) {
+    case Fate::awaited:
+      return fmt::format("{} has a transaction open since {}", who, utc_text(open.owner->started));
+    case Fate::overdue:
+      return fmt::format(
+          "{} has a transaction open since {}, longer than its time-out of {} s", who,
+          utc_text(open.owner->started),
+          std::chrono::duration_cast<std::chrono::seconds>(open.owner->timeout).count());
+    case Fate::hanging:
+      if (open.outcome == machine::Outcome::commit) {
+        return fmt::format(
+            "{} committed a transaction whose end is missing here, last written to at {}", who,
+            written);
+      }
+      return fmt::format(
+          "{} left a transaction open, last written to at {}; no coordinator knows it", who,
+          written);
+    case Fate::unknown:
+      break;
+  }
+  return fmt::format("{} has a transaction open, last written to at {}", who, written);
+}
+
+std::string command_to_end(const OpenTransaction& open) {
+  if (open.owner && open.fate != Fate::hanging) {
+    return fmt::format("cairn transaction abort {}", shell_word(open.owner->id));
+  }
+  return fmt::format("cairn transaction abort --topic {} --partition {} --start-offset {}",
+                     open.partition.topic, open.partition.partition, open.producer.open_since);
+}
+
+}  // namespace cairn::cli
