@@ -46,7 +46,6 @@ set_source_files_properties(src/server/command_line.cpp PROPERTIES
 cairn_module(cli ASIO LINK cairn_client cairn_transaction cairn_storage cairn_raft cairn_protocol_json CLI11::CLI11)
 
 cairn_program(cairnd src/server/main.cpp LINK cairn_server cairn_runtime_asio spdlog::spdlog)
-cairn_link_first(cairnd runtime transport storage partition broker)
 cairn_program(cairn src/cli/main.cpp LINK cairn_cli cairn_runtime_asio spdlog::spdlog)
 
 if(CAIRN_TESTS)

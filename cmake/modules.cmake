@@ -76,14 +76,6 @@ function(cairn_unite target batch)
   endif()
 endfunction()
 
-# Of an inline function that several modules have compiled, the linker keeps the first copy. Those of these modules
-# come first, or a request would run the destructors of a module that hardly inlines.
-function(cairn_link_first program)
-  foreach(name ${ARGN})
-    target_sources(${program} PRIVATE $<$<CONFIG:Release>:$<TARGET_OBJECTS:cairn_${name}>>)
-  endforeach()
-endfunction()
-
 function(cairn_program name source)
   cmake_parse_arguments(arg "" "" "LINK" ${ARGN})
   if(EXISTS ${PROJECT_SOURCE_DIR}/${source})

@@ -2,7 +2,6 @@
 #include "data_side.hpp"
 
 #include <cairn/base/log.hpp>
-#include <cairn/base/own_count.hpp>
 #include <cairn/metadata/configs.hpp>
 #include <cairn/partition/replication.hpp>
 
@@ -102,7 +101,6 @@ void DataSide::warn_of_idle_settings(const metadata::Image& image) const {
 
 Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {
   if (!load_failure.empty()) co_return;
-  image = with_own_count(std::move(image));
   if (!loaded) {
     if (auto result = co_await partitions.load(image); !result) {
       load_failure = result.error();
