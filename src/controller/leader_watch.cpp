@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "leader_watch.hpp"
 
-#include <cairn/transport/sign_of_life.hpp>
+#include <cairn/transport/liveness_probe.hpp>
 
 namespace cairn::controller {
 

@@ -150,7 +150,7 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
     const auto* const needs = std::get_if<NeedsProducerId>(&reply);
     if (!needs) co_return reply;
     CO_TRY(const ProducerId fresh, co_await fresh_());
-    if (auto* one = std::get_if<TakeOver>(&request)) {
+    if (auto* one = std::get_if<InitProducerId>(&request)) {
       one->known = needs->known;
       one->fresh = fresh;
     }
@@ -159,7 +159,8 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
   co_return fail(ErrorCode::concurrent_transactions, "others change the transaction all the time");
 }
 
-Task<Granted> TransactionCoordinator::take_over(std::string transactional_id, TakeOver request) {
+Task<Granted> TransactionCoordinator::take_over(std::string transactional_id,
+                                                InitProducerId request) {
   co_return answer_in<Granted>(
       co_await ask(std::move(transactional_id), std::move(request), marker_wait));
 }

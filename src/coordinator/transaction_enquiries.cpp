@@ -25,7 +25,7 @@ std::vector<ErrorCode> errors_of(const transaction::Added& answer,
   return errors;
 }
 
-protocol::AddPartitionsToTxnRequest request_of(const Enquiry& enquiry) {
+protocol::AddPartitionsToTxnRequest request_of(const PartitionVerification& enquiry) {
   protocol::AddPartitionsToTxnRequest request;
   auto& one = request.transactions.emplace_back();
   one.transactional_id = enquiry.transactional_id;
@@ -61,7 +61,7 @@ TransactionEnquiries::TransactionEnquiries(runtime::Shard& shard, runtime::Netwo
           "refused.")) {}
 
 Task<std::vector<ErrorCode>> TransactionEnquiries::ask(std::shared_ptr<const metadata::Image> image,
-                                                       Enquiry enquiry) {
+                                                       PartitionVerification enquiry) {
   const Instant began = shard_.clock().now();
   std::vector<ErrorCode> errors = co_await ask_coordinator(std::move(image), enquiry);
   times_.record(to_seconds(shard_.clock().now() - began));
@@ -71,7 +71,7 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask(std::shared_ptr<const met
 }
 
 Task<std::vector<ErrorCode>> TransactionEnquiries::ask_coordinator(
-    std::shared_ptr<const metadata::Image> image, const Enquiry& enquiry) {
+    std::shared_ptr<const metadata::Image> image, const PartitionVerification& enquiry) {
   const metadata::Topic* topic = image->topic(transactions_topic);
   if (!topic || topic->partition_count() == 0) {
     co_return enquiry.all(ErrorCode::coordinator_not_available);
@@ -93,7 +93,7 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_coordinator(
   }
 }
 
-Task<std::vector<ErrorCode>> TransactionEnquiries::ask_here(const Enquiry& enquiry) {
+Task<std::vector<ErrorCode>> TransactionEnquiries::ask_here(const PartitionVerification& enquiry) {
   TransactionCoordinator& owner = here_.owner_of(enquiry.transactional_id);
   auto ask = [&owner, &enquiry] {
     const std::string& id = enquiry.transactional_id;
@@ -106,7 +106,7 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_here(const Enquiry& enqui
 }
 
 Task<std::vector<ErrorCode>> TransactionEnquiries::ask_there(const metadata::Broker& coordinator,
-                                                             const Enquiry& enquiry,
+                                                             const PartitionVerification& enquiry,
                                                              Instant deadline) {
   std::vector<ErrorCode> errors = enquiry.all(ErrorCode::network_exception);
   const auto* at = coordinator.endpoint(config_.inter_broker_listener_name);

@@ -14,8 +14,8 @@
 #include <cairn/controller/controller.hpp>
 #include <cairn/metadata/failure_detector.hpp>
 #include <cairn/runtime/network.hpp>
+#include <cairn/transport/liveness_probe.hpp>
 #include <cairn/transport/session.hpp>
-#include <cairn/transport/sign_of_life.hpp>
 
 namespace cairn::server {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The TLS contexts of a node: those of its listeners, and its own towards other nodes. A store that
 // cannot be used never replaces one that works, and does not hold back the other settings. Used on
-// the node's first shard, by one task at a time. Owner: Protection.
+// the node's first shard, by one task at a time. Owner: NodeSecurity.
 #pragma once
 
 #include <expected>

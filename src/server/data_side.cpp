@@ -139,7 +139,7 @@ void DataSide::expose() {
 }
 
 void DataSide::look_after_clients() {
-  tasks.spawn(broker->awakening.keep_awake());
+  tasks.spawn(broker->stall_guard.keep_awake());
   if (config.transaction.ends_hanging) tasks.spawn(broker->hanging_transactions.watch(*broker));
 }
 

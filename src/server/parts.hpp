@@ -14,7 +14,7 @@
 #include "control_side.hpp"
 #include "data_side.hpp"
 #include "exposure.hpp"
-#include "protection.hpp"
+#include "node_security.hpp"
 
 namespace cairn::server {
 
@@ -34,7 +34,7 @@ struct Node::Parts {
   transport::ConnectionDescriptors descriptors;
   std::vector<std::unique_ptr<DataSide>> shards;
   DataSide& data;  // the first of them, on whose shard the node itself runs
-  Protection protection;
+  NodeSecurity protection;
   std::unique_ptr<controller::Controller> controller;
   std::unique_ptr<ControlSide> control;  // of a node with the controller role
   std::unique_ptr<broker::InitialUsers> initial_users;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The SASL side of one configuration of a node: the rules of each listener, and the node's own
 // logins at other nodes. A change of the configuration makes a new one. Used on the node's first
-// shard. Owner: Protection.
+// shard. Owner: NodeSecurity.
 #pragma once
 
 #include <expected>

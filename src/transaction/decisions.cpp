@@ -64,7 +64,8 @@ void TransactionMachine::change_producer(Decision& out, const Context& context, 
 
 // ---- InitProducerId ----
 
-bool TransactionMachine::decide(Decision& out, const Context& context, TakeOver& request) const {
+bool TransactionMachine::decide(Decision& out, const Context& context,
+                                InitProducerId& request) const {
   const Transaction* known = context.known;
   if (!known) {
     if (!request.fresh) return out.answer(context.id, NeedsProducerId{request.known}), true;
@@ -83,7 +84,7 @@ bool TransactionMachine::decide(Decision& out, const Context& context, TakeOver&
 }
 
 void TransactionMachine::renew(Decision& out, const Context& context,
-                               const TakeOver& request) const {
+                               const InitProducerId& request) const {
   const Transaction& known = *context.known;
   Transaction next{.producer = known.producer,
                    .previous_producer = known.previous_producer,

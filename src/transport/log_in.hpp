@@ -42,7 +42,7 @@ class LoggedInStream : public runtime::Stream {
     co_return Result<>{};
   }
 
-  std::unique_ptr<runtime::Departed> depart() override { return below_->depart(); }
+  std::unique_ptr<runtime::DetachedSocket> depart() override { return below_->depart(); }
   runtime::Task<Result<std::size_t>> read_some(MutableBytes into) override {
     return below_->read_some(into);
   }

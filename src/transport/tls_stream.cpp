@@ -3,7 +3,7 @@
 #include <array>
 
 #include <cairn/transport/lasting_text.hpp>
-#include <cairn/transport/sign_of_life.hpp>
+#include <cairn/transport/liveness_probe.hpp>
 #include <cairn/transport/tls_stream.hpp>
 
 namespace cairn::transport {
@@ -25,8 +25,8 @@ constexpr std::array<std::byte, 7> speaks_no_tls = {std::byte{21}, std::byte{3},
                                                     std::byte{0},  std::byte{2}, std::byte{2},
                                                     std::byte{70}};
 
-struct DepartedTls : runtime::Departed {
-  std::unique_ptr<runtime::Departed> inner;
+struct DepartedTls : runtime::DetachedSocket {
+  std::unique_ptr<runtime::DetachedSocket> inner;
   std::unique_ptr<TlsEngine> engine;
 };
 
@@ -71,8 +71,8 @@ TlsStream::~TlsStream() {
   if (inner_ != nullptr) TlsStream::close();
 }
 
-std::unique_ptr<runtime::Stream> TlsStream::arrived(runtime::Network& network,
-                                                    std::unique_ptr<runtime::Departed> departed) {
+std::unique_ptr<runtime::Stream> TlsStream::arrived(
+    runtime::Network& network, std::unique_ptr<runtime::DetachedSocket> departed) {
   auto* tls = dynamic_cast<DepartedTls*>(departed.get());
   if (tls == nullptr) return network.receive(std::move(departed));
   auto stream =
@@ -81,7 +81,7 @@ std::unique_ptr<runtime::Stream> TlsStream::arrived(runtime::Network& network,
   return stream;
 }
 
-std::unique_ptr<runtime::Departed> TlsStream::depart() {
+std::unique_ptr<runtime::DetachedSocket> TlsStream::depart() {
   auto departed = std::make_unique<DepartedTls>();
   departed->inner = inner_->depart();
   departed->engine = std::move(engine_);

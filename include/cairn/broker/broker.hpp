@@ -17,7 +17,6 @@
 
 #include <cairn/base/ids.hpp>
 #include <cairn/base/shard_share.hpp>
-#include <cairn/broker/awakening.hpp>
 #include <cairn/broker/departures.hpp>
 #include <cairn/broker/hanging_transactions.hpp>
 #include <cairn/broker/node_security.hpp>
@@ -25,6 +24,7 @@
 #include <cairn/broker/producer_ids.hpp>
 #include <cairn/broker/refusals.hpp>
 #include <cairn/broker/request_context.hpp>
+#include <cairn/broker/stall_guard.hpp>
 #include <cairn/broker/traffic.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/coordinator/transaction_enquiries.hpp>
@@ -78,7 +78,7 @@ class Broker {
         metrics(parts.shard.metrics()),
         traffic(parts.shard.metrics()),
         departures(parts.config.controller.broker_session_timeout),
-        awakening(parts.shard, parts.controller_shard, parts.controller),
+        stall_guard(parts.shard, parts.controller_shard, parts.controller),
         other_coordinators(parts.shard, parts.network, parts.config),
         enquiries(parts.shard, parts.network, parts.config, parts.transactions),
         hanging_transactions(parts.shard.metrics()),
@@ -105,7 +105,7 @@ class Broker {
   Refusals refusals;
   ProducerIds producer_ids;
   Departures departures;
-  Awakening awakening;
+  StallGuard stall_guard;
   OtherCoordinators other_coordinators;
   coordinator::TransactionEnquiries enquiries;
   HangingTransactions hanging_transactions;

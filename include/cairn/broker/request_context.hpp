@@ -52,10 +52,10 @@ struct KeptOnShard {
 
 class ProduceOrder;
 class SharedFetchSession;
-class Charge;
+class QuotaUsage;
 
 /// What a connection remembers of its requests over all data shards.
-struct KeptOverShards {
+struct ConnectionState {
   std::vector<KeptOnShard> on;  // each, by its number
   ShardPreference preference;
   std::shared_ptr<ProduceOrder> produce_order;        // null before the first produce that crosses
@@ -76,7 +76,7 @@ struct AnswerNow {
 };
 
 /// What the connection lends to a request until it is answered, on the shard of the handler.
-struct Lent {
+struct RequestResources {
   transport::AnswerMemory* answer = nullptr;  // a fetch's; null: without bound
   std::function<void()> start_next = {};      // empty: this request does not overlap
   std::function<void()> release = {};         // the request's memory; empty: it has none of its own
@@ -84,8 +84,8 @@ struct Lent {
   log::RefusedBatches* refused = nullptr;      // null: each batch for itself
   Duration* waited = nullptr;                  // for others (RequestTimes)
   std::shared_ptr<AnswerNow> now = {};         // null: it waits its time
-  KeptOverShards* kept = nullptr;              // null: a part of a request
-  Charge* charge = nullptr;                    // null: no quota counts for it
+  ConnectionState* kept = nullptr;             // null: a part of a request
+  QuotaUsage* charge = nullptr;                // null: no quota counts for it
   bool over_quota = false;                     // a fetch is answered at once, without records
 };
 
@@ -96,7 +96,7 @@ struct RequestContext {
   Instant answer_before{};         // when the connection's answer before this request was ready
   std::string_view software = {};  // the client library's name, from its ApiVersions request
   Caller caller;
-  Lent lent;
+  RequestResources lent;
 
   void let_next_start() const {
     if (lent.start_next) lent.start_next();

@@ -48,10 +48,10 @@ class TransactionCoordinator : public partition::PartitionListener {
 
   /// Whether this broker coordinates the id and has loaded its partition.
   bool is_ready_for(std::string_view transactional_id) const;
-  /// To TakeOver and End a Granted, to the others an Added; refusals of the log and of the
+  /// To InitProducerId and End a Granted, to the others an Added; refusals of the log and of the
   /// coordinator are in them, in Kafka's words.
   runtime::Task<transaction::Granted> take_over(std::string transactional_id,
-                                                transaction::TakeOver request);
+                                                transaction::InitProducerId request);
   runtime::Task<transaction::Granted> end(std::string transactional_id, transaction::End request);
   runtime::Task<transaction::Added> add(std::string transactional_id,
                                         transaction::AddPartitions request,

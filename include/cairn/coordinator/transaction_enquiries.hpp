@@ -13,7 +13,7 @@
 
 namespace cairn::coordinator {
 
-struct Enquiry {
+struct PartitionVerification {
   std::string transactional_id;
   machine::Producer producer;
   record::EpochRule rule = record::EpochRule::kept;  // raised: the partitions are to be added
@@ -33,15 +33,16 @@ class TransactionEnquiries {
   /// An error for each partition, in order: what the coordinator says, or why it cannot be asked.
   /// A coordinator that is too old to be asked knows all.
   runtime::Task<std::vector<ErrorCode>> ask(std::shared_ptr<const metadata::Image> image,
-                                            Enquiry enquiry);
+                                            PartitionVerification enquiry);
   runtime::Task<> stop() { return brokers_.stop(); }
 
  private:
   runtime::Task<std::vector<ErrorCode>> ask_coordinator(
-      std::shared_ptr<const metadata::Image> image, const Enquiry& enquiry);
-  runtime::Task<std::vector<ErrorCode>> ask_here(const Enquiry& enquiry);
+      std::shared_ptr<const metadata::Image> image, const PartitionVerification& enquiry);
+  runtime::Task<std::vector<ErrorCode>> ask_here(const PartitionVerification& enquiry);
   runtime::Task<std::vector<ErrorCode>> ask_there(const metadata::Broker& coordinator,
-                                                  const Enquiry& enquiry, Instant deadline);
+                                                  const PartitionVerification& enquiry,
+                                                  Instant deadline);
 
   runtime::Shard& shard_;
   const config::ServerConfig& config_;

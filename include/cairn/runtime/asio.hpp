@@ -96,7 +96,7 @@ class Network : public runtime::Network {
 
   Task<Result<std::unique_ptr<Listener>>> bind(Endpoint at) override;
   Task<Result<std::unique_ptr<Stream>>> connect(Endpoint to) override;
-  std::unique_ptr<Stream> receive(std::unique_ptr<Departed> connection) override;
+  std::unique_ptr<Stream> receive(std::unique_ptr<DetachedSocket> connection) override;
   Task<std::vector<std::string>> addresses(std::string host) override;
 
  private:

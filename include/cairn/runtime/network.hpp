@@ -29,17 +29,18 @@ struct Endpoint {
 std::string to_string(const Endpoint& endpoint);
 
 /// A connection on its way from one shard to another. It closes if it does not arrive.
-class Departed {
+class DetachedSocket {
  public:
-  virtual ~Departed() = default;
+  virtual ~DetachedSocket() = default;
 };
+using Departed = DetachedSocket;  // a released name
 
 class Stream {
  public:
   virtual ~Stream() = default;
 
   /// Leaves its shard, for Network::receive() on another. REQUIRES: nothing of it is under way.
-  virtual std::unique_ptr<Departed> depart() = 0;
+  virtual std::unique_ptr<DetachedSocket> depart() = 0;
 
   /// What has arrived, at least one byte, up to the size of `into`. 0: the peer has ended its side.
   virtual Task<Result<std::size_t>> read_some(MutableBytes into) = 0;
@@ -89,7 +90,7 @@ class Network {
   Task<Result<std::unique_ptr<Listener>>> listen(Endpoint at);
   virtual Task<Result<std::unique_ptr<Stream>>> connect(Endpoint to) = 0;
   /// What another shard's network of the same kind has accepted.
-  virtual std::unique_ptr<Stream> receive(std::unique_ptr<Departed> connection) = 0;
+  virtual std::unique_ptr<Stream> receive(std::unique_ptr<DetachedSocket> connection) = 0;
   /// By which peer() names a host; none if it is not known. Where there are no names, its own.
   virtual Task<std::vector<std::string>> addresses(std::string host) {
     co_return std::vector{std::move(host)};

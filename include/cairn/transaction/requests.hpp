@@ -14,7 +14,7 @@
 namespace cairn::transaction {
 
 /// A producer takes the transactional id over, or goes on with it (InitProducerId).
-struct TakeOver {
+struct InitProducerId {
   Milliseconds timeout{};
   std::optional<Producer> known{};    // what it had, if it goes on
   std::optional<ProducerId> fresh{};  // an unused id, if one was asked for
@@ -40,9 +40,9 @@ struct End {
   std::optional<ProducerId> fresh{};
 };
 
-using Request = std::variant<TakeOver, AddPartitions, Verify, End>;
+using Request = std::variant<InitProducerId, AddPartitions, Verify, End>;
 
-/// To TakeOver and End: who may begin the next transaction.
+/// To InitProducerId and End: who may begin the next transaction.
 struct Granted {
   ErrorCode error = ErrorCode::none;
   Producer producer{};
@@ -54,8 +54,9 @@ struct Added {
   std::vector<TopicPartition> missing{};  // of those to be verified
 };
 
-/// The epochs of the producer id are used up: the same request again, with a fresh one. A TakeOver
-/// that has waited for the end of its own transaction goes on without `known`: that was checked.
+/// The epochs of the producer id are used up: the same request again, with a fresh one. A
+/// InitProducerId that has waited for the end of its own transaction goes on without `known`: that
+/// was checked.
 struct NeedsProducerId {
   std::optional<Producer> known{};
 };

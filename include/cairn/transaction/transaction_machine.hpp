@@ -90,13 +90,13 @@ class TransactionMachine {
   const Transaction* find(std::string_view id) const;
   /// False: it has to wait for the end of the transaction before.
   bool answer(Decision& out, const Context& context, Request& request) const;
-  bool decide(Decision& out, const Context& context, TakeOver& request) const;
+  bool decide(Decision& out, const Context& context, InitProducerId& request) const;
   bool decide(Decision& out, const Context& context, const AddPartitions& request) const;
   bool decide(Decision& out, const Context& context, const Verify& request) const;
   bool decide(Decision& out, const Context& context, const End& request) const;
   bool repeat_end(Decision& out, const Context& context, const End& request) const;
   void end(Decision& out, const Context& context, const End& request) const;
-  void renew(Decision& out, const Context& context, const TakeOver& request) const;
+  void renew(Decision& out, const Context& context, const InitProducerId& request) const;
   void change_producer(Decision& out, const Context& context, Transaction next,
                        const std::optional<ProducerId>& fresh) const;
   void grant(Decision& out, const Context& context, Transaction next) const;

@@ -33,7 +33,7 @@ struct ConnectionLimits {
 
 /// A connection on its way to a shard.
 struct ArrivingConnection {
-  std::unique_ptr<runtime::Departed> stream;
+  std::unique_ptr<runtime::DetachedSocket> stream;
   std::unique_ptr<Session> session;  // of the shard before; null: it was accepted just now
   Bytes begun;                       // what has been read of its next request
   std::function<void()> on_end;      // called on the shard where it ends

@@ -38,7 +38,8 @@ class SecureNetwork : public runtime::Network {
   runtime::Task<Result<std::unique_ptr<runtime::Listener>>> bind(runtime::Endpoint at) override {
     return below_.bind(std::move(at));
   }
-  std::unique_ptr<runtime::Stream> receive(std::unique_ptr<runtime::Departed> connection) override {
+  std::unique_ptr<runtime::Stream> receive(
+      std::unique_ptr<runtime::DetachedSocket> connection) override {
     return below_.receive(std::move(connection));
   }
   runtime::Task<std::vector<std::string>> addresses(std::string host) override {

@@ -18,12 +18,13 @@ class TlsStream : public runtime::Stream {
   ~TlsStream() override;
 
   /// What `departed` was on its former shard: with TLS, or without.
-  static std::unique_ptr<runtime::Stream> arrived(runtime::Network& network,
-                                                  std::unique_ptr<runtime::Departed> departed);
+  static std::unique_ptr<runtime::Stream> arrived(
+      runtime::Network& network, std::unique_ptr<runtime::DetachedSocket> departed);
 
   /// First of all, and once. Fails with why the two do not agree.
   runtime::Task<Result<>> shake_hands();
-  /// After it has failed: the peer was a node that asked whether this one lives (sign_of_life.hpp).
+  /// After it has failed: the peer was a node that asked whether this one lives
+  /// (liveness_probe.hpp).
   bool was_asked_for_sign() const { return asked_for_sign_; }
   /// After it has succeeded: the subject of the peer's certificate; empty if it showed none.
   std::string peer_subject() const { return engine_->peer_subject(); }
@@ -31,7 +32,7 @@ class TlsStream : public runtime::Stream {
     return engine_->peer_certificate();
   }
 
-  std::unique_ptr<runtime::Departed> depart() override;
+  std::unique_ptr<runtime::DetachedSocket> depart() override;
   runtime::Task<Result<std::size_t>> read_some(MutableBytes into) override;
   runtime::Task<Result<>> wait_readable() override;
   void interrupt_read() override { inner_->interrupt_read(); }

@@ -35,8 +35,8 @@ std::vector<audit::Field> fields_of(const RequestContext& context) {
 }
 
 template <class Range, class Describe>
-Acts act_for_each(const Range& range, Describe describe) {
-  Acts acts;
+AuditEvents act_for_each(const Range& range, Describe describe) {
+  AuditEvents acts;
   for (const auto& one : range) acts.push_back(std::invoke(describe, one));
   return acts;
 }
@@ -57,9 +57,10 @@ std::string_view type_of_resource(std::int8_t type) {
 }
 
 template <class Request>
-Acts acts_on_configs(const Request& request) {
+AuditEvents acts_on_configs(const Request& request) {
   return act_for_each(request.resources, [](const auto& resource) {
-    const Acts keys = act_for_each(resource.configs, [](const auto& one) { return one.name; });
+    const AuditEvents keys =
+        act_for_each(resource.configs, [](const auto& one) { return one.name; });
     return fmt::format("{} {}: {}", type_of_resource(resource.resource_type),
                        resource.resource_name, fmt::join(keys, ", "));
   });
@@ -110,14 +111,15 @@ bool tells_of_acts(const config::ServerConfig& config, const Caller& caller) {
   return !caller.forwarded && (config.authorizer.enabled || audit::is_kept());
 }
 
-void tell_acts(const RequestContext& context, Acts acts, std::span<const ErrorCode> errors) {
+void tell_acts(const RequestContext& context, AuditEvents acts, std::span<const ErrorCode> errors) {
   if (acts.empty()) return;
   const auto count = static_cast<std::int64_t>(acts.size());
   acts.resize(std::min(acts.size(), most_acts_audited));
   for (std::string& act : acts) act.resize(shortened(act).size());
   std::set<ErrorCode> codes(errors.begin(), errors.end());
   codes.erase(ErrorCode::none);
-  Acts names = act_for_each(codes, [](ErrorCode code) { return std::string(to_string(code)); });
+  AuditEvents names =
+      act_for_each(codes, [](ErrorCode code) { return std::string(to_string(code)); });
   logging::info("{} by {} from {} count={} errors={}: {}", api_entry(context.api_key).name,
                 context.caller.principal, context.caller.host, count,
                 names.empty() ? "none" : fmt::format("{}", fmt::join(names, ",")),
@@ -129,22 +131,22 @@ void tell_acts(const RequestContext& context, Acts acts, std::span<const ErrorCo
   audit::write("administration", fields);
 }
 
-Acts acts_of(const CreateTopicsRequest& request) {
+AuditEvents acts_of(const CreateTopicsRequest& request) {
   return act_for_each(request.topics, &CreateTopicsRequest::CreatableTopic::name);
 }
-Acts acts_of(const DeleteTopicsRequest& request) {
+AuditEvents acts_of(const DeleteTopicsRequest& request) {
   if (request.topics.empty()) return request.topic_names;
   return act_for_each(request.topics, [](const auto& topic) {
     return topic.topic_id.is_zero() ? topic.name.value_or("") : "id " + topic.topic_id.text();
   });
 }
-Acts acts_of(const CreatePartitionsRequest& request) {
+AuditEvents acts_of(const CreatePartitionsRequest& request) {
   return act_for_each(request.topics, [](const auto& topic) {
     return fmt::format("{} to {} partitions", topic.name, topic.count);
   });
 }
-Acts acts_of(const DeleteRecordsRequest& request) {
-  Acts acts;
+AuditEvents acts_of(const DeleteRecordsRequest& request) {
+  AuditEvents acts;
   for (const auto& topic : request.topics) {
     for (const auto& one : topic.partitions) {
       acts.push_back(
@@ -153,13 +155,15 @@ Acts acts_of(const DeleteRecordsRequest& request) {
   }
   return acts;
 }
-Acts acts_of(const AlterConfigsRequest& request) { return acts_on_configs(request); }
-Acts acts_of(const IncrementalAlterConfigsRequest& request) { return acts_on_configs(request); }
+AuditEvents acts_of(const AlterConfigsRequest& request) { return acts_on_configs(request); }
+AuditEvents acts_of(const IncrementalAlterConfigsRequest& request) {
+  return acts_on_configs(request);
+}
 
-Acts acts_of(const CreateAclsRequest& request) {
+AuditEvents acts_of(const CreateAclsRequest& request) {
   return act_for_each(request.creations, act_on_rule);
 }
-Acts acts_of(const DeleteAclsRequest& request) {
+AuditEvents acts_of(const DeleteAclsRequest& request) {
   return act_for_each(request.filters, [](const auto& filter) {
     return act_on_rule({.resource_type = filter.resource_type_filter,
                         .resource_name = filter.resource_name_filter.value_or("(any)"),
@@ -170,47 +174,48 @@ Acts acts_of(const DeleteAclsRequest& request) {
                         .permission_type = filter.permission_type});
   });
 }
-Acts acts_of(const AlterUserScramCredentialsRequest& request) {
-  Acts acts = act_for_each(request.deletions, [](const auto& one) { return "remove " + one.name; });
+AuditEvents acts_of(const AlterUserScramCredentialsRequest& request) {
+  AuditEvents acts =
+      act_for_each(request.deletions, [](const auto& one) { return "remove " + one.name; });
   for (const auto& one : request.upsertions) acts.push_back("set " + one.name);
   return acts;
 }
-Acts acts_of(const AlterClientQuotasRequest& request) {
+AuditEvents acts_of(const AlterClientQuotasRequest& request) {
   return act_for_each(request.entries, [](const auto& entry) {
-    const Acts whose = act_for_each(entry.entity, [](const auto& part) {
+    const AuditEvents whose = act_for_each(entry.entity, [](const auto& part) {
       return part.entity_type + " " + part.entity_name.value_or("(default)");
     });
-    const Acts what = act_for_each(entry.ops, [](const auto& one) {
+    const AuditEvents what = act_for_each(entry.ops, [](const auto& one) {
       return one.remove ? "no " + one.key : fmt::format("{}={}", one.key, one.value);
     });
     return fmt::format("{}: {}", fmt::join(whose, ", "), fmt::join(what, ", "));
   });
 }
 
-Acts acts_of(const CreateDelegationTokenRequest& request) {
+AuditEvents acts_of(const CreateDelegationTokenRequest& request) {
   const std::string owner = request.owner_principal_name.value_or("");
   return {owner.empty() ? "a token of its own" : "a token of " + owner};
 }
 // They name the token by its secret.
-Acts acts_of(const RenewDelegationTokenRequest&) { return {"a token"}; }
-Acts acts_of(const ExpireDelegationTokenRequest&) { return {"a token"}; }
+AuditEvents acts_of(const RenewDelegationTokenRequest&) { return {"a token"}; }
+AuditEvents acts_of(const ExpireDelegationTokenRequest&) { return {"a token"}; }
 
-Acts acts_of(const DeleteGroupsRequest& request) { return request.groups_names; }
-Acts acts_of(const OffsetDeleteRequest& request) {
+AuditEvents acts_of(const DeleteGroupsRequest& request) { return request.groups_names; }
+AuditEvents acts_of(const OffsetDeleteRequest& request) {
   return act_for_each(request.topics, [&](const auto& topic) {
     return fmt::format("group {:.250}: {}", request.group_id, topic.name);
   });
 }
 
-Acts acts_of(const ElectLeadersRequest& request) {
+AuditEvents acts_of(const ElectLeadersRequest& request) {
   const std::string kind = request.election_type == 0 ? "preferred" : "unclean";
   if (!request.topic_partitions) return {kind + ": all partitions"};
   return act_for_each(*request.topic_partitions, [&](const auto& topic) {
     return fmt::format("{}: {} {}", kind, topic.topic, topic.partitions);
   });
 }
-Acts acts_of(const AlterPartitionReassignmentsRequest& request) {
-  Acts acts;
+AuditEvents acts_of(const AlterPartitionReassignmentsRequest& request) {
+  AuditEvents acts;
   for (const auto& topic : request.topics) {
     for (const auto& one : topic.partitions) {
       acts.push_back(fmt::format("{:.250}-{} {}", topic.name, one.partition_index,
@@ -219,8 +224,8 @@ Acts acts_of(const AlterPartitionReassignmentsRequest& request) {
   }
   return acts;
 }
-Acts acts_of(const AlterReplicaLogDirsRequest& request) {
-  Acts acts;
+AuditEvents acts_of(const AlterReplicaLogDirsRequest& request) {
+  AuditEvents acts;
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
       acts.push_back(fmt::format("{} {} to {:.250}", topic.name, topic.partitions, directory.path));
@@ -228,22 +233,22 @@ Acts acts_of(const AlterReplicaLogDirsRequest& request) {
   }
   return acts;
 }
-Acts acts_of(const UpdateFeaturesRequest& request) {
+AuditEvents acts_of(const UpdateFeaturesRequest& request) {
   return act_for_each(request.feature_updates, [](const auto& one) {
     return fmt::format("{}={}", one.feature, one.max_version_level);
   });
 }
 
-Acts acts_of(const UnregisterBrokerRequest& request) {
+AuditEvents acts_of(const UnregisterBrokerRequest& request) {
   return {fmt::format("broker {}", request.broker_id)};
 }
-Acts acts_of(const UnregisterControllerRequest& request) {
+AuditEvents acts_of(const UnregisterControllerRequest& request) {
   return {fmt::format("controller {}", request.controller_id)};
 }
-Acts acts_of(const AddRaftVoterRequest& request) {
+AuditEvents acts_of(const AddRaftVoterRequest& request) {
   return {fmt::format("controller {}", request.voter_id)};
 }
-Acts acts_of(const RemoveRaftVoterRequest& request) {
+AuditEvents acts_of(const RemoveRaftVoterRequest& request) {
   return {fmt::format("controller {}", request.voter_id)};
 }
 

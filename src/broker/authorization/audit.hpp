@@ -44,34 +44,34 @@ concept Administrative =
     IsOneOf<Request, protocol::RenewDelegationTokenRequest, protocol::ExpireDelegationTokenRequest>;
 
 /// What is asked for, in a few words each.
-using Acts = std::vector<std::string>;
-Acts acts_of(const protocol::CreateTopicsRequest& request);
-Acts acts_of(const protocol::DeleteTopicsRequest& request);
-Acts acts_of(const protocol::CreatePartitionsRequest& request);
-Acts acts_of(const protocol::DeleteRecordsRequest& request);
-Acts acts_of(const protocol::AlterConfigsRequest& request);
-Acts acts_of(const protocol::IncrementalAlterConfigsRequest& request);
-Acts acts_of(const protocol::CreateAclsRequest& request);
-Acts acts_of(const protocol::DeleteAclsRequest& request);
-Acts acts_of(const protocol::AlterUserScramCredentialsRequest& request);
-Acts acts_of(const protocol::AlterClientQuotasRequest& request);
-Acts acts_of(const protocol::CreateDelegationTokenRequest& request);
-Acts acts_of(const protocol::RenewDelegationTokenRequest& request);
-Acts acts_of(const protocol::ExpireDelegationTokenRequest& request);
-Acts acts_of(const protocol::DeleteGroupsRequest& request);
-Acts acts_of(const protocol::OffsetDeleteRequest& request);
-Acts acts_of(const protocol::ElectLeadersRequest& request);
-Acts acts_of(const protocol::AlterPartitionReassignmentsRequest& request);
-Acts acts_of(const protocol::AlterReplicaLogDirsRequest& request);
-Acts acts_of(const protocol::UpdateFeaturesRequest& request);
-Acts acts_of(const protocol::UnregisterBrokerRequest& request);
-Acts acts_of(const protocol::UnregisterControllerRequest& request);
-Acts acts_of(const protocol::AddRaftVoterRequest& request);
-Acts acts_of(const protocol::RemoveRaftVoterRequest& request);
+using AuditEvents = std::vector<std::string>;
+AuditEvents acts_of(const protocol::CreateTopicsRequest& request);
+AuditEvents acts_of(const protocol::DeleteTopicsRequest& request);
+AuditEvents acts_of(const protocol::CreatePartitionsRequest& request);
+AuditEvents acts_of(const protocol::DeleteRecordsRequest& request);
+AuditEvents acts_of(const protocol::AlterConfigsRequest& request);
+AuditEvents acts_of(const protocol::IncrementalAlterConfigsRequest& request);
+AuditEvents acts_of(const protocol::CreateAclsRequest& request);
+AuditEvents acts_of(const protocol::DeleteAclsRequest& request);
+AuditEvents acts_of(const protocol::AlterUserScramCredentialsRequest& request);
+AuditEvents acts_of(const protocol::AlterClientQuotasRequest& request);
+AuditEvents acts_of(const protocol::CreateDelegationTokenRequest& request);
+AuditEvents acts_of(const protocol::RenewDelegationTokenRequest& request);
+AuditEvents acts_of(const protocol::ExpireDelegationTokenRequest& request);
+AuditEvents acts_of(const protocol::DeleteGroupsRequest& request);
+AuditEvents acts_of(const protocol::OffsetDeleteRequest& request);
+AuditEvents acts_of(const protocol::ElectLeadersRequest& request);
+AuditEvents acts_of(const protocol::AlterPartitionReassignmentsRequest& request);
+AuditEvents acts_of(const protocol::AlterReplicaLogDirsRequest& request);
+AuditEvents acts_of(const protocol::UpdateFeaturesRequest& request);
+AuditEvents acts_of(const protocol::UnregisterBrokerRequest& request);
+AuditEvents acts_of(const protocol::UnregisterControllerRequest& request);
+AuditEvents acts_of(const protocol::AddRaftVoterRequest& request);
+AuditEvents acts_of(const protocol::RemoveRaftVoterRequest& request);
 
 /// None where the request only asks whether it could be done.
 template <class Request>
-Acts acts_to_tell(const Request& request) {
+AuditEvents acts_to_tell(const Request& request) {
   if constexpr (requires { request.validate_only; }) {
     if (request.validate_only) return {};
   }

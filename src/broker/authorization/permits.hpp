@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Holds each API to what its schema needs. permit() takes out of a request what its caller may not
-// do, before its handler sees it; what was taken out is refused in the answer, in Kafka's codes.
-// Where the schema does not say how, an API has an overload of its own (permit_*.cpp); a route
-// without a permit() does not compile. They look at permissions alone: whether something exists is
-// for the handler, so a name that the caller may not see is refused whether it exists or not.
+// Holds each API to what its schema needs. authorize() takes out of a request what its caller may
+// not do, before its handler sees it; what was taken out is refused in the answer, in Kafka's
+// codes. Where the schema does not say how, an API has an overload of its own (permit_*.cpp); a
+// route without a authorize() does not compile. They look at permissions alone: whether something
+// exists is for the handler, so a name that the caller may not see is refused whether it exists or
+// not.
 #pragma once
 
 #include <concepts>
@@ -82,64 +83,64 @@ concept PermittedByBroker =
 /// the whole answer.
 template <class Request>
   requires(Request::needs.empty())
-PermitFor<Request> permit(const Access&, Request&, std::int16_t) {
+PermitFor<Request> authorize(const Access&, Request&, std::int16_t) {
   return {};
 }
 template <class Request>
   requires(Request::needs.size() == 1 &&
            protocol::NeedsSomethingOn<Request, AclResource::cluster> &&
            requires(typename Request::Response response) { response.error_code; })
-PermitFor<Request> permit(const Access& access, Request&, std::int16_t) {
+PermitFor<Request> authorize(const Access& access, Request&, std::int16_t) {
   return need_on_cluster<Request>(access);
 }
 
-PermitFor<protocol::MetadataRequest> permit(const Access& access,
-                                            protocol::MetadataRequest& request,
-                                            std::int16_t version);
-PermitFor<protocol::DescribeTopicPartitionsRequest> permit(
+PermitFor<protocol::MetadataRequest> authorize(const Access& access,
+                                               protocol::MetadataRequest& request,
+                                               std::int16_t version);
+PermitFor<protocol::DescribeTopicPartitionsRequest> authorize(
     const Access& access, protocol::DescribeTopicPartitionsRequest& request, std::int16_t version);
-PermitFor<protocol::DescribeClusterRequest> permit(const Access& access,
-                                                   protocol::DescribeClusterRequest& request,
+PermitFor<protocol::DescribeClusterRequest> authorize(const Access& access,
+                                                      protocol::DescribeClusterRequest& request,
+                                                      std::int16_t version);
+PermitFor<protocol::CreateTopicsRequest> authorize(const Access& access,
+                                                   protocol::CreateTopicsRequest& request,
                                                    std::int16_t version);
-PermitFor<protocol::CreateTopicsRequest> permit(const Access& access,
-                                                protocol::CreateTopicsRequest& request,
-                                                std::int16_t version);
-PermitFor<protocol::DeleteTopicsRequest> permit(const Access& access,
-                                                protocol::DeleteTopicsRequest& request,
-                                                std::int16_t version);
-PermitFor<protocol::CreatePartitionsRequest> permit(const Access& access,
-                                                    protocol::CreatePartitionsRequest& request,
-                                                    std::int16_t version);
-PermitFor<protocol::DescribeConfigsRequest> permit(const Access& access,
-                                                   protocol::DescribeConfigsRequest& request,
+PermitFor<protocol::DeleteTopicsRequest> authorize(const Access& access,
+                                                   protocol::DeleteTopicsRequest& request,
                                                    std::int16_t version);
-PermitFor<protocol::AlterConfigsRequest> permit(const Access& access,
-                                                protocol::AlterConfigsRequest& request,
-                                                std::int16_t version);
-PermitFor<protocol::IncrementalAlterConfigsRequest> permit(
+PermitFor<protocol::CreatePartitionsRequest> authorize(const Access& access,
+                                                       protocol::CreatePartitionsRequest& request,
+                                                       std::int16_t version);
+PermitFor<protocol::DescribeConfigsRequest> authorize(const Access& access,
+                                                      protocol::DescribeConfigsRequest& request,
+                                                      std::int16_t version);
+PermitFor<protocol::AlterConfigsRequest> authorize(const Access& access,
+                                                   protocol::AlterConfigsRequest& request,
+                                                   std::int16_t version);
+PermitFor<protocol::IncrementalAlterConfigsRequest> authorize(
     const Access& access, protocol::IncrementalAlterConfigsRequest& request, std::int16_t version);
-PermitFor<protocol::DescribeUserScramCredentialsRequest> permit(
+PermitFor<protocol::DescribeUserScramCredentialsRequest> authorize(
     const Access& access, protocol::DescribeUserScramCredentialsRequest& request,
     std::int16_t version);
-PermitFor<protocol::AlterUserScramCredentialsRequest> permit(
+PermitFor<protocol::AlterUserScramCredentialsRequest> authorize(
     const Access& access, protocol::AlterUserScramCredentialsRequest& request,
     std::int16_t version);
-PermitFor<protocol::AlterClientQuotasRequest> permit(const Access& access,
-                                                     protocol::AlterClientQuotasRequest& request,
-                                                     std::int16_t version);
-PermitFor<protocol::DescribeClientQuotasRequest> permit(
+PermitFor<protocol::AlterClientQuotasRequest> authorize(const Access& access,
+                                                        protocol::AlterClientQuotasRequest& request,
+                                                        std::int16_t version);
+PermitFor<protocol::DescribeClientQuotasRequest> authorize(
     const Access& access, protocol::DescribeClientQuotasRequest& request, std::int16_t version);
-PermitFor<protocol::CreateAclsRequest> permit(const Access& access,
-                                              protocol::CreateAclsRequest& request,
-                                              std::int16_t version);
-PermitFor<protocol::DeleteAclsRequest> permit(const Access& access,
-                                              protocol::DeleteAclsRequest& request,
-                                              std::int16_t version);
-PermitFor<protocol::AlterPartitionReassignmentsRequest> permit(
+PermitFor<protocol::CreateAclsRequest> authorize(const Access& access,
+                                                 protocol::CreateAclsRequest& request,
+                                                 std::int16_t version);
+PermitFor<protocol::DeleteAclsRequest> authorize(const Access& access,
+                                                 protocol::DeleteAclsRequest& request,
+                                                 std::int16_t version);
+PermitFor<protocol::AlterPartitionReassignmentsRequest> authorize(
     const Access& access, protocol::AlterPartitionReassignmentsRequest& request,
     std::int16_t version);
-PermitFor<protocol::ElectLeadersRequest> permit(const Access& access,
-                                                protocol::ElectLeadersRequest& request,
-                                                std::int16_t version);
+PermitFor<protocol::ElectLeadersRequest> authorize(const Access& access,
+                                                   protocol::ElectLeadersRequest& request,
+                                                   std::int16_t version);
 
 }  // namespace cairn::broker

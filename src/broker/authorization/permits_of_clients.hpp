@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The permissions of what producers and consumers ask for, members of groups and transactions among
-// them (permits.hpp has the others, and says what permit() does). Owner of the request: the caller.
+// them (permits.hpp has the others, and says what authorize() does). Owner of the request: the
+// caller.
 #pragma once
 
 #include <cairn/protocol/messages/add_offsets_to_txn.hpp>
@@ -31,81 +32,81 @@
 #include <cairn/protocol/messages/txn_offset_commit.hpp>
 #include <cairn/protocol/messages/write_txn_markers.hpp>
 
-#include "permit.hpp"
+#include "authorize.hpp"
 
 namespace cairn::broker {
 
-PermitFor<protocol::ProduceRequest> permit(const Access& access, protocol::ProduceRequest& request,
-                                           std::int16_t version);
-PermitFor<protocol::FetchRequest> permit(const Access& access, protocol::FetchRequest& request,
-                                         std::int16_t version);
-PermitFor<protocol::ListOffsetsRequest> permit(const Access& access,
-                                               protocol::ListOffsetsRequest& request,
-                                               std::int16_t version);
-PermitFor<protocol::OffsetForLeaderEpochRequest> permit(
+PermitFor<protocol::ProduceRequest> authorize(const Access& access,
+                                              protocol::ProduceRequest& request,
+                                              std::int16_t version);
+PermitFor<protocol::FetchRequest> authorize(const Access& access, protocol::FetchRequest& request,
+                                            std::int16_t version);
+PermitFor<protocol::ListOffsetsRequest> authorize(const Access& access,
+                                                  protocol::ListOffsetsRequest& request,
+                                                  std::int16_t version);
+PermitFor<protocol::OffsetForLeaderEpochRequest> authorize(
     const Access& access, protocol::OffsetForLeaderEpochRequest& request, std::int16_t version);
-PermitFor<protocol::DeleteRecordsRequest> permit(const Access& access,
-                                                 protocol::DeleteRecordsRequest& request,
-                                                 std::int16_t version);
-PermitFor<protocol::InitProducerIdRequest> permit(const Access& access,
-                                                  protocol::InitProducerIdRequest& request,
-                                                  std::int16_t version);
-PermitFor<protocol::DescribeProducersRequest> permit(const Access& access,
-                                                     protocol::DescribeProducersRequest& request,
-                                                     std::int16_t version);
-PermitFor<protocol::AlterReplicaLogDirsRequest> permit(
-    const Access& access, protocol::AlterReplicaLogDirsRequest& request, std::int16_t version);
-PermitFor<protocol::FindCoordinatorRequest> permit(const Access& access,
-                                                   protocol::FindCoordinatorRequest& request,
-                                                   std::int16_t version);
-PermitFor<protocol::JoinGroupRequest> permit(const Access& access,
-                                             protocol::JoinGroupRequest& request,
-                                             std::int16_t version);
-PermitFor<protocol::SyncGroupRequest> permit(const Access& access,
-                                             protocol::SyncGroupRequest& request,
-                                             std::int16_t version);
-PermitFor<protocol::HeartbeatRequest> permit(const Access& access,
-                                             protocol::HeartbeatRequest& request,
-                                             std::int16_t version);
-PermitFor<protocol::LeaveGroupRequest> permit(const Access& access,
-                                              protocol::LeaveGroupRequest& request,
-                                              std::int16_t version);
-PermitFor<protocol::OffsetCommitRequest> permit(const Access& access,
-                                                protocol::OffsetCommitRequest& request,
-                                                std::int16_t version);
-PermitFor<protocol::OffsetFetchRequest> permit(const Access& access,
-                                               protocol::OffsetFetchRequest& request,
-                                               std::int16_t version);
-PermitFor<protocol::OffsetDeleteRequest> permit(const Access& access,
-                                                protocol::OffsetDeleteRequest& request,
-                                                std::int16_t version);
-PermitFor<protocol::DescribeGroupsRequest> permit(const Access& access,
-                                                  protocol::DescribeGroupsRequest& request,
-                                                  std::int16_t version);
-PermitFor<protocol::ListGroupsRequest> permit(const Access& access,
-                                              protocol::ListGroupsRequest& request,
-                                              std::int16_t version);
-PermitFor<protocol::DeleteGroupsRequest> permit(const Access& access,
-                                                protocol::DeleteGroupsRequest& request,
-                                                std::int16_t version);
-PermitFor<protocol::AddPartitionsToTxnRequest> permit(const Access& access,
-                                                      protocol::AddPartitionsToTxnRequest& request,
-                                                      std::int16_t version);
-PermitFor<protocol::AddOffsetsToTxnRequest> permit(const Access& access,
-                                                   protocol::AddOffsetsToTxnRequest& request,
-                                                   std::int16_t version);
-PermitFor<protocol::EndTxnRequest> permit(const Access& access, protocol::EndTxnRequest& request,
-                                          std::int16_t version);
-PermitFor<protocol::WriteTxnMarkersRequest> permit(const Access& access,
-                                                   protocol::WriteTxnMarkersRequest& request,
-                                                   std::int16_t version);
-PermitFor<protocol::TxnOffsetCommitRequest> permit(const Access& access,
-                                                   protocol::TxnOffsetCommitRequest& request,
-                                                   std::int16_t version);
-PermitFor<protocol::DescribeTransactionsRequest> permit(
-    const Access& access, protocol::DescribeTransactionsRequest& request, std::int16_t version);
-PermitFor<protocol::ListTransactionsRequest> permit(const Access& access,
-                                                    protocol::ListTransactionsRequest& request,
+PermitFor<protocol::DeleteRecordsRequest> authorize(const Access& access,
+                                                    protocol::DeleteRecordsRequest& request,
                                                     std::int16_t version);
+PermitFor<protocol::InitProducerIdRequest> authorize(const Access& access,
+                                                     protocol::InitProducerIdRequest& request,
+                                                     std::int16_t version);
+PermitFor<protocol::DescribeProducersRequest> authorize(const Access& access,
+                                                        protocol::DescribeProducersRequest& request,
+                                                        std::int16_t version);
+PermitFor<protocol::AlterReplicaLogDirsRequest> authorize(
+    const Access& access, protocol::AlterReplicaLogDirsRequest& request, std::int16_t version);
+PermitFor<protocol::FindCoordinatorRequest> authorize(const Access& access,
+                                                      protocol::FindCoordinatorRequest& request,
+                                                      std::int16_t version);
+PermitFor<protocol::JoinGroupRequest> authorize(const Access& access,
+                                                protocol::JoinGroupRequest& request,
+                                                std::int16_t version);
+PermitFor<protocol::SyncGroupRequest> authorize(const Access& access,
+                                                protocol::SyncGroupRequest& request,
+                                                std::int16_t version);
+PermitFor<protocol::HeartbeatRequest> authorize(const Access& access,
+                                                protocol::HeartbeatRequest& request,
+                                                std::int16_t version);
+PermitFor<protocol::LeaveGroupRequest> authorize(const Access& access,
+                                                 protocol::LeaveGroupRequest& request,
+                                                 std::int16_t version);
+PermitFor<protocol::OffsetCommitRequest> authorize(const Access& access,
+                                                   protocol::OffsetCommitRequest& request,
+                                                   std::int16_t version);
+PermitFor<protocol::OffsetFetchRequest> authorize(const Access& access,
+                                                  protocol::OffsetFetchRequest& request,
+                                                  std::int16_t version);
+PermitFor<protocol::OffsetDeleteRequest> authorize(const Access& access,
+                                                   protocol::OffsetDeleteRequest& request,
+                                                   std::int16_t version);
+PermitFor<protocol::DescribeGroupsRequest> authorize(const Access& access,
+                                                     protocol::DescribeGroupsRequest& request,
+                                                     std::int16_t version);
+PermitFor<protocol::ListGroupsRequest> authorize(const Access& access,
+                                                 protocol::ListGroupsRequest& request,
+                                                 std::int16_t version);
+PermitFor<protocol::DeleteGroupsRequest> authorize(const Access& access,
+                                                   protocol::DeleteGroupsRequest& request,
+                                                   std::int16_t version);
+PermitFor<protocol::AddPartitionsToTxnRequest> authorize(
+    const Access& access, protocol::AddPartitionsToTxnRequest& request, std::int16_t version);
+PermitFor<protocol::AddOffsetsToTxnRequest> authorize(const Access& access,
+                                                      protocol::AddOffsetsToTxnRequest& request,
+                                                      std::int16_t version);
+PermitFor<protocol::EndTxnRequest> authorize(const Access& access, protocol::EndTxnRequest& request,
+                                             std::int16_t version);
+PermitFor<protocol::WriteTxnMarkersRequest> authorize(const Access& access,
+                                                      protocol::WriteTxnMarkersRequest& request,
+                                                      std::int16_t version);
+PermitFor<protocol::TxnOffsetCommitRequest> authorize(const Access& access,
+                                                      protocol::TxnOffsetCommitRequest& request,
+                                                      std::int16_t version);
+PermitFor<protocol::DescribeTransactionsRequest> authorize(
+    const Access& access, protocol::DescribeTransactionsRequest& request, std::int16_t version);
+PermitFor<protocol::ListTransactionsRequest> authorize(const Access& access,
+                                                       protocol::ListTransactionsRequest& request,
+                                                       std::int16_t version);
 
 }  // namespace cairn::broker

@@ -17,8 +17,8 @@
 
 #include "authorization/audit.hpp"
 #include "authorization/permits.hpp"
-#include "quota/client_account.hpp"
-#include "sharding/parts.hpp"
+#include "quota/client_quotas.hpp"
+#include "sharding/scatter_gather.hpp"
 
 namespace cairn::broker {
 
@@ -100,9 +100,9 @@ inline bool counts(const Broker& broker, const RequestContext& context, bool fro
 }
 
 template <class Request>
-void bound(Request&, Lent&, Instant) {}
-inline void bound(protocol::FetchRequest& request, Lent& lent, Instant now) {
-  const ClientAccount& account = lent.charge->account;
+void bound(Request&, RequestResources&, Instant) {}
+inline void bound(protocol::FetchRequest& request, RequestResources& lent, Instant now) {
+  const ClientQuotas& account = lent.charge->account;
   lent.over_quota = account.exceeds_fetch_quota(now);
   if (lent.over_quota) request.max_wait_ms = 0;
   const std::size_t most = account.most_fetched();
@@ -113,8 +113,8 @@ inline void bound(protocol::FetchRequest& request, Lent& lent, Instant now) {
 
 /// Other connections may have used up a shared quota while this fetch waited or read.
 template <class Response>
-void withhold(Response&, Lent&, Instant) {}
-inline void withhold(protocol::FetchResponse& response, Lent& lent, Instant now) {
+void withhold(Response&, RequestResources&, Instant) {}
+inline void withhold(protocol::FetchResponse& response, RequestResources& lent, Instant now) {
   if (!lent.over_quota && !lent.charge->account.exceeds_fetch_quota(now)) return;
   lent.charge->note_withheld();
   for (auto& topic : response.responses) {
@@ -155,7 +155,7 @@ template <class Request>
 runtime::Task<typename Request::Response> answer_permitted(Broker& broker, Access access,
                                                            const RequestContext& context,
                                                            Request request) {
-  auto permitted = permit(access, request, context.version);
+  auto permitted = authorize(access, request, context.version);
   if (permitted.refusal) co_return *std::move(permitted.refusal);
   auto response = co_await answer(broker, context, std::move(request));
   if (permitted.amend) permitted.amend(response);
@@ -210,14 +210,14 @@ runtime::Task<Result<Served>> serve(Broker& broker, RequestContext& context,
   const bool from_follower = detail::is_from_follower(request);
   const bool counts = detail::counts(broker, context, from_follower);
   if (counts) {
-    ClientAccount& account = context.lent.charge->account;
+    ClientQuotas& account = context.lent.charge->account;
     if (!account.is_current(broker, context.caller)) {
       co_await account.look_up(broker, context.caller);
     }
     detail::bound(request, context.lent, broker.now());
     context.lent.charge->open(broker, context.api_key);
   }
-  Acts acts;
+  AuditEvents acts;
   if constexpr (Administrative<Request>) {
     if (tells_of_acts(broker.config, context.caller)) acts = acts_to_tell(request);
   }

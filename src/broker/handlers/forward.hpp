@@ -80,7 +80,7 @@ runtime::Task<typename Request::Response> decide(const config::ServerConfig& con
                                                  const RequestContext& context, Request request) {
   const Access access(config, controller.image(), context, DecidedBy::controller);
   PermitFor<Request> permitted;
-  if (access.is_limited()) permitted = permit(access, request, context.version);
+  if (access.is_limited()) permitted = authorize(access, request, context.version);
   if (permitted.refusal) co_return *std::move(permitted.refusal);
   typename Request::Response response;
   if constexpr (std::is_invocable_v<Method, controller::Controller&, Request, std::int16_t>) {

@@ -101,17 +101,17 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
     }
     if (!login_->lets_pass(request.bytes, now)) {
       login_->use(service_->login_rules());
-      Login::Step step = login_->take(request.bytes, service_->broker().image(), now,
-                                      service_->broker().shard.clock().wall());
-      if (step.then != Login::Step::Then::serve) return log_in(std::move(step));
+      SaslSession::Step step = login_->take(request.bytes, service_->broker().image(), now,
+                                            service_->broker().shard.clock().wall());
+      if (step.then != SaslSession::Step::Then::serve) return log_in(std::move(step));
     }
   }
   return serve_request(std::move(request), next_may_start);
 }
 
 /// A refusal comes late, so that passwords are not tried as fast as the processor allows.
-runtime::Task<Reply> ClientSession::log_in(Login::Step step) {
-  using enum Login::Step::Then;
+runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
+  using enum SaslSession::Step::Then;
   if (!step.why.empty()) {
     tell_refused_login(context_of({}).caller, step.user, step.why);
     service_->count_login(false);
@@ -166,7 +166,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   context.lent.kept = &kept_;
   context.lent.waited = &times.waited;
   const std::size_t request_bytes = request.bytes.size();
-  Charge charge(account_, request_bytes, begun, times);
+  QuotaUsage charge(account_, request_bytes, begun, times);
   context.lent.charge = &charge;
   context.lent.start_next = [&next_may_start, &charge] {
     if (!charge.holds_next_back()) next_may_start.set();

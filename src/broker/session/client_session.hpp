@@ -9,8 +9,8 @@
 #include <cairn/broker/request_metrics.hpp>
 
 #include "dispatch/route.hpp"
-#include "login.hpp"
-#include "quota/client_account.hpp"
+#include "quota/client_quotas.hpp"
+#include "sasl_session.hpp"
 
 namespace cairn::broker {
 
@@ -19,7 +19,7 @@ class ClientSession : public transport::Session {
   ClientSession(ListenerService& service, RequestMetrics& metrics, runtime::Endpoint peer)
       : service_(&service), metrics_(&metrics), peer_(std::move(peer)) {
     kept_.on.resize(service.broker().shards.size());
-    const Login::Rules& rules = service.login_rules();
+    const SaslSession::Rules& rules = service.login_rules();
     if (rules->asks_for_login()) login_.emplace(rules, service.broker().now());
   }
   /// The connection goes on at another shard, that of the service.
@@ -49,7 +49,7 @@ class ClientSession : public transport::Session {
   }
 
  private:
-  runtime::Task<transport::Reply> log_in(Login::Step step);
+  runtime::Task<transport::Reply> log_in(SaslSession::Step step);
   runtime::Task<transport::Reply> serve_request(transport::Frame request,
                                                 runtime::Latch& next_may_start);
   RequestContext context_of(const protocol::RequestHeader& header) const;
@@ -61,10 +61,10 @@ class ClientSession : public transport::Session {
   runtime::Endpoint peer_;
   ClientSoftware software_;
   std::string principal_ = "User:ANONYMOUS";
-  std::optional<Login> login_;           // none: the listener asks for none
+  std::optional<SaslSession> login_;     // none: the listener asks for none
   std::function<void()> tell_of_login_;  // empty after the first
-  KeptOverShards kept_;
-  ClientAccount account_;
+  ConnectionState kept_;
+  ClientQuotas account_;
   Instant answered_{};  // the latest request
 };
 

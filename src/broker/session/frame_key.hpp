@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The API of a request whose header is not read yet, or has not all arrived: for decisions that
-// come before decoding, such as memory and login. No state; used by the session and its Login.
+// come before decoding, such as memory and login. No state; used by the session and its
+// SaslSession.
 #pragma once
 
 #include <cairn/base/bytes.hpp>

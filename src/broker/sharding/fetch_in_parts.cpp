@@ -2,7 +2,7 @@
 #include <cairn/replication/fetch_sessions.hpp>
 
 #include "handlers/data/data.hpp"
-#include "parts.hpp"
+#include "scatter_gather.hpp"
 #include "shared_fetch_session.hpp"
 
 namespace cairn::broker {
@@ -21,7 +21,7 @@ class FetchInParts {
     const auto count = static_cast<std::int32_t>(parts.size());
     for (auto& part : parts) part.request.max_bytes /= count;
     const auto send_one = [this](SentPart<FetchRequest> part) {
-      Lent& lent = part.context.lent;
+      RequestResources& lent = part.context.lent;
       lent.gather = nullptr;
       if (part.request.max_wait_ms > 0) {
         lent.now = std::make_shared<AnswerNow>();
@@ -29,14 +29,14 @@ class FetchInParts {
       }
       return cross_and_tell(part);
     };
-    Whole whole(here_, context, parts.size());
+    ScatterGather whole(here_, context, parts.size());
     co_return co_await send_out(whole, parts, send_one);
   }
 
  private:
   /// Once one part is answered, the others have waited long enough.
   runtime::Task<> cross_and_tell(SentPart<FetchRequest> part) {
-    co_await cross(here_, part, serve_part<FetchRequest>);
+    co_await submit_to(here_, part, serve_part<FetchRequest>);
     session_.hear(part.there.share.index, part.answer);
     const std::shared_ptr<AnswerNow>& now = part.context.lent.now;
     if (now == nullptr) co_return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "handlers/data/data.hpp"
-#include "parts.hpp"
 #include "produce_order.hpp"
+#include "scatter_gather.hpp"
 
 namespace cairn::broker {
 
@@ -15,7 +15,7 @@ runtime::Task<> append_in_turn(SentPart<ProduceRequest> part, KeptOnShard& kept)
   if (kept.produce_turn == nullptr) kept.produce_turn = std::make_shared<runtime::Turn>();
   const std::shared_ptr<runtime::Turn> of_shard = kept.produce_turn;
   std::optional<runtime::Turn::Held> turn(co_await of_shard->begin());
-  Lent& lent = part.context.lent;
+  RequestResources& lent = part.context.lent;
   const std::function<void()> tell_whole = std::move(lent.start_next);
   lent.start_next = [&turn, &tell_whole] {
     turn.reset();
@@ -38,12 +38,13 @@ runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext&
     if (!std::exchange(appended, true)) order.note_appended(parts_here);
   };
   const auto send = [&here, &context](SentPart<ProduceRequest> sent) {
-    return cross(here, sent, [&kept = kept_on(sent.there, context)](SentPart<ProduceRequest> part) {
-      return append_in_turn(part, kept);
-    });
+    return submit_to(here, sent,
+                     [&kept = kept_on(sent.there, context)](SentPart<ProduceRequest> part) {
+                       return append_in_turn(part, kept);
+                     });
   };
   // By reference: a copy of the lambda would cost an allocation.
-  Whole whole(here, context, parts.size(), std::cref(note_appended));
+  ScatterGather whole(here, context, parts.size(), std::cref(note_appended));
   context.let_next_start();  // once this task suspends: its parts are sent by then
   ProduceResponse answer = co_await send_out(whole, parts, send);
   note_appended();
@@ -54,7 +55,7 @@ runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext&
 
 runtime::Task<ProduceResponse> produce_in_parts(Broker& here, const RequestContext& context,
                                                 ProduceRequest request) {
-  Parts<ProduceRequest> parts = divide(std::move(request), ShardOwners(here.share, here.image()));
+  Parts<ProduceRequest> parts = split(std::move(request), ShardOwners(here.share, here.image()));
   note_owners(context, parts);
   std::shared_ptr<ProduceOrder>& order = context.lent.kept->produce_order;
   if (stays(here, parts)) {

@@ -44,7 +44,7 @@ Result<Parts<FetchRequest>> SharedFetchSession::begin(FetchRequest request,
 
   FetchRequest unnamed = without_topics(request);
   Parts<FetchRequest> parts;
-  if (!request.topics.empty()) parts = divide(std::move(request), owners);
+  if (!request.topics.empty()) parts = split(std::move(request), owners);
   if (!goes_on) {
     for (const auto& part : parts) share_of(part.shard).epoch = epoch;
     unnamed.max_wait_ms = 0;  // it only ends what a shard has

@@ -8,7 +8,7 @@
 
 #include <cairn/base/result.hpp>
 
-#include "divide.hpp"
+#include "split.hpp"
 
 namespace cairn::broker {
 

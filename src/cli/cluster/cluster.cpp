@@ -5,9 +5,9 @@
 #include <cairn/client/admin.hpp>
 
 #include "cluster_commands.hpp"
+#include "core/diagnosis.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
-#include "core/trouble.hpp"
 
 namespace cairn::cli {
 

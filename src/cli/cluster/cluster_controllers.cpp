@@ -7,8 +7,8 @@
 #include <cairn/client/admin.hpp>
 
 #include "cluster_commands.hpp"
+#include "core/diagnosis.hpp"
 #include "core/output.hpp"
-#include "core/trouble.hpp"
 
 namespace cairn::cli {
 

@@ -6,8 +6,8 @@
 
 #include "cluster_commands.hpp"
 #include "cluster_status.hpp"
+#include "core/diagnosis.hpp"
 #include "core/output.hpp"
-#include "core/trouble.hpp"
 #include "health_report.hpp"
 #include "node_status.hpp"
 #include "records/copying.hpp"

@@ -9,14 +9,14 @@
 
 #include <cairn/base/assert.hpp>
 
+#include "aliases.hpp"
 #include "completion.hpp"
+#include "diagnosis.hpp"
 #include "kafka/clients.hpp"
 #include "kafka/tool.hpp"
 #include "mistake.hpp"
-#include "other_names.hpp"
 #include "output.hpp"
 #include "program.hpp"
-#include "trouble.hpp"
 
 namespace cairn::cli {
 

@@ -11,8 +11,8 @@
 #include <cairn/storage/metadata_rescue.hpp>
 #include <cairn/transport/peer.hpp>
 
+#include "core/diagnosis.hpp"
 #include "core/output.hpp"
-#include "core/trouble.hpp"
 #include "log_commands.hpp"
 #include "log_paths.hpp"
 

@@ -9,9 +9,9 @@
 
 #include <cairn/client/producer.hpp>
 
+#include "core/diagnosis.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
-#include "core/trouble.hpp"
 #include "format.hpp"
 #include "line_format.hpp"
 #include "line_source.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A descriptor of the system: a socket, a timer, an epoll set. Invariant: it is closed once, when
-// its last owner ends. Owner: a Socket, a DepartedSocket, a clock, the Poller or the EventLoop.
+// its last owner ends. Owner: a Socket, a DetachedTcpSocket, a clock, the Poller or the EventLoop.
 #pragma once
 
 #include <utility>

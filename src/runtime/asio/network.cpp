@@ -170,8 +170,8 @@ Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
   co_return fail(ErrorCode::network_exception, "the node does not answer at this address");
 }
 
-std::unique_ptr<Stream> Network::receive(std::unique_ptr<Departed> connection) {
-  auto& departed = dynamic_cast<DepartedSocket&>(*connection);
+std::unique_ptr<Stream> Network::receive(std::unique_ptr<DetachedSocket> connection) {
+  auto& departed = dynamic_cast<DetachedTcpSocket&>(*connection);
   return std::make_unique<TcpStream>(poller_, std::move(departed.descriptor));
 }
 

@@ -165,8 +165,8 @@ Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
   co_return Result<>{};
 }
 
-std::unique_ptr<Departed> TcpStream::depart() {
-  return std::make_unique<DepartedSocket>(socket_.release());
+std::unique_ptr<DetachedSocket> TcpStream::depart() {
+  return std::make_unique<DetachedTcpSocket>(socket_.release());
 }
 
 void TcpStream::close_after(BytesView farewell) {

@@ -20,8 +20,8 @@ Endpoint local_endpoint(int socket);
 /// The kernel takes what it can give: a value that it cannot is no reason to refuse a connection.
 void set_option(int socket, int level, int option, int value);
 
-struct DepartedSocket : Departed {
-  explicit DepartedSocket(Descriptor of) : descriptor(std::move(of)) {}
+struct DetachedTcpSocket : DetachedSocket {
+  explicit DetachedTcpSocket(Descriptor of) : descriptor(std::move(of)) {}
 
   Descriptor descriptor;
 };
@@ -31,7 +31,7 @@ class TcpStream : public Stream {
   /// REQUIRES: the socket does not block.
   TcpStream(Poller& poller, Descriptor socket);
 
-  std::unique_ptr<Departed> depart() override;
+  std::unique_ptr<DetachedSocket> depart() override;
   Task<Result<std::size_t>> read_some(MutableBytes into) override;
   Task<Result<>> wait_readable() override;
   void interrupt_read() override;

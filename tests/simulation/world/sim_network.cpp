@@ -18,7 +18,7 @@ bool is_own(const std::string& host) {
 
 }  // namespace
 
-struct DepartedStream : runtime::Departed {
+struct DepartedStream : runtime::DetachedSocket {
   std::unique_ptr<runtime::Stream> stream;
 };
 
@@ -40,7 +40,7 @@ class SimStream : public runtime::Stream {
     return std::make_unique<SimStream>(from.fabric_, clock, from.in_, from.out_, from.local_,
                                        from.peer_);
   }
-  std::unique_ptr<runtime::Departed> depart() override {
+  std::unique_ptr<runtime::DetachedSocket> depart() override {
     auto departed = std::make_unique<DepartedStream>();
     departed->stream = arrived(*this, clock_);
     return departed;
@@ -209,7 +209,7 @@ class SimNetwork : public runtime::Network {
     co_return std::make_unique<SimListener>(fabric_, clock_, key, shown);
   }
 
-  std::unique_ptr<runtime::Stream> receive(std::unique_ptr<runtime::Departed> from) override {
+  std::unique_ptr<runtime::Stream> receive(std::unique_ptr<runtime::DetachedSocket> from) override {
     auto& departed = dynamic_cast<DepartedStream&>(*from);
     return SimStream::arrived(dynamic_cast<SimStream&>(*departed.stream), clock_);
   }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // A connection to a listener with SASL, frame by frame.
-#include "src/broker/session/login.hpp"
-
 #include <gtest/gtest.h>
 
 #include <cairn/protocol/message.hpp>
 #include <cairn/protocol/messages/sasl_authenticate.hpp>
 #include <cairn/protocol/messages/sasl_handshake.hpp>
 #include <cairn/security/delegation_tokens.hpp>
+
+#include "src/broker/session/sasl_session.hpp"
 
 namespace cairn::broker {
 namespace login_test {

@@ -73,7 +73,7 @@ class FakeCluster : public runtime::Network {
   runtime::Task<Result<std::unique_ptr<runtime::Listener>>> bind(runtime::Endpoint) override {
     co_return fail(ErrorCode::network_exception, "a fake cluster is only connected to");
   }
-  std::unique_ptr<runtime::Stream> receive(std::unique_ptr<runtime::Departed>) override {
+  std::unique_ptr<runtime::Stream> receive(std::unique_ptr<runtime::DetachedSocket>) override {
     return nullptr;
   }
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect(runtime::Endpoint to) override {

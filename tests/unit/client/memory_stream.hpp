@@ -23,7 +23,7 @@ class MemoryStream : public runtime::Stream {
       : in_(std::move(in)), out_(std::move(out)) {}
   ~MemoryStream() override { close(); }
 
-  std::unique_ptr<runtime::Departed> depart() override { return nullptr; }
+  std::unique_ptr<runtime::DetachedSocket> depart() override { return nullptr; }
 
   runtime::Task<Result<std::size_t>> read_some(MutableBytes into) override {
     const auto in = in_;

@@ -67,7 +67,7 @@ TEST_F(LastEpochs, a_transaction_that_runs_out_of_time_leaves_a_way_on_C10) {
 
 TEST_F(LastEpochs, a_new_owner_of_an_open_transaction_gets_a_new_id_C9) {
   world.add(owner_at(32766));
-  const RequestId owner = world.ask(TakeOver{.timeout = 60s});
+  const RequestId owner = world.ask(InitProducerId{.timeout = 60s});
   world.mark_all();
   EXPECT_TRUE(std::holds_alternative<NeedsProducerId>(world.answers.at(owner)));
   EXPECT_EQ(world.take_over().producer, (Producer{ProducerId(100), ProducerEpoch(0)}));
@@ -77,7 +77,7 @@ TEST_F(LastEpochs, a_producer_that_goes_on_in_mid_transaction_gets_a_new_id) {
   for (const int epoch : {32765, 32766}) {
     const Producer producer = owner_at(epoch);
     world.add(producer);
-    const RequestId owner = world.ask(TakeOver{.timeout = 60s, .known = producer});
+    const RequestId owner = world.ask(InitProducerId{.timeout = 60s, .known = producer});
     world.mark_all();
     if (epoch == 32765) {  // the abort marker's epoch is the last that a client gets
       EXPECT_EQ(world.told<Granted>(owner).producer, in_epoch(producer, 32766));
@@ -85,7 +85,7 @@ TEST_F(LastEpochs, a_producer_that_goes_on_in_mid_transaction_gets_a_new_id) {
     }
     const auto needs = world.told<NeedsProducerId>(owner);
     const RequestId again =
-        world.ask(TakeOver{.timeout = 60s, .known = needs.known, .fresh = ProducerId(200)});
+        world.ask(InitProducerId{.timeout = 60s, .known = needs.known, .fresh = ProducerId(200)});
     EXPECT_EQ(world.told<Granted>(again).producer, (Producer{ProducerId(200), ProducerEpoch(0)}));
   }
 }

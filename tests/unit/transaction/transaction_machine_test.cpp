@@ -91,7 +91,7 @@ TEST(TransactionMachine, tells_a_waiting_client_to_come_back_after_a_while) {
   World world;
   const Producer next = world.end(world.open(), commit).producer;
   const RequestId add = world.ask(AddPartitions{next, {t0}, EpochRule::raised}, 1s);
-  const RequestId owner = world.ask(TakeOver{.timeout = 60s}, 2s);
+  const RequestId owner = world.ask(InitProducerId{.timeout = 60s}, 2s);
   world.advance(1s);
   EXPECT_EQ(world.told<Added>(add).error, concurrent_transactions);
   EXPECT_TRUE(world.waits(owner));
@@ -175,7 +175,7 @@ TEST(TransactionMachine, fences_the_owner_before) {
 TEST(TransactionMachine, gives_an_id_to_its_new_owner_once_the_old_transaction_has_ended_C16) {
   World world;
   const Producer old = world.open();
-  const RequestId owner = world.ask(TakeOver{.timeout = 60s});
+  const RequestId owner = world.ask(InitProducerId{.timeout = 60s});
   EXPECT_TRUE(world.waits(owner));
   EXPECT_EQ(world.state(), State::prepare_abort);
   // The old owner gives up as well, and begins anew: it comes later.
@@ -242,7 +242,7 @@ TEST(TransactionMachine, burns_no_epoch_that_was_not_written_C8) {
   World world;
   const Producer producer = world.take_over().producer;
   world.refuses = true;
-  for (int i = 0; i < 5; ++i) world.ask(TakeOver{.timeout = 60s});
+  for (int i = 0; i < 5; ++i) world.ask(InitProducerId{.timeout = 60s});
   world.refuses = false;
   EXPECT_EQ(world.take_over().producer, at(producer, 1));
 }
@@ -288,7 +288,7 @@ TEST(TransactionTimeout, counts_from_the_first_partition_also_after_a_failover_C
 
 TEST(TransactionTimeout, of_the_longest_time_never_comes) {
   World world;
-  TakeOver request{.timeout = Milliseconds(INT32_MAX), .fresh = ProducerId(1)};
+  InitProducerId request{.timeout = Milliseconds(INT32_MAX), .fresh = ProducerId(1)};
   const Producer producer = world.told<Granted>(world.ask(request)).producer;
   world.add(producer);
   world.advance(std::chrono::days(60));
@@ -371,7 +371,7 @@ TEST(TransactionExpiry, goes_on_past_an_id_whose_first_record_was_refused_C22) {
   world.log_end = Offset(1);
   world.crash();
   world.refuses = true;
-  world.ask(TakeOver{.timeout = 60s, .fresh = ProducerId(1)});
+  world.ask(InitProducerId{.timeout = 60s, .fresh = ProducerId(1)});
   world.refuses = false;
   world.advance(2h);
   EXPECT_TRUE(world.machine.transactions().empty());
@@ -409,7 +409,7 @@ TEST(TransactionExpiry, of_very_many_ids_comes_in_parts_C21) {
 
 TEST(TransactionExpiry, never_takes_an_open_transaction) {
   World world;
-  TakeOver request{.timeout = Milliseconds(INT32_MAX), .fresh = ProducerId(1)};
+  InitProducerId request{.timeout = Milliseconds(INT32_MAX), .fresh = ProducerId(1)};
   world.add(world.told<Granted>(world.ask(request)).producer);
   world.advance(std::chrono::days(8));
   EXPECT_EQ(world.state(), State::ongoing);

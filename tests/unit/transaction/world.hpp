@@ -41,7 +41,7 @@ class World {
 
   // ---- requests and their answers
   Granted take_over(std::optional<Producer> known = {}) {
-    TakeOver request{.timeout = 60s, .known = known};
+    InitProducerId request{.timeout = 60s, .known = known};
     RequestId asked = ask(request);
     if (!waits(asked) && std::holds_alternative<NeedsProducerId>(answers.at(asked))) {
       request.fresh = ProducerId(next_producer++);

@@ -243,7 +243,7 @@ runtime::Task<ProduceResponse> handle(Broker& broker, const RequestContext& cont
                                       ProduceRequest request) {
   broker.traffic.produce_requests.add();
   partition::ProduceGate& gate = broker.partitions.produce_gate();
-  if (!broker.awakening.is_over()) co_await broker.awakening.wait();
+  if (!broker.stall_guard.is_over()) co_await broker.stall_guard.wait();
   if (gate.closed()) co_await gate.wait_open();
   const partition::ProduceGate::Pass inside(gate);
   Produce produce(broker, context, request);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // DescribeDelegationToken (key 41), versions 1-3. Those whom a request names have a part in the
-// tokens of its answer; what the caller may see of them is for permit() to say.
+// tokens of its answer; what the caller may see of them is for authorize() to say.
 #include <algorithm>
 
 #include <cairn/security/delegation_tokens.hpp>

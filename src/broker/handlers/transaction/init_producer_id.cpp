@@ -39,8 +39,8 @@ runtime::Task<InitProducerIdResponse> handle(Broker& broker, const RequestContex
   }
   response.error_code = why_invalid(broker, request);
   if (response.error_code != ErrorCode::none) co_return response;
-  transaction::TakeOver take_over{.timeout =
-                                      std::chrono::milliseconds(request.transaction_timeout_ms)};
+  transaction::InitProducerId take_over{
+      .timeout = std::chrono::milliseconds(request.transaction_timeout_ms)};
   if (request.producer_id != no_producer.value()) {
     take_over.known = {ProducerId(request.producer_id), ProducerEpoch(request.producer_epoch)};
   }

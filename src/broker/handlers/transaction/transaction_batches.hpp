@@ -33,7 +33,7 @@ class TransactionBatches {
   const RequestContext& context_;
   const protocol::ProduceRequest& request_;
   std::vector<std::optional<Result<log::Admission>>> known_;  // by place
-  coordinator::Enquiry enquiry_;
+  coordinator::PartitionVerification enquiry_;
   std::vector<std::size_t> enquired_;  // the place of each of its partitions
 };
 

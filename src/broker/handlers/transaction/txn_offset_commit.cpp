@@ -48,7 +48,7 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
                                               TxnOffsetCommitRequest request) {
   const auto image = broker.image();
   TxnOffsetCommitResponse response = refuse_missing(*image, context.version, request);
-  const coordinator::Enquiry enquiry{
+  const coordinator::PartitionVerification enquiry{
       .transactional_id = request.transactional_id,
       .producer = {ProducerId(request.producer_id), ProducerEpoch(request.producer_epoch)},
       .rule =
@@ -59,7 +59,7 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
   auto confirm = [&broker, &enquiry, &image,
                   asks](TopicPartition partition) -> runtime::Task<ErrorCode> {
     if (!asks) co_return ErrorCode::none;
-    coordinator::Enquiry asked = enquiry;
+    coordinator::PartitionVerification asked = enquiry;
     asked.partitions.push_back(std::move(partition));
     const std::vector<ErrorCode> errors = co_await broker.enquiries.ask(image, std::move(asked));
     co_return errors.front();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client_account.hpp"
+#include "client_quotas.hpp"
 
 #include <algorithm>
 
@@ -19,8 +19,8 @@ constexpr double nanoseconds_a_percent = 1e7;  // of a second
 }  // namespace
 
 /// On the shard of the first broker, which has the names.
-ClientAccount::Limits ClientAccount::find(Broker& first, const metadata::Image& image,
-                                          const std::string& user, const std::string& client_id) {
+ClientQuotas::Limits ClientQuotas::find(Broker& first, const metadata::Image& image,
+                                        const std::string& user, const std::string& client_id) {
   Limits limits;
   for (std::size_t i = 0; i < limits.size(); ++i) {
     const auto quota = quota_for(image, keys[i], user, client_id);
@@ -35,12 +35,12 @@ ClientAccount::Limits ClientAccount::find(Broker& first, const metadata::Image& 
   return limits;
 }
 
-bool ClientAccount::is_current(const Broker& broker, const Caller& caller) const {
+bool ClientQuotas::is_current(const Broker& broker, const Caller& caller) const {
   return broker.has_quotas(quotas_) && caller.principal == principal_ &&
          caller.client_id == client_id_;
 }
 
-runtime::Task<> ClientAccount::look_up(Broker& broker, const Caller& caller) {
+runtime::Task<> ClientQuotas::look_up(Broker& broker, const Caller& caller) {
   const std::string principal = caller.principal, client_id = caller.client_id;
   auto image = broker.image();
   Broker& first = *broker.shards.front();
@@ -53,7 +53,7 @@ runtime::Task<> ClientAccount::look_up(Broker& broker, const Caller& caller) {
   client_id_ = client_id;
 }
 
-Duration ClientAccount::charge(Broker& broker, const Usage& usage) {
+Duration ClientQuotas::charge(Broker& broker, const Usage& usage) {
   const double amounts[] = {static_cast<double>(usage.produced), static_cast<double>(usage.fetched),
                             static_cast<double>(usage.worked.count())};
   const Instant now = broker.now();
@@ -76,7 +76,7 @@ Duration ClientAccount::charge(Broker& broker, const Usage& usage) {
 /// A withheld response is free: otherwise the retries of several consumers use up their quota.
 /// Their waits would all end together, and the same consumer could lose every time. So each wait is
 /// extended by up to a quarter, and least for the connection that has gone without records longest.
-Duration ClientAccount::charge_fetch(const Broker& broker, const Usage& usage) {
+Duration ClientQuotas::charge_fetch(const Broker& broker, const Usage& usage) {
   constexpr int ranks = 32;
   withheld_fetches_ = usage.withheld ? std::min(withheld_fetches_ + 1, ranks) : 0;
   const double bytes = usage.withheld ? 0 : static_cast<double>(usage.fetched);
@@ -85,26 +85,25 @@ Duration ClientAccount::charge_fetch(const Broker& broker, const Usage& usage) {
   return wait + spread * (ranks - withheld_fetches_) / ranks;
 }
 
-std::size_t ClientAccount::most_fetched() const {
+std::size_t ClientQuotas::most_fetched() const {
   const Limit& limit = limits_[of_fetches];
   return limit.rate == nullptr ? SIZE_MAX : static_cast<std::size_t>(std::max(limit.at_once, 1.0));
 }
 
-bool ClientAccount::exceeds_fetch_quota(Instant now) const {
+bool ClientQuotas::exceeds_fetch_quota(Instant now) const {
   const Limit& limit = limits_[of_fetches];
   Duration wait{};
   return limit.rate != nullptr && !limit.rate->take_if_free(0, now, wait);
 }
 
-void Charge::open(Broker& broker, protocol::ApiKey api) {
+void QuotaUsage::open(Broker& broker, protocol::ApiKey api) {
   if (api != protocol::ApiKey::produce) return;
   const Duration wait = account.charge(broker, {.produced = request_bytes_});
   if (wait > Duration::zero()) free_at_ = broker.now() + wait;
 }
 
-Duration Charge::close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes) {
-  ClientAccount::Usage usage{.worked = broker.now() - begun_ - times_.waited,
-                             .withheld = withheld_};
+Duration QuotaUsage::close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes) {
+  ClientQuotas::Usage usage{.worked = broker.now() - begun_ - times_.waited, .withheld = withheld_};
   if (api == protocol::ApiKey::fetch) usage.fetched = response_bytes;
   const Duration left = holds_next_back() ? free_at_ - broker.now() : Duration::zero();
   return std::max(left, account.charge(broker, usage));

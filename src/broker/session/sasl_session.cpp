@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "login.hpp"
+#include "sasl_session.hpp"
 
 #include <algorithm>
 
@@ -19,7 +19,7 @@ namespace {
 
 using protocol::ApiKey;
 using security::Mechanism;
-using Then = Login::Step::Then;
+using Then = SaslSession::Step::Then;
 
 constexpr Duration time_to_log_in = std::chrono::seconds(30);
 constexpr Duration between_renewals = std::chrono::seconds(1);
@@ -37,15 +37,15 @@ protocol::OutgoingFrame bare_frame(BytesView bytes) {
 }  // namespace
 
 /// The cause is reported once for a login: OAUTHBEARER knows it a step before it refuses.
-Login::Step Login::after(const security::SaslStep& step, Then then,
-                         std::optional<protocol::OutgoingFrame> frame) {
+SaslSession::Step SaslSession::after(const security::SaslStep& step, Then then,
+                                     std::optional<protocol::OutgoingFrame> frame) {
   std::string why = step.cause.empty() ? step.refusal : step.cause;
   if (!why.empty() && std::exchange(is_refused_, true)) why.clear();
   return {.then = then, .frame = std::move(frame), .why = std::move(why), .user = attempted_};
 }
 
 /// The image of another shard may be older than the one that the login used.
-bool Login::is_revoked(const metadata::Image& image) {
+bool SaslSession::is_revoked(const metadata::Image& image) {
   if (stored_as_.empty() || image.offset <= seen_at_) return false;
   const bool exists = by_token_ ? image.tokens.find(stored_as_) != nullptr
                                 : metadata::has_scram_credential(image, stored_as_);
@@ -53,11 +53,11 @@ bool Login::is_revoked(const metadata::Image& image) {
   return !exists;
 }
 
-bool Login::is_overdue(Instant now) const {
+bool SaslSession::is_overdue(Instant now) const {
   return state_ != State::done && now - opened_ > time_to_log_in;
 }
 
-bool Login::lets_pass(BytesView frame, Instant now) const {
+bool SaslSession::lets_pass(BytesView frame, Instant now) const {
   if (state_ != State::done) return false;
   if (!expires_) return true;
   const bool may_renew = !was_renewed_ || now - opened_ >= between_renewals;
@@ -65,8 +65,8 @@ bool Login::lets_pass(BytesView frame, Instant now) const {
   return !begins_anew && !has_expired(now);
 }
 
-Login::Step Login::take(BytesView frame, std::shared_ptr<const metadata::Image> image, Instant now,
-                        WallTime wall) {
+SaslSession::Step SaslSession::take(BytesView frame, std::shared_ptr<const metadata::Image> image,
+                                    Instant now, WallTime wall) {
   if (state_ == State::bare_exchange) return take_bare_token(frame, now);
   protocol::Reader reader(frame);
   const Result<protocol::RequestHeader> header = protocol::read_request_header(reader);
@@ -84,9 +84,10 @@ Login::Step Login::take(BytesView frame, std::shared_ptr<const metadata::Image> 
   return {.then = Then::end, .why = "it sends requests before it has logged in with SASL"};
 }
 
-Login::Step Login::choose_mechanism(const protocol::RequestHeader& header, BytesView body,
-                                    std::shared_ptr<const metadata::Image> image, Instant now,
-                                    WallTime wall) {
+SaslSession::Step SaslSession::choose_mechanism(const protocol::RequestHeader& header,
+                                                BytesView body,
+                                                std::shared_ptr<const metadata::Image> image,
+                                                Instant now, WallTime wall) {
   using protocol::SaslHandshakeRequest;
   const std::int16_t version = header.request_api_version;
   if (!SaslHandshakeRequest::versions.contains(version) || state_ == State::exchange) {
@@ -121,7 +122,7 @@ Login::Step Login::choose_mechanism(const protocol::RequestHeader& header, Bytes
   return {.then = Then::answer, .frame = std::move(frame)};
 }
 
-std::unique_ptr<security::SaslServer> Login::begin_exchange() const {
+std::unique_ptr<security::SaslServer> SaslSession::begin_exchange() const {
   if (const auto own = rules_->servers.find(*mechanism_); own != rules_->servers.end()) {
     return own->second(opened_wall_);
   }
@@ -147,7 +148,7 @@ std::unique_ptr<security::SaslServer> Login::begin_exchange() const {
 
 /// Tokens that have expired are none, whether they are still in the metadata or not. The
 /// connection may go on under another shard's rules before it asks.
-security::FindScramKeys Login::find_token_keys() const {
+security::FindScramKeys SaslSession::find_token_keys() const {
   if (rules_->token_keys.empty()) return {};
   return [this](const std::string& id) -> std::optional<security::ScramKeys> {
     const metadata::Token* token = image_->tokens.find(id);
@@ -160,7 +161,7 @@ security::FindScramKeys Login::find_token_keys() const {
 }
 
 /// The exchange's next step. Once it is complete the connection has its principal.
-security::SaslStep Login::exchange(BytesView token, Instant now) {
+security::SaslStep SaslSession::exchange(BytesView token, Instant now) {
   security::SaslStep step = sasl_->take(token);
   attempted_ = sasl_->attempted_user();
   if (step.user.empty()) return step;
@@ -195,8 +196,8 @@ security::SaslStep Login::exchange(BytesView token, Instant now) {
   return step;
 }
 
-Login::Step Login::authenticate(const protocol::RequestHeader& header, BytesView body,
-                                Instant now) {
+SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& header, BytesView body,
+                                            Instant now) {
   using protocol::SaslAuthenticateRequest;
   const std::int16_t version = header.request_api_version;
   if (!SaslAuthenticateRequest::versions.contains(version)) {
@@ -220,7 +221,7 @@ Login::Step Login::authenticate(const protocol::RequestHeader& header, BytesView
                detail::encode(response, version, header.correlation_id).frame);
 }
 
-Login::Step Login::take_bare_token(BytesView token, Instant now) {
+SaslSession::Step SaslSession::take_bare_token(BytesView token, Instant now) {
   security::SaslStep step = exchange(token, now);
   if (!step.refusal.empty()) return after(step, Then::end_later, std::nullopt);
   if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::answer};  // it is silent

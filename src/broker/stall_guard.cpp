@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
-#include <cairn/broker/awakening.hpp>
+#include <cairn/broker/stall_guard.hpp>
 #include <cairn/controller/controller.hpp>
 
 namespace cairn::broker {
@@ -17,7 +17,7 @@ constexpr Duration patience = std::chrono::seconds(2);
 
 }  // namespace
 
-Task<> Awakening::keep_awake() {
+Task<> StallGuard::keep_awake() {
   runtime::Clock& clock = shard_.clock();
   seen_ = clock.now();
   while (!co_await runtime::cancelled()) {
@@ -34,7 +34,7 @@ Task<> Awakening::keep_awake() {
 }
 
 /// The timer finds it out, or a request that comes before it.
-void Awakening::look() {
+void StallGuard::look() {
   if (!seen_) return;
   const Instant now = shard_.clock().now();
   const Duration slept = now - std::exchange(*seen_, now) - between_turns;
@@ -45,12 +45,12 @@ void Awakening::look() {
   begins_.set();
 }
 
-bool Awakening::is_over() {
+bool StallGuard::is_over() {
   look();
   return !learning_;
 }
 
-Task<> Awakening::wait() {
+Task<> StallGuard::wait() {
   while (learning_ && co_await ended_.wait()) {
   }
 }

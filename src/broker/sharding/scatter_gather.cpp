@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "parts.hpp"
+#include "scatter_gather.hpp"
 
 #include <algorithm>
 
@@ -7,8 +7,8 @@
 
 namespace cairn::broker {
 
-Whole::Whole(Broker& here, const RequestContext& context, std::size_t parts,
-             std::function<void()> in_order)
+ScatterGather::ScatterGather(Broker& here, const RequestContext& context, std::size_t parts,
+                             std::function<void()> in_order)
     : here_(here),
       context_(context),
       in_order_(std::move(in_order)),
@@ -17,11 +17,11 @@ Whole::Whole(Broker& here, const RequestContext& context, std::size_t parts,
       parts_(parts) {}
 
 /// The parts waited side by side.
-Whole::~Whole() {
+ScatterGather::~ScatterGather() {
   context_.note_wait(std::ranges::max_element(parts_, {}, &OfPart::waited)->waited);
 }
 
-RequestContext& Whole::context_for(std::size_t part, int shard) {
+RequestContext& ScatterGather::context_for(std::size_t part, int shard) {
   OfPart& one = parts_[part];
   one.crosses = shard != here_.share.index;
   KeptOnShard& kept = context_.lent.kept->on[static_cast<std::size_t>(shard)];
@@ -31,26 +31,28 @@ RequestContext& Whole::context_for(std::size_t part, int shard) {
       .correlation_id = context_.correlation_id,
       .answer_before = context_.answer_before,
       .caller = context_.caller,
-      .lent = {.start_next = [this, &one] { tell_once(one, one.in_order, &Whole::note_in_order); },
-               .release = [this, &one] { tell_once(one, one.released, &Whole::note_released); },
-               .gather = &kept.gather,
-               .refused = &kept.refused,
-               .waited = &one.waited,
-               .over_quota = context_.lent.over_quota}});
+      .lent = {
+          .start_next = [this,
+                         &one] { tell_once(one, one.in_order, &ScatterGather::note_in_order); },
+          .release = [this, &one] { tell_once(one, one.released, &ScatterGather::note_released); },
+          .gather = &kept.gather,
+          .refused = &kept.refused,
+          .waited = &one.waited,
+          .over_quota = context_.lent.over_quota}});
 }
 
 /// On the shard of the part.
-void Whole::tell_once(const OfPart& part, bool& told, void (Whole::*what)()) {
+void ScatterGather::tell_once(const OfPart& part, bool& told, void (ScatterGather::*what)()) {
   if (std::exchange(told, true)) return;
   if (!part.crosses) return (this->*what)();
   runtime::post(here_.shard, [this, what] { (this->*what)(); });
 }
 
-void Whole::note_in_order() {
+void ScatterGather::note_in_order() {
   if (--not_in_order_ == 0) in_order_();
 }
 
-void Whole::note_released() {
+void ScatterGather::note_released() {
   if (--not_released_ == 0) context_.release_request();
 }
 

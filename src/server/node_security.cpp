@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "protection.hpp"
+#include "node_security.hpp"
 
 #include <cairn/base/log.hpp>
 
@@ -27,13 +27,13 @@ config::Overrides sasl_keys_of(const config::ServerConfig& effective) {
 
 }  // namespace
 
-Protection::Protection(const config::ServerConfig& config, const Seams& seams)
+NodeSecurity::NodeSecurity(const config::ServerConfig& config, const Seams& seams)
     : to_controllers(seams.control, seams.control_network),
       config_(config),
       seams_{seams.data.front().shard, seams.data.front().network, seams.data.front().disk},
       certificates_(config, seams_.shard, seams_.disk) {}
 
-Task<Loaded> Protection::load() {
+Task<Loaded> NodeSecurity::load() {
   if (const auto users = security::read_initial_users(config_); !users) {
     co_return std::unexpected(users.error());
   }
@@ -44,7 +44,7 @@ Task<Loaded> Protection::load() {
   co_return Loaded{};
 }
 
-void Protection::watch(runtime::TaskGroup& tasks, std::function<void()> changed) {
+void NodeSecurity::watch(runtime::TaskGroup& tasks, std::function<void()> changed) {
   if (!is_in_use()) return;
   tasks_ = &tasks;
   changed_ = std::move(changed);
@@ -52,19 +52,19 @@ void Protection::watch(runtime::TaskGroup& tasks, std::function<void()> changed)
   tasks.spawn(keep_watch());
 }
 
-void Protection::begin_sasl() {
+void NodeSecurity::begin_sasl() {
   for (const auto& keys : sasl_.signing_keys) tasks_->spawn(SigningKeys::watch(keys));
   for (const auto& [listener, rules] : sasl_.listeners) {
     for (const std::string& warning : rules.warnings) logging::warn("{}", warning);
   }
 }
 
-void Protection::configure(std::shared_ptr<const config::ServerConfig> effective) {
+void NodeSecurity::configure(std::shared_ptr<const config::ServerConfig> effective) {
   effective_ = std::move(effective);
   configured_.set();
 }
 
-Task<Loaded> Protection::catch_up() {
+Task<Loaded> NodeSecurity::catch_up() {
   if (!is_in_use()) co_return Loaded{};
   co_await update();
   const std::string why = certificates_.unapplied_protection();
@@ -75,7 +75,7 @@ Task<Loaded> Protection::catch_up() {
       why));
 }
 
-Task<> Protection::keep_watch() {
+Task<> NodeSecurity::keep_watch() {
   runtime::Clock& clock = seams_.shard.clock();
   while (!co_await runtime::cancelled()) {
     co_await update();
@@ -84,7 +84,7 @@ Task<> Protection::keep_watch() {
   }
 }
 
-Task<> Protection::update() {
+Task<> NodeSecurity::update() {
   const auto turn = co_await updating_.begin();
   bool is_new = false;
   if (const auto effective = effective_; std::exchange(seen_, effective) != effective) {
@@ -105,7 +105,7 @@ Task<> Protection::update() {
 }
 
 /// True: the logins are others now.
-Task<bool> Protection::update_sasl(const config::ServerConfig& effective) {
+Task<bool> NodeSecurity::update_sasl(const config::ServerConfig& effective) {
   config::Overrides keys = sasl_keys_of(effective);
   if (keys == sasl_keys_) co_return false;
   sasl_keys_ = std::move(keys);
@@ -123,13 +123,13 @@ Task<bool> Protection::update_sasl(const config::ServerConfig& effective) {
   co_return true;
 }
 
-std::vector<std::string> Protection::problems() const {
+std::vector<std::string> NodeSecurity::problems() const {
   std::vector<std::string> lines = certificates_.problems();
   if (!sasl_problem_.empty()) lines.push_back(sasl_problem_);
   return lines;
 }
 
-Task<std::string> Protection::try_out(const config::ServerConfig& proposed) {
+Task<std::string> NodeSecurity::try_out(const config::ServerConfig& proposed) {
   const auto turn = co_await updating_.begin();
   if (std::string why = co_await certificates_.why_unusable(proposed); !why.empty()) co_return why;
   if (sasl_keys_of(proposed) == sasl_keys_) co_return "";
@@ -137,22 +137,24 @@ Task<std::string> Protection::try_out(const config::ServerConfig& proposed) {
   co_return sasl ? "" : sasl.error();
 }
 
-Task<std::string> Protection::why_unusable(runtime::Shard& caller, config::ServerConfig proposed) {
+Task<std::string> NodeSecurity::why_unusable(runtime::Shard& caller,
+                                             config::ServerConfig proposed) {
   auto attempt = [this, &proposed] { return try_out(proposed); };
   co_return co_await runtime::call_on(caller, seams_.shard, attempt);
 }
 
-Task<broker::SecurityStatus> Protection::status(runtime::Shard& caller) {
+Task<broker::SecurityStatus> NodeSecurity::status(runtime::Shard& caller) {
   return runtime::call_on(caller, seams_.shard,
                           [this] { return broker::SecurityStatus{sasl_.users(), problems()}; });
 }
 
-security::LoginRules Protection::login_rules_of(const std::string& listener) const {
+security::LoginRules NodeSecurity::login_rules_of(const std::string& listener) const {
   const auto found = sasl_.listeners.find(listener);
   return found == sasl_.listeners.end() ? security::LoginRules{} : found->second;
 }
 
-transport::ConnectionSecurity Protection::towards(security::Towards to, runtime::Disk& disk) const {
+transport::ConnectionSecurity NodeSecurity::towards(security::Towards to,
+                                                    runtime::Disk& disk) const {
   transport::ConnectionSecurity security{.disk = &disk};
   security.tls = certificates_.towards(to);
   if (const auto login = sasl_.own.find(to); login != sasl_.own.end()) {

@@ -16,7 +16,7 @@
 
 namespace cairn::broker {
 
-class ClientAccount {
+class ClientQuotas {
  public:
   /// What one request took.
   struct Usage {
@@ -54,10 +54,10 @@ class ClientAccount {
 };
 
 /// One request on the account of its connection. Owner: the task that serves it.
-class Charge {
+class QuotaUsage {
  public:
-  Charge(ClientAccount& account, std::size_t request_bytes, Instant begun,
-         const RequestTimes& times)
+  QuotaUsage(ClientQuotas& account, std::size_t request_bytes, Instant begun,
+             const RequestTimes& times)
       : account(account), request_bytes_(request_bytes), begun_(begun), times_(times) {}
 
   /// Counts a produce request before it is served, for the next one may begin before its answer.
@@ -67,7 +67,7 @@ class Charge {
   /// How long the client has to wait after the answer of so many bytes.
   Duration close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes);
 
-  ClientAccount& account;
+  ClientQuotas& account;
 
  private:
   std::size_t request_bytes_;

@@ -19,7 +19,7 @@
 
 namespace cairn::broker {
 
-class Login {
+class SaslSession {
  public:
   struct Step {
     enum class Then : std::uint8_t {
@@ -36,9 +36,9 @@ class Login {
 
   using Rules = std::shared_ptr<const security::LoginRules>;
 
-  Login(Rules rules, Instant now) : rules_(std::move(rules)), opened_(now) {}
-  Login(const Login&) = delete;  // its exchange looks at it
-  Login& operator=(const Login&) = delete;
+  SaslSession(Rules rules, Instant now) : rules_(std::move(rules)), opened_(now) {}
+  SaslSession(const SaslSession&) = delete;  // its exchange looks at it
+  SaslSession& operator=(const SaslSession&) = delete;
 
   /// Whether requests are served, and this frame is none that take() must see.
   bool lets_pass(BytesView frame, Instant now) const;

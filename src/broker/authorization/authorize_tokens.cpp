@@ -8,9 +8,9 @@ namespace cairn::broker {
 
 using namespace protocol;
 
-PermitFor<CreateDelegationTokenRequest> permit(const Access& access,
-                                               CreateDelegationTokenRequest& request,
-                                               std::int16_t) {
+PermitFor<CreateDelegationTokenRequest> authorize(const Access& access,
+                                                  CreateDelegationTokenRequest& request,
+                                                  std::int16_t) {
   const std::string& requester = access.caller().principal;
   if (request.owner_principal_name.value_or("").empty()) return {};
   const std::string owner =
@@ -21,8 +21,8 @@ PermitFor<CreateDelegationTokenRequest> permit(const Access& access,
                                             ErrorCode::delegation_token_authorization_failed)};
 }
 
-PermitFor<DescribeDelegationTokenRequest> permit(const Access& access,
-                                                 DescribeDelegationTokenRequest&, std::int16_t) {
+PermitFor<DescribeDelegationTokenRequest> authorize(const Access& access,
+                                                    DescribeDelegationTokenRequest&, std::int16_t) {
   using enum AclResource;
   using Request = DescribeDelegationTokenRequest;
   return {.amend = [access](DescribeDelegationTokenResponse& response) {

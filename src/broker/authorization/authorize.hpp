@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What permit() (permits.hpp) makes of a request: the whole refusal, or what completes the answer
-// to the part that its caller may ask for. Refusals are in Kafka's codes and words. Owner: the
-// task that serves the request.
+// What authorize() (permits.hpp) makes of a request: the whole refusal, or what completes the
+// answer to the part that its caller may ask for. Refusals are in Kafka's codes and words. Owner:
+// the task that serves the request.
 #pragma once
 
 #include <algorithm>

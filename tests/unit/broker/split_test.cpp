@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests among three data shards: each part names what its shard owns, and nothing is lost on the
 // way there or back.
-#include "src/broker/sharding/divide.hpp"
+#include "src/broker/sharding/split.hpp"
 
 #include <set>
 
@@ -17,9 +17,9 @@ using namespace protocol;
 constexpr int shards = 3;
 constexpr std::int32_t partition_count = 7;
 
-class Divide : public ::testing::Test {
+class Split : public ::testing::Test {
  protected:
-  Divide() {
+  Split() {
     for (const char* name : {"orders", "bills", "__consumer_offsets"}) {
       cluster_.create_one(
           {.name = name, .num_partitions = partition_count, .replication_factor = 1});
@@ -57,10 +57,10 @@ Named named_in(const ListOffsetsRequest& request) {
   return named;
 }
 
-TEST_F(Divide, gives_each_shard_its_partitions_and_the_rest_of_the_request) {
+TEST_F(Split, gives_each_shard_its_partitions_and_the_rest_of_the_request) {
   const ListOffsetsRequest whole = ends_of({"orders", "bills"});
   Named all;
-  const auto parts = divide(whole, owners());
+  const auto parts = split(whole, owners());
   EXPECT_EQ(parts.size(), std::size_t{shards});
   for (const auto& part : parts) {
     EXPECT_EQ(part.request.isolation_level, 1);
@@ -73,13 +73,13 @@ TEST_F(Divide, gives_each_shard_its_partitions_and_the_rest_of_the_request) {
   EXPECT_EQ(all, named_in(whole));
 }
 
-TEST_F(Divide, finds_partitions_by_the_id_of_their_topic) {
+TEST_F(Split, finds_partitions_by_the_id_of_their_topic) {
   ProduceRequest request{.acks = -1};
   auto& topic = request.topic_data.emplace_back();
   topic.topic_id = id_of("orders");
   for (std::int32_t i = 0; i < partition_count; ++i) topic.partition_data.push_back({.index = i});
   std::size_t count = 0;
-  for (const auto& part : divide(request, owners())) {
+  for (const auto& part : split(request, owners())) {
     for (const auto& one : part.request.topic_data.at(0).partition_data) {
       EXPECT_EQ(ShardShare::owner("orders", PartitionIndex(one.index), shards), part.shard);
       ++count;
@@ -88,49 +88,49 @@ TEST_F(Divide, finds_partitions_by_the_id_of_their_topic) {
   EXPECT_EQ(count, std::size_t{partition_count});
 }
 
-TEST_F(Divide, leaves_what_nobody_knows_to_the_shard_that_was_asked) {
+TEST_F(Split, leaves_what_nobody_knows_to_the_shard_that_was_asked) {
   ProduceRequest request;
   auto& topic = request.topic_data.emplace_back();
   topic.topic_id = TopicId{1, 2};
   topic.partition_data.push_back({.index = 0});
-  const auto unknown = divide(request, owners(2));
+  const auto unknown = split(request, owners(2));
   ASSERT_EQ(unknown.size(), 1u);
   EXPECT_EQ(unknown[0].shard, 2);
-  const auto empty = divide(ListOffsetsRequest{}, owners(2));
+  const auto empty = split(ListOffsetsRequest{}, owners(2));
   ASSERT_EQ(empty.size(), 1u);
   EXPECT_EQ(empty[0].shard, 2);
 }
 
-TEST_F(Divide, sends_groups_to_the_shard_of_their_partition) {
+TEST_F(Split, sends_groups_to_the_shard_of_their_partition) {
   DescribeGroupsRequest request{.groups = {"a", "b", "c", "d", "e", "f", "g"}};
   std::size_t count = 0;
-  for (const auto& part : divide(request, owners())) {
+  for (const auto& part : split(request, owners())) {
     for (const std::string& group : part.request.groups) {
       EXPECT_EQ(owners().of_group(group), part.shard);
       ++count;
     }
   }
   EXPECT_EQ(count, request.groups.size());
-  const auto one = divide(HeartbeatRequest{.group_id = "a"}, owners());
+  const auto one = split(HeartbeatRequest{.group_id = "a"}, owners());
   ASSERT_EQ(one.size(), 1u);
   EXPECT_EQ(one[0].shard, owners().of_group("a"));
 }
 
-TEST_F(Divide, asks_all_for_what_each_has_some_of_its_own_shard_first) {
-  const auto parts = divide(ListGroupsRequest{}, owners(1));
+TEST_F(Split, asks_all_for_what_each_has_some_of_its_own_shard_first) {
+  const auto parts = split(ListGroupsRequest{}, owners(1));
   ASSERT_EQ(parts.size(), std::size_t{shards});
   EXPECT_EQ(parts[0].shard, 1);
   ListGroupsResponse whole{.groups = {{.group_id = "a"}}};
-  join(whole,
-       {.error_code = ErrorCode::coordinator_load_in_progress, .groups = {{.group_id = "b"}}});
+  merge(whole,
+        {.error_code = ErrorCode::coordinator_load_in_progress, .groups = {{.group_id = "b"}}});
   EXPECT_EQ(whole.groups.size(), 2u);
   EXPECT_EQ(whole.error_code, ErrorCode::coordinator_load_in_progress);
 }
 
 /// Clients look for the topic they asked for, and take the first they find.
-TEST_F(Divide, joins_answers_to_one_entry_a_topic) {
+TEST_F(Split, joins_answers_to_one_entry_a_topic) {
   ListOffsetsResponse whole;
-  for (const auto& part : divide(ends_of({"orders", "bills"}), owners())) {
+  for (const auto& part : split(ends_of({"orders", "bills"}), owners())) {
     ListOffsetsResponse answer;
     for (const auto& topic : part.request.topics) {
       answer.topics.emplace_back().name = topic.name;
@@ -138,20 +138,20 @@ TEST_F(Divide, joins_answers_to_one_entry_a_topic) {
         answer.topics.back().partitions.push_back({.partition_index = one.partition_index});
       }
     }
-    join(whole, std::move(answer));
+    merge(whole, std::move(answer));
   }
   ASSERT_EQ(whole.topics.size(), 2u);
   EXPECT_EQ(whole.topics[0].partitions.size(), std::size_t{partition_count});
   EXPECT_EQ(whole.topics[1].partitions.size(), std::size_t{partition_count});
 }
 
-TEST_F(Divide, answers_for_a_transaction_s_markers_once_a_producer) {
+TEST_F(Split, answers_for_a_transaction_s_markers_once_a_producer) {
   WriteTxnMarkersRequest request;
   auto& marker = request.markers.emplace_back();
   marker.producer_id = 5;
   marker.topics.push_back({.name = "orders", .partition_indexes = {0, 1, 2}});
   WriteTxnMarkersResponse whole;
-  for (const auto& part : divide(request, owners())) {
+  for (const auto& part : split(request, owners())) {
     WriteTxnMarkersResponse answer;
     auto& to = answer.markers.emplace_back();
     to.producer_id = part.request.markers.at(0).producer_id;
@@ -161,7 +161,7 @@ TEST_F(Divide, answers_for_a_transaction_s_markers_once_a_producer) {
         to.topics.back().partitions.push_back({.partition_index = index});
       }
     }
-    join(whole, std::move(answer));
+    merge(whole, std::move(answer));
   }
   ASSERT_EQ(whole.markers.size(), 1u);
   ASSERT_EQ(whole.markers[0].topics.size(), 1u);

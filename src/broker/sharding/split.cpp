@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "divide.hpp"
+#include "split.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -160,7 +160,7 @@ void take_endpoints(std::vector<Endpoint>& to, std::vector<Endpoint>& from) {
 
 // ---- partitions ----
 
-Parts<ProduceRequest> divide(ProduceRequest request, const ShardOwners& owners) {
+Parts<ProduceRequest> split(ProduceRequest request, const ShardOwners& owners) {
   using Topic = ProduceRequest::TopicProduceData;
   return divide_topics(std::move(request), &ProduceRequest::topic_data, &Topic::partition_data,
                        owners, [&](const Topic& topic, const auto& partition) {
@@ -168,14 +168,14 @@ Parts<ProduceRequest> divide(ProduceRequest request, const ShardOwners& owners) 
                        });
 }
 
-void join(ProduceResponse& to, ProduceResponse from) {
+void merge(ProduceResponse& to, ProduceResponse from) {
   using Topic = ProduceResponse::TopicProduceResponse;
   take_topics(to.responses, from.responses, &Topic::partition_responses, name_and_id);
   take_endpoints(to.node_endpoints, from.node_endpoints);
 }
 
 /// What is forgotten belongs to a session, and a session to one shard.
-Parts<FetchRequest> divide(FetchRequest request, const ShardOwners& owners) {
+Parts<FetchRequest> split(FetchRequest request, const ShardOwners& owners) {
   using Topic = FetchRequest::FetchTopic;
   return divide_topics(std::move(request), &FetchRequest::topics, &Topic::partitions, owners,
                        [&](const Topic& topic, const auto& partition) {
@@ -183,7 +183,7 @@ Parts<FetchRequest> divide(FetchRequest request, const ShardOwners& owners) {
                        });
 }
 
-void join(FetchResponse& to, FetchResponse from) {
+void merge(FetchResponse& to, FetchResponse from) {
   using Topic = FetchResponse::FetchableTopicResponse;
   keep_error(to.error_code, from.error_code);
   take_topics(to.responses, from.responses, &Topic::partitions,
@@ -191,7 +191,7 @@ void join(FetchResponse& to, FetchResponse from) {
   take_endpoints(to.node_endpoints, from.node_endpoints);
 }
 
-Parts<ListOffsetsRequest> divide(ListOffsetsRequest request, const ShardOwners& owners) {
+Parts<ListOffsetsRequest> split(ListOffsetsRequest request, const ShardOwners& owners) {
   using Topic = ListOffsetsRequest::ListOffsetsTopic;
   return divide_topics(std::move(request), &ListOffsetsRequest::topics, &Topic::partitions, owners,
                        [&](const Topic& topic, const auto& partition) {
@@ -199,13 +199,13 @@ Parts<ListOffsetsRequest> divide(ListOffsetsRequest request, const ShardOwners& 
                        });
 }
 
-void join(ListOffsetsResponse& to, ListOffsetsResponse from) {
+void merge(ListOffsetsResponse& to, ListOffsetsResponse from) {
   using Topic = ListOffsetsResponse::ListOffsetsTopicResponse;
   take_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
 }
 
-Parts<OffsetForLeaderEpochRequest> divide(OffsetForLeaderEpochRequest request,
-                                          const ShardOwners& owners) {
+Parts<OffsetForLeaderEpochRequest> split(OffsetForLeaderEpochRequest request,
+                                         const ShardOwners& owners) {
   using Topic = OffsetForLeaderEpochRequest::OffsetForLeaderTopic;
   return divide_topics(std::move(request), &OffsetForLeaderEpochRequest::topics, &Topic::partitions,
                        owners, [&](const Topic& topic, const auto& partition) {
@@ -213,12 +213,12 @@ Parts<OffsetForLeaderEpochRequest> divide(OffsetForLeaderEpochRequest request,
                        });
 }
 
-void join(OffsetForLeaderEpochResponse& to, OffsetForLeaderEpochResponse from) {
+void merge(OffsetForLeaderEpochResponse& to, OffsetForLeaderEpochResponse from) {
   using Topic = OffsetForLeaderEpochResponse::OffsetForLeaderTopicResult;
   take_topics(to.topics, from.topics, &Topic::partitions, &Topic::topic);
 }
 
-Parts<DeleteRecordsRequest> divide(DeleteRecordsRequest request, const ShardOwners& owners) {
+Parts<DeleteRecordsRequest> split(DeleteRecordsRequest request, const ShardOwners& owners) {
   using Topic = DeleteRecordsRequest::DeleteRecordsTopic;
   return divide_topics(std::move(request), &DeleteRecordsRequest::topics, &Topic::partitions,
                        owners, [&](const Topic& topic, const auto& partition) {
@@ -226,13 +226,12 @@ Parts<DeleteRecordsRequest> divide(DeleteRecordsRequest request, const ShardOwne
                        });
 }
 
-void join(DeleteRecordsResponse& to, DeleteRecordsResponse from) {
+void merge(DeleteRecordsResponse& to, DeleteRecordsResponse from) {
   using Topic = DeleteRecordsResponse::DeleteRecordsTopicResult;
   take_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
 }
 
-Parts<DescribeProducersRequest> divide(DescribeProducersRequest request,
-                                       const ShardOwners& owners) {
+Parts<DescribeProducersRequest> split(DescribeProducersRequest request, const ShardOwners& owners) {
   using Topic = DescribeProducersRequest::TopicRequest;
   return divide_topics(std::move(request), &DescribeProducersRequest::topics,
                        &Topic::partition_indexes, owners,
@@ -241,13 +240,13 @@ Parts<DescribeProducersRequest> divide(DescribeProducersRequest request,
                        });
 }
 
-void join(DescribeProducersResponse& to, DescribeProducersResponse from) {
+void merge(DescribeProducersResponse& to, DescribeProducersResponse from) {
   using Topic = DescribeProducersResponse::TopicResponse;
   take_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
 }
 
-Parts<AlterReplicaLogDirsRequest> divide(AlterReplicaLogDirsRequest request,
-                                         const ShardOwners& owners) {
+Parts<AlterReplicaLogDirsRequest> split(AlterReplicaLogDirsRequest request,
+                                        const ShardOwners& owners) {
   using Directory = AlterReplicaLogDirsRequest::AlterReplicaLogDir;
   using Topic = AlterReplicaLogDirsRequest::AlterReplicaLogDirTopic;
   const auto divide_one = [&](Directory directory) {
@@ -259,12 +258,12 @@ Parts<AlterReplicaLogDirsRequest> divide(AlterReplicaLogDirsRequest request,
   return divide_list(std::move(request), &AlterReplicaLogDirsRequest::dirs, owners, divide_one);
 }
 
-void join(AlterReplicaLogDirsResponse& to, AlterReplicaLogDirsResponse from) {
+void merge(AlterReplicaLogDirsResponse& to, AlterReplicaLogDirsResponse from) {
   using Topic = AlterReplicaLogDirsResponse::AlterReplicaLogDirTopicResult;
   take_topics(to.results, from.results, &Topic::partitions, &Topic::topic_name);
 }
 
-Parts<WriteTxnMarkersRequest> divide(WriteTxnMarkersRequest request, const ShardOwners& owners) {
+Parts<WriteTxnMarkersRequest> split(WriteTxnMarkersRequest request, const ShardOwners& owners) {
   using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
   using Topic = WriteTxnMarkersRequest::WritableTxnMarkerTopic;
   const auto divide_one = [&](Marker marker) {
@@ -277,7 +276,7 @@ Parts<WriteTxnMarkersRequest> divide(WriteTxnMarkersRequest request, const Shard
 }
 
 /// Coordinators look a producer up once.
-void join(WriteTxnMarkersResponse& to, WriteTxnMarkersResponse from) {
+void merge(WriteTxnMarkersResponse& to, WriteTxnMarkersResponse from) {
   using Topic = WriteTxnMarkersResponse::WritableTxnMarkerTopicResult;
   for (auto& marker : from.markers) {
     const auto same = std::ranges::find(to.markers, marker.producer_id,
@@ -292,7 +291,7 @@ void join(WriteTxnMarkersResponse& to, WriteTxnMarkersResponse from) {
 
 // ---- several groups or transactional ids ----
 
-Parts<OffsetFetchRequest> divide(OffsetFetchRequest request, const ShardOwners& owners) {
+Parts<OffsetFetchRequest> split(OffsetFetchRequest request, const ShardOwners& owners) {
   if (request.groups.empty()) {  // an old version, of one group
     const int owner = owners.of_group(request.group_id);
     return whole(std::move(request), owner);
@@ -301,34 +300,36 @@ Parts<OffsetFetchRequest> divide(OffsetFetchRequest request, const ShardOwners& 
                      [&](const auto& group) { return owners.of_group(group.group_id); });
 }
 
-void join(OffsetFetchResponse& to, OffsetFetchResponse from) { take(to.groups, from.groups); }
+void merge(OffsetFetchResponse& to, OffsetFetchResponse from) { take(to.groups, from.groups); }
 
-Parts<DescribeGroupsRequest> divide(DescribeGroupsRequest request, const ShardOwners& owners) {
+Parts<DescribeGroupsRequest> split(DescribeGroupsRequest request, const ShardOwners& owners) {
   return divide_keys(std::move(request), &DescribeGroupsRequest::groups, owners,
                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
-void join(DescribeGroupsResponse& to, DescribeGroupsResponse from) { take(to.groups, from.groups); }
+void merge(DescribeGroupsResponse& to, DescribeGroupsResponse from) {
+  take(to.groups, from.groups);
+}
 
-Parts<DeleteGroupsRequest> divide(DeleteGroupsRequest request, const ShardOwners& owners) {
+Parts<DeleteGroupsRequest> split(DeleteGroupsRequest request, const ShardOwners& owners) {
   return divide_keys(std::move(request), &DeleteGroupsRequest::groups_names, owners,
                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
-void join(DeleteGroupsResponse& to, DeleteGroupsResponse from) { take(to.results, from.results); }
+void merge(DeleteGroupsResponse& to, DeleteGroupsResponse from) { take(to.results, from.results); }
 
-Parts<DescribeTransactionsRequest> divide(DescribeTransactionsRequest request,
-                                          const ShardOwners& owners) {
+Parts<DescribeTransactionsRequest> split(DescribeTransactionsRequest request,
+                                         const ShardOwners& owners) {
   return divide_keys(std::move(request), &DescribeTransactionsRequest::transactional_ids, owners,
                      [&](const std::string& id) { return owners.of_transaction(id); });
 }
 
-void join(DescribeTransactionsResponse& to, DescribeTransactionsResponse from) {
+void merge(DescribeTransactionsResponse& to, DescribeTransactionsResponse from) {
   take(to.transaction_states, from.transaction_states);
 }
 
-Parts<AddPartitionsToTxnRequest> divide(AddPartitionsToTxnRequest request,
-                                        const ShardOwners& owners) {
+Parts<AddPartitionsToTxnRequest> split(AddPartitionsToTxnRequest request,
+                                       const ShardOwners& owners) {
   if (request.transactions.empty()) {  // a client's, of one transaction
     const int owner = owners.of_transaction(request.v3_and_below_transactional_id);
     return whole(std::move(request), owner);
@@ -338,36 +339,36 @@ Parts<AddPartitionsToTxnRequest> divide(AddPartitionsToTxnRequest request,
       [&](const auto& transaction) { return owners.of_transaction(transaction.transactional_id); });
 }
 
-void join(AddPartitionsToTxnResponse& to, AddPartitionsToTxnResponse from) {
+void merge(AddPartitionsToTxnResponse& to, AddPartitionsToTxnResponse from) {
   keep_error(to.error_code, from.error_code);
   take(to.results_by_transaction, from.results_by_transaction);
 }
 
 // ---- what every shard has some of ----
 
-Parts<ListGroupsRequest> divide(ListGroupsRequest request, const ShardOwners& owners) {
+Parts<ListGroupsRequest> split(ListGroupsRequest request, const ShardOwners& owners) {
   return to_all(request, owners);
 }
 
-void join(ListGroupsResponse& to, ListGroupsResponse from) {
+void merge(ListGroupsResponse& to, ListGroupsResponse from) {
   keep_error(to.error_code, from.error_code);
   take(to.groups, from.groups);
 }
 
-Parts<ListTransactionsRequest> divide(ListTransactionsRequest request, const ShardOwners& owners) {
+Parts<ListTransactionsRequest> split(ListTransactionsRequest request, const ShardOwners& owners) {
   return to_all(request, owners);
 }
 
-void join(ListTransactionsResponse& to, ListTransactionsResponse from) {
+void merge(ListTransactionsResponse& to, ListTransactionsResponse from) {
   keep_error(to.error_code, from.error_code);
   take(to.transaction_states, from.transaction_states);
 }
 
-Parts<DescribeLogDirsRequest> divide(DescribeLogDirsRequest request, const ShardOwners& owners) {
+Parts<DescribeLogDirsRequest> split(DescribeLogDirsRequest request, const ShardOwners& owners) {
   return to_all(request, owners);
 }
 
-void join(DescribeLogDirsResponse& to, DescribeLogDirsResponse from) {
+void merge(DescribeLogDirsResponse& to, DescribeLogDirsResponse from) {
   using Topic = DescribeLogDirsResponse::DescribeLogDirsTopic;
   keep_error(to.error_code, from.error_code);
   for (auto& directory : from.results) {

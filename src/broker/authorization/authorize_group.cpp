@@ -83,8 +83,8 @@ std::function<void(std::vector<Result>&)> permit_offsets(
 
 }  // namespace
 
-PermitFor<FindCoordinatorRequest> permit(const Access& access, FindCoordinatorRequest& request,
-                                         std::int16_t version) {
+PermitFor<FindCoordinatorRequest> authorize(const Access& access, FindCoordinatorRequest& request,
+                                            std::int16_t version) {
   constexpr std::int8_t of_transactions = 1;
   constexpr std::int16_t first_with_several = 4;
   const bool of_group = request.key_type != of_transactions;
@@ -112,27 +112,30 @@ PermitFor<FindCoordinatorRequest> permit(const Access& access, FindCoordinatorRe
   }};
 }
 
-PermitFor<JoinGroupRequest> permit(const Access& access, JoinGroupRequest& request, std::int16_t) {
+PermitFor<JoinGroupRequest> authorize(const Access& access, JoinGroupRequest& request,
+                                      std::int16_t) {
   return need_group(access, request);
 }
-PermitFor<SyncGroupRequest> permit(const Access& access, SyncGroupRequest& request, std::int16_t) {
+PermitFor<SyncGroupRequest> authorize(const Access& access, SyncGroupRequest& request,
+                                      std::int16_t) {
   return need_group(access, request);
 }
-PermitFor<HeartbeatRequest> permit(const Access& access, HeartbeatRequest& request, std::int16_t) {
+PermitFor<HeartbeatRequest> authorize(const Access& access, HeartbeatRequest& request,
+                                      std::int16_t) {
   return need_group(access, request);
 }
-PermitFor<LeaveGroupRequest> permit(const Access& access, LeaveGroupRequest& request,
-                                    std::int16_t) {
+PermitFor<LeaveGroupRequest> authorize(const Access& access, LeaveGroupRequest& request,
+                                       std::int16_t) {
   return need_group(access, request);
 }
 
-PermitFor<OffsetCommitRequest> permit(const Access& access, OffsetCommitRequest& request,
-                                      std::int16_t) {
+PermitFor<OffsetCommitRequest> authorize(const Access& access, OffsetCommitRequest& request,
+                                         std::int16_t) {
   return permit_commits(access, request);
 }
 
-PermitFor<OffsetFetchRequest> permit(const Access& access, OffsetFetchRequest& request,
-                                     std::int16_t version) {
+PermitFor<OffsetFetchRequest> authorize(const Access& access, OffsetFetchRequest& request,
+                                        std::int16_t version) {
   using OldTopic = OffsetFetchRequest::OffsetFetchRequestTopic;
   using Topic = OffsetFetchRequest::OffsetFetchRequestTopics;
   using Group = OffsetFetchRequest::OffsetFetchRequestGroup;
@@ -176,8 +179,8 @@ PermitFor<OffsetFetchRequest> permit(const Access& access, OffsetFetchRequest& r
   }};
 }
 
-PermitFor<OffsetDeleteRequest> permit(const Access& access, OffsetDeleteRequest& request,
-                                      std::int16_t) {
+PermitFor<OffsetDeleteRequest> authorize(const Access& access, OffsetDeleteRequest& request,
+                                         std::int16_t) {
   using Topic = OffsetDeleteRequest::OffsetDeleteRequestTopic;
   if (!may_use_group<OffsetDeleteRequest>(access, request.group_id)) {
     OffsetDeleteResponse response;
@@ -193,8 +196,8 @@ PermitFor<OffsetDeleteRequest> permit(const Access& access, OffsetDeleteRequest&
   }};
 }
 
-PermitFor<DescribeGroupsRequest> permit(const Access& access, DescribeGroupsRequest& request,
-                                        std::int16_t) {
+PermitFor<DescribeGroupsRequest> authorize(const Access& access, DescribeGroupsRequest& request,
+                                           std::int16_t) {
   const auto denied = take_out(request.groups, [&](const std::string& group) {
     return may_use_group<DescribeGroupsRequest>(access, group);
   });
@@ -212,7 +215,7 @@ PermitFor<DescribeGroupsRequest> permit(const Access& access, DescribeGroupsRequ
   }};
 }
 
-PermitFor<ListGroupsRequest> permit(const Access& access, ListGroupsRequest&, std::int16_t) {
+PermitFor<ListGroupsRequest> authorize(const Access& access, ListGroupsRequest&, std::int16_t) {
   if (access.might_on_cluster(AclOperation::describe)) return {};
   return {.amend = [access](ListGroupsResponse& response) {
     std::erase_if(response.groups, [&](const auto& group) {
@@ -221,8 +224,8 @@ PermitFor<ListGroupsRequest> permit(const Access& access, ListGroupsRequest&, st
   }};
 }
 
-PermitFor<DeleteGroupsRequest> permit(const Access& access, DeleteGroupsRequest& request,
-                                      std::int16_t) {
+PermitFor<DeleteGroupsRequest> authorize(const Access& access, DeleteGroupsRequest& request,
+                                         std::int16_t) {
   const auto denied = take_out(request.groups_names, [&](const std::string& group) {
     return may_use_group<DeleteGroupsRequest>(access, group);
   });
@@ -238,9 +241,9 @@ PermitFor<DeleteGroupsRequest> permit(const Access& access, DeleteGroupsRequest&
 
 /// Brokers ask for others, whose rights their leaders have looked at. Of a client's topics all are
 /// added, or none.
-PermitFor<AddPartitionsToTxnRequest> permit(const Access& access,
-                                            AddPartitionsToTxnRequest& request,
-                                            std::int16_t version) {
+PermitFor<AddPartitionsToTxnRequest> authorize(const Access& access,
+                                               AddPartitionsToTxnRequest& request,
+                                               std::int16_t version) {
   constexpr std::int16_t first_of_brokers = 4;
   if (version >= first_of_brokers) {
     return need_on_cluster<AddPartitionsToTxnRequest>(access);
@@ -271,8 +274,8 @@ PermitFor<AddPartitionsToTxnRequest> permit(const Access& access,
   return {.refusal = std::move(response)};
 }
 
-PermitFor<AddOffsetsToTxnRequest> permit(const Access& access, AddOffsetsToTxnRequest& request,
-                                         std::int16_t) {
+PermitFor<AddOffsetsToTxnRequest> authorize(const Access& access, AddOffsetsToTxnRequest& request,
+                                            std::int16_t) {
   AddOffsetsToTxnResponse response;
   if (!may_use_id<AddOffsetsToTxnRequest>(access, request.transactional_id)) {
     response.error_code = id_denied;
@@ -284,7 +287,7 @@ PermitFor<AddOffsetsToTxnRequest> permit(const Access& access, AddOffsetsToTxnRe
   return {.refusal = std::move(response)};
 }
 
-PermitFor<EndTxnRequest> permit(const Access& access, EndTxnRequest& request, std::int16_t) {
+PermitFor<EndTxnRequest> authorize(const Access& access, EndTxnRequest& request, std::int16_t) {
   if (may_use_id<EndTxnRequest>(access, request.transactional_id)) {
     return {};
   }
@@ -294,8 +297,8 @@ PermitFor<EndTxnRequest> permit(const Access& access, EndTxnRequest& request, st
 }
 
 /// ALTER lets administrators end transactions that hang.
-PermitFor<WriteTxnMarkersRequest> permit(const Access& access, WriteTxnMarkersRequest& request,
-                                         std::int16_t) {
+PermitFor<WriteTxnMarkersRequest> authorize(const Access& access, WriteTxnMarkersRequest& request,
+                                            std::int16_t) {
   if (access.might_on_cluster(AclOperation::alter)) return {};
   if (access.may_on_cluster(on_cluster<WriteTxnMarkersRequest>)) return {};
   WriteTxnMarkersResponse response;
@@ -307,16 +310,17 @@ PermitFor<WriteTxnMarkersRequest> permit(const Access& access, WriteTxnMarkersRe
   return {.refusal = std::move(response)};
 }
 
-PermitFor<TxnOffsetCommitRequest> permit(const Access& access, TxnOffsetCommitRequest& request,
-                                         std::int16_t) {
+PermitFor<TxnOffsetCommitRequest> authorize(const Access& access, TxnOffsetCommitRequest& request,
+                                            std::int16_t) {
   if (!may_use_id<TxnOffsetCommitRequest>(access, request.transactional_id)) {
     return refuse_all_commits(request, id_denied);
   }
   return permit_commits(access, request);
 }
 
-PermitFor<DescribeTransactionsRequest> permit(const Access& access,
-                                              DescribeTransactionsRequest& request, std::int16_t) {
+PermitFor<DescribeTransactionsRequest> authorize(const Access& access,
+                                                 DescribeTransactionsRequest& request,
+                                                 std::int16_t) {
   const auto denied = take_out(request.transactional_ids, [&](const std::string& id) {
     return may_use_id<DescribeTransactionsRequest>(access, id);
   });
@@ -334,8 +338,8 @@ PermitFor<DescribeTransactionsRequest> permit(const Access& access,
   }};
 }
 
-PermitFor<ListTransactionsRequest> permit(const Access& access, ListTransactionsRequest&,
-                                          std::int16_t) {
+PermitFor<ListTransactionsRequest> authorize(const Access& access, ListTransactionsRequest&,
+                                             std::int16_t) {
   return {.amend = [access](ListTransactionsResponse& response) {
     std::erase_if(response.transaction_states, [&](const auto& state) {
       return !access.might(on_transactional_id<ListTransactionsRequest>,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "other_names.hpp"
+#include "aliases.hpp"
 
 #include <fmt/format.h>
 

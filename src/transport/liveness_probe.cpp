@@ -6,8 +6,8 @@
 #include <cairn/protocol/header.hpp>
 #include <cairn/protocol/messages/api_versions.hpp>
 #include <cairn/runtime/task_group.hpp>
+#include <cairn/transport/liveness_probe.hpp>
 #include <cairn/transport/secure_network.hpp>
-#include <cairn/transport/sign_of_life.hpp>
 
 namespace cairn::transport {
 

@@ -13,22 +13,22 @@
 
 #include <cairn/broker/broker.hpp>
 
-#include "divide.hpp"
+#include "split.hpp"
 
 namespace cairn::broker {
 
 /// What the parts of one request have in common, on the shard of its connection. What a part says
 /// arrives before its answer, so this outlives it.
-class Whole {
+class ScatterGather {
  public:
   /// `in_order` is called once the order of what all parts do is fixed.
-  Whole(Broker& here, const RequestContext& context, std::size_t parts,
-        std::function<void()> in_order);
-  Whole(Broker& here, const RequestContext& context, std::size_t parts)
-      : Whole(here, context, parts, [&context] { context.let_next_start(); }) {}
-  Whole(const Whole&) = delete;
-  Whole& operator=(const Whole&) = delete;
-  ~Whole();
+  ScatterGather(Broker& here, const RequestContext& context, std::size_t parts,
+                std::function<void()> in_order);
+  ScatterGather(Broker& here, const RequestContext& context, std::size_t parts)
+      : ScatterGather(here, context, parts, [&context] { context.let_next_start(); }) {}
+  ScatterGather(const ScatterGather&) = delete;
+  ScatterGather& operator=(const ScatterGather&) = delete;
+  ~ScatterGather();
 
   Broker& here() const { return here_; }
   /// What the handler of a part is given on its shard. It lives as long as this.
@@ -42,7 +42,7 @@ class Whole {
     std::optional<RequestContext> context;
   };
 
-  void tell_once(const OfPart& part, bool& told, void (Whole::*what)());
+  void tell_once(const OfPart& part, bool& told, void (ScatterGather::*what)());
   void note_in_order();
   void note_released();
 
@@ -75,14 +75,15 @@ runtime::Task<> serve_part(SentPart<Request> part) {
 
 /// `serve(part)` runs on the shard of the part.
 template <class Request, class Serve>
-runtime::Task<> cross(Broker& here, SentPart<Request> part, Serve serve) {
+runtime::Task<> submit_to(Broker& here, SentPart<Request> part, Serve serve) {
   return runtime::call_on(here.shard, part.there.shard, [part, serve] { return serve(part); });
 }
 
 /// `send(part)` makes the task that has a SentPart served on its shard. All parts are on their way
 /// when the calling task first suspends.
 template <class Request, class Send>
-runtime::Task<typename Request::Response> send_out(Whole& whole, Parts<Request>& parts, Send send) {
+runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<Request>& parts,
+                                                   Send send) {
   boost::container::small_vector<typename Request::Response, 2> answers(parts.size());
   const auto crossing = [&](std::size_t i) {
     const int shard = parts[i].shard;
@@ -103,8 +104,8 @@ runtime::Task<typename Request::Response> send_out(Whole& whole, Parts<Request>&
     }
   }
   co_await runtime::do_all(whole.here().shard.context(), std::move(crossings));
-  if constexpr (requires { join(answers[0], std::move(answers[0])); }) {
-    for (std::size_t i = 1; i < answers.size(); ++i) join(answers[0], std::move(answers[i]));
+  if constexpr (requires { merge(answers[0], std::move(answers[0])); }) {
+    for (std::size_t i = 1; i < answers.size(); ++i) merge(answers[0], std::move(answers[i]));
   }
   co_return std::move(answers[0]);
 }
@@ -122,9 +123,9 @@ runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
     co_return co_await handle(here, context, std::move(parts.front().request));
   }
   const auto send = [&here](SentPart<Request> part) {
-    return cross(here, part, serve_part<Request>);
+    return submit_to(here, part, serve_part<Request>);
   };
-  Whole whole(here, context, parts.size());
+  ScatterGather whole(here, context, parts.size());
   co_return co_await send_out(whole, parts, send);
 }
 
@@ -152,10 +153,10 @@ runtime::Task<typename Request::Response> answer(Broker& broker, const RequestCo
     if (broker.shards.size() > 1) return fetch_in_parts(broker, context, std::move(request));
   } else if constexpr (std::same_as<Request, protocol::ProduceRequest>) {
     if (broker.shards.size() > 1) return produce_in_parts(broker, context, std::move(request));
-  } else if constexpr (Divided<Request>) {
+  } else if constexpr (Splittable<Request>) {
     if (broker.shards.size() > 1) {
       const ShardOwners owners(broker.share, broker.image());
-      Parts<Request> parts = divide(std::move(request), owners);
+      Parts<Request> parts = split(std::move(request), owners);
       note_owners(context, parts);
       return answer_in_parts(broker, context, std::move(parts));
     }

@@ -17,10 +17,10 @@ class Controller;
 
 namespace cairn::broker {
 
-class Awakening {
+class StallGuard {
  public:
-  Awakening(runtime::Shard& shard, runtime::Shard& controller_shard,
-            controller::Controller& controller)
+  StallGuard(runtime::Shard& shard, runtime::Shard& controller_shard,
+             controller::Controller& controller)
       : shard_(shard), controller_shard_(controller_shard), controller_(controller) {}
 
   /// Shows at each turn that time goes on here. Runs until it is cancelled.

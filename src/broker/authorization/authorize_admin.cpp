@@ -133,8 +133,8 @@ PermitFor<Request> permit_changes(const Access& access, Request& request) {
 
 }  // namespace
 
-PermitFor<MetadataRequest> permit(const Access& access, MetadataRequest& request,
-                                  std::int16_t version) {
+PermitFor<MetadataRequest> authorize(const Access& access, MetadataRequest& request,
+                                     std::int16_t version) {
   using Topic = NamedTopics::Topic;
   const bool all = !request.topics || (version == 0 && request.topics->empty());
   if (all) {
@@ -163,9 +163,9 @@ PermitFor<MetadataRequest> permit(const Access& access, MetadataRequest& request
   }};
 }
 
-PermitFor<DescribeTopicPartitionsRequest> permit(const Access& access,
-                                                 DescribeTopicPartitionsRequest& request,
-                                                 std::int16_t) {
+PermitFor<DescribeTopicPartitionsRequest> authorize(const Access& access,
+                                                    DescribeTopicPartitionsRequest& request,
+                                                    std::int16_t) {
   using Response = DescribeTopicPartitionsResponse;
   const auto show = [access](Response& response) {
     for (auto& topic : response.topics) {
@@ -204,8 +204,8 @@ PermitFor<DescribeTopicPartitionsRequest> permit(const Access& access,
   }};
 }
 
-PermitFor<DescribeClusterRequest> permit(const Access& access, DescribeClusterRequest& request,
-                                         std::int16_t) {
+PermitFor<DescribeClusterRequest> authorize(const Access& access, DescribeClusterRequest& request,
+                                            std::int16_t) {
   if (access.caller().on_controller_listener &&
       !access.may_on_cluster(on_cluster<DescribeClusterRequest>)) {
     return refuse_whole<DescribeClusterRequest>(cluster_denied);
@@ -219,8 +219,8 @@ PermitFor<DescribeClusterRequest> permit(const Access& access, DescribeClusterRe
   }};
 }
 
-PermitFor<CreateTopicsRequest> permit(const Access& access, CreateTopicsRequest& request,
-                                      std::int16_t) {
+PermitFor<CreateTopicsRequest> authorize(const Access& access, CreateTopicsRequest& request,
+                                         std::int16_t) {
   const auto denied = take_out(request.topics, [&](const auto& topic) {
     return may_on_topic_or_cluster(access, on_topic<CreateTopicsRequest>, topic.name);
   });
@@ -249,8 +249,8 @@ PermitFor<CreateTopicsRequest> permit(const Access& access, CreateTopicsRequest&
 
 /// A topic that the caller may not see is refused, there or not; its name is told only where he
 /// may.
-PermitFor<DeleteTopicsRequest> permit(const Access& access, DeleteTopicsRequest& request,
-                                      std::int16_t) {
+PermitFor<DeleteTopicsRequest> authorize(const Access& access, DeleteTopicsRequest& request,
+                                         std::int16_t) {
   const auto may_delete = [&](std::string_view name) {
     return may_on_topic_or_cluster(access, on_topic<DeleteTopicsRequest>, name);
   };
@@ -286,8 +286,8 @@ PermitFor<DeleteTopicsRequest> permit(const Access& access, DeleteTopicsRequest&
   }};
 }
 
-PermitFor<CreatePartitionsRequest> permit(const Access& access, CreatePartitionsRequest& request,
-                                          std::int16_t) {
+PermitFor<CreatePartitionsRequest> authorize(const Access& access, CreatePartitionsRequest& request,
+                                             std::int16_t) {
   const auto denied = take_out(request.topics, [&](const auto& topic) {
     return access.may(on_topic<CreatePartitionsRequest>, AclResource::topic, topic.name);
   });
@@ -302,8 +302,8 @@ PermitFor<CreatePartitionsRequest> permit(const Access& access, CreatePartitions
   }};
 }
 
-PermitFor<DescribeConfigsRequest> permit(const Access& access, DescribeConfigsRequest& request,
-                                         std::int16_t) {
+PermitFor<DescribeConfigsRequest> authorize(const Access& access, DescribeConfigsRequest& request,
+                                            std::int16_t) {
   const auto refused = refuse_resources<DescribeConfigsResponse::DescribeConfigsResult>(
       access, request, [](const auto&) { return true; });
   if (refused.empty()) return {};
@@ -312,19 +312,18 @@ PermitFor<DescribeConfigsRequest> permit(const Access& access, DescribeConfigsRe
   }};
 }
 
-PermitFor<AlterConfigsRequest> permit(const Access& access, AlterConfigsRequest& request,
-                                      std::int16_t) {
+PermitFor<AlterConfigsRequest> authorize(const Access& access, AlterConfigsRequest& request,
+                                         std::int16_t) {
   return permit_changes(access, request);
 }
-PermitFor<IncrementalAlterConfigsRequest> permit(const Access& access,
-                                                 IncrementalAlterConfigsRequest& request,
-                                                 std::int16_t) {
+PermitFor<IncrementalAlterConfigsRequest> authorize(const Access& access,
+                                                    IncrementalAlterConfigsRequest& request,
+                                                    std::int16_t) {
   return permit_changes(access, request);
 }
 
-PermitFor<DescribeUserScramCredentialsRequest> permit(const Access& access,
-                                                      DescribeUserScramCredentialsRequest& request,
-                                                      std::int16_t) {
+PermitFor<DescribeUserScramCredentialsRequest> authorize(
+    const Access& access, DescribeUserScramCredentialsRequest& request, std::int16_t) {
   if (access.may_on_cluster(on_cluster<DescribeUserScramCredentialsRequest>)) return {};
   auto refused = refuse_whole<DescribeUserScramCredentialsRequest>(cluster_denied);
   if (!request.users) return refused;
@@ -336,9 +335,9 @@ PermitFor<DescribeUserScramCredentialsRequest> permit(const Access& access,
   return refused;
 }
 
-PermitFor<AlterUserScramCredentialsRequest> permit(const Access& access,
-                                                   AlterUserScramCredentialsRequest& request,
-                                                   std::int16_t) {
+PermitFor<AlterUserScramCredentialsRequest> authorize(const Access& access,
+                                                      AlterUserScramCredentialsRequest& request,
+                                                      std::int16_t) {
   if (access.may_on_cluster(on_cluster<AlterUserScramCredentialsRequest>)) return {};
   std::set<std::string> users;
   for (const auto& each : request.deletions) users.insert(each.name);
@@ -353,30 +352,30 @@ PermitFor<AlterUserScramCredentialsRequest> permit(const Access& access,
   return {.refusal = std::move(response)};
 }
 
-PermitFor<AlterClientQuotasRequest> permit(const Access& access, AlterClientQuotasRequest& request,
-                                           std::int16_t) {
+PermitFor<AlterClientQuotasRequest> authorize(const Access& access,
+                                              AlterClientQuotasRequest& request, std::int16_t) {
   if (access.may_on_cluster(on_cluster<AlterClientQuotasRequest>)) return {};
   return {.refusal =
               metadata::refuse_quotas(request, {cluster_denied, denial_text(cluster_denied)})};
 }
 
-PermitFor<DescribeClientQuotasRequest> permit(const Access& access, DescribeClientQuotasRequest&,
-                                              std::int16_t) {
+PermitFor<DescribeClientQuotasRequest> authorize(const Access& access, DescribeClientQuotasRequest&,
+                                                 std::int16_t) {
   auto permitted = need_on_cluster<DescribeClientQuotasRequest>(access);
   if (permitted.refusal) permitted.refusal->entries.reset();
   return permitted;
 }
 
-PermitFor<CreateAclsRequest> permit(const Access& access, CreateAclsRequest& request,
-                                    std::int16_t) {
+PermitFor<CreateAclsRequest> authorize(const Access& access, CreateAclsRequest& request,
+                                       std::int16_t) {
   if (access.may_on_cluster(on_cluster<CreateAclsRequest>)) return {};
   CreateAclsResponse response;
   refuse_each(response.results, request.creations.size());
   return {.refusal = std::move(response)};
 }
 
-PermitFor<DeleteAclsRequest> permit(const Access& access, DeleteAclsRequest& request,
-                                    std::int16_t) {
+PermitFor<DeleteAclsRequest> authorize(const Access& access, DeleteAclsRequest& request,
+                                       std::int16_t) {
   if (access.may_on_cluster(on_cluster<DeleteAclsRequest>)) return {};
   DeleteAclsResponse response;
   refuse_each(response.filter_results, request.filters.size());
@@ -384,9 +383,9 @@ PermitFor<DeleteAclsRequest> permit(const Access& access, DeleteAclsRequest& req
 }
 
 /// Java's client expects every partition in the response, also beside a top-level error.
-PermitFor<AlterPartitionReassignmentsRequest> permit(const Access& access,
-                                                     AlterPartitionReassignmentsRequest& request,
-                                                     std::int16_t) {
+PermitFor<AlterPartitionReassignmentsRequest> authorize(const Access& access,
+                                                        AlterPartitionReassignmentsRequest& request,
+                                                        std::int16_t) {
   auto permitted = need_on_cluster<AlterPartitionReassignmentsRequest>(access);
   if (!permitted.refusal) return permitted;
   for (const auto& topic : request.topics) {
@@ -402,8 +401,8 @@ PermitFor<AlterPartitionReassignmentsRequest> permit(const Access& access,
   return permitted;
 }
 
-PermitFor<ElectLeadersRequest> permit(const Access& access, ElectLeadersRequest& request,
-                                      std::int16_t) {
+PermitFor<ElectLeadersRequest> authorize(const Access& access, ElectLeadersRequest& request,
+                                         std::int16_t) {
   if (access.may_on_cluster(on_cluster<ElectLeadersRequest>)) return {};
   ElectLeadersResponse response;
   response.error_code = cluster_denied;

@@ -21,9 +21,9 @@
 
 namespace cairn::server {
 
-class Protection final : public broker::NodeSecurity {
+class NodeSecurity final : public broker::NodeSecurity {
  public:
-  Protection(const config::ServerConfig& config, const Seams& seams);
+  NodeSecurity(const config::ServerConfig& config, const Seams& seams);
 
   /// Used on the controllers' shard.
   transport::SecureNetwork to_controllers;

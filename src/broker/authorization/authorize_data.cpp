@@ -77,7 +77,7 @@ std::vector<FetchResponse::FetchableTopicResponse> refuse_fetches(
 
 }  // namespace
 
-PermitFor<ProduceRequest> permit(const Access& access, ProduceRequest& request, std::int16_t) {
+PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& request, std::int16_t) {
   const std::string id = request.transactional_id.value_or("");
   if (has_transaction(request) &&
       !access.may(on_transactional_id<ProduceRequest>, AclResource::transactional_id, id)) {
@@ -97,7 +97,7 @@ PermitFor<ProduceRequest> permit(const Access& access, ProduceRequest& request, 
 /// A session remembers what was asked for, not what was allowed. One that knows rules that have
 /// changed, or that would have to remember a refusal, is refused as unknown: then the client names
 /// everything again, and what it may not read gets no session.
-PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std::int16_t) {
+PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, std::int16_t) {
   const bool is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
   if (is_follower || access.caller().on_controller_listener) {
     if (access.may_on_cluster(on_cluster<FetchRequest>)) return {};
@@ -113,7 +113,7 @@ PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std:
   const bool goes_on = request.session_id != 0 && request.session_epoch > 0;
   const auto denied = take_out_topics(access, on_topic<FetchRequest>, request.topics,
                                       &FetchRequest::FetchTopic::topic);
-  KeptOverShards* const kept = access.context().lent.kept;
+  ConnectionState* const kept = access.context().lent.kept;
   const bool is_known = kept != nullptr && kept->fetches_permitted_by == access.rules();
   if (goes_on && (!is_known || !denied.empty())) {
     FetchResponse response;
@@ -129,8 +129,8 @@ PermitFor<FetchRequest> permit(const Access& access, FetchRequest& request, std:
   }};
 }
 
-PermitFor<ListOffsetsRequest> permit(const Access& access, ListOffsetsRequest& request,
-                                     std::int16_t) {
+PermitFor<ListOffsetsRequest> authorize(const Access& access, ListOffsetsRequest& request,
+                                        std::int16_t) {
   const auto denied = take_out_topics(access, on_topic<ListOffsetsRequest>, request.topics,
                                       &ListOffsetsRequest::ListOffsetsTopic::name);
   if (denied.empty()) return {};
@@ -140,8 +140,9 @@ PermitFor<ListOffsetsRequest> permit(const Access& access, ListOffsetsRequest& r
   }};
 }
 
-PermitFor<OffsetForLeaderEpochRequest> permit(const Access& access,
-                                              OffsetForLeaderEpochRequest& request, std::int16_t) {
+PermitFor<OffsetForLeaderEpochRequest> authorize(const Access& access,
+                                                 OffsetForLeaderEpochRequest& request,
+                                                 std::int16_t) {
   if (access.might_on_cluster(AclOperation::cluster_action)) return {};
   const auto denied = take_out_topics(access, on_topic<OffsetForLeaderEpochRequest>, request.topics,
                                       &OffsetForLeaderEpochRequest::OffsetForLeaderTopic::topic);
@@ -159,8 +160,8 @@ PermitFor<OffsetForLeaderEpochRequest> permit(const Access& access,
   }};
 }
 
-PermitFor<DeleteRecordsRequest> permit(const Access& access, DeleteRecordsRequest& request,
-                                       std::int16_t) {
+PermitFor<DeleteRecordsRequest> authorize(const Access& access, DeleteRecordsRequest& request,
+                                          std::int16_t) {
   const auto denied = take_out_topics(access, on_topic<DeleteRecordsRequest>, request.topics,
                                       &DeleteRecordsRequest::DeleteRecordsTopic::name);
   if (denied.empty()) return {};
@@ -170,8 +171,8 @@ PermitFor<DeleteRecordsRequest> permit(const Access& access, DeleteRecordsReques
   }};
 }
 
-PermitFor<DescribeProducersRequest> permit(const Access& access, DescribeProducersRequest& request,
-                                           std::int16_t) {
+PermitFor<DescribeProducersRequest> authorize(const Access& access,
+                                              DescribeProducersRequest& request, std::int16_t) {
   const auto denied = take_out_topics(access, on_topic<DescribeProducersRequest>, request.topics,
                                       &DescribeProducersRequest::TopicRequest::name);
   if (denied.empty()) return {};
@@ -180,8 +181,8 @@ PermitFor<DescribeProducersRequest> permit(const Access& access, DescribeProduce
   }};
 }
 
-PermitFor<InitProducerIdRequest> permit(const Access& access, InitProducerIdRequest& request,
-                                        std::int16_t) {
+PermitFor<InitProducerIdRequest> authorize(const Access& access, InitProducerIdRequest& request,
+                                           std::int16_t) {
   const auto refuse = [](ErrorCode code) {
     InitProducerIdResponse response;
     response.error_code = code;
@@ -204,8 +205,8 @@ PermitFor<InitProducerIdRequest> permit(const Access& access, InitProducerIdRequ
   return refuse(ErrorCode::transactional_id_authorization_failed);
 }
 
-PermitFor<AlterReplicaLogDirsRequest> permit(const Access& access,
-                                             AlterReplicaLogDirsRequest& request, std::int16_t) {
+PermitFor<AlterReplicaLogDirsRequest> authorize(const Access& access,
+                                                AlterReplicaLogDirsRequest& request, std::int16_t) {
   if (access.may_on_cluster(on_cluster<AlterReplicaLogDirsRequest>)) return {};
   AlterReplicaLogDirsResponse response;
   for (const auto& directory : request.dirs) {

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// How the requests of an API are divided among the data shards of a node: split() makes a part for
+// each shard that owns something a request names, and merge() puts two answers together. Where a
+// request names one shard's alone, its part is the whole. An API without split() is served by the
+// shard of its connection. Pure functions; scatter_gather.hpp sends the parts out.
+#pragma once
+
+#include <vector>
+
+#include <cairn/coordinator/shard_owners.hpp>
+#include <cairn/protocol/messages/add_offsets_to_txn.hpp>
+#include <cairn/protocol/messages/add_partitions_to_txn.hpp>
+#include <cairn/protocol/messages/alter_replica_log_dirs.hpp>
+#include <cairn/protocol/messages/delete_groups.hpp>
+#include <cairn/protocol/messages/delete_records.hpp>
+#include <cairn/protocol/messages/describe_groups.hpp>
+#include <cairn/protocol/messages/describe_log_dirs.hpp>
+#include <cairn/protocol/messages/describe_producers.hpp>
+#include <cairn/protocol/messages/describe_transactions.hpp>
+#include <cairn/protocol/messages/end_txn.hpp>
+#include <cairn/protocol/messages/fetch.hpp>
+#include <cairn/protocol/messages/heartbeat.hpp>
+#include <cairn/protocol/messages/init_producer_id.hpp>
+#include <cairn/protocol/messages/join_group.hpp>
+#include <cairn/protocol/messages/leave_group.hpp>
+#include <cairn/protocol/messages/list_groups.hpp>
+#include <cairn/protocol/messages/list_offsets.hpp>
+#include <cairn/protocol/messages/list_transactions.hpp>
+#include <cairn/protocol/messages/offset_commit.hpp>
+#include <cairn/protocol/messages/offset_delete.hpp>
+#include <cairn/protocol/messages/offset_fetch.hpp>
+#include <cairn/protocol/messages/offset_for_leader_epoch.hpp>
+#include <cairn/protocol/messages/produce.hpp>
+#include <cairn/protocol/messages/sync_group.hpp>
+#include <cairn/protocol/messages/txn_offset_commit.hpp>
+#include <cairn/protocol/messages/write_txn_markers.hpp>
+
+namespace cairn::broker {
+
+using coordinator::ShardOwners;
+
+template <class Request>
+struct Part {
+  int shard = 0;
+  Request request;
+  std::size_t latest = SIZE_MAX;  // the element of the whole that was added last
+};
+
+template <class Request>
+using Parts = std::vector<Part<Request>>;
+
+// Partitions.
+Parts<protocol::ProduceRequest> split(protocol::ProduceRequest request, const ShardOwners& owners);
+Parts<protocol::FetchRequest> split(protocol::FetchRequest request, const ShardOwners& owners);
+Parts<protocol::ListOffsetsRequest> split(protocol::ListOffsetsRequest request,
+                                          const ShardOwners& owners);
+Parts<protocol::OffsetForLeaderEpochRequest> split(protocol::OffsetForLeaderEpochRequest request,
+                                                   const ShardOwners& owners);
+Parts<protocol::DeleteRecordsRequest> split(protocol::DeleteRecordsRequest request,
+                                            const ShardOwners& owners);
+Parts<protocol::DescribeProducersRequest> split(protocol::DescribeProducersRequest request,
+                                                const ShardOwners& owners);
+Parts<protocol::AlterReplicaLogDirsRequest> split(protocol::AlterReplicaLogDirsRequest request,
+                                                  const ShardOwners& owners);
+Parts<protocol::WriteTxnMarkersRequest> split(protocol::WriteTxnMarkersRequest request,
+                                              const ShardOwners& owners);
+void merge(protocol::ProduceResponse& to, protocol::ProduceResponse from);
+void merge(protocol::FetchResponse& to, protocol::FetchResponse from);
+void merge(protocol::ListOffsetsResponse& to, protocol::ListOffsetsResponse from);
+void merge(protocol::OffsetForLeaderEpochResponse& to, protocol::OffsetForLeaderEpochResponse from);
+void merge(protocol::DeleteRecordsResponse& to, protocol::DeleteRecordsResponse from);
+void merge(protocol::DescribeProducersResponse& to, protocol::DescribeProducersResponse from);
+void merge(protocol::AlterReplicaLogDirsResponse& to, protocol::AlterReplicaLogDirsResponse from);
+void merge(protocol::WriteTxnMarkersResponse& to, protocol::WriteTxnMarkersResponse from);
+
+// Several groups or transactional ids.
+Parts<protocol::OffsetFetchRequest> split(protocol::OffsetFetchRequest request,
+                                          const ShardOwners& owners);
+Parts<protocol::DescribeGroupsRequest> split(protocol::DescribeGroupsRequest request,
+                                             const ShardOwners& owners);
+Parts<protocol::DeleteGroupsRequest> split(protocol::DeleteGroupsRequest request,
+                                           const ShardOwners& owners);
+Parts<protocol::DescribeTransactionsRequest> split(protocol::DescribeTransactionsRequest request,
+                                                   const ShardOwners& owners);
+Parts<protocol::AddPartitionsToTxnRequest> split(protocol::AddPartitionsToTxnRequest request,
+                                                 const ShardOwners& owners);
+void merge(protocol::OffsetFetchResponse& to, protocol::OffsetFetchResponse from);
+void merge(protocol::DescribeGroupsResponse& to, protocol::DescribeGroupsResponse from);
+void merge(protocol::DeleteGroupsResponse& to, protocol::DeleteGroupsResponse from);
+void merge(protocol::DescribeTransactionsResponse& to, protocol::DescribeTransactionsResponse from);
+void merge(protocol::AddPartitionsToTxnResponse& to, protocol::AddPartitionsToTxnResponse from);
+
+// What every shard has some of.
+Parts<protocol::ListGroupsRequest> split(protocol::ListGroupsRequest request,
+                                         const ShardOwners& owners);
+Parts<protocol::ListTransactionsRequest> split(protocol::ListTransactionsRequest request,
+                                               const ShardOwners& owners);
+Parts<protocol::DescribeLogDirsRequest> split(protocol::DescribeLogDirsRequest request,
+                                              const ShardOwners& owners);
+void merge(protocol::ListGroupsResponse& to, protocol::ListGroupsResponse from);
+void merge(protocol::ListTransactionsResponse& to, protocol::ListTransactionsResponse from);
+void merge(protocol::DescribeLogDirsResponse& to, protocol::DescribeLogDirsResponse from);
+
+// One group or transactional id: the whole request goes to its shard.
+template <class Request>
+concept OfOneGroup = std::same_as<Request, protocol::JoinGroupRequest> ||
+                     std::same_as<Request, protocol::SyncGroupRequest> ||
+                     std::same_as<Request, protocol::HeartbeatRequest> ||
+                     std::same_as<Request, protocol::LeaveGroupRequest> ||
+                     std::same_as<Request, protocol::OffsetCommitRequest> ||
+                     std::same_as<Request, protocol::OffsetDeleteRequest> ||
+                     std::same_as<Request, protocol::TxnOffsetCommitRequest>;
+
+template <class Request>
+concept OfOneTransaction = std::same_as<Request, protocol::AddOffsetsToTxnRequest> ||
+                           std::same_as<Request, protocol::EndTxnRequest> ||
+                           std::same_as<Request, protocol::InitProducerIdRequest>;
+
+template <class Request>
+  requires OfOneGroup<Request> || OfOneTransaction<Request>
+Parts<Request> split(Request request, const ShardOwners& owners) {
+  int owner = owners.here();
+  if constexpr (OfOneGroup<Request>) {
+    owner = owners.of_group(request.group_id);
+  } else if constexpr (std::same_as<Request, protocol::InitProducerIdRequest>) {
+    if (request.transactional_id) owner = owners.of_transaction(*request.transactional_id);
+  } else {
+    owner = owners.of_transaction(request.transactional_id);
+  }
+  Parts<Request> whole;
+  whole.push_back({owner, std::move(request)});
+  return whole;
+}
+
+template <class Request>
+concept Splittable =
+    requires(Request request, const ShardOwners& owners) { split(std::move(request), owners); };
+
+}  // namespace cairn::broker
