@@ -11,9 +11,11 @@
 
 #include <cstdint>
 #include <expected>
+#include <string_view>
 #include <utility>
 
 #include <cairn/base/error_code.hpp>
+#include <cairn/base/error_detail.hpp>
 
 namespace cairn {
 
@@ -59,8 +61,21 @@ struct [[nodiscard]] Error {
   /// A literal: what was wrong, in words for a person. Never null.
   const char* why = "";
   Cause cause = Cause::unspecified;
+  /// The full description, if it has parts that are known only at run time.
+  ErrorDetail detail = {};
+
+  /// The text to show or log: the detail if there is one, else `why`. Valid while this Error lives.
+  const char* message() const { return detail.empty() ? why : detail.c_str(); }
 
   bool operator==(const Error& other) const { return code == other.code; }
+
+  /// Structured bindings see the three released fields: `auto [code, why, cause] = error;`.
+  template <std::size_t index>
+  constexpr auto get() const {
+    if constexpr (index == 0) return code;
+    if constexpr (index == 1) return why;
+    if constexpr (index == 2) return cause;
+  }
 };
 
 template <class T = void>
@@ -75,7 +90,15 @@ inline std::unexpected<Error> fail(ErrorCode code, Cause cause) {
 }
 /// The same trouble under another code.
 inline std::unexpected<Error> fail(ErrorCode code, const Error& error) {
-  return std::unexpected(Error{code, error.why, error.cause});
+  return std::unexpected(Error{code, error.why, error.cause, error.detail});
+}
+/// A failure whose description is built at run time. `why` summarizes it.
+inline std::unexpected<Error> fail(ErrorCode code, const char* why, std::string_view detail) {
+  return std::unexpected(Error{code, why, Cause::unspecified, ErrorDetail(detail)});
+}
+/// An unusable setting, argument or file, described by `message`.
+inline std::unexpected<Error> invalid(std::string_view message) {
+  return fail(ErrorCode::invalid_config, "invalid configuration or input", message);
 }
 
 /// The code of a result: none if it succeeded.
@@ -85,6 +108,13 @@ ErrorCode code_of(const Result<T>& result) {
 }
 
 }  // namespace cairn
+
+template <>
+struct std::tuple_size<cairn::Error> : std::integral_constant<std::size_t, 3> {};
+template <std::size_t index>
+struct std::tuple_element<index, cairn::Error> {
+  using type = decltype(std::declval<cairn::Error>().get<index>());
+};
 
 #define CAIRN_JOIN_(a, b) a##b
 #define CAIRN_JOIN(a, b) CAIRN_JOIN_(a, b)
