@@ -74,16 +74,16 @@ std::string needs_of(const Api& api) {
 void emit_apis(Output& out, std::span<const File> files) {
   out.line("## APIs");
   out.blank();
-  out.line("| Key | API | Versions | Advertised | Flexible from | Served by | Needs |");
-  out.line("| --- | --- | --- | --- | --- | --- | --- |");
+  out.line("| Key | API | Versions | Advertised | Flexible from | Served by | Needs | Routing |");
+  out.line("| --- | --- | --- | --- | --- | --- | --- | --- |");
   for (const File& file : files) {
     if (!file.api) continue;
     const Message& request = file.messages[0];
-    out.line("| {} | [{}](#{}) | {} | {} | {} | {} | {} |", file.api->key, file.api->name,
+    out.line("| {} | [{}](#{}) | {} | {} | {} | {} | {} | {} |", file.api->key, file.api->name,
              snake_case(file.api->name), full_range(request.versions),
              full_range(file.api->advertised),
              request.flexible.empty() ? "never" : std::to_string(request.flexible.min),
-             where(*file.api), needs_of(*file.api));
+             where(*file.api), needs_of(*file.api), file.api->routing);
   }
   out.blank();
   for (const File& file : files) {

@@ -47,6 +47,7 @@ void emit_constants(Output& out, const File& file, const Message& message) {
     if (message.role == Role::request) {
       out.line("using Response = {}Response;", file.api->name);
       emit_needs(out, *file.api);
+      out.line("static constexpr Routing routing = Routing::{};", file.api->routing);
     }
   }
   if (message.id) out.line("static constexpr std::int16_t type = {};", *message.id);
@@ -102,6 +103,7 @@ std::string emit_header(const File& file) {
   out.blank();
   out.line("#include <cairn/protocol/message.hpp>");
   if (file.api) out.line("#include <cairn/protocol/needs.hpp>");
+  if (file.api) out.line("#include <cairn/protocol/routing.hpp>");
   out.blank();
   out.line("namespace cairn::protocol {{");
   out.blank();

@@ -108,6 +108,7 @@ struct Api {
   bool cluster_action = false;
   bool telemetry = false;
   std::vector<Need> needs;
+  std::string routing;  // an enumerator of protocol::Routing
 };
 
 /// One schema file: the two messages of an API, or one record or header.

@@ -188,6 +188,17 @@ Need read_need(const Mapping& mapping, const std::string& text) {
   return need;
 }
 
+std::string read_routing(Mapping& mapping) {
+  static const std::set<std::string> known{"connection",  "partition",   "group",
+                                           "transaction", "share_state", "all"};
+  std::string routing = mapping.required_text("routing");
+  if (!known.contains(routing)) {
+    mapping.fail(
+        fmt::format("'routing' is '{}', expected one of {}", routing, fmt::join(known, ", ")));
+  }
+  return routing;
+}
+
 Api read_api(Mapping& mapping) {
   Api api;
   api.name = mapping.required_text("api");
@@ -207,6 +218,7 @@ Api read_api(Mapping& mapping) {
   for (const YAML::Node& need : mapping.list("needs")) {
     api.needs.push_back(read_need(mapping, need.Scalar()));
   }
+  api.routing = read_routing(mapping);
   return api;
 }
 

@@ -29,13 +29,14 @@ std::string error_of(const std::string& fields,
 }
 
 // The same of an API with this line of what it needs.
-std::string error_of_api(const std::string& needs) {
+std::string error_of_api(const std::string& needs,
+                         const std::string& routing = "routing: connection\n") {
   const std::filesystem::path folder = ::testing::TempDir() + "/cairn_schema_error";
   std::filesystem::create_directories(folder / "api");
   const auto path = folder / "api" / "99_thing.yaml";
   const std::string message = ":\n  versions: 0\n  flexible: 0+\n  fields: []\n";
   std::ofstream(path) << "api: Thing\nkey: 99\nabout: a thing\nlisteners: [broker]\n"
-                      << needs << "request" << message << "response" << message;
+                      << needs << routing << "request" << message << "response" << message;
   try {
     read_schema_file(folder, path);
   } catch (const SchemaError& error) {
@@ -51,6 +52,12 @@ TEST(SchemaReader, refuses_an_api_that_does_not_say_what_it_needs) {
   EXPECT_EQ(error_of_api("needs: []\n"), "no error");
   EXPECT_THAT(error_of_api(""), HasSubstr("'needs'"));
   EXPECT_THAT(error_of_api("needs: [Read Topics]\n"), HasSubstr("'needs' has 'Read Topics'"));
+}
+
+TEST(SchemaReader, refuses_an_api_without_a_known_routing) {
+  EXPECT_EQ(error_of_api("needs: []\n", "routing: group\n"), "no error");
+  EXPECT_THAT(error_of_api("needs: []\n", ""), HasSubstr("'routing'"));
+  EXPECT_THAT(error_of_api("needs: []\n", "routing: topic\n"), HasSubstr("'routing' is 'topic'"));
 }
 
 TEST(SchemaReader, accepts_a_sound_file) {

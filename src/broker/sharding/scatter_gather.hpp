@@ -153,7 +153,10 @@ runtime::Task<typename Request::Response> answer(Broker& broker, const RequestCo
     if (broker.shards.size() > 1) return fetch_in_parts(broker, context, std::move(request));
   } else if constexpr (std::same_as<Request, protocol::ProduceRequest>) {
     if (broker.shards.size() > 1) return produce_in_parts(broker, context, std::move(request));
-  } else if constexpr (Splittable<Request>) {
+  } else if constexpr (Request::routing == protocol::Routing::connection) {
+    static_assert(!Splittable<Request>, "the schema of an API with split() must name its routing");
+  } else {
+    static_assert(Splittable<Request>, "the routing in this API's schema needs a split()");
     if (broker.shards.size() > 1) {
       const ShardOwners owners(broker.share, broker.image());
       Parts<Request> parts = split(std::move(request), owners);

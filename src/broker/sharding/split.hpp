@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How the requests of an API are divided among the data shards of a node: split() makes a part for
-// each shard that owns something a request names, and merge() puts two answers together. Where a
-// request names one shard's alone, its part is the whole. An API without split() is served by the
-// shard of its connection. Pure functions; scatter_gather.hpp sends the parts out.
+// Splits a request among the data shards of a node, as the `routing` in its schema demands. split()
+// makes a part for each shard that owns something the request names, and merge() combines two
+// responses. Pure functions; scatter_gather.hpp sends the parts.
 #pragma once
 
 #include <vector>
@@ -101,21 +100,15 @@ void merge(protocol::ListGroupsResponse& to, protocol::ListGroupsResponse from);
 void merge(protocol::ListTransactionsResponse& to, protocol::ListTransactionsResponse from);
 void merge(protocol::DescribeLogDirsResponse& to, protocol::DescribeLogDirsResponse from);
 
-// One group or transactional id: the whole request goes to its shard.
 template <class Request>
-concept OfOneGroup = std::same_as<Request, protocol::JoinGroupRequest> ||
-                     std::same_as<Request, protocol::SyncGroupRequest> ||
-                     std::same_as<Request, protocol::HeartbeatRequest> ||
-                     std::same_as<Request, protocol::LeaveGroupRequest> ||
-                     std::same_as<Request, protocol::OffsetCommitRequest> ||
-                     std::same_as<Request, protocol::OffsetDeleteRequest> ||
-                     std::same_as<Request, protocol::TxnOffsetCommitRequest>;
+concept OfOneGroup = Request::routing == protocol::Routing::group &&
+                     requires(Request request) { request.group_id; };
 
 template <class Request>
-concept OfOneTransaction = std::same_as<Request, protocol::AddOffsetsToTxnRequest> ||
-                           std::same_as<Request, protocol::EndTxnRequest> ||
-                           std::same_as<Request, protocol::InitProducerIdRequest>;
+concept OfOneTransaction = Request::routing == protocol::Routing::transaction &&
+                           requires(Request request) { request.transactional_id; };
 
+/// A request that names one group or transactional ID goes whole to the shard of its coordinator.
 template <class Request>
   requires OfOneGroup<Request> || OfOneTransaction<Request>
 Parts<Request> split(Request request, const ShardOwners& owners) {

@@ -7,6 +7,7 @@ about: "Appends record batches to partitions."
 advertised: 0-13
 listeners: [broker]
 needs: [Write Topic, Write TransactionalId]  # the id only for transactional batches
+routing: partition
 request:
   versions: 3-13
   flexible: 9+

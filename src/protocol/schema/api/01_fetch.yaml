@@ -5,6 +5,7 @@ key: 1
 about: "Reads records from partitions, for consumers, follower replicas and the metadata quorum."
 listeners: [broker, controller]
 needs: [Read Topic, ClusterAction Cluster]  # the cluster for followers
+routing: partition
 request:
   versions: 4-18
   flexible: 12+

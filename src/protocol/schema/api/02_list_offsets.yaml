@@ -4,6 +4,7 @@ key: 2
 about: "Finds the offset that matches a timestamp or a special position in each partition."
 listeners: [broker]
 needs: [Describe Topic]
+routing: partition
 request:
   versions: 1-11
   flexible: 6+

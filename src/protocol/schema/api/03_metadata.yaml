@@ -4,6 +4,7 @@ key: 3
 about: "Describes brokers, topics, partitions and their leaders."
 listeners: [broker]
 needs: [Describe Topic]
+routing: connection
 request:
   versions: 0-13
   flexible: 9+

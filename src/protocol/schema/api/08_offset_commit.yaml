@@ -4,6 +4,7 @@ key: 8
 about: "Commits a group's offsets."
 listeners: [broker]
 needs: [Read Group, Read Topic]
+routing: group
 request:
   versions: 2-10
   flexible: 8+

@@ -5,6 +5,7 @@ key: 9
 about: "Reads the committed offsets of groups."
 listeners: [broker]
 needs: [Describe Group, Describe Topic]
+routing: group
 request:
   versions: 1-10
   flexible: 6+

@@ -4,6 +4,7 @@ key: 10
 about: "Finds the broker that coordinates a group, transaction or share partition."
 listeners: [broker]
 needs: [Describe Group, Describe TransactionalId]
+routing: connection
 request:
   versions: 0-6
   flexible: 3+

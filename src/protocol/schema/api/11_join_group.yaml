@@ -5,6 +5,7 @@ key: 11
 about: "Joins a classic group and waits for the rebalance to gather all members."
 listeners: [broker]
 needs: [Read Group]
+routing: group
 request:
   versions: 0-9
   flexible: 6+

@@ -4,6 +4,7 @@ key: 12
 about: "Keeps a classic group member alive and tells it when a rebalance is due."
 listeners: [broker]
 needs: [Read Group]
+routing: group
 request:
   versions: 0-4
   flexible: 4+

@@ -4,6 +4,7 @@ key: 13
 about: "Removes members from a classic group, or a static member from any group."
 listeners: [broker]
 needs: [Read Group]
+routing: group
 request:
   versions: 0-5
   flexible: 4+

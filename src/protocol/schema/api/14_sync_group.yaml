@@ -4,6 +4,7 @@ key: 14
 about: "Hands the leader's assignments to a classic group and returns each member's own."
 listeners: [broker]
 needs: [Read Group]
+routing: group
 request:
   versions: 0-5
   flexible: 4+

@@ -4,6 +4,7 @@ key: 15
 about: "Describes classic groups and their members."
 listeners: [broker]
 needs: [Describe Group]
+routing: group
 request:
   versions: 0-6
   flexible: 5+

@@ -4,6 +4,7 @@ key: 16
 about: "Lists the groups a broker coordinates."
 listeners: [broker]
 needs: [Describe Group]  # Describe on the cluster shows all
+routing: all
 request:
   versions: 0-5
   flexible: 3+

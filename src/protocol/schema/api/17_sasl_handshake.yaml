@@ -4,6 +4,7 @@ key: 17
 about: "Chooses the SASL mechanism for a connection."
 listeners: [broker, controller]
 needs: []
+routing: connection
 request:
   versions: 0-1
   flexible: none

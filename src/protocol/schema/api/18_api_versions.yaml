@@ -5,6 +5,7 @@ key: 18
 about: "Tells a client which APIs, versions and features the server supports."
 listeners: [broker, controller]
 needs: []
+routing: connection
 request:
   versions: 0-5
   flexible: 3+

@@ -5,6 +5,7 @@ about: "Creates topics."
 listeners: [broker, controller]
 forwarded: true
 needs: [Create Topic]  # on the cluster it holds for all topics
+routing: connection
 request:
   versions: 2-7
   flexible: 5+

@@ -5,6 +5,7 @@ about: "Deletes topics by name or ID."
 listeners: [broker, controller]
 forwarded: true
 needs: [Delete Topic]  # on the cluster it holds for all topics
+routing: connection
 request:
   versions: 1-6
   flexible: 4+

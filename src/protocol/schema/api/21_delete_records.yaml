@@ -4,6 +4,7 @@ key: 21
 about: "Deletes all records before a given offset in each partition."
 listeners: [broker]
 needs: [Delete Topic]
+routing: partition
 request:
   versions: 0-2
   flexible: 2+

@@ -6,6 +6,7 @@ about: "Gives a producer its ID and epoch, fencing older producers of the same t
 advertised: 0-5
 listeners: [broker]
 needs: [Write TransactionalId, IdempotentWrite Cluster]  # the cluster without an id; Write on any topic will do, too
+routing: transaction
 request:
   versions: 0-6
   flexible: 2+

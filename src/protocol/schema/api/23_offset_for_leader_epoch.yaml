@@ -4,6 +4,7 @@ key: 23
 about: "Finds where a leader epoch ends in a partition's log."
 listeners: [broker]
 needs: [Describe Topic]  # ClusterAction will do, too
+routing: partition
 request:
   versions: 2-4
   flexible: 4+

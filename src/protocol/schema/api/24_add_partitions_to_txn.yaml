@@ -4,6 +4,7 @@ key: 24
 about: "Adds partitions to transactions, or checks that they have already been added."
 listeners: [broker]
 needs: [Write TransactionalId, Write Topic, ClusterAction Cluster]  # the cluster in the versions of brokers
+routing: transaction
 request:
   versions: 0-5
   flexible: 3+

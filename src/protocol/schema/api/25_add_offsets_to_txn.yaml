@@ -4,6 +4,7 @@ key: 25
 about: "Announces that a transaction will commit offsets for a consumer group."
 listeners: [broker]
 needs: [Write TransactionalId, Read Group]
+routing: transaction
 request:
   versions: 0-4
   flexible: 3+

@@ -4,6 +4,7 @@ key: 26
 about: "Commits or aborts a transaction."
 listeners: [broker]
 needs: [Write TransactionalId]
+routing: transaction
 request:
   versions: 0-5
   flexible: 3+

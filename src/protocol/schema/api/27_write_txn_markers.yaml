@@ -5,6 +5,7 @@ about: "Lets a transaction coordinator write commit or abort markers to partitio
 listeners: [broker]
 cluster_action: true
 needs: [ClusterAction Cluster]  # Alter will do, too: administrators end transactions that hang
+routing: partition
 request:
   versions: 1-2
   flexible: 1+

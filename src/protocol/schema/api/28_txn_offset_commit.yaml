@@ -4,6 +4,7 @@ key: 28
 about: "Commits a group's offsets as part of a transaction."
 listeners: [broker]
 needs: [Write TransactionalId, Read Group, Read Topic]
+routing: group
 request:
   versions: 0-6
   flexible: 3+

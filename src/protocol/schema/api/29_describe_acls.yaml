@@ -4,6 +4,7 @@ key: 29
 about: "Lists the access control entries that match a filter."
 listeners: [broker, controller]
 needs: [Describe Cluster]
+routing: connection
 request:
   versions: 1-3
   flexible: 2+

@@ -5,6 +5,7 @@ about: "Creates access control entries."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 1-3
   flexible: 2+

@@ -5,6 +5,7 @@ about: "Deletes the access control entries that match given filters."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 1-3
   flexible: 2+

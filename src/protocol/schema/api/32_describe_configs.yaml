@@ -4,6 +4,7 @@ key: 32
 about: "Reads the configuration values of resources."
 listeners: [broker, controller]
 needs: [DescribeConfigs Topic, DescribeConfigs Group, DescribeConfigs Cluster]
+routing: connection
 request:
   versions: 1-4
   flexible: 4+

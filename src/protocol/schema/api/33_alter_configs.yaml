@@ -5,6 +5,7 @@ about: "Replaces the whole set of dynamic configuration values of resources."
 listeners: [broker, controller]
 forwarded: true
 needs: [AlterConfigs Topic, AlterConfigs Group, AlterConfigs Cluster]
+routing: connection
 request:
   versions: 0-2
   flexible: 2+

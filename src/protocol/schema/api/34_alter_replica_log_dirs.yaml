@@ -4,6 +4,7 @@ key: 34
 about: "Moves replicas on a broker to other log directories."
 listeners: [broker]
 needs: [Alter Cluster]
+routing: partition
 request:
   versions: 1-2
   flexible: 2+

@@ -4,6 +4,7 @@ key: 35
 about: "Reports the log directories of a broker and the replicas and space in them."
 listeners: [broker]
 needs: [Describe Cluster]
+routing: all
 request:
   versions: 1-5
   flexible: 2+

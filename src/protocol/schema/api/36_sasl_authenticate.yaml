@@ -4,6 +4,7 @@ key: 36
 about: "Exchanges authentication tokens of the chosen SASL mechanism."
 listeners: [broker, controller]
 needs: []
+routing: connection
 request:
   versions: 0-2
   flexible: 2+

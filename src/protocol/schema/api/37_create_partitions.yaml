@@ -5,6 +5,7 @@ about: "Raises the number of partitions of topics."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Topic]
+routing: connection
 request:
   versions: 0-3
   flexible: 2+

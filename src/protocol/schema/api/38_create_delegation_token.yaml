@@ -5,6 +5,7 @@ about: "Issues a delegation token to a user."
 listeners: [broker, controller]
 forwarded: true
 needs: [CreateTokens User]  # for a token of another owner
+routing: connection
 request:
   versions: 1-3
   flexible: 2+

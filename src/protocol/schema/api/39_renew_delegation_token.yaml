@@ -5,6 +5,7 @@ about: "Extends the life of a delegation token."
 listeners: [broker, controller]
 forwarded: true
 needs: []  # the owner and the renewers of the token may
+routing: connection
 request:
   versions: 1-2
   flexible: 2+

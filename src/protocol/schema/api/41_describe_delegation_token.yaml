@@ -4,6 +4,7 @@ key: 41
 about: "Lists delegation tokens, optionally by owner."
 listeners: [broker, controller]
 needs: [Describe DelegationToken, DescribeTokens User]  # either, for tokens of others
+routing: connection
 request:
   versions: 1-3
   flexible: 2+

@@ -4,6 +4,7 @@ key: 42
 about: "Deletes groups together with their committed offsets."
 listeners: [broker]
 needs: [Delete Group]
+routing: group
 request:
   versions: 0-3
   flexible: 2+

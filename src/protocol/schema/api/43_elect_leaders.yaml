@@ -5,6 +5,7 @@ about: "Triggers a leader election for partitions."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 0-2
   flexible: 2+

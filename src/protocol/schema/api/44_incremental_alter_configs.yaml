@@ -5,6 +5,7 @@ about: "Changes individual configuration values of resources and keeps the other
 listeners: [broker, controller]
 forwarded: true
 needs: [AlterConfigs Topic, AlterConfigs Group, AlterConfigs Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 1+

@@ -5,6 +5,7 @@ about: "Starts or cancels moves of partitions to other replicas."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Lists the partition moves that are under way."
 listeners: [broker, controller]
 forwarded: true
 needs: [Describe Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 47
 about: "Deletes a group's committed offsets for partitions."
 listeners: [broker]
 needs: [Delete Group, Read Topic]
+routing: group
 request:
   versions: 0
   flexible: none

@@ -4,6 +4,7 @@ key: 48
 about: "Lists the client quotas that match a filter."
 listeners: [broker]
 needs: [DescribeConfigs Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 1+

@@ -5,6 +5,7 @@ about: "Sets or removes client quotas."
 listeners: [broker, controller]
 forwarded: true
 needs: [AlterConfigs Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 1+

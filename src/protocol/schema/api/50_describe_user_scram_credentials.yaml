@@ -4,6 +4,7 @@ key: 50
 about: "Lists which SCRAM credentials users have, without secrets."
 listeners: [broker, controller]
 needs: [Describe Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

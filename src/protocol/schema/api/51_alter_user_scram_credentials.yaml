@@ -5,6 +5,7 @@ about: "Sets and removes SCRAM credentials of users."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

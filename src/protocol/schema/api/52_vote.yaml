@@ -5,6 +5,7 @@ about: "Asks quorum voters for their vote, or for a trial vote before a real ele
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0-2
   flexible: 0+

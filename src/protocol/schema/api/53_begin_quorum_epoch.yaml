@@ -5,6 +5,7 @@ about: "Lets a newly elected quorum leader announce itself to the voters."
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 1+

@@ -5,6 +5,7 @@ about: "Lets a resigning quorum leader ask the voters to elect a successor."
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 1+

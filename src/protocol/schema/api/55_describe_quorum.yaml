@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 cluster_action: true
 needs: [Describe Cluster]
+routing: connection
 request:
   versions: 0-2
   flexible: 0+

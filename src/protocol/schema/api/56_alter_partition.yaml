@@ -5,6 +5,7 @@ about: "Lets a partition leader ask the controller to change the in-sync replica
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 2-3
   flexible: 2+

@@ -5,6 +5,7 @@ about: "Wraps a client request that a broker forwards to the controller."
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 59
 about: "Downloads a piece of a metadata snapshot from the quorum leader."
 listeners: [controller]
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 60
 about: "Lists the brokers or controllers of the cluster and its ID."
 listeners: [broker, controller]
 needs: [Alter Cluster]  # at a controller only
+routing: connection
 request:
   versions: 0-2
   flexible: 0+

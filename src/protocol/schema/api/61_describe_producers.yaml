@@ -4,6 +4,7 @@ key: 61
 about: "Lists the producers that are active on partitions."
 listeners: [broker]
 needs: [Read Topic]
+routing: partition
 request:
   versions: 0
   flexible: 0+

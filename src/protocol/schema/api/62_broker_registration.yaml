@@ -5,6 +5,7 @@ about: "Registers a starting broker with the controller."
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0-4
   flexible: 0+

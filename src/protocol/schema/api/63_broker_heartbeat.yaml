@@ -5,6 +5,7 @@ about: "Keeps a broker's registration alive and carries its wish to be fenced or
 listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0-2
   flexible: 0+

@@ -4,6 +4,7 @@ key: 65
 about: "Describes the state of transactions by transactional ID."
 listeners: [broker]
 needs: [Describe TransactionalId]
+routing: transaction
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 66
 about: "Lists the transactions a broker coordinates."
 listeners: [broker]
 needs: [Describe TransactionalId]
+routing: all
 request:
   versions: 0-2
   flexible: 0+

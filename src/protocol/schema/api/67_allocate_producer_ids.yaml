@@ -6,6 +6,7 @@ listeners: [controller]
 forwarded: true
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

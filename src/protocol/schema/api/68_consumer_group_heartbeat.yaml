@@ -4,6 +4,7 @@ key: 68
 about: "Joins, keeps alive or leaves a consumer group and delivers the member's assignment."
 listeners: [broker]
 needs: [Read Group, Describe Topic]
+routing: group
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 69
 about: "Describes consumer groups of the new rebalance protocol."
 listeners: [broker]
 needs: [Describe Group]
+routing: group
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 70
 about: "Registers a controller's endpoints and features with the active controller."
 listeners: [controller]
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

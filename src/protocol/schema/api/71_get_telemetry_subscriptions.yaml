@@ -6,6 +6,7 @@ about: "Tells a client which metrics it should push, and how often."
 listeners: [broker]
 telemetry: true
 needs: []
+routing: connection
 request:
   versions: 0
   flexible: 0+

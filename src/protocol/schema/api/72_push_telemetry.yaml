@@ -6,6 +6,7 @@ about: "Delivers a client's metrics to the broker."
 listeners: [broker]
 telemetry: true
 needs: []
+routing: connection
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 73
 about: "Lets a broker report to the controller which log directory holds each replica."
 listeners: [controller]
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 74
 about: "Lists the resources that have configurations of given types."
 listeners: [broker]
 needs: [DescribeConfigs Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 75
 about: "Describes topics and their partitions page by page."
 listeners: [broker]
 needs: [Describe Topic]
+routing: connection
 request:
   versions: 0
   flexible: 0+

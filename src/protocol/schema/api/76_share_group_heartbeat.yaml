@@ -4,6 +4,7 @@ key: 76
 about: "Joins, keeps alive or leaves a share group and delivers the member's assignment."
 listeners: [broker]
 needs: [Read Group, Describe Topic]
+routing: group
 request:
   versions: 1
   flexible: 1+

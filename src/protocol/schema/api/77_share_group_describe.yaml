@@ -4,6 +4,7 @@ key: 77
 about: "Describes share groups and their members."
 listeners: [broker]
 needs: [Describe Group]
+routing: group
 request:
   versions: 1
   flexible: 1+

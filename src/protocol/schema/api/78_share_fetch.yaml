@@ -4,6 +4,7 @@ key: 78
 about: "Fetches records for a share group member and may acknowledge earlier ones."
 listeners: [broker]
 needs: [Read Group, Read Topic]
+routing: partition
 request:
   versions: 1-2
   flexible: 1+

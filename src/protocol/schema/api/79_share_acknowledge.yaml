@@ -4,6 +4,7 @@ key: 79
 about: "Acknowledges the delivery of records to a share group member."
 listeners: [broker]
 needs: [Read Group, Read Topic]
+routing: partition
 request:
   versions: 1-2
   flexible: 1+

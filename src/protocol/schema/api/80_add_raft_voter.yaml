@@ -5,6 +5,7 @@ about: "Adds a voter to the metadata quorum."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 0-1
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Removes a voter from the metadata quorum."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 82
 about: "Updates the endpoints and supported KRaft versions of a quorum voter."
 listeners: [controller]
 needs: [ClusterAction Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+

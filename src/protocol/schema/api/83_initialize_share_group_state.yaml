@@ -5,6 +5,7 @@ about: "Sets up the persisted share state of partitions for a group."
 listeners: [broker]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: share_state
 request:
   versions: 0
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Writes the share state of partitions for a group."
 listeners: [broker]
 cluster_action: true
 needs: [ClusterAction Cluster]
+routing: share_state
 request:
   versions: 0-1
   flexible: 0+

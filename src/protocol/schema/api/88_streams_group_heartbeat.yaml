@@ -4,6 +4,7 @@ key: 88
 about: "Joins, keeps alive or leaves a streams group and delivers the member's tasks."
 listeners: [broker]
 needs: [Read Group, Describe Topic]
+routing: group
 request:
   versions: 0-1
   flexible: 0+

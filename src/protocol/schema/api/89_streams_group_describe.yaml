@@ -4,6 +4,7 @@ key: 89
 about: "Describes streams groups, their topology and their members."
 listeners: [broker]
 needs: [Describe Group]
+routing: group
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 90
 about: "Reads the offsets from which share groups read."
 listeners: [broker]
 needs: [Describe Group, Describe Topic]
+routing: group
 request:
   versions: 0-1
   flexible: 0+

@@ -4,6 +4,7 @@ key: 91
 about: "Resets the offsets from which a share group reads."
 listeners: [broker]
 needs: [Read Group, Read Topic]
+routing: group
 request:
   versions: 0
   flexible: 0+

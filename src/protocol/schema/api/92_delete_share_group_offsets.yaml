@@ -4,6 +4,7 @@ key: 92
 about: "Deletes a share group's offsets for topics."
 listeners: [broker]
 needs: [Delete Group, Read Topic]
+routing: group
 request:
   versions: 0
   flexible: 0+

@@ -4,6 +4,7 @@ key: 93
 about: "Stores the description of a streams group's topology (KIP-1331)."
 listeners: [broker]
 needs: [Read Group]
+routing: group
 request:
   versions: 0
   flexible: 0+

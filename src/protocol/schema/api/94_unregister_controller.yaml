@@ -5,6 +5,7 @@ about: "Removes the registration of a controller from the cluster (KIP-1312)."
 listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
+routing: connection
 request:
   versions: 0
   flexible: 0+
