@@ -8,14 +8,12 @@
 
 #include <cairn/base/bytes.hpp>
 
-#include "runtime/asio/descriptor.hpp"
+#include "descriptor.hpp"
 
 namespace cairn::bench {
 
 /// Prints what failed and errno, and ends the program with status 1.
 [[noreturn]] void give_up(const std::string& what);
-
-using runtime::asio::Descriptor;
 
 /// A listener on a free port of 127.0.0.1.
 Descriptor listen_on_loopback();

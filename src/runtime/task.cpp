@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <boost/asio/post.hpp>
+#include <boost/asio/error.hpp>
 
 #include <cairn/runtime/task.hpp>
 
@@ -24,7 +24,7 @@ void Waiter::wake(Wake why) {
 void Waiter::go_on() {
   why_ = Wake::woken;
   leave_lists();
-  frame_.resume();
+  if (context_ != nullptr) context_->run_and_drain([frame = frame_] { frame.resume(); });
 }
 
 void Waiter::leave_lists() {
@@ -32,47 +32,52 @@ void Waiter::leave_lists() {
   static_cast<Hook<InTask>&>(*this).unlink();
 }
 
-/// A task that waits counts as work: Asio's run() does not return meanwhile.
+/// Tasks count as work, so Asio's run() does not return while one of them waits.
 TaskState::TaskState(Context& on, std::coroutine_handle<> outermost)
     : context(on), outermost(outermost) {
+  if (context.tasks_.empty()) context.get_executor().on_work_started();
   context.tasks_.push_back(*this);
-  if (context.is_run_by_asio()) context.get_executor().on_work_started();
 }
 
 TaskState::~TaskState() {
-  if (context.is_run_by_asio()) context.get_executor().on_work_finished();
+  unlink();
+  if (context.tasks_.empty()) context.get_executor().on_work_finished();
 }
 
-void TaskState::cancel() {
-  if (std::exchange(cancelled, true)) return;
+void TaskState::cancel(CancellationType type) {
+  type &= accepted;
+  if (type == CancellationType::none || std::exchange(cancelled, true)) return;
   if (Waiter* const waiter = waiting.first()) waiter->wake(Wake::cancelled);
-  to_asio.emit(boost::asio::cancellation_type::terminal);
+  if (observer != nullptr) observer->signal.emit(type);
+  to_asio.emit(type);
 }
 
-Context::~Context() { destroy_tasks(); }
-
-void Context::resume_later(std::coroutine_handle<> frame) {
-  if (scheduler_ != nullptr) return scheduler_->resume_later(frame);
-  boost::asio::post(get_executor(), [frame] { frame.resume(); });
+void TaskState::throw_if_cancelled() const {
+  if (!cancelled || !throws_if_cancelled) return;
+  throw boost::system::system_error(boost::asio::error::operation_aborted, "co_await");
 }
 
-void Context::resume_after_poll(std::coroutine_handle<> frame) {
-  if (scheduler_ != nullptr) return scheduler_->resume_after_poll(frame);
-  resume_later(frame);  // Asio polls after each turn
+namespace detail {
+
+void CalledFrame::unhandled_exception() noexcept {
+  state->exception = std::current_exception();
+  failed = true;
 }
 
-void Context::enqueue(std::unique_ptr<Posted> function) {
-  if (scheduler_ != nullptr) return scheduler_->post(std::move(function));
-  boost::asio::post(get_executor(), [function = std::move(function)] { function->run(); });
+void rethrow_from(TaskState& state) { std::rethrow_exception(std::exchange(state.exception, {})); }
+
+IsCancelled::operator Task<bool>() const {
+  return []() -> Task<bool> { co_return co_await cancelled(); }();
 }
 
-void Context::destroy_tasks() {
-  destroying_tasks_ = true;
-  // The youngest first: it may refer to the frames of the task that spawned it.
-  while (!tasks_.empty()) tasks_.back().outermost.destroy();
-  // Both drop what is posted, resumptions of those frames among it.
-  if (scheduler_ != nullptr) scheduler_->clear();
-  shutdown();
+NextTurn::operator Task<>() const {
+  return []() -> Task<> { co_await let_others(); }();
+}
+
+}  // namespace detail
+
+Waiter::Suspension::operator Task<>() const {
+  return [](Suspension suspension) -> Task<> { co_await suspension; }(*this);
 }
 
 }  // namespace cairn::runtime

@@ -98,6 +98,26 @@ Task<> TaskGroup::join() {
   }
 }
 
+namespace {
+
+/// The tasks that Asio has started on a Context.
+struct AsioTasks final : boost::asio::execution_context::service {
+  using key_type = AsioTasks;
+
+  explicit AsioTasks(boost::asio::execution_context& context)
+      : service(context), group(Context::of(context)) {}
+  void shutdown() override {}
+
+  TaskGroup group;
+};
+
+}  // namespace
+
+void detail::start_on(Context& context, Task<> task) {
+  boost::asio::execution_context& services = context;
+  boost::asio::use_service<AsioTasks>(services).group.start(std::move(task));
+}
+
 Task<> do_all(Context& context, std::vector<Task<>> works) {
   if (works.size() == 1) co_return co_await std::move(works.front());  // needs no group
   TaskGroup group(context);

@@ -45,7 +45,7 @@ void configure_libraries() {
 /// A shard, and the seams on it.
 struct Thread {
   Thread(int index, runtime::asio::Pool& pool)
-      : shard(index, runtime::asio::random_seed(), runtime::asio::Loop::own),
+      : shard(index, runtime::asio::random_seed()),
         disk(shard.context(), pool),
         network(shard.context()) {}
 
@@ -118,27 +118,8 @@ struct Course {
   bool over() const { return refused || (started && (broken || signalled)); }
 };
 
-/// StopSignals for a shard that Asio does not run: it waits for them on a thread of its own.
-class Signals {
- public:
-  explicit Signals(runtime::Shard& shard) : shard_(shard) { watcher_.start("signals"); }
-  ~Signals() {
-    watcher_.stop();
-    watcher_.join();
-  }
-
-  runtime::Task<int> next() {
-    return runtime::call_on(shard_, watcher_.shard(), [this] { return signals_.next(); });
-  }
-
- private:
-  runtime::Shard& shard_;
-  runtime::asio::ShardThread watcher_{-1, 0};
-  runtime::asio::StopSignals signals_{watcher_.context()};
-};
-
 runtime::Task<> watch_signals(runtime::Shard& shard, Node& node, Course& course) {
-  Signals signals(shard);
+  runtime::asio::StopSignals signals(shard.context());
   const int signal = co_await signals.next();
   if (signal == 0) co_return;
   logging::info("stopping: signal {}", signal);

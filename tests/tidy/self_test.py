@@ -28,8 +28,8 @@ class Rules(unittest.TestCase):
     def test_layers(self):
         self.assertIn("may not include", self.findings(src__log__a_cpp=SOURCE + "#include <cairn/storage/x.hpp>\n"))
 
-    def test_nothing_is_posted_to_a_queue_that_the_server_does_not_run(self):
-        self.assertIn("runtime::post", self.findings(src__broker__a_cpp=SOURCE + "void f() { boost::asio::post(context, g); }\n"))
+    def test_no_reactor_beside_asio(self):
+        self.assertIn("Asio's", self.findings(src__runtime__asio__a_cpp=SOURCE + "int set = epoll_create1(0);\n"))
 
     def test_the_asio_backend_is_chosen_by_main_only(self):
         self.assertIn("main functions", self.findings(src__broker__a_cpp=SOURCE + "#include <cairn/runtime/asio.hpp>\n"))

@@ -34,7 +34,7 @@ OUTSIDE_WORLD = re.compile(
     r'(?<![\w.:>])(::)?(pread|pwrite|pwritev|preadv2|fsync|fdatasync|fallocate|usleep|'
     r'nanosleep|gettimeofday|clock_gettime|getenv|rand|srand)\s*\(|\bstd::(ifstream|ofstream|fstream)\b|'
     r'\bstd::filesystem\b)')
-ASIO_QUEUE = re.compile(r'\bboost::asio::(post|dispatch|defer)\b')
+OWN_REACTOR = re.compile(r'\b(epoll|timerfd)_\w+\s*\(')
 POINTER_KEY = re.compile(r'\b(unordered_)?(map|set)<\s*(const\s+)?[\w:]+\s*\*')
 MACRO = re.compile(r'#\s*define\s+(\w+)')
 MACROS = {"ASSERT", "TRY", "CO_TRY", "MUTANT"}
@@ -105,14 +105,15 @@ def purity(file):
 
 
 def bans(file):
+    for number, line in file.code():
+        if file.module and OWN_REACTOR.search(line):
+            yield number, "sockets and timers are Asio's (ADR 0010)"
     if file.name.startswith(BACKEND):
         return
     for number, line in file.code():
         if match := OUTSIDE_WORLD.search(line):
             if not file.name.endswith("/main.cpp"):
                 yield number, f"{match[0].strip('( ')}: only src/runtime/asio touches the outside world"
-        if ASIO_QUEUE.search(line) and file.name.startswith(("src/", "include/")) and file.name != "src/runtime/task.cpp":
-            yield number, "Asio does not run the shards of the server: use runtime::post"
         if POINTER_KEY.search(line):
             yield number, "a container keyed by pointer has no order that replays: key it by an id"
 

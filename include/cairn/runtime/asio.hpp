@@ -83,7 +83,6 @@ struct SocketOptions {
 /// The addresses of a host, on a thread that may wait for them.
 using LookUp = std::function<std::vector<std::string>(const std::string& host)>;
 class Lookups;
-class Poller;
 
 class Network : public runtime::Network {
  public:
@@ -100,8 +99,7 @@ class Network : public runtime::Network {
   Task<std::vector<std::string>> addresses(std::string host) override;
 
  private:
-  Poller& poller_;
-  Clock& clock_;
+  Context& context_;
   SocketOptions options_;
   std::unique_ptr<Lookups> lookups_;
   /// By host: with which of its addresses the next connection begins.
@@ -119,11 +117,8 @@ class Processes : public runtime::Processes {
   bool owns(std::string path) override;
 };
 
-/// The event loop of a ShardThread. Tasks, clocks, disks and networks work on either.
-enum class Loop : unsigned char {
-  asio,  // for a program that uses Asio's own objects on the context, or StopSignals
-  own,   // takes no lock and makes fewer system calls (ADR 0009)
-};
+/// Has no effect: Asio runs every Context. Kept for released programs.
+enum class Loop : unsigned char { asio, own };
 
 /// A context, its clock, its shard and, once started, its thread.
 class ShardThread {
@@ -168,7 +163,7 @@ Task<std::string> host_name(Context& context);
 ProcessUsage process_usage();
 
 /// SIGTERM, SIGINT, and SIGHUP unless it was ignored before (nohup). They do not end the process
-/// while this lives. REQUIRES: Asio runs the context.
+/// while this lives.
 class StopSignals {
  public:
   explicit StopSignals(Context& context);
@@ -187,7 +182,8 @@ void ignore_stop_signals();
 
 /// Runs one task to its end on a context of its own, on this thread: tests and small programs.
 /// `make` gets the shard.
-void run_until_done(const std::function<Task<>(Shard&)>& make, Loop loop = Loop::asio);
+void run_until_done(const std::function<Task<>(Shard&)>& make);
+void run_until_done(const std::function<Task<>(Shard&)>& make, Loop loop);
 
 /// Sends log lines to standard error, through spdlog. "[time] [level] line".
 void log_to_stderr(logging::Level lowest);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Task<T>, the coroutine of everything above the purity line (ADR 0008). It begins when it is
 // awaited, as a call on the stack of its caller, and costs no turn of the event loop unless it
-// suspends. Owner of the frame: the Task, until its result is taken.
+// suspends. An exception is rethrown where the Task is awaited.
+// Owner of the frame: the Task, until its result is taken.
 #pragma once
 
 #include <coroutine>
@@ -9,6 +10,8 @@
 #include <optional>
 #include <type_traits>
 #include <utility>
+
+#include <boost/asio/awaitable.hpp>
 
 namespace cairn::runtime {
 
@@ -25,6 +28,13 @@ void free_frame(void* frame, std::size_t size) noexcept;
 
 /// REQUIRES: an exception is being handled.
 [[noreturn]] void stop_for_exception() noexcept;
+[[noreturn]] void rethrow_from(TaskState& state);
+
+/// Specialized for what a Task can await only through a bridge (await_asio.hpp).
+template <class Awaited>
+struct FromAsio {};
+template <class T>
+struct ToAsio;  // spawn_on_asio.hpp
 
 struct Frame {
   static void* operator new(std::size_t size) { return allocate_frame(size); }
@@ -44,9 +54,21 @@ struct CalledFrame : Frame {
   };
 
   BackToCaller final_suspend() const noexcept { return {{}, caller}; }
+  void unhandled_exception() noexcept;
+
+  template <class Awaited>
+  Awaited&& await_transform(Awaited&& awaited) const noexcept {
+    return static_cast<Awaited&&>(awaited);
+  }
+  template <class Awaited>
+    requires FromAsio<std::remove_cvref_t<Awaited>>::exists
+  auto await_transform(Awaited&& awaited) const {
+    return FromAsio<std::remove_cvref_t<Awaited>>::adapt(*state, std::forward<Awaited>(awaited));
+  }
 
   /// Set at the first suspension: a frame that ends before returns like a function.
   std::coroutine_handle<> caller = std::noop_coroutine();
+  bool failed = false;  // the exception is in the TaskState
 };
 
 template <class T>
@@ -85,6 +107,24 @@ class [[nodiscard]] Task {
     if (frame_) frame_.destroy();
   }
 
+  // A Task and an Asio awaitable can stand in for each other.
+  // NOLINTBEGIN(google-explicit-constructor)
+  template <class Executor>
+  Task(boost::asio::awaitable<T, Executor> awaitable) : Task(await(std::move(awaitable))) {}
+  template <class Executor>
+  operator boost::asio::awaitable<T, Executor>() && {
+    return detail::ToAsio<T>::template as_awaitable<Executor>(std::move(*this));
+  }
+  // NOLINTEND(google-explicit-constructor)
+  /// How an awaitable awaits a Task. Programs use co_await or co_spawn instead.
+  template <class Token>
+    requires(!std::is_pointer_v<std::decay_t<Token>>)
+  auto operator()(Token&& token) && {
+    return detail::ToAsio<T>::initiate(std::move(*this), std::forward<Token>(token));
+  }
+
+  bool valid() const noexcept { return static_cast<bool>(frame_); }
+
   bool await_ready() const noexcept { return false; }
   template <class Promise>
   bool await_suspend(std::coroutine_handle<Promise> caller) noexcept {
@@ -96,11 +136,18 @@ class [[nodiscard]] Task {
   }
   T await_resume() {
     const Task ended = std::move(*this);
-    if constexpr (!std::is_void_v<T>) return *std::move(ended.frame_.promise().result);
+    promise_type& promise = ended.frame_.promise();
+    if (promise.failed) detail::rethrow_from(*promise.state);
+    if constexpr (!std::is_void_v<T>) return *std::move(promise.result);
   }
 
  private:
   using Handle = std::coroutine_handle<promise_type>;
+
+  template <class Executor>
+  static Task await(boost::asio::awaitable<T, Executor> awaitable) {
+    co_return co_await std::move(awaitable);
+  }
 
   Handle frame_;
 };

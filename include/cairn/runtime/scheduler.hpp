@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The seam between a Context and an event loop that runs it in Asio's stead (ADR 0009). Invariant:
-// what one thread hands over runs in that order, never inside the call. Owner: the ShardThread; it
-// outlives the Context.
+// A function in the run queue or the inbox of a Context (context.hpp). It is allocated like a
+// coroutine frame, so a post costs no call to the allocator. Owner: the queue that holds it.
 #pragma once
 
-#include <coroutine>
-#include <memory>
+#include <cstddef>
 #include <utility>
 
 #include <cairn/runtime/coroutine.hpp>
@@ -29,21 +27,6 @@ struct PostedCall final : Posted {
   void run() override { function(); }
 
   F function;
-};
-
-class Scheduler {
- public:
-  /// From the context's thread.
-  virtual void resume_later(std::coroutine_handle<> frame) = 0;
-  /// The same; before it resumes, sockets and timers are looked at.
-  virtual void resume_after_poll(std::coroutine_handle<> frame) = 0;
-  /// From any thread.
-  virtual void post(std::unique_ptr<Posted> function) = 0;
-  /// Drops what has not run. REQUIRES: the loop does not run.
-  virtual void clear() = 0;
-
- protected:
-  ~Scheduler() = default;
 };
 
 }  // namespace cairn::runtime

@@ -4,6 +4,7 @@
 // without that it is thrown, as by Asio's own tokens.
 #pragma once
 
+#include <exception>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -11,8 +12,7 @@
 #include <boost/asio/async_result.hpp>
 #include <boost/system/system_error.hpp>
 
-#include <cairn/base/assert.hpp>
-#include <cairn/runtime/task.hpp>
+#include <cairn/runtime/waiter.hpp>
 
 namespace cairn::runtime {
 
@@ -41,18 +41,23 @@ struct Completion {
   std::optional<std::tuple<Values...>>* values;
 };
 
-inline void result_of_operation() {}
-template <class Value>
-Value result_of_operation(Value value) {
-  return value;
+template <class... Values>
+auto result_of_operation(Values... values) {
+  if constexpr (sizeof...(Values) == 1) {
+    return (std::move(values), ...);
+  } else if constexpr (sizeof...(Values) > 1) {
+    return std::tuple(std::move(values)...);
+  }
 }
-inline void result_of_operation(boost::system::error_code error) {
+template <class... Values>
+auto result_of_operation(boost::system::error_code error, Values... values) {
   if (error) throw boost::system::system_error(error);
+  return result_of_operation(std::move(values)...);
 }
-template <class Value>
-Value result_of_operation(boost::system::error_code error, Value value) {
-  result_of_operation(error);
-  return value;
+template <class... Values>
+auto result_of_operation(std::exception_ptr exception, Values... values) {
+  if (exception) std::rethrow_exception(std::move(exception));
+  return result_of_operation(std::move(values)...);
 }
 
 }  // namespace detail
@@ -69,7 +74,7 @@ class boost::asio::async_result<cairn::runtime::UseTask, void(Values...)> {
                               Arguments... arguments) {
     namespace runtime = cairn::runtime;
     runtime::TaskState& state = co_await runtime::detail::OwnState{};
-    ASSERT(state.context.is_run_by_asio(), "an operation of Asio's needs Loop::asio");
+    state.throw_if_cancelled();
     runtime::Waiter waiter;
     std::optional<std::tuple<std::decay_t<Values>...>> values;
     std::move(initiation)(

@@ -2,27 +2,20 @@
 #include "clock.hpp"
 
 #include <chrono>
+#include <cstdlib>
 
-#include <sys/epoll.h>
-#include <sys/timerfd.h>
+#include <boost/asio/steady_timer.hpp>
 
 #include <cairn/runtime/asio.hpp>
-
-#include "poller.hpp"
 
 namespace cairn::runtime::asio {
 namespace {
 
-/// One timer of the system's at the head of our heap. It is set anew only for an earlier deadline:
+/// One Asio timer at the head of our heap. It is set again only for an earlier deadline, because
 /// most waits end before theirs.
-class SystemClock final : public Clock, private Poller::Source {
+class SystemClock final : public Clock {
  public:
-  explicit SystemClock(Context& context)
-      : poller_(Poller::of(context)),
-        timer_(required(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC), "timerfd_create")) {
-    require(poller_.add(timer_.number(), EPOLLIN, *this), "epoll_ctl");
-  }
-  ~SystemClock() override { poller_.remove(timer_.number()); }
+  explicit SystemClock(Context& context) : context_(context), timer_(context) {}
 
   Instant now() const override {
     return Instant(std::chrono::steady_clock::now().time_since_epoch());
@@ -35,31 +28,31 @@ class SystemClock final : public Clock, private Poller::Source {
  private:
   void earliest_changed() override { arm(); }
 
-  void on_events(std::uint32_t) override {
-    armed_for_.reset();
-    fire(now());
-    arm();
-    if (!armed_for_) interest_.reset();
-  }
-
   void arm() {
-    using std::chrono::nanoseconds, std::chrono::seconds;
+    using SteadyTime = std::chrono::steady_clock::time_point;
     const std::optional<Instant> deadline = next_deadline();
     if (!deadline || (armed_for_ && *armed_for_ <= *deadline)) return;
     armed_for_ = deadline;
-    if (!interest_) interest_.emplace(poller_);
-    // Zero would disarm the timer.
-    const nanoseconds at = std::max<nanoseconds>(deadline->time_since_epoch(), nanoseconds(1));
-    const itimerspec once{
-        .it_interval = {},
-        .it_value = {.tv_sec = at / seconds(1), .tv_nsec = (at % seconds(1)).count()}};
-    ::timerfd_settime(timer_.number(), TFD_TIMER_ABSTIME, &once, nullptr);
+    timer_.expires_at(SteadyTime(std::max(deadline->time_since_epoch(), Duration::zero())));
+    // A handler that Asio has already queued runs even if the clock is destroyed first.
+    timer_.async_wait(
+        [this, alive = std::weak_ptr(alive_)](const boost::system::error_code& error) {
+          if (!error && !alive.expired()) context_.run_and_drain([this] { expire(); });
+        });
   }
 
-  Poller& poller_;
-  Descriptor timer_;  // setting it takes back its expiry, so it need not be read
+  void expire() {
+    armed_for_.reset();
+    fire(now());
+    arm();
+  }
+
+  Context& context_;
+  boost::asio::basic_waitable_timer<std::chrono::steady_clock,
+                                    boost::asio::wait_traits<std::chrono::steady_clock>, Executor>
+      timer_;
   std::optional<Instant> armed_for_;
-  std::optional<Poller::Interest> interest_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 struct KeptClock final : boost::asio::execution_context::service {
@@ -76,7 +69,14 @@ struct KeptClock final : boost::asio::execution_context::service {
 
 Clock& clock_of(Context& context) {
   boost::asio::execution_context& services = context;
-  return boost::asio::use_service<KeptClock>(services).clock;
+  try {
+    return boost::asio::use_service<KeptClock>(services).clock;
+  } catch (const boost::system::system_error& error) {  // the first timer creates Asio's reactor
+    const bool at_limit = error.code() == boost::asio::error::no_descriptors;
+    logging::error("cannot start an event loop: {}{}", error.code().message(),
+                   at_limit ? "; raise the limit of open files (ulimit -n)" : "");
+    std::_Exit(1);
+  }
 }
 
 std::unique_ptr<Clock> make_clock(Context& context) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The clock that a Context keeps for its shard, and for the pauses of its disk and its listeners:
-// those pause when descriptors have run out, and a new clock would need one.
+// The clock that a Context keeps for its shard, its disk and its listeners. The first call for a
+// context ends the process if there are not enough file descriptors for an event loop.
 #pragma once
 
 #include <cairn/runtime/clock.hpp>

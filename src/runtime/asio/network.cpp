@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cerrno>
-#include <cstring>
-
-#include <sys/socket.h>
+#include <boost/asio/ip/v6_only.hpp>
+#include <boost/asio/redirect_error.hpp>
 
 #include <cairn/runtime/asio.hpp>
 
@@ -13,61 +11,63 @@
 namespace cairn::runtime::asio {
 namespace {
 
+using Acceptor = boost::asio::basic_socket_acceptor<Tcp, Executor>;
 constexpr std::chrono::milliseconds accept_pause(100);
-constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 
-Descriptor open_socket(const Tcp::endpoint& address) {
-  return Descriptor(::socket(address.protocol().family(), SOCK_STREAM | socket_flags, 0));
-}
-
-void set_buffers(int socket, const SocketOptions& options) {
-  if (options.send_buffer > 0) set_option(socket, SOL_SOCKET, SO_SNDBUF, options.send_buffer);
-  if (options.receive_buffer > 0) set_option(socket, SOL_SOCKET, SO_RCVBUF, options.receive_buffer);
+/// The kernel takes what it can give; a size it cannot is no reason to refuse a connection.
+template <class AnySocket>
+void set_buffers(AnySocket& socket, const SocketOptions& options) {
+  boost::system::error_code ignored;
+  if (options.send_buffer > 0) {
+    socket.set_option(boost::asio::socket_base::send_buffer_size(options.send_buffer), ignored);
+  }
+  if (options.receive_buffer > 0) {
+    socket.set_option(boost::asio::socket_base::receive_buffer_size(options.receive_buffer),
+                      ignored);
+  }
 }
 
 class TcpListener : public Listener {
  public:
-  TcpListener(Poller& poller, Clock& clock, Descriptor bound, SocketOptions options)
-      : poller_(poller),
-        clock_(clock),
-        socket_(poller, std::move(bound)),
-        options_(options),
-        local_(local_endpoint(socket_.number())) {}
+  TcpListener(Context& context, Acceptor acceptor, SocketOptions options)
+      : context_(context), acceptor_(std::move(acceptor)), options_(options) {
+    boost::system::error_code ignored;
+    local_ = to_endpoint(acceptor_.local_endpoint(ignored));
+  }
 
   Result<> open() override {
-    if (::listen(socket_.number(), options_.backlog) == 0) return {};
-    return fail(ErrorCode::network_exception, "the port is in use");
+    boost::system::error_code error;
+    acceptor_.listen(options_.backlog, error);
+    if (error) return fail(ErrorCode::network_exception, "the port is in use");
+    return {};
   }
 
   Task<Result<std::unique_ptr<Stream>>> accept() override {
-    co_await let_others();  // a flood of connections must not keep the shard to itself
-    while (socket_.is_open() && !co_await cancelled()) {
-      Descriptor accepted(::accept4(socket_.number(), nullptr, nullptr, socket_flags));
-      if (accepted.is_open()) {
-        set_buffers(accepted.number(), options_);
-        co_return std::make_unique<TcpStream>(poller_, std::move(accepted));
+    while (acceptor_.is_open() && !co_await cancelled()) {
+      Socket socket(context_.get_executor());
+      boost::system::error_code error;
+      co_await acceptor_.async_accept(socket, boost::asio::redirect_error(use_task, error));
+      if (!error) {
+        set_buffers(socket, options_);
+        co_return std::make_unique<TcpStream>(std::move(socket));
       }
-      const int error = errno;
-      if (error == ECONNABORTED || error == EPROTO) continue;  // the peer has given up
-      if (error == EAGAIN) {
-        if (co_await socket_.wait_for_input()) continue;
-      } else {
-        // A lack of descriptors, or a fault of the connection that was next (see accept(2)).
-        logging::warn("cannot accept connections at {}: {}", to_string(local_),
-                      std::strerror(error));
-      }
-      if (socket_.is_open()) co_await clock_.sleep_for(accept_pause);
+      if (error == boost::asio::error::operation_aborted) break;
+      // A lack of descriptors, or a fault of the connection that was next (see accept(2)).
+      logging::warn("cannot accept connections at {}: {}", to_string(local_), error.message());
+      co_await clock_of(context_).sleep_for(accept_pause);
     }
     co_return fail(ErrorCode::network_exception, "the listener was closed");
   }
 
   Endpoint local() const override { return local_; }
-  void close() override { socket_.release(); }
+  void close() override {
+    boost::system::error_code ignored;
+    acceptor_.close(ignored);
+  }
 
  private:
-  Poller& poller_;
-  Clock& clock_;
-  Socket socket_;
+  Context& context_;
+  Acceptor acceptor_;
   SocketOptions options_;
   Endpoint local_;
 };
@@ -96,59 +96,49 @@ Task<Result<std::vector<Tcp::endpoint>>> resolve(Lookups& lookups, Endpoint endp
 /// To Java, and so in the files of people, 0.0.0.0 means all addresses of both families, too.
 bool is_every_address(std::string_view host) { return host.empty() || host == "0.0.0.0"; }
 
-Result<Descriptor> bind_to(const Tcp::endpoint& address, const SocketOptions& options) {
-  Descriptor socket = open_socket(address);
-  if (!socket.is_open()) {
-    return fail(ErrorCode::network_exception, "the address family is not supported");
-  }
-  set_option(socket.number(), SOL_SOCKET, SO_REUSEADDR, 1);
+Result<Acceptor> bind_to(Context& context, const Tcp::endpoint& address,
+                         const SocketOptions& options) {
+  Acceptor acceptor(context.get_executor());
+  boost::system::error_code error;
+  acceptor.open(address.protocol(), error);
+  if (error) return fail(ErrorCode::network_exception, "the address family is not supported");
+  close_on_exec(acceptor.native_handle());
+  acceptor.set_option(Acceptor::reuse_address(true), error);
   if (address.address().is_v6()) {
     // All addresses means both families; ::1 means what it says.
-    set_option(socket.number(), IPPROTO_IPV6, IPV6_V6ONLY, !address.address().is_unspecified());
+    const bool only = !address.address().is_unspecified();
+    acceptor.set_option(boost::asio::ip::v6_only(only), error);
   }
-  set_buffers(socket.number(), options);  // before the window is negotiated
-  if (::bind(socket.number(), address.data(), static_cast<socklen_t>(address.size())) == 0) {
-    return socket;
+  set_buffers(acceptor, options);  // before the window is negotiated
+  acceptor.bind(address, error);
+  if (error == boost::asio::error::address_in_use) {
+    return fail(ErrorCode::network_exception, "the port is in use");
   }
-  if (errno == EADDRINUSE) return fail(ErrorCode::network_exception, "the port is in use");
-  if (errno == EACCES) return fail(ErrorCode::network_exception, "permission denied for the port");
-  return fail(ErrorCode::network_exception, "the address is not one of this machine");
-}
-
-/// Else the errno.
-Task<std::expected<Descriptor, int>> connect_to(Poller& poller, Tcp::endpoint address) {
-  Socket socket(poller, open_socket(address));
-  if (!socket.is_open()) co_return std::unexpected(errno);
-  if (::connect(socket.number(), address.data(), static_cast<socklen_t>(address.size())) != 0 &&
-      errno != EINPROGRESS) {
-    co_return std::unexpected(errno);
+  if (error == boost::asio::error::access_denied) {
+    return fail(ErrorCode::network_exception, "permission denied for the port");
   }
-  if (!co_await socket.wait_for_room()) co_return std::unexpected(ECANCELED);
-  int error = 0;
-  socklen_t size = sizeof error;
-  if (::getsockopt(socket.number(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
-  if (error != 0) co_return std::unexpected(error);
-  co_return socket.release();
+  if (error) return fail(ErrorCode::network_exception, "the address is not one of this machine");
+  return acceptor;
 }
 
 }  // namespace
 
 Network::Network(Context& context) : Network(context, look_up) {}
 Network::Network(Context& context, LookUp look_up)
-    : poller_(Poller::of(context)),
-      clock_(clock_of(context)),
-      lookups_(std::make_unique<Lookups>(context, std::move(look_up))) {}
+    : context_(context), lookups_(std::make_unique<Lookups>(context, std::move(look_up))) {
+  clock_of(context);  // creates Asio's reactor while there are descriptors for it
+}
 Network::~Network() = default;
 
 Task<Result<std::unique_ptr<Listener>>> Network::bind(Endpoint at) {
   if (is_every_address(at.host)) {
-    auto both = bind_to({boost::asio::ip::address_v6::any(), at.port}, options_);
-    if (both) co_return std::make_unique<TcpListener>(poller_, clock_, *std::move(both), options_);
+    auto both = bind_to(context_, {boost::asio::ip::address_v6::any(), at.port}, options_);
+    if (both) co_return std::make_unique<TcpListener>(context_, *std::move(both), options_);
     at.host = "0.0.0.0";  // a machine without IPv6; a taken port fails again
   }
   CO_TRY(const std::vector<Tcp::endpoint> addresses, co_await resolve(*lookups_, at));
-  CO_TRY(Descriptor bound, bind_to(addresses.front(), options_));
-  co_return std::make_unique<TcpListener>(poller_, clock_, std::move(bound), options_);
+  CO_TRY(Acceptor acceptor, bind_to(context_, addresses.front(), options_));
+  co_return std::make_unique<TcpListener>(context_, std::move(acceptor), options_);
 }
 
 Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
@@ -161,18 +151,20 @@ Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
   const std::size_t first = next;
   for (std::size_t at = first; at < first + addresses.size(); ++at) {
     if (co_await cancelled()) break;
-    auto connected = co_await connect_to(poller_, addresses[at % addresses.size()]);
-    if (connected) co_return std::make_unique<TcpStream>(poller_, *std::move(connected));
+    Socket socket(context_.get_executor());
+    boost::system::error_code error;
+    co_await socket.async_connect(addresses[at % addresses.size()],
+                                  boost::asio::redirect_error(use_task, error));
+    if (!error) co_return std::make_unique<TcpStream>(std::move(socket));
     next = at + 1;  // one that is silent uses up the caller's patience, but only once
-    refused = refused && connected.error() == ECONNREFUSED;
+    refused = refused && error == boost::asio::error::connection_refused;
   }
   if (refused) co_return fail(ErrorCode::network_exception, Cause::refused);
   co_return fail(ErrorCode::network_exception, "the node does not answer at this address");
 }
 
 std::unique_ptr<Stream> Network::receive(std::unique_ptr<DetachedSocket> connection) {
-  auto& departed = dynamic_cast<DetachedTcpSocket&>(*connection);
-  return std::make_unique<TcpStream>(poller_, std::move(departed.descriptor));
+  return std::make_unique<TcpStream>(context_, *connection);
 }
 
 Task<std::vector<std::string>> Network::addresses(std::string host) {

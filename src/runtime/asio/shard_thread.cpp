@@ -15,29 +15,21 @@
 #include <cairn/runtime/asio.hpp>
 
 #include "clock.hpp"
-#include "event_loop.hpp"
 #include "file.hpp"
 
 namespace cairn::runtime::asio {
 
 struct ShardThread::State {
-  State(int index, std::uint64_t seed, Loop loop)
-      : own_loop(loop == Loop::own ? std::make_unique<EventLoop>() : nullptr),
-        context(own_loop.get()),
-        shard(index, context, clock_of(context), Random(seed)) {}
+  State(int index, std::uint64_t seed) : shard(index, context, clock_of(context), Random(seed)) {}
 
-  void run() { own_loop ? own_loop->run(Poller::of(context)) : void(context.run()); }
-  void stop() { own_loop ? own_loop->stop() : context.stop(); }
-
-  std::unique_ptr<EventLoop> own_loop;  // null: Asio's
   Context context;
   Shard shard;
   boost::asio::executor_work_guard<Executor> work{context.get_executor()};
   std::thread thread;
 };
 
-ShardThread::ShardThread(int index, std::uint64_t seed, Loop loop)
-    : state_(std::make_unique<State>(index, seed, loop)) {}
+ShardThread::ShardThread(int index, std::uint64_t seed, Loop)
+    : state_(std::make_unique<State>(index, seed)) {}
 
 ShardThread::~ShardThread() {
   stop();
@@ -47,19 +39,19 @@ ShardThread::~ShardThread() {
 
 Context& ShardThread::context() { return state_->context; }
 Shard& ShardThread::shard() { return state_->shard; }
-void ShardThread::run() { state_->run(); }
+void ShardThread::run() { state_->context.run(); }
 
 void ShardThread::start(const std::string& thread_name) {
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, &before);  // signals are for the main thread
-  state_->thread = std::thread([state = state_.get()] { state->run(); });
+  state_->thread = std::thread([state = state_.get()] { state->context.run(); });
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   pthread_setname_np(state_->thread.native_handle(), thread_name.substr(0, 15).c_str());
 }
 
-void ShardThread::stop() { state_->stop(); }
+void ShardThread::stop() { state_->context.stop(); }
 
 void ShardThread::join() {
   if (state_->thread.joinable()) state_->thread.join();
@@ -105,6 +97,7 @@ void ignore_stop_signals() {
 }
 
 Task<int> StopSignals::next() {
+  if (co_await cancelled()) co_return 0;
   boost::system::error_code error;
   const int signal =
       co_await state_->signals.async_wait(boost::asio::redirect_error(use_task, error));
@@ -122,8 +115,10 @@ Task<> run_then_stop(ShardThread& shard, Task<> task) {
 
 }  // namespace
 
-void run_until_done(const std::function<Task<>(Shard&)>& make, Loop loop) {
-  ShardThread thread(0, random_seed(), loop);
+void run_until_done(const std::function<Task<>(Shard&)>& make, Loop) { run_until_done(make); }
+
+void run_until_done(const std::function<Task<>(Shard&)>& make) {
+  ShardThread thread(0, random_seed());
   thread.shard().tasks().spawn(run_then_stop(thread, make(thread.shard())));
   thread.run();
 }

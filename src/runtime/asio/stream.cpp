@@ -6,10 +6,12 @@
 #include <cerrno>
 #include <utility>
 
+#include <boost/asio/redirect_error.hpp>
+#include <fcntl.h>
 #include <limits.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 namespace cairn::runtime::asio {
 namespace {
@@ -74,14 +76,6 @@ class Remaining {
   return 0;
 }
 
-/// `name` is getsockname or getpeername.
-template <class Name>
-Endpoint endpoint_by(Name name, int socket) {
-  Tcp::endpoint address;
-  auto size = static_cast<socklen_t>(address.capacity());
-  return name(socket, address.data(), &size) == 0 ? to_endpoint(address) : Endpoint{};
-}
-
 }  // namespace
 
 Endpoint to_endpoint(const Tcp::endpoint& address) {
@@ -92,92 +86,131 @@ Endpoint to_endpoint(const Tcp::endpoint& address) {
   return {ip.to_string(), address.port()};
 }
 
-Endpoint local_endpoint(int socket) { return endpoint_by(::getsockname, socket); }
+void close_on_exec(int descriptor) { ::fcntl(descriptor, F_SETFD, FD_CLOEXEC); }
 
-void set_option(int socket, int level, int option, int value) {
-  ::setsockopt(socket, level, option, &value, sizeof value);
+struct TcpStream::Detached : DetachedSocket {
+  ~Detached() override {
+    if (descriptor >= 0) ::close(descriptor);
+  }
+
+  int descriptor = -1;
+  Tcp protocol = Tcp::v4();
+  Endpoint peer, local;
+  ReadAhead ahead;
+};
+
+TcpStream::TcpStream(Socket socket) : socket_(std::move(socket)) {
+  boost::system::error_code error;  // a peer that is gone already shows at the first read
+  close_on_exec(socket_.native_handle());
+  socket_.set_option(Tcp::no_delay(true), error);
+  // A peer that vanished without a word is found out, even where idle connections stay for ever.
+  socket_.set_option(Socket::keep_alive(true), error);
+  socket_.non_blocking(true, error);
+  if (const auto address = socket_.remote_endpoint(error); !error) peer_ = to_endpoint(address);
+  if (const auto address = socket_.local_endpoint(error); !error) local_ = to_endpoint(address);
 }
 
-/// A peer that is gone already shows at the first read.
-TcpStream::TcpStream(Poller& poller, Descriptor socket)
-    : socket_(poller, std::move(socket)),
-      peer_(endpoint_by(::getpeername, socket_.number())),
-      local_(local_endpoint(socket_.number())) {
-  set_option(socket_.number(), IPPROTO_TCP, TCP_NODELAY, 1);
-  // A peer that vanished without a word is found out, even where idle connections stay for ever.
-  set_option(socket_.number(), SOL_SOCKET, SO_KEEPALIVE, 1);
+TcpStream::TcpStream(Context& context, DetachedSocket& detached) : socket_(context.get_executor()) {
+  auto& from = dynamic_cast<Detached&>(detached);
+  peer_ = std::move(from.peer);
+  local_ = std::move(from.local);
+  ahead_ = from.ahead;
+  boost::system::error_code error;  // the first read or write reports it
+  socket_.assign(from.protocol, from.descriptor, error);
+  if (!error) from.descriptor = -1;
+}
+
+std::unique_ptr<DetachedSocket> TcpStream::depart() {
+  boost::system::error_code ignored;
+  auto detached = std::make_unique<Detached>();
+  detached->protocol = socket_.local_endpoint(ignored).protocol();
+  detached->descriptor = socket_.release(ignored);
+  detached->peer = peer_;
+  detached->local = local_;
+  detached->ahead = ahead_;
+  ahead_.begin = ahead_.end;
+  return detached;
 }
 
 Task<Result<std::size_t>> TcpStream::read_some(MutableBytes into) {
   if (co_await cancelled()) co_return stopped();
-  interrupted_ = false;
-  if (socket_.input() == Socket::Input::unknown) {
-    co_await let_others();  // a peer that always has more must not keep the shard to itself
-    CO_TRY(go_on_reading(!co_await cancelled()));
-  }
-  for (;;) {
-    if (socket_.input() == Socket::Input::none) {
-      CO_TRY(go_on_reading(co_await socket_.wait_for_input()));
-    }
-    const ssize_t n = ::recv(socket_.number(), into.data(), into.size(), 0);
-    if (n >= 0) {
-      socket_.note_read(static_cast<std::size_t>(n), into.size());
-      co_return static_cast<std::size_t>(n);
-    }
-    if (errno != EAGAIN) co_return broken();
-    socket_.note_nothing_to_read();
-  }
+  if (!ahead_.empty()) co_return take_read_ahead(into);
+  co_return co_await receive(into);
 }
 
 Task<Result<>> TcpStream::wait_readable() {
   if (co_await cancelled()) co_return stopped();
-  interrupted_ = false;
-  if (socket_.input() == Socket::Input::unknown) {
-    char next = 0;
-    if (::recv(socket_.number(), &next, 1, MSG_PEEK) < 0) {
-      if (errno != EAGAIN) co_return broken();
-      socket_.note_nothing_to_read();
-    }
-  }
-  if (socket_.input() != Socket::Input::none) co_return Result<>{};
-  co_return go_on_reading(co_await socket_.wait_for_input());
+  if (!ahead_.empty()) co_return Result<>{};
+  CO_TRY(const std::size_t size, co_await receive(ahead_.bytes));
+  ahead_.begin = 0;
+  ahead_.end = size;
+  co_return Result<>{};
 }
 
-/// After a wait of the reader.
-Result<> TcpStream::go_on_reading(bool woken) const {
-  if (!woken) return broken();
-  if (interrupted_) return fail(ErrorCode::network_exception, Cause::interrupted);
-  return {};
+/// REQUIRES: the task is not cancelled.
+Task<Result<std::size_t>> TcpStream::receive(MutableBytes into) {
+  interrupted_ = false;
+  while (input_ == Input::open) {
+    boost::system::error_code error;
+    const std::size_t size =
+        co_await socket_.async_read_some(boost::asio::buffer(into.data(), into.size()),
+                                         boost::asio::redirect_error(use_task, error));
+    if (!socket_.is_open()) break;
+    if (!error) co_return size;
+    if (error != boost::asio::error::operation_aborted) {
+      input_ = error == boost::asio::error::eof ? Input::ended : Input::failed;
+    } else if (co_await cancelled()) {
+      co_return stopped();
+    } else if (interrupted_) {
+      co_return fail(ErrorCode::network_exception, Cause::interrupted);
+    }
+  }
+  if (input_ == Input::ended) co_return std::size_t{0};
+  co_return broken();
+}
+
+std::size_t TcpStream::take_read_ahead(MutableBytes into) {
+  const std::size_t size = std::min(into.size(), ahead_.end - ahead_.begin);
+  std::copy_n(ahead_.bytes.data() + ahead_.begin, size, into.data());
+  ahead_.begin += size;
+  if (ahead_.end < ahead_.bytes.size() || size == into.size()) return size;
+  // A full buffer means that more has probably arrived. Reading it now saves a turn of the loop.
+  const ssize_t more = ::recv(socket_.native_handle(), into.data() + size, into.size() - size, 0);
+  if (more < 0 && errno != EAGAIN && errno != EINTR) input_ = Input::failed;
+  return size + static_cast<std::size_t>(std::max<ssize_t>(more, 0));
 }
 
 void TcpStream::interrupt_read() {
   interrupted_ = true;
-  socket_.wake_reader();
+  boost::system::error_code ignored;
+  socket_.cancel(ignored);
 }
 
 Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
   Remaining remaining(parts);
-  while (const int stopped_by = write_at_once(socket_.number(), remaining, sent_)) {
+  while (const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_)) {
     if (stopped_by != EAGAIN) co_return broken();
     if (co_await cancelled()) co_return stopped();
-    if (!co_await socket_.wait_for_room()) co_return broken();
+    boost::system::error_code error;
+    co_await socket_.async_wait(Socket::wait_write, boost::asio::redirect_error(use_task, error));
+    // interrupt_read() aborts this wait too; the next attempt to write tells whether it may go on.
+    if (error && error != boost::asio::error::operation_aborted) co_return broken();
   }
   co_return Result<>{};
 }
 
-std::unique_ptr<DetachedSocket> TcpStream::depart() {
-  return std::make_unique<DetachedTcpSocket>(socket_.release());
-}
-
 void TcpStream::close_after(BytesView farewell) {
   Remaining remaining({&farewell, 1});
-  write_at_once(socket_.number(), remaining, sent_);
+  write_at_once(socket_.native_handle(), remaining, sent_);
   close();
 }
 
 void TcpStream::close() {
-  const Descriptor closing = socket_.release();
-  if (closing.is_open()) ::shutdown(closing.number(), SHUT_RDWR);
+  input_ = Input::failed;
+  ahead_.begin = ahead_.end;
+  boost::system::error_code ignored;
+  socket_.shutdown(Socket::shutdown_both, ignored);
+  socket_.close(ignored);
 }
 
 }  // namespace cairn::runtime::asio

@@ -29,7 +29,9 @@ Process::SimShard::SimShard(World& world, Process& process, int index)
       shard(index, context, clock, world.random().fork()),
       disk(process.machine_.make_disk(clock, world.random().fork())),
       network(world.fabric().make_network(process.host_, clock)),
-      work(context.get_executor()) {}
+      work(context.get_executor()) {
+  context.set_step_budget(1);  // the seed chooses between shards after every step
+}
 
 Process::Process(World& world, SimMachine& machine, std::string host, int shards)
     : world_(world), machine_(machine), host_(std::move(host)) {

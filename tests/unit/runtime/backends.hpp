@@ -24,14 +24,13 @@ struct Seams {
 
 using Body = std::function<Task<>(Seams&)>;
 
-template <asio::Loop loop>
-struct OnLoop {
+struct RealBackend {
   static void run(const Body& body) {
     char name[] = "/tmp/cairn-runtime-XXXXXX";
     const std::string directory = ::mkdtemp(name);
     {
       asio::Pool pool;
-      asio::run_until_done([&](Shard& shard) { return serve(body, shard, pool, directory); }, loop);
+      asio::run_until_done([&](Shard& shard) { return serve(body, shard, pool, directory); });
     }
     std::filesystem::remove_all(directory);
   }
@@ -42,9 +41,6 @@ struct OnLoop {
     co_await body(seams);
   }
 };
-
-using RealBackend = OnLoop<asio::Loop::asio>;
-using ServersBackend = OnLoop<asio::Loop::own>;
 
 struct SimulatedBackend {
   static void run(const Body& body) {
@@ -62,13 +58,12 @@ struct SimulatedBackend {
   }
 };
 
-using Backends = ::testing::Types<RealBackend, ServersBackend, SimulatedBackend>;
-using RealBackends = ::testing::Types<RealBackend, ServersBackend>;
+using Backends = ::testing::Types<RealBackend, SimulatedBackend>;
+using RealBackends = ::testing::Types<RealBackend>;
 
 struct BackendNames {
   template <class T>
   static std::string GetName(int) {
-    if (std::is_same_v<T, ServersBackend>) return "own_loop";
     return std::is_same_v<T, RealBackend> ? "asio" : "simulated";
   }
 };

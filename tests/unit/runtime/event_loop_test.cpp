@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What both event loops owe to tasks and to other threads.
+// What the event loop owes to tasks and to other threads.
 #include <thread>
-
-#include <boost/asio/steady_timer.hpp>
 
 #include "backends.hpp"
 
@@ -86,17 +84,16 @@ Task<> count_there(Shard& here, Shard& there) {
     EXPECT_EQ(co_await call_on(here, there, [&count] { return ++count; }), i);
   }
 }
-TEST(OwnLoop, no_wake_up_is_lost_between_two) {
-  asio::ShardThread there(1, 2, asio::Loop::own);
+TEST(RunQueue, no_wake_up_is_lost_between_two) {
+  asio::ShardThread there(1, 2);
   there.start("there");
-  asio::run_until_done([&](Shard& here) { return count_there(here, there.shard()); },
-                       asio::Loop::own);
+  asio::run_until_done([&](Shard& here) { return count_there(here, there.shard()); });
 }
 
-TEST(OwnLoop, what_has_not_run_is_destroyed_with_it) {
+TEST(RunQueue, what_has_not_run_is_destroyed_with_it) {
   const auto held = std::make_shared<bool>(false);
   {
-    asio::ShardThread never_run(1, 2, asio::Loop::own);
+    asio::ShardThread never_run(1, 2);
     post(never_run.shard(), [held] { *held = true; });
     EXPECT_EQ(held.use_count(), 2);
   }
@@ -104,12 +101,37 @@ TEST(OwnLoop, what_has_not_run_is_destroyed_with_it) {
   EXPECT_FALSE(*held);
 }
 
-Task<> wait_for_asio(Shard& shard) {
-  boost::asio::steady_timer timer(shard.context(), 1ms);
-  co_await timer.async_wait(use_task);
+TEST(RunQueue, a_step_budget_of_one_runs_one_step_for_each_handler) {
+  Context context;
+  context.set_step_budget(1);
+  int steps = 0;
+  for (int i = 0; i < 3; ++i) context.run_later([&steps] { ++steps; });
+  for (int expected = 1; expected <= 3; ++expected) {
+    EXPECT_EQ(context.poll_one(), 1u);
+    EXPECT_EQ(steps, expected);
+  }
 }
-TEST(OwnLoopDeathTest, an_operation_of_asio_is_refused_and_not_left_waiting) {
-  EXPECT_DEATH(asio::run_until_done(wait_for_asio, asio::Loop::own), "needs Loop::asio");
+
+TEST(RunQueue, stop_ends_a_drain_and_restart_continues_it) {
+  Context context;
+  bool second = false;
+  context.run_later([&] { context.stop(); });
+  context.run_later([&] { second = true; });
+  context.run();
+  EXPECT_FALSE(second);
+  context.restart();
+  context.run();
+  EXPECT_TRUE(second);
+}
+
+TEST(RunQueue, survives_a_function_that_throws) {
+  Context context;
+  bool second = false;
+  context.run_later([] { throw std::runtime_error("first"); });
+  context.run_later([&] { second = true; });
+  EXPECT_THROW(context.run(), std::runtime_error);
+  context.run();
+  EXPECT_TRUE(second);
 }
 
 Task<> accept_one(Listener& listener) { EXPECT_FALSE(co_await listener.accept()); }

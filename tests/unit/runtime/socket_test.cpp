@@ -108,6 +108,20 @@ TYPED_TEST(Sockets, a_read_that_fills_its_buffer_may_have_left_more_or_nothing) 
   TypeParam::run(full_reads);
 }
 
+Task<> moved_after_wait(testing::Seams& s) {
+  Pair pair(s);
+  co_await pair.connect(s.network);
+  const std::string text = std::string(3000, 'a') + "end";
+  pair.send(text);
+  EXPECT_TRUE(co_await pair.is_readable(10s));
+  EXPECT_EQ(co_await pair.read(3), "aaa");
+  pair.stream = s.network.receive(pair.stream->depart());
+  EXPECT_EQ(co_await pair.read(4000), text.substr(3));
+}
+TYPED_TEST(Sockets, bytes_that_were_read_ahead_move_with_the_connection) {
+  TypeParam::run(moved_after_wait);
+}
+
 Task<> write_much(Stream& stream, std::optional<bool>& written) {
   const Bytes mebibyte(1 << 20);
   const std::vector<BytesView> parts(256, mebibyte);

@@ -345,7 +345,7 @@ Task<> swept_before_first_write(Seams& s) {
   co_await tasks.join();
 }
 TEST(Connections, a_new_connection_is_not_cut_off_before_its_first_reply) {
-  runtime::testing::ServersBackend::run(swept_before_first_write);
+  runtime::testing::RealBackend::run(swept_before_first_write);
 }
 
 }  // namespace connection_test

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A descriptor of the system: a socket, a timer, an epoll set. Invariant: it is closed once, when
-// its last owner ends. Owner: a Socket, a DetachedTcpSocket, a clock, the Poller or the EventLoop.
+// An owned file descriptor: a socket, a file or an epoll set.
+// It is closed once, when its last owner is destroyed.
 #pragma once
 
 #include <utility>
 
 #include <unistd.h>
 
-namespace cairn::runtime::asio {
+namespace cairn::bench {
 
 class Descriptor {
  public:
@@ -30,9 +30,4 @@ class Descriptor {
   int number_ = -1;
 };
 
-/// For what a shard cannot begin without: ends the process, with errno's reason, if `call` failed.
-void require(bool succeeded, const char* call);
-/// The same of a call that returns a descriptor.
-Descriptor required(int number, const char* call);
-
-}  // namespace cairn::runtime::asio
+}  // namespace cairn::bench
