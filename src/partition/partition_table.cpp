@@ -16,7 +16,6 @@ PartitionTable::PartitionTable(runtime::Shard& shard, storage::LogDirectories& d
       directories_(directories),
       static_config_(config),
       config_(std::make_shared<const config::ServerConfig>(config)),
-      fetch_sessions_(static_cast<std::size_t>(std::max(config.fetch.max_session_slots, 0))),
       tasks_(shard.context()) {}
 
 PartitionTable::~PartitionTable() = default;

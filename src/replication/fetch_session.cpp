@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 #include <cairn/base/assert.hpp>
-#include <cairn/protocol/fetch_epoch.hpp>
 #include <cairn/replication/fetch_session.hpp>
 
 namespace cairn::replication {
@@ -51,7 +50,7 @@ void FetchWatchers::on_move(Moved what) {
 void FetchWatchers::prompt(BrokerId follower) {
   for (const SessionPartition* one : all_) {
     const FetchSession& session = one->session_;
-    if (session.reader_.replica == follower && session.listener_ != nullptr) {
+    if (session.latest_.reader.replica == follower && session.listener_ != nullptr) {
       session.listener_->on_prompt();
     }
   }
@@ -64,9 +63,8 @@ void FetchWatchers::release() {
 
 // ---- what is due ----
 
-FetchSession::FetchSession(FetchReader reader, bool uses_topic_ids,
-                           std::vector<FetchPartition> partitions)
-    : reader_(reader), privileged_(reader.is_follower()), uses_topic_ids_(uses_topic_ids) {
+FetchSession::FetchSession(FetchReader reader, std::vector<FetchPartition> partitions)
+    : latest_{.reader = reader} {
   for (FetchPartition& partition : partitions) add(std::move(partition));
 }
 
@@ -74,10 +72,6 @@ SessionPartition& FetchSession::add(FetchPartition partition) {
   SessionPartition& one = due_.emplace_back(*this, std::move(partition));
   one.self_ = std::prev(due_.end());
   return one;
-}
-
-void FetchSession::served(SessionPartition& one) {
-  if (one.due_) due_.splice(due_.end(), due_, one.self_);
 }
 
 void FetchSession::rest(SessionPartition& one) {
@@ -92,10 +86,10 @@ void FetchSession::make_due(SessionPartition& one) {
 }
 
 void FetchSession::on_move(SessionPartition& one, Moved what) {
-  if (what == Moved::log_end && !reader_.to_log_end) return;
+  if (what == Moved::log_end && !latest_.reader.to_log_end) return;
   make_due(one);
   if (!std::exchange(one.has_moved_, true)) moved_.push_back(&one);
-  const Moved awaited = reader_.to_log_end ? Moved::log_end : Moved::high_watermark;
+  const Moved awaited = latest_.reader.to_log_end ? Moved::log_end : Moved::high_watermark;
   const bool wakes = what == awaited || what == Moved::state;
   if (wakes && listener_ != nullptr) listener_->on_move();
 }
@@ -107,24 +101,17 @@ std::vector<SessionPartition*> FetchSession::take_moved() {
 
 // ---- what is asked ----
 
-void FetchSession::begin_request(const FetchReader& reader) {
+bool FetchSession::begin(const SessionRequest& request, std::vector<FetchPartition> partitions,
+                         const std::vector<FetchKey>& forgotten) {
+  if (request.number <= latest_.number) return false;
   static_cast<void>(take_moved());
   listener_ = nullptr;
-  epoch_ = protocol::next_fetch_epoch(epoch_);
-  if (reader == reader_) return;
-  reader_ = reader;
-  while (!resting_.empty()) make_due(resting_.front());
-}
-
-void FetchSession::index() {
-  static_cast<void>(take_moved());
-  for (Partitions* list : {&due_, &resting_}) {
-    for (auto next = list->begin(); next != list->end();) {
-      SessionPartition& one = *next++;
-      const auto [at, fresh] = index_.try_emplace(one.asked.key, &one);
-      if (!fresh) list->erase(one.self_);  // named twice
-    }
-  }
+  // Another reader may be told other things of what rests.
+  while (request.reader != latest_.reader && !resting_.empty()) make_due(resting_.front());
+  latest_ = request;
+  for (const FetchKey& key : forgotten) forget(key);
+  for (FetchPartition& partition : partitions) put(std::move(partition));
+  return true;
 }
 
 void FetchSession::put(FetchPartition partition) {
@@ -142,6 +129,7 @@ void FetchSession::put(FetchPartition partition) {
     partition.answered_high_watermark = known.answered_high_watermark;
     partition.answered_log_start = known.answered_log_start;
   }
+  partition.rank = known.rank;
   known = std::move(partition);
   make_due(*found->second);
 }

@@ -13,11 +13,13 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include <cairn/base/ids.hpp>
 #include <cairn/base/shard_share.hpp>
 #include <cairn/broker/departures.hpp>
+#include <cairn/broker/fetch_session_cache.hpp>
 #include <cairn/broker/hanging_transactions.hpp>
 #include <cairn/broker/node_security.hpp>
 #include <cairn/broker/other_coordinators.hpp>
@@ -30,6 +32,7 @@
 #include <cairn/coordinator/transaction_enquiries.hpp>
 #include <cairn/metadata/image.hpp>
 #include <cairn/protocol/api_table.hpp>
+#include <cairn/replication/fetch_session.hpp>
 #include <cairn/runtime/event.hpp>
 #include <cairn/runtime/shard.hpp>
 #include <cairn/runtime/shared_rates.hpp>
@@ -118,6 +121,11 @@ class Broker {
   transport::RequestMemory* request_memory = nullptr;  // once it serves clients
   /// What clients took by their quotas, over all data shards: those of the first one.
   runtime::NamedRates client_rates;
+  /// The node's fetch sessions are in the cache of the first data shard.
+  FetchSessionCache fetch_sessions{
+      static_cast<std::size_t>(std::max(config.fetch.max_session_slots, 0))};
+  /// This shard's partitions of each, by NodeFetchSession::key.
+  std::unordered_map<std::uint64_t, std::shared_ptr<replication::FetchSession>> session_partitions;
 
   BrokerId node_id() const { return config.node_id; }
   Instant now() const { return shard.clock().now(); }

@@ -43,7 +43,6 @@ inline std::string user_of(const std::string& principal) {
 
 /// What a connection remembers of its requests on each data shard that has served some.
 struct KeptOnShard {
-  replication::FetchGather gather;
   log::RefusedBatches refused;
   /// Of the parts of produces that append here (produce_order.hpp); null before the first. A part
   /// holds a reference, for the tasks of a node that is killed end in any order.
@@ -51,28 +50,16 @@ struct KeptOnShard {
 };
 
 class ProduceOrder;
-class SharedFetchSession;
+class NodeFetchSession;
 class QuotaUsage;
 
 /// What a connection remembers of its requests over all data shards.
 struct ConnectionState {
   std::vector<KeptOnShard> on;  // each, by its number
   ShardPreference preference;
-  std::shared_ptr<ProduceOrder> produce_order;        // null before the first produce that crosses
-  std::shared_ptr<SharedFetchSession> fetch_session;  // null before the first fetch
-  /// The access rules by which all that its fetch session names was permitted; none: it never was.
-  std::optional<std::shared_ptr<const void>> fetches_permitted_by = {};
-};
-
-/// Tells a fetch that waits to answer with what there is. Used on the shard of its handler.
-struct AnswerNow {
-  bool said = false;
-  std::function<void()> wake = {};
-
-  void say() {
-    said = true;
-    if (wake) wake();
-  }
+  std::shared_ptr<ProduceOrder> produce_order;      // null before the first produce that crosses
+  std::shared_ptr<NodeFetchSession> fetch_session;  // the last one used; saves a cache lookup
+  replication::FetchGather gather;
 };
 
 /// What the connection lends to a request until it is answered, on the shard of the handler.
@@ -83,7 +70,6 @@ struct RequestResources {
   replication::FetchGather* gather = nullptr;  // null: a fetch gathers nothing
   log::RefusedBatches* refused = nullptr;      // null: each batch for itself
   Duration* waited = nullptr;                  // for others (RequestTimes)
-  std::shared_ptr<AnswerNow> now = {};         // null: it waits its time
   ConnectionState* kept = nullptr;             // null: a part of a request
   QuotaUsage* charge = nullptr;                // null: no quota counts for it
   bool over_quota = false;                     // a fetch is answered at once, without records

@@ -14,7 +14,7 @@
 #include <cairn/metadata/image.hpp>
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/produce_gate.hpp>
-#include <cairn/replication/fetch_sessions.hpp>
+#include <cairn/replication/fetch_session.hpp>
 #include <cairn/storage/log_directories.hpp>
 
 namespace cairn::runtime {
@@ -89,7 +89,6 @@ class PartitionTable {
   /// after every change. Never null.
   const std::shared_ptr<const config::ServerConfig>& effective_config() const { return config_; }
 
-  replication::FetchSessions& fetch_sessions() { return fetch_sessions_; }
   storage::LogDirectories& directories() { return directories_; }
   const storage::LogDirectories& directories() const { return directories_; }
   /// The newest one: while it is applied, some partitions are still as the one before says.
@@ -146,7 +145,6 @@ class PartitionTable {
   std::size_t count_ = 0;
   std::vector<PartitionListener*> listeners_;
   std::unique_ptr<Replication> replication_;
-  replication::FetchSessions fetch_sessions_;
   ProduceGate produce_gate_;
   bool changing_ = false;  // an image is applied, or a recovered log taken in
   bool stopping_ = false;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Incremental fetch sessions (KIP-227): what a fetcher asked for is remembered, so that a request
-// names only changes and a response only partitions with something new. A request looks at those
-// that are due, and costs nothing for the others: a partition rests once there is nothing to tell
-// of it, and whoever moves its log makes it due again. Invariant: what rests is watched, and was
-// answered as it stands. Partitions that gave records come last, so that all get their turn. Owner:
-// FetchSessions, and the request that is served.
+// The partitions of an incremental fetch session (KIP-227) that one data shard owns. What a fetcher
+// asked for is remembered, so that a request names only changes and a response only partitions with
+// something new. A request looks at those that are due, and costs nothing for the others: a
+// partition rests once there is nothing to tell of it, and whoever moves its log makes it due
+// again. Invariant: what rests is watched, and was answered as it stands. The session's ID and
+// epoch belong to the node (broker/fetch_session_cache.hpp). Owner: the shard's Broker, and the
+// request that is served.
 #pragma once
 
 #include <list>
@@ -15,6 +16,7 @@
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
+#include <cairn/replication/read_budget.hpp>
 
 namespace cairn::replication {
 
@@ -45,6 +47,7 @@ struct FetchPartition {
   // As answered: an incremental response repeats none of it.
   Offset answered_high_watermark = no_offset;
   Offset answered_log_start = no_offset;
+  ReadRank rank{};  // a partition that returned records moves to the end, so that all get a turn
 };
 
 /// The outcome of one partition, as far as the session must know it.
@@ -74,6 +77,13 @@ struct FetchReader {
 
   bool is_follower() const { return replica >= BrokerId(0); }
   bool operator==(const FetchReader&) const = default;
+};
+
+struct SessionRequest {
+  std::uint64_t number = 0;  // counts the requests of a session
+  FetchReader reader{};
+  Instant at{};
+  Instant answer_before{};  // as FollowerFetch says it
 };
 
 class FetchSession;
@@ -139,68 +149,58 @@ class FetchListener {
   virtual void on_prompt() = 0;
 };
 
-/// A fetch without a session is one of its own, with id 0, that ends with its answer.
 class FetchSession {
  public:
   using Partitions = std::list<SessionPartition>;
 
-  FetchSession(FetchReader reader, bool uses_topic_ids, std::vector<FetchPartition> partitions);
+  FetchSession() = default;
+  /// For a fetch without a session. It ends with its response and takes no further request.
+  FetchSession(FetchReader reader, std::vector<FetchPartition> partitions);
 
-  std::int32_t id() const { return id_; }
-  std::int32_t epoch() const { return epoch_; }  // that the next request must carry
+  /// Applies the changes of a request. False if a later request has already come. From now on the
+  /// previous request is overtaken, and must not touch the partitions any more.
+  [[nodiscard]] bool begin(const SessionRequest& request, std::vector<FetchPartition> partitions,
+                           const std::vector<FetchKey>& forgotten);
+  void forget(const FetchKey& key);
+
+  std::uint64_t latest_request() const { return latest_.number; }
   std::size_t size() const { return due_.size() + resting_.size(); }
 
-  /// What the next answer has to look at, in the order to be served: partitions that were asked
-  /// for anew, that moved, or that had something to tell when they were looked at last.
+  /// What the next answer has to look at: partitions that were asked for anew, that moved,
+  /// or that had something to tell when they were looked at last.
   Partitions& due() { return due_; }
   /// Whether the incremental response must hold this partition; remembers what it will be told.
   static bool must_answer(FetchPartition& partition, const FetchAnswer& answer);
-  /// Its turn comes last now.
-  void served(SessionPartition& one);
   /// There is nothing to tell of it until it moves. REQUIRES: it is watched.
   void rest(SessionPartition& one);
 
   /// What has moved since this was called last, or since the latest request.
   std::vector<SessionPartition*> take_moved();
-  bool any_moved() const { return !moved_.empty(); }
   /// One at a time: the latest request's. Null: no request waits.
   void set_listener(FetchListener* listener) { listener_ = listener; }
   const FetchListener* listener() const { return listener_; }
 
  private:
-  friend class FetchSessions;
   friend class FetchWatchers;
 
   void on_move(SessionPartition& one, Moved what);
   void make_due(SessionPartition& one);
-  /// The next one of the session. Another reader may be told other things of what rests.
-  void begin_request(const FetchReader& reader);
-  void index();
   SessionPartition& add(FetchPartition partition);
   void put(FetchPartition partition);
-  void forget(const FetchKey& key);
 
-  std::int32_t id_ = 0;
-  std::int32_t epoch_ = 1;
-  FetchReader reader_;
-  bool privileged_;  // a follower's
-  bool uses_topic_ids_;
-  Instant created_{};
-  Instant last_used_{};
-  Instant answer_before_{};  // as FollowerFetch says it, of the latest request
-  std::size_t cached_size_ = 0;
+  SessionRequest latest_;
   Partitions due_, resting_;
   std::vector<SessionPartition*> moved_;
   FetchListener* listener_ = nullptr;
-  std::unordered_map<FetchKey, SessionPartition*, FetchKeyHash> index_;  // once it has an id
+  std::unordered_map<FetchKey, SessionPartition*, FetchKeyHash> index_;
 };
 
 template <class Visit>
 void FetchWatchers::for_each_resting_follower(Visit&& visit) const {
   for (const SessionPartition* one : all_) {
     const FetchSession& session = one->session_;
-    if (!one->due_ && session.reader_.is_follower()) {
-      visit(session.reader_.replica, session.last_used_, session.answer_before_);
+    if (!one->due_ && session.latest_.reader.is_follower()) {
+      visit(session.latest_.reader.replica, session.latest_.at, session.latest_.answer_before);
     }
   }
 }

@@ -94,9 +94,8 @@ PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& reques
   }};
 }
 
-/// A session remembers what was asked for, not what was allowed. One that knows rules that have
-/// changed, or that would have to remember a refusal, is refused as unknown: then the client names
-/// everything again, and what it may not read gets no session.
+/// A session cannot remember a refusal, so one that would have to is refused as unknown. The client
+/// then names everything again and gets no session. FetchPermission covers a change of the ACLs.
 PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, std::int16_t) {
   const bool is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
   if (is_follower || access.caller().on_controller_listener) {
@@ -113,15 +112,12 @@ PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, s
   const bool goes_on = request.session_id != 0 && request.session_epoch > 0;
   const auto denied = take_out_topics(access, on_topic<FetchRequest>, request.topics,
                                       &FetchRequest::FetchTopic::topic);
-  ConnectionState* const kept = access.context().lent.kept;
-  const bool is_known = kept != nullptr && kept->fetches_permitted_by == access.rules();
-  if (goes_on && (!is_known || !denied.empty())) {
+  if (denied.empty()) return {};
+  if (goes_on) {
     FetchResponse response;
     response.error_code = ErrorCode::fetch_session_id_not_found;
     return {.refusal = std::move(response)};
   }
-  if (kept != nullptr && !is_known) kept->fetches_permitted_by = access.rules();
-  if (denied.empty()) return {};
   request.session_id = 0;
   request.session_epoch = without_session;
   return {.amend = [refused = refuse_fetches(denied, topic_denied)](FetchResponse& response) {

@@ -161,7 +161,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   context.lent.answer = request.answer;
   context.lent.release = [&request] { request.release(); };
   KeptOnShard& kept = kept_.on[static_cast<std::size_t>(service_->broker().share.index)];
-  context.lent.gather = &kept.gather;
+  context.lent.gather = &kept_.gather;
   context.lent.refused = &kept.refused;
   context.lent.kept = &kept_;
   context.lent.waited = &times.waited;

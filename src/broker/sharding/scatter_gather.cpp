@@ -35,10 +35,8 @@ RequestContext& ScatterGather::context_for(std::size_t part, int shard) {
           .start_next = [this,
                          &one] { tell_once(one, one.in_order, &ScatterGather::note_in_order); },
           .release = [this, &one] { tell_once(one, one.released, &ScatterGather::note_released); },
-          .gather = &kept.gather,
           .refused = &kept.refused,
-          .waited = &one.waited,
-          .over_quota = context_.lent.over_quota}});
+          .waited = &one.waited}});
 }
 
 /// On the shard of the part.

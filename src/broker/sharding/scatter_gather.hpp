@@ -12,6 +12,7 @@
 #include <boost/container/small_vector.hpp>
 
 #include <cairn/broker/broker.hpp>
+#include <cairn/protocol/messages/fetch.hpp>
 
 #include "split.hpp"
 
@@ -129,11 +130,6 @@ runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
   co_return co_await send_out(whole, parts, send);
 }
 
-/// Answered as soon as one shard can answer; the others then say what they have
-/// (fetch_in_parts.cpp).
-runtime::Task<protocol::FetchResponse> fetch_in_parts(Broker& here, const RequestContext& context,
-                                                      protocol::FetchRequest request);
-
 /// The next request may start before it has appended (produce_order.hpp).
 runtime::Task<protocol::ProduceResponse> produce_in_parts(Broker& here,
                                                           const RequestContext& context,
@@ -150,7 +146,8 @@ template <class Request>
 runtime::Task<typename Request::Response> answer(Broker& broker, const RequestContext& context,
                                                  Request request) {
   if constexpr (std::same_as<Request, protocol::FetchRequest>) {
-    if (broker.shards.size() > 1) return fetch_in_parts(broker, context, std::move(request));
+    // Its handler sends reads to the shards, not sub-requests (scattered_read.hpp).
+    static_assert(Request::routing == protocol::Routing::partition);
   } else if constexpr (std::same_as<Request, protocol::ProduceRequest>) {
     if (broker.shards.size() > 1) return produce_in_parts(broker, context, std::move(request));
   } else if constexpr (Request::routing == protocol::Routing::connection) {

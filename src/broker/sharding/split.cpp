@@ -175,22 +175,6 @@ void merge(ProduceResponse& to, ProduceResponse from) {
 }
 
 /// What is forgotten belongs to a session, and a session to one shard.
-Parts<FetchRequest> split(FetchRequest request, const ShardOwners& owners) {
-  using Topic = FetchRequest::FetchTopic;
-  return divide_topics(std::move(request), &FetchRequest::topics, &Topic::partitions, owners,
-                       [&](const Topic& topic, const auto& partition) {
-                         return owner_of(owners, topic, topic.topic, partition.partition);
-                       });
-}
-
-void merge(FetchResponse& to, FetchResponse from) {
-  using Topic = FetchResponse::FetchableTopicResponse;
-  keep_error(to.error_code, from.error_code);
-  take_topics(to.responses, from.responses, &Topic::partitions,
-              [](const Topic& topic) { return std::tie(topic.topic, topic.topic_id); });
-  take_endpoints(to.node_endpoints, from.node_endpoints);
-}
-
 Parts<ListOffsetsRequest> split(ListOffsetsRequest request, const ShardOwners& owners) {
   using Topic = ListOffsetsRequest::ListOffsetsTopic;
   return divide_topics(std::move(request), &ListOffsetsRequest::topics, &Topic::partitions, owners,

@@ -17,7 +17,6 @@
 #include <cairn/protocol/messages/describe_producers.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 #include <cairn/protocol/messages/end_txn.hpp>
-#include <cairn/protocol/messages/fetch.hpp>
 #include <cairn/protocol/messages/heartbeat.hpp>
 #include <cairn/protocol/messages/init_producer_id.hpp>
 #include <cairn/protocol/messages/join_group.hpp>
@@ -50,7 +49,6 @@ using Parts = std::vector<Part<Request>>;
 
 // Partitions.
 Parts<protocol::ProduceRequest> split(protocol::ProduceRequest request, const ShardOwners& owners);
-Parts<protocol::FetchRequest> split(protocol::FetchRequest request, const ShardOwners& owners);
 Parts<protocol::ListOffsetsRequest> split(protocol::ListOffsetsRequest request,
                                           const ShardOwners& owners);
 Parts<protocol::OffsetForLeaderEpochRequest> split(protocol::OffsetForLeaderEpochRequest request,
@@ -64,7 +62,6 @@ Parts<protocol::AlterReplicaLogDirsRequest> split(protocol::AlterReplicaLogDirsR
 Parts<protocol::WriteTxnMarkersRequest> split(protocol::WriteTxnMarkersRequest request,
                                               const ShardOwners& owners);
 void merge(protocol::ProduceResponse& to, protocol::ProduceResponse from);
-void merge(protocol::FetchResponse& to, protocol::FetchResponse from);
 void merge(protocol::ListOffsetsResponse& to, protocol::ListOffsetsResponse from);
 void merge(protocol::OffsetForLeaderEpochResponse& to, protocol::OffsetForLeaderEpochResponse from);
 void merge(protocol::DeleteRecordsResponse& to, protocol::DeleteRecordsResponse from);
@@ -101,8 +98,8 @@ void merge(protocol::ListTransactionsResponse& to, protocol::ListTransactionsRes
 void merge(protocol::DescribeLogDirsResponse& to, protocol::DescribeLogDirsResponse from);
 
 template <class Request>
-concept OfOneGroup = Request::routing == protocol::Routing::group &&
-                     requires(Request request) { request.group_id; };
+concept OfOneGroup =
+    Request::routing == protocol::Routing::group && requires(Request request) { request.group_id; };
 
 template <class Request>
 concept OfOneTransaction = Request::routing == protocol::Routing::transaction &&

@@ -13,19 +13,21 @@ class DataStage : public ::testing::Test {
   /// Once the topics are made.
   void start() {
     node.start();
-    broker.emplace(Broker::Parts{
-        .config = node.config(),
-        .shard = node.shard(),
-        .network = *reinterpret_cast<runtime::Network*>(nowhere),
-        .controller_shard = node.shard(),
-        .partitions = node.table(),
-        .groups = *reinterpret_cast<coordinator::GroupCoordinator*>(nowhere),
-        .transactions = *reinterpret_cast<coordinator::TransactionCoordinator*>(nowhere),
-        .markers = *reinterpret_cast<coordinator::MarkerWriter*>(nowhere),
-        .controller = *reinterpret_cast<controller::Controller*>(nowhere),
-        .cluster_id = "c"});
+    broker.emplace(parts_with(node.table()));
     context.version = 17;
     context.caller.listener = "PLAINTEXT";
+  }
+  Broker::Parts parts_with(partition::PartitionTable& table) {
+    return {.config = node.config(),
+            .shard = node.shard(),
+            .network = *reinterpret_cast<runtime::Network*>(nowhere),
+            .controller_shard = node.shard(),
+            .partitions = table,
+            .groups = *reinterpret_cast<coordinator::GroupCoordinator*>(nowhere),
+            .transactions = *reinterpret_cast<coordinator::TransactionCoordinator*>(nowhere),
+            .markers = *reinterpret_cast<coordinator::MarkerWriter*>(nowhere),
+            .controller = *reinterpret_cast<controller::Controller*>(nowhere),
+            .cluster_id = "c"};
   }
 
   protocol::FetchRequest question(std::int64_t offset, const std::string& topic = "orders") const {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an incremental request is told of partitions that it does not name. The fetcher is the test.
+#include <list>
+
 #include "data_stage.hpp"
 
 namespace cairn::broker {
@@ -196,6 +198,74 @@ TEST_F(FetchSessionTest, leaves_what_has_moved_to_the_request_that_overtook_anot
   ASSERT_EQ(node.append("c"), 0);
   EXPECT_EQ(told(asked), Names{"c"});
   EXPECT_EQ(response_to(lost).error_code, ErrorCode::invalid_fetch_session_epoch);
+}
+
+TEST_F(FetchSessionTest, serves_partitions_in_turn_when_only_one_fits) {
+  open(follower);
+  for (const char* name : {"a", "b", "c"}) ASSERT_EQ(node.append(name), 0);
+  next.max_bytes = 1;
+  Names served;
+  for (int i = 0; i < 4; ++i) {
+    const Names names = told(ask_next());
+    for (std::size_t k = 0; k < names.size(); ++k) {
+      if (!last.responses[k].partitions[0].records->empty()) served.push_back(names[k]);
+    }
+  }
+  EXPECT_EQ(served, (Names{"a", "b", "c", "a"}));
+}
+
+TEST_F(FetchSessionTest, leaves_nothing_behind_at_the_final_epoch) {
+  open(follower);
+  next.session_epoch = NodeFetchSession::final_epoch;
+  EXPECT_EQ(response_to(ask(next)).session_id, 0);
+  run_for(1ms);
+  EXPECT_EQ(broker->fetch_sessions.size(), 0u);
+  EXPECT_TRUE(broker->session_partitions.empty());
+}
+
+/// Requests arrive at a shard that has no partitions; the other one owns the topic.
+class TwoShardsTest : public testing::DataStage {
+ protected:
+  void SetUp() override {
+    node.create_topic("orders");
+    start();
+    empty.start();
+    const int owner = ShardShare::owner("orders", PartitionIndex(0), 2);
+    for (const int index : {0, 1}) {
+      Broker::Parts parts = parts_with(index == owner ? node.table() : empty.table());
+      parts.share = {.index = index, .shards = 2};
+      shards.push_back(&brokers.emplace_back(std::move(parts)));
+    }
+    for (Broker& one : brokers) one.shards = shards;
+    here = shards[static_cast<std::size_t>(1 - owner)];
+  }
+  FetchResponse fetch(FetchRequest request) {
+    return response_to(node.stage().start(handle(*here, context, std::move(request))));
+  }
+
+  partition::testing::TableStage empty;
+  std::list<Broker> brokers;
+  std::vector<Broker*> shards;
+  Broker* here = nullptr;
+};
+
+TEST_F(TwoShardsTest, serves_a_topic_that_was_unknown_when_the_session_began) {
+  FetchRequest request = question(0);
+  request.session_epoch = 0;
+  request.session_id = fetch(request).session_id;
+  ASSERT_NE(request.session_id, 0);
+  request.topics.clear();
+  ASSERT_EQ(node.append("orders"), 0);
+  for (int i = 0; i < 2; ++i) {
+    ++request.session_epoch;
+    const FetchResponse response = fetch(request);
+    ASSERT_EQ(response.responses.size(), 1u);
+    ASSERT_EQ(response.responses[0].partitions.size(), 1u);
+    EXPECT_EQ(response.responses[0].partitions[0].error_code, ErrorCode::none);
+    EXPECT_FALSE(response.responses[0].partitions[0].records->empty());
+    here->publish(std::make_shared<metadata::Image>(node.metadata().image),
+                  here->effective_config());
+  }
 }
 
 }  // namespace fetch_sessions_test

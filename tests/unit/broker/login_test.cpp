@@ -16,7 +16,7 @@ using protocol::SaslAuthenticateRequest;
 using protocol::SaslAuthenticateResponse;
 using protocol::SaslHandshakeRequest;
 using protocol::SaslHandshakeResponse;
-using Then = Login::Step::Then;
+using Then = SaslSession::Step::Then;
 using namespace std::chrono_literals;
 
 template <class Request>
@@ -52,14 +52,14 @@ struct Logins : ::testing::Test {
     rules.max_request_bytes = 1000;
   }
 
-  Login::Step take(const Bytes& frame) { return login.take(frame, image, now, wall); }
+  SaslSession::Step take(const Bytes& frame) { return login.take(frame, image, now, wall); }
   bool passes(std::int16_t key) {
     Bytes frame(20);
     store_big_endian(frame.data(), key);
     return login.lets_pass(frame, now);
   }
   template <class Response>
-  Response answer(const Login::Step& step) {
+  Response answer(const SaslSession::Step& step) {
     const Bytes bytes = protocol::OutgoingFrame(*step.frame).contiguous();
     protocol::Reader reader(BytesView(bytes).subspan(4));
     EXPECT_TRUE(protocol::read_response_header(reader, Response::api_key, 1));
@@ -70,7 +70,7 @@ struct Logins : ::testing::Test {
   std::shared_ptr<const metadata::Image> image = std::make_shared<metadata::Image>();
   Instant now{};
   WallTime wall{};
-  Login login{Login::Rules(Login::Rules(), &rules), now};
+  SaslSession login{SaslSession::Rules(SaslSession::Rules(), &rules), now};
 };
 
 constexpr std::int16_t metadata_key = 3;
@@ -78,7 +78,7 @@ constexpr std::int16_t metadata_key = 3;
 TEST_F(Logins, serve_requests_once_the_password_was_right) {
   EXPECT_FALSE(passes(metadata_key));
   EXPECT_EQ(login.max_request_bytes(), 1000u);
-  const Login::Step offered = take(handshake("PLAIN"));
+  const SaslSession::Step offered = take(handshake("PLAIN"));
   EXPECT_EQ(offered.then, Then::answer);
   EXPECT_EQ(answer<SaslHandshakeResponse>(offered).mechanisms.size(), 2u);
   EXPECT_EQ(take(authenticate("alice", "one")).then, Then::answer);
@@ -89,7 +89,7 @@ TEST_F(Logins, serve_requests_once_the_password_was_right) {
 
 TEST_F(Logins, end_late_after_a_refusal_that_says_why) {
   take(handshake("PLAIN"));
-  const Login::Step refused = take(authenticate("alice", "two"));
+  const SaslSession::Step refused = take(authenticate("alice", "two"));
   EXPECT_EQ(refused.then, Then::end_later);
   EXPECT_EQ(answer<SaslAuthenticateResponse>(refused).error_code,
             ErrorCode::sasl_authentication_failed);
@@ -97,7 +97,7 @@ TEST_F(Logins, end_late_after_a_refusal_that_says_why) {
 }
 
 TEST_F(Logins, name_the_mechanisms_there_are) {
-  const Login::Step refused = take(handshake("GSSAPI"));
+  const SaslSession::Step refused = take(handshake("GSSAPI"));
   EXPECT_EQ(refused.then, Then::end_later);
   EXPECT_EQ(answer<SaslHandshakeResponse>(refused).error_code,
             ErrorCode::unsupported_sasl_mechanism);
@@ -112,7 +112,7 @@ TEST_F(Logins, end_at_once_with_any_other_request) {
 
 TEST_F(Logins, of_old_clients_bring_a_token_without_a_header) {
   EXPECT_EQ(take(handshake("PLAIN", 0)).then, Then::answer);
-  const Login::Step done = take(plain_token("bob", "two"));
+  const SaslSession::Step done = take(plain_token("bob", "two"));
   ASSERT_EQ(done.then, Then::answer);
   EXPECT_EQ(protocol::OutgoingFrame(*done.frame).contiguous(), Bytes(4)) << "an empty frame";
   EXPECT_EQ(login.principal(), "User:bob");

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cairn/partition/fetch_wait.hpp>
 #include <cairn/partition/partition.hpp>
 
 #include "../storage/stage.hpp"
@@ -202,29 +201,20 @@ TEST_F(PartitionTest, hides_its_latest_offset_until_its_epoch_is_committed_L11) 
 }
 
 TEST_F(PartitionTest, wakes_a_fetch_when_its_bound_moves) {
-  replication::FetchSession session({}, false, {replication::FetchPartition{}});
+  struct Waiting : replication::FetchListener {
+    void on_move() override { woken = true; }
+    void on_prompt() override {}
+    bool woken = false;
+  } waiting;
+  replication::FetchSession session({}, {replication::FetchPartition{}});
   partition->watchers().add(session.due().front());
-  FetchWait wait(session);
-  const auto woken =
-      stage.start(wait.wait_until(stage.process().clock(), stage.world().now() + 10s));
-  stage.world().run_ready();
-  EXPECT_FALSE(woken->has_value());
-  ASSERT_TRUE(append());
-  ASSERT_TRUE(stage.world().run_until([&] { return woken->has_value(); }));
-  EXPECT_TRUE(**woken);
-  EXPECT_EQ(session.take_moved(), std::vector{&session.due().front()});
-}
-
-TEST_F(PartitionTest, lets_a_fetch_wait_no_longer_than_it_wants) {
-  replication::FetchSession session({}, false, {replication::FetchPartition{}});
-  partition->watchers().add(session.due().front());
-  FetchWait wait(session);
-  const auto woken =
-      stage.start(wait.wait_until(stage.process().clock(), stage.world().now() + 2s));
-  stage.world().run_for(3s);
-  ASSERT_TRUE(woken->has_value());
-  EXPECT_FALSE(**woken);
+  session.set_listener(&waiting);
+  stage.world().run_for(2s);
+  EXPECT_FALSE(waiting.woken);
   EXPECT_TRUE(partition->idle());
+  ASSERT_TRUE(append());
+  ASSERT_TRUE(stage.world().run_until([&] { return waiting.woken; }));
+  EXPECT_EQ(session.take_moved(), std::vector{&session.due().front()});
 }
 
 TEST_F(PartitionTest, is_idle_when_nothing_moves) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A partition as a leader of followers.
-#include <cairn/replication/fetch_sessions.hpp>
+#include <cairn/replication/fetch_session.hpp>
 
 #include "replicas_stage.hpp"
 
@@ -172,16 +172,14 @@ TEST_F(ReplicasTest, drops_who_has_not_kept_up) {
 TEST_F(ReplicasTest, keeps_who_had_everything_and_asked_until_the_log_grew) {
   lead(3, {self, other});
   ASSERT_TRUE(fetched_by(other, 0));
-  replication::FetchSessions sessions(1);
-  replication::FetchSessionRequest request{.session_epoch = 0, .reader = {.replica = other}};
-  const auto session =
-      *sessions.begin(request, {replication::FetchPartition{}}, {}, stage.world().now());
-  request.session_id = sessions.keep(session, stage.process().shard().random(), {});
-  partition->watchers().add(session->due().front());
-  session->rest(session->due().front());
+  replication::FetchSession session;
+  ASSERT_TRUE(session.begin({.number = 1, .reader = {.replica = other}, .at = stage.world().now()},
+                            {replication::FetchPartition{}}, {}));
+  partition->watchers().add(session.due().front());
+  session.rest(session.due().front());
   stage.world().run_for(10s);
-  ++request.session_epoch;
-  ASSERT_TRUE(sessions.begin(request, {}, {}, stage.world().now()));
+  ASSERT_TRUE(session.begin({.number = 2, .reader = {.replica = other}, .at = stage.world().now()},
+                            {}, {}));
   ASSERT_TRUE(append());
   stage.world().run_for(900ms);
   EXPECT_EQ(partition->leader_state()->isr_size(), 2u);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include <cairn/replication/fetch_sessions.hpp>
+#include <cairn/replication/fetch_session.hpp>
 
 namespace cairn::replication {
 namespace {
@@ -21,10 +21,6 @@ std::vector<FetchPartition> many(std::int32_t count) {
   for (std::int32_t i = 0; i < count; ++i) all.push_back(asked(i));
   return all;
 }
-FetchSessionRequest full_request() { return {.session_epoch = FetchSessions::initial_epoch}; }
-FetchSessionRequest next_request(std::int32_t id, std::int32_t epoch) {
-  return {.session_id = id, .session_epoch = epoch};
-}
 std::vector<std::int32_t> due(FetchSession& session) {
   std::vector<std::int32_t> partitions;
   for (const auto& one : session.due()) partitions.push_back(one.asked.key.partition.value());
@@ -36,69 +32,50 @@ const FetchReader a_follower{
 
 class FetchSessionsTest : public ::testing::Test {
  protected:
-  std::int32_t open(std::int32_t partitions, bool follower = false, Instant now = opened_at) {
-    FetchSessionRequest request = full_request();
-    if (follower) request.reader = a_follower;
-    return sessions.keep(*sessions.begin(request, many(partitions), {}, now), random, now);
+  void ask(std::vector<FetchPartition> named = {}, std::vector<FetchKey> forgotten = {}) {
+    ++request.number;
+    ASSERT_TRUE(session->begin(request, std::move(named), forgotten));
   }
-  bool alive(std::int32_t id, std::int32_t epoch, Instant now) {
-    return sessions.begin(next_request(id, epoch), {}, {}, now).has_value();
-  }
-  FetchSessions sessions{2};
-  Random random{5};
+
+  SessionRequest request{.at = opened_at + 1s};
+  std::unique_ptr<FetchSession> session = std::make_unique<FetchSession>();
 };
 
 TEST_F(FetchSessionsTest, a_full_request_stands_alone) {
-  for (const std::int32_t epoch : {FetchSessions::initial_epoch, FetchSessions::final_epoch}) {
-    const auto alone = *sessions.begin({.session_epoch = epoch}, many(2), {}, opened_at);
-    EXPECT_EQ(alone->id(), 0);
-    EXPECT_EQ(due(*alone), (std::vector{0, 1}));
-  }
-  EXPECT_EQ(sessions.size(), 0u);
+  FetchSession alone({}, many(2));
+  EXPECT_EQ(due(alone), (std::vector{0, 1}));
 }
 
 TEST_F(FetchSessionsTest, remembers_adds_changes_and_forgets) {
-  const std::int32_t id = open(3);
-  ASSERT_NE(id, 0);
-  auto session = sessions.begin(next_request(id, 1), {asked(1, 50), asked(7)},
-                                {FetchKey{{}, "topic", PartitionIndex(0)}}, opened_at);
-  ASSERT_TRUE(session && *session);
-  EXPECT_EQ(due(**session), (std::vector{1, 2, 7}));
-  EXPECT_EQ((*session)->due().front().asked.fetch_offset, Offset(50));
-  EXPECT_EQ((*session)->epoch(), 2);
+  ask(many(3));
+  ask({asked(1, 50), asked(7)}, {FetchKey{{}, "topic", PartitionIndex(0)}});
+  EXPECT_EQ(due(*session), (std::vector{1, 2, 7}));
+  EXPECT_EQ(session->due().front().asked.fetch_offset, Offset(50));
+  EXPECT_EQ(session->latest_request(), 2u);
 }
 
 TEST_F(FetchSessionsTest, keeps_the_name_of_a_topic_that_is_gone) {
   FetchPartition wanted = asked(0);
   wanted.key.topic_id = {1, 2};
-  const auto opened =
-      *sessions.begin({.session_epoch = FetchSessions::initial_epoch, .uses_topic_ids = true},
-                      {wanted}, {}, opened_at);
-  const std::int32_t id = sessions.keep(opened, random, opened_at);
+  ask({wanted});
   wanted.key.topic.clear();  // its id has no name any more
-  const auto session = *sessions.begin(
-      {.session_id = id, .session_epoch = 1, .uses_topic_ids = true}, {wanted}, {}, opened_at);
+  ask({wanted});
   EXPECT_EQ(session->due().front().asked.key.topic, "topic");
 }
 
-TEST_F(FetchSessionsTest, refuses_unknown_ids_and_wrong_epochs) {
-  const std::int32_t id = open(1);
-  EXPECT_EQ(code_of(sessions.begin(next_request(id + 1, 1), {}, {}, opened_at)),
-            ErrorCode::fetch_session_id_not_found);
-  EXPECT_EQ(code_of(sessions.begin(next_request(id, 5), {}, {}, opened_at)),
-            ErrorCode::invalid_fetch_session_epoch);
-  FetchSessionRequest by_id = next_request(id, 1);
-  by_id.uses_topic_ids = true;
-  EXPECT_EQ(code_of(sessions.begin(by_id, {}, {}, opened_at)),
-            ErrorCode::fetch_session_topic_id_error);
+TEST_F(FetchSessionsTest, keeps_the_rank_of_a_partition_that_is_named_again) {
+  FetchPartition wanted = asked(0);
+  wanted.rank = {1, 5};
+  ask({wanted});
+  wanted.rank = {2, 0};
+  ask({wanted});
+  EXPECT_EQ(session->due().front().asked.rank, (ReadRank{1, 5}));
 }
 
-TEST_F(FetchSessionsTest, closes_at_the_final_epoch) {
-  const std::int32_t id = open(1);
-  const auto last = sessions.begin(next_request(id, FetchSessions::final_epoch), {}, {}, opened_at);
-  EXPECT_EQ((*last)->id(), 0);
-  EXPECT_EQ(sessions.size(), 0u);
-  EXPECT_EQ(sessions.partition_count(), 0u);
+TEST_F(FetchSessionsTest, refuses_a_request_that_comes_after_a_later_one) {
+  ASSERT_TRUE(session->begin({.number = 3}, {asked(0, 30)}, {}));
+  EXPECT_FALSE(session->begin({.number = 2}, {asked(0, 20)}, {}));
+  EXPECT_EQ(session->due().front().asked.fetch_offset, Offset(30));
 }
 
 TEST_F(FetchSessionsTest, answers_only_news) {
@@ -131,82 +108,30 @@ TEST_F(FetchSessionsTest, tells_the_high_watermark_again_to_who_had_to_cut_its_l
 }
 
 TEST_F(FetchSessionsTest, tells_the_high_watermark_again_in_another_leader_epoch) {
-  const std::int32_t id = open(1);
   const FetchAnswer same{.high_watermark = Offset(5), .log_start = Offset(0)};
-  const auto is_told = [&](std::int32_t session_epoch, std::int32_t leader_epoch) {
+  const auto is_told = [&](std::int32_t leader_epoch) {
     FetchPartition wanted = asked(0);
     wanted.current_leader_epoch = Epoch(leader_epoch);
-    const auto session = *sessions.begin(next_request(id, session_epoch), {wanted}, {}, opened_at);
+    ask({wanted});
     return FetchSession::must_answer(session->due().front().asked, same);
   };
-  EXPECT_TRUE(is_told(1, 7));
-  EXPECT_FALSE(is_told(2, 7));
-  EXPECT_TRUE(is_told(3, 8));
-}
-
-TEST_F(FetchSessionsTest, serves_in_turn) {
-  const std::int32_t id = open(3);
-  auto session = *sessions.begin(next_request(id, 1), {}, {}, opened_at);
-  session->served(session->due().front());
-  EXPECT_EQ(due(*session), (std::vector{1, 2, 0}));
-}
-
-TEST_F(FetchSessionsTest, evicts_the_idle_first) {
-  const std::int32_t idle = open(1);
-  const std::int32_t busy = open(1);
-  EXPECT_EQ(open(1), 0);  // both are young
-  const Instant later = opened_at + 3min;
-  EXPECT_TRUE(alive(busy, 1, later));
-  EXPECT_NE(open(1, false, later), 0);
-  EXPECT_FALSE(alive(idle, 1, later));
-  EXPECT_TRUE(alive(busy, 2, later));
-}
-
-TEST_F(FetchSessionsTest, lets_a_larger_session_push_out_a_small_old_one) {
-  const std::int32_t small = open(1);
-  const std::int32_t large = open(9);
-  const Instant later = opened_at + 3min;
-  EXPECT_TRUE(alive(small, 1, later) && alive(large, 1, later));
-  EXPECT_NE(open(5, false, later), 0);
-  EXPECT_FALSE(alive(small, 2, later));
-  EXPECT_TRUE(alive(large, 2, later));
-}
-
-TEST_F(FetchSessionsTest, lets_a_follower_push_out_a_consumer_at_once) {
-  open(9);
-  open(9);
-  EXPECT_NE(open(1, true), 0);
-  EXPECT_EQ(sessions.size(), 2u);
-}
-
-TEST_F(FetchSessionsTest, keeps_followers_from_consumers) {
-  const std::int32_t one = open(1, true);
-  const std::int32_t two = open(1, true);
-  EXPECT_EQ(open(1'000), 0);
-  EXPECT_TRUE(alive(one, 1, opened_at) && alive(two, 1, opened_at));
-}
-
-TEST_F(FetchSessionsTest, keeps_no_session_without_slots) {
-  FetchSessions none(0);
-  EXPECT_EQ(none.keep(*none.begin(full_request(), many(1), {}, opened_at), random, opened_at), 0);
+  EXPECT_TRUE(is_told(7));
+  EXPECT_FALSE(is_told(7));
+  EXPECT_TRUE(is_told(8));
 }
 
 /// Three partitions that rest, and what moves them.
 class RestingPartitionsTest : public FetchSessionsTest {
  protected:
+  void TearDown() override { session.reset(); }  // before what it listens to
   void open_as(const FetchReader& reader) {
-    request = {.session_epoch = FetchSessions::initial_epoch, .reader = reader};
-    session = *sessions.begin(request, many(3), {}, opened_at);
+    request.reader = reader;
+    ask(many(3));
     while (!session->due().empty()) rest(session->due().front());
-    request.session_id = sessions.keep(session, random, opened_at);
   }
   void rest(SessionPartition& one) {
     logs[static_cast<std::size_t>(one.asked.key.partition.value())].add(one);
     session->rest(one);
-  }
-  void ask(std::vector<FetchPartition> named = {}, std::vector<FetchKey> forgotten = {}) {
-    ++request.session_epoch;
-    ASSERT_TRUE(sessions.begin(request, std::move(named), forgotten, opened_at + 1s));
   }
   std::vector<std::int32_t> moved() {
     std::vector<std::int32_t> partitions;
@@ -223,8 +148,6 @@ class RestingPartitionsTest : public FetchSessionsTest {
   } waiting;
 
   std::array<FetchWatchers, 3> logs;
-  FetchSessionRequest request;
-  std::shared_ptr<FetchSession> session;
 };
 
 TEST_F(RestingPartitionsTest, are_due_once_they_are_asked_for_or_move) {
@@ -317,8 +240,7 @@ TEST_F(RestingPartitionsTest, were_asked_for_by_each_request_of_a_follower) {
 }
 
 TEST_F(RestingPartitionsTest, are_kept_once_though_they_were_named_twice) {
-  session = *sessions.begin(full_request(), {asked(0), asked(0), asked(1)}, {}, opened_at);
-  EXPECT_NE(sessions.keep(session, random, opened_at), 0);
+  ask({asked(0), asked(0), asked(1)});
   EXPECT_EQ(due(*session), (std::vector{0, 1}));
 }
 

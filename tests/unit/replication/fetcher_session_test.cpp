@@ -2,7 +2,8 @@
 // The follower's side of incremental fetch sessions, alone and against the leader's side.
 #include <gtest/gtest.h>
 
-#include <cairn/replication/fetch_sessions.hpp>
+#include <cairn/base/random.hpp>
+#include <cairn/replication/fetch_session.hpp>
 #include <cairn/replication/fetcher_session.hpp>
 
 namespace cairn::replication {
@@ -125,17 +126,24 @@ TEST(FetcherSession, distrusts_an_answer_about_others) {
 struct Leader {
   /// What the leader answers with, by partition; nothing if it refuses.
   Result<std::shared_ptr<FetchSession>> serve(const FetcherSession::Request& request, Instant now) {
-    FetchSessionRequest asks{.session_id = request.session_id,
-                             .session_epoch = request.session_epoch,
-                             .reader = {.replica = BrokerId(2), .to_log_end = true},
-                             .uses_topic_ids = true};
+    if (request.full()) {
+      ++id;
+      session = std::make_shared<FetchSession>();
+    } else if (request.session_id != id ||
+               !std::cmp_equal(request.session_epoch, session->latest_request())) {
+      return fail(ErrorCode::invalid_fetch_session_epoch);
+    }
     std::vector<FetchPartition> partitions;
     for (const auto& [k, wish] : request.partitions) {
       partitions.push_back({.key = {k.topic, "", k.partition}, .fetch_offset = wish.fetch_offset});
     }
     std::vector<FetchKey> forgotten;
     for (const ReplicaKey& k : request.forgotten) forgotten.push_back({k.topic, "", k.partition});
-    return sessions.begin(asks, partitions, forgotten, now);
+    const FetchReader reader{.replica = BrokerId(2), .to_log_end = true};
+    EXPECT_TRUE(
+        session->begin({.number = session->latest_request() + 1, .reader = reader, .at = now},
+                       partitions, forgotten));
+    return session;
   }
   void move(std::size_t partition) {
     ++high_watermarks[partition];
@@ -144,7 +152,8 @@ struct Leader {
 
   std::array<std::int64_t, 6> high_watermarks{};
   std::array<FetchWatchers, 6> watchers;
-  FetchSessions sessions{2};
+  std::int32_t id = 0;
+  std::shared_ptr<FetchSession> session;
 };
 
 /// Random wishes and moves: whatever gets lost, the follower hears of every move, and the leader
@@ -170,8 +179,8 @@ TEST(FetcherSession, agrees_with_the_leaders_side) {
     }
     if (random.chance(0.5)) leader.move(random.below(6));
     const auto request = follower.next();
-    const Instant now{std::chrono::minutes(turn)};  // whose sessions nobody knows leave room
-    if (random.chance(0.05)) {                      // the request is lost
+    const Instant now{std::chrono::minutes(turn)};
+    if (random.chance(0.05)) {  // the request is lost
       follower.on_failure();
       continue;
     }
@@ -196,8 +205,7 @@ TEST(FetcherSession, agrees_with_the_leaders_side) {
       leader.watchers[index].add(one);
       session.rest(one);
     }
-    const std::int32_t id =
-        request.full() ? leader.sessions.keep(*begun, random, now) : session.id();
+    const std::int32_t id = leader.id;
     if (random.chance(0.2)) leader.move(random.below(6));  // while the answer is on its way
     if (random.chance(0.05)) {                             // the answer is lost
       follower.on_failure();

@@ -17,11 +17,6 @@ constexpr std::int16_t first_version_from_followers = 11;
 constexpr std::int16_t first_version_with_replica_state = 15;
 constexpr std::int32_t consumer = -1;  // any other below 0 compares replicas
 
-std::int32_t replica_of(const RequestContext& context, const protocol::FetchRequest& request) {
-  return context.version >= first_version_with_replica_state ? request.replica_state.replica_id
-                                                             : request.replica_id;
-}
-
 ReadBound bound_of(std::int32_t replica, const protocol::FetchRequest& request) {
   if (replica != consumer) return ReadBound::log_end;
   return request.isolation_level == 1 ? ReadBound::last_stable : ReadBound::high_watermark;
@@ -47,6 +42,12 @@ PartitionReader::PartitionReader(const Broker& broker, const RequestContext& con
                     !request.rack_id.empty()),
       bound_(bound_of(replica_, request)),
       leadership_(broker.shard.clock()) {}
+
+std::int32_t PartitionReader::replica_of(const RequestContext& context,
+                                         const protocol::FetchRequest& request) {
+  return context.version >= first_version_with_replica_state ? request.replica_state.replica_id
+                                                             : request.replica_id;
+}
 
 Result<> PartitionReader::check(const FetchedPartition& one) const {
   const Epoch current = one.what.current_leader_epoch;
@@ -87,8 +88,8 @@ void PartitionReader::examine(FetchedPartition& one) const {
   if (is_follower() && one.partition->holds_back(BrokerId(replica_))) return;
   one.at_end = log.bound_of(bound_) == log.log_end();
   one.far_behind = log.in_older_segment(offset, bound_);
-  one.available = std::min(log.bytes_available(offset, bound_),
-                           static_cast<std::uint64_t>(std::max(one.what.max_bytes, 0)));
+  // The estimate leaves out the segments between the reader's and the active one.
+  one.available = one.far_behind ? UINT32_MAX : log.bytes_available(offset, bound_);
 }
 
 runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one, std::int64_t left,

@@ -20,11 +20,13 @@ struct FetchedPartition {
   replication::SessionPartition* in_session = nullptr;
   std::shared_ptr<partition::Partition> partition{};  // null: `error` says why
   Error error{ErrorCode::none, ""};
-  std::uint64_t available = 0;
+  std::uint64_t available = 0;  // never too low, and not limited by what.max_bytes
   std::optional<log::EpochEnd> diverging{};
   BrokerId nearer = no_broker;  // the replica to ask instead
   bool at_end = false;          // as it was examined, nothing lay above the bound
   bool far_behind = false;      // by segments: it gets what there is at once, as from Kafka
+  std::size_t position = 0;     // among the reads of the request
+  std::optional<protocol::FetchResponse::PartitionData> data{};  // once it is read
 };
 
 class PartitionReader {
@@ -33,6 +35,10 @@ class PartitionReader {
 
   PartitionReader(const Broker& broker, const RequestContext& context,
                   const protocol::FetchRequest& request);
+
+  /// Below 0: a consumer.
+  static std::int32_t replica_of(const RequestContext& context,
+                                 const protocol::FetchRequest& request);
 
   bool is_follower() const { return replica_ >= 0; }
   BrokerId replica() const { return BrokerId(replica_); }
