@@ -55,7 +55,7 @@ if(CAIRN_MUTANTS)
   set_tests_properties(guards_test PROPERTIES TIMEOUT 120 LABELS unit)
 endif()
 
-foreach(part protocol simulation integration compatibility fuzz scenario tidy)
+foreach(part protocol released_api simulation integration compatibility fuzz scenario tidy)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()

@@ -92,6 +92,10 @@ Counter& Metrics::counter(std::string_view name, std::string_view help, Labels l
   return member(counters_, MetricKind::counter, name, help, std::move(labels));
 }
 
+Gauge& Metrics::gauge(std::string_view name, std::string_view help, Labels labels) {
+  return gauge(name, help, std::move(labels), MetricKind::gauge);
+}
+
 Gauge& Metrics::gauge(std::string_view name, std::string_view help, Labels labels,
                       MetricKind kind) {
   return member(gauges_, kind, name, help, std::move(labels));
@@ -100,6 +104,11 @@ Gauge& Metrics::gauge(std::string_view name, std::string_view help, Labels label
 Histogram& Metrics::histogram(std::string_view name, std::string_view help, Labels labels,
                               MetricUnit unit) {
   return member(histograms_, MetricKind::histogram, name, help, std::move(labels), unit);
+}
+
+void Metrics::observe(std::string_view name, std::string_view help, Labels labels,
+                      std::function<double()> read) {
+  observe(name, help, std::move(labels), std::move(read), MetricKind::gauge);
 }
 
 void Metrics::observe(std::string_view name, std::string_view help, Labels labels,

@@ -11,6 +11,10 @@ std::string to_string(const Endpoint& endpoint) {
                : fmt::format("{}:{}", endpoint.host, endpoint.port);
 }
 
+Task<Result<std::unique_ptr<Listener>>> Network::bind(Endpoint) {
+  co_return fail(ErrorCode::network_exception, "this network does not implement bind()");
+}
+
 Task<Result<std::unique_ptr<Listener>>> Network::listen(Endpoint at) {
   CO_TRY(std::unique_ptr<Listener> listener, co_await bind(std::move(at)));
   CO_TRY(listener->open());

@@ -77,14 +77,16 @@ class Metrics {
  public:
   /// The metric of that name and labels, made on first use. The help text is that of the first use.
   Counter& counter(std::string_view name, std::string_view help, Labels labels = {});
-  Gauge& gauge(std::string_view name, std::string_view help, Labels labels = {},
-               MetricKind kind = MetricKind::gauge);
+  Gauge& gauge(std::string_view name, std::string_view help, Labels labels = {});
+  Gauge& gauge(std::string_view name, std::string_view help, Labels labels, MetricKind kind);
   Histogram& histogram(std::string_view name, std::string_view help, Labels labels = {},
                        MetricUnit unit = MetricUnit::seconds);
   /// A gauge that is asked for its value when it is read; `read` outlives the Metrics or is
   /// removed.
   void observe(std::string_view name, std::string_view help, Labels labels,
-               std::function<double()> read, MetricKind kind = MetricKind::gauge);
+               std::function<double()> read);
+  void observe(std::string_view name, std::string_view help, Labels labels,
+               std::function<double()> read, MetricKind kind);
   /// Forgets all metrics with these labels (a topic that is gone).
   void remove(const Labels& labels);
 

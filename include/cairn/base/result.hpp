@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <expected>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include <cairn/base/error_code.hpp>
@@ -32,24 +33,33 @@ enum class Cause : std::uint8_t {
   log_changed,
 };
 
+// Each has one address in a program, so callers may compare it with Error::why.
+inline constexpr char no_space_reason[] = "no space left on the device";
+inline constexpr char no_descriptor_reason[] = "the process has too many files open";
+inline constexpr char not_found_reason[] = "no such file or directory";
+inline constexpr char exists_reason[] = "it exists already";
+inline constexpr char locked_reason[] = "another process holds the lock";
+inline constexpr char refused_reason[] = "the connection was refused";
+inline constexpr char interrupted_reason[] = "the read was interrupted";
+
 constexpr const char* to_string(Cause cause) {
   switch (cause) {
     case Cause::unspecified:
       return "";
     case Cause::no_space:
-      return "no space left on the device";
+      return no_space_reason;
     case Cause::no_descriptor:
-      return "the process has too many files open";
+      return no_descriptor_reason;
     case Cause::not_found:
-      return "no such file or directory";
+      return not_found_reason;
     case Cause::exists:
-      return "it exists already";
+      return exists_reason;
     case Cause::locked:
-      return "another process holds the lock";
+      return locked_reason;
     case Cause::refused:
-      return "the connection was refused";
+      return refused_reason;
     case Cause::interrupted:
-      return "the read was interrupted";
+      return interrupted_reason;
     case Cause::log_changed:
       return "the log changed while it was cleaned";
   }
@@ -70,13 +80,18 @@ struct [[nodiscard]] Error {
   bool operator==(const Error& other) const { return code == other.code; }
 
   /// Structured bindings see the three released fields: `auto [code, why, cause] = error;`.
-  template <std::size_t index>
-  constexpr auto get() const {
-    if constexpr (index == 0) return code;
-    if constexpr (index == 1) return why;
-    if constexpr (index == 2) return cause;
+  template <std::size_t index, class Self>
+  constexpr auto&& get(this Self&& self) {
+    if constexpr (index == 0) return std::forward<Self>(self).code;
+    if constexpr (index == 1) return std::forward<Self>(self).why;
+    if constexpr (index == 2) return std::forward<Self>(self).cause;
   }
 };
+
+/// Also true for an error that names its cause by the constant alone: `fail(code, locked_reason)`.
+inline bool has_cause(const Error& error, Cause cause) {
+  return error.cause == cause || error.why == to_string(cause);
+}
 
 template <class T = void>
 using Result = std::expected<T, Error>;
@@ -113,7 +128,7 @@ template <>
 struct std::tuple_size<cairn::Error> : std::integral_constant<std::size_t, 3> {};
 template <std::size_t index>
 struct std::tuple_element<index, cairn::Error> {
-  using type = decltype(std::declval<cairn::Error>().get<index>());
+  using type = std::remove_reference_t<decltype(std::declval<cairn::Error>().get<index>())>;
 };
 
 #define CAIRN_JOIN_(a, b) a##b

@@ -154,8 +154,9 @@ class Admin {
                                                              Effect effect = Effect::real);
   runtime::Task<Result<std::vector<Answered>>> delete_topics(std::vector<std::string> topics);
   /// Raises the number of partitions; the new ones' replicas may be given, in turn.
+  runtime::Task<Result<Answered>> create_partitions(std::string topic, std::int32_t total);
   runtime::Task<Result<Answered>> create_partitions(std::string topic, std::int32_t total,
-                                                    std::vector<std::vector<BrokerId>> added = {});
+                                                    std::vector<std::vector<BrokerId>> added);
   /// All topics, internal ones too.
   runtime::Task<Result<std::vector<TopicMetadata>>> list_topics();
   /// Each with its own error.

@@ -120,6 +120,9 @@ class Cluster {
   /// says it will be there.
   runtime::Task<Result<BrokerId>> find_coordinator(CoordinatorKind kind, std::string key,
                                                    Instant deadline);
+  runtime::Task<Result<BrokerId>> find_group_coordinator(std::string group, Instant deadline) {
+    return find_coordinator(CoordinatorKind::group, std::move(group), deadline);
+  }
 
  private:
   friend class AwaitedAnswer;

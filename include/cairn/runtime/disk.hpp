@@ -21,15 +21,21 @@
 
 namespace cairn::runtime {
 
+using cairn::exists_reason;
+using cairn::locked_reason;
+using cairn::no_descriptor_reason;
+using cairn::no_space_reason;
+using cairn::not_found_reason;
+
 // Causes that callers treat differently from a broken disk.
-inline bool is_no_descriptor(const Error& error) { return error.cause == Cause::no_descriptor; }
+inline bool is_no_descriptor(const Error& error) { return has_cause(error, Cause::no_descriptor); }
 /// The disk is full, or no file can be opened for now: refuse the write, go on otherwise.
 inline bool is_no_space(const Error& error) {
-  return error.cause == Cause::no_space || is_no_descriptor(error);
+  return has_cause(error, Cause::no_space) || is_no_descriptor(error);
 }
-inline bool is_not_found(const Error& error) { return error.cause == Cause::not_found; }
-inline bool is_already_there(const Error& error) { return error.cause == Cause::exists; }
-inline bool is_locked(const Error& error) { return error.cause == Cause::locked; }
+inline bool is_not_found(const Error& error) { return has_cause(error, Cause::not_found); }
+inline bool is_already_there(const Error& error) { return has_cause(error, Cause::exists); }
+inline bool is_locked(const Error& error) { return has_cause(error, Cause::locked); }
 
 class File {
  public:

@@ -40,7 +40,8 @@ class Stream {
   virtual ~Stream() = default;
 
   /// Leaves its shard, for Network::receive() on another. REQUIRES: nothing of it is under way.
-  virtual std::unique_ptr<DetachedSocket> depart() = 0;
+  /// Only the server moves connections, so a client's stream need not override this.
+  virtual std::unique_ptr<DetachedSocket> depart() { return nullptr; }
 
   /// What has arrived, at least one byte, up to the size of `into`. 0: the peer has ended its side.
   virtual Task<Result<std::size_t>> read_some(MutableBytes into) = 0;
@@ -60,10 +61,13 @@ class Stream {
   virtual Endpoint local() const = 0;
 };
 
-inline bool is_interrupted(const Error& error) { return error.cause == Cause::interrupted; }
+using cairn::interrupted_reason;
+using cairn::refused_reason;
+
+inline bool is_interrupted(const Error& error) { return has_cause(error, Cause::interrupted); }
 /// Every address of the node refused a connect(): its machine is there, and nothing listens. Any
 /// other failure says nothing of the process.
-inline bool is_refused(const Error& error) { return error.cause == Cause::refused; }
+inline bool is_refused(const Error& error) { return has_cause(error, Cause::refused); }
 
 class Listener {
  public:
@@ -71,7 +75,7 @@ class Listener {
 
   /// From here on connections are taken; one that was only bound refuses them. Fails if another
   /// process listens at the port by now.
-  virtual Result<> open() = 0;
+  virtual Result<> open() { return {}; }
   /// Fails when closed or cancelled; passing failures (no descriptors left) are waited out inside.
   virtual Task<Result<std::unique_ptr<Stream>>> accept() = 0;
   /// With the port that was really bound.
@@ -84,13 +88,13 @@ class Network {
   virtual ~Network() = default;
 
   /// Holds the port, and refuses connections until the listener is opened. An empty host is every
-  /// address; port 0 lets the system choose.
-  virtual Task<Result<std::unique_ptr<Listener>>> bind(Endpoint at) = 0;
+  /// address; port 0 lets the system choose. Fails unless it is overridden.
+  virtual Task<Result<std::unique_ptr<Listener>>> bind(Endpoint at);
   /// Binds and opens.
-  Task<Result<std::unique_ptr<Listener>>> listen(Endpoint at);
+  virtual Task<Result<std::unique_ptr<Listener>>> listen(Endpoint at);
   virtual Task<Result<std::unique_ptr<Stream>>> connect(Endpoint to) = 0;
-  /// What another shard's network of the same kind has accepted.
-  virtual std::unique_ptr<Stream> receive(std::unique_ptr<DetachedSocket> connection) = 0;
+  /// What another shard's network of the same kind has accepted. Only the server calls it.
+  virtual std::unique_ptr<Stream> receive(std::unique_ptr<DetachedSocket>) { return nullptr; }
   /// By which peer() names a host; none if it is not known. Where there are no names, its own.
   virtual Task<std::vector<std::string>> addresses(std::string host) {
     co_return std::vector{std::move(host)};

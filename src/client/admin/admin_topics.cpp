@@ -117,6 +117,10 @@ runtime::Task<Result<std::vector<Answered>>> Admin::delete_topics(std::vector<st
   co_return out;
 }
 
+runtime::Task<Result<Answered>> Admin::create_partitions(std::string topic, std::int32_t total) {
+  return create_partitions(std::move(topic), total, {});
+}
+
 runtime::Task<Result<Answered>> Admin::create_partitions(std::string topic, std::int32_t total,
                                                          std::vector<std::vector<BrokerId>> added) {
   protocol::CreatePartitionsRequest request;
