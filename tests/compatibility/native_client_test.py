@@ -271,6 +271,24 @@ def a_killed_processor_keeps_its_guarantee(node, folder):
             assert set(processed) <= everything and max(processed.values()) == 1
 
 
+def an_asio_program_produces_and_is_cancelled(node, folder):
+    def ticks():
+        return cairn(node, "consume", "ticks", "--exit", "-f", "%s\n").splitlines()
+    cairn(node, "topic", "create", "ticks", "-p", 1)
+    command = [CAIRN.with_name("example_asio_program"), node.bootstrap, "ticks"]
+    assert "5 delivered, 0 failed" in run(*command, 5)
+    assert ticks() == [f"tick {i}" for i in range(5)]
+    with subprocess.Popen([*command, "1000000"], stdout=subprocess.PIPE, text=True) as process:
+        try:
+            wait_until(lambda: len(ticks()) > 5, 30, "its first records")
+            process.send_signal(signal.SIGINT)
+            output, _ = process.communicate(timeout=30)
+        finally:
+            process.kill()
+    assert process.returncode == 0, output
+    assert output == f"{len(ticks()) - 5} delivered, 0 failed\n", output
+
+
 def a_killed_copier_copies_exactly_once(node, folder):
     """tests/integration/exactly_once_test.py kills more, of a cluster of ours."""
     cairn(node, "topic", "create", "copy", "-p", PARTITIONS)
@@ -316,8 +334,9 @@ def main():
     with kafka() as node:
         failed = failures(node, checks)
     with cairn_node() as node:
-        failed += failures(node, [a_killed_processor_keeps_its_guarantee, a_killed_copier_copies_exactly_once])
-    print(f"{len(checks) + 2} checks, {failed} failed")
+        failed += failures(node, [a_killed_processor_keeps_its_guarantee, a_killed_copier_copies_exactly_once,
+                                  an_asio_program_produces_and_is_cancelled])
+    print(f"{len(checks) + 3} checks, {failed} failed")
     sys.exit(1 if failed else 0)
 
 
