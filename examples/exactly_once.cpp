@@ -97,6 +97,7 @@ int main(int argc, char** argv) {
   Result<> result;
   runtime::asio::run_until_done(
       [&](runtime::Shard& shard) { return copy(shard, options, arguments, result); });
-  if (!result) fmt::print(stderr, "{}: {}\n", to_string(result.error().code), result.error().why);
+  if (!result)
+    fmt::print(stderr, "{}: {}\n", to_string(result.error().code), result.error().message());
   return result ? 0 : 1;
 }

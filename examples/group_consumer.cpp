@@ -73,6 +73,7 @@ int main(int argc, char** argv) {
   runtime::asio::run_until_done([&](runtime::Shard& shard) {
     return consume(shard, options, processing, argv[2], argv[3], result);
   });
-  if (!result) fmt::print(stderr, "{}: {}\n", to_string(result.error().code), result.error().why);
+  if (!result)
+    fmt::print(stderr, "{}: {}\n", to_string(result.error().code), result.error().message());
   return result ? 0 : 1;
 }

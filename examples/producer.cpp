@@ -33,7 +33,7 @@ runtime::Task<> produce(runtime::Shard& shard, client::ClientOptions options, st
   auto done = co_await send_all(producer, std::move(topic), count);
   const auto closed = co_await producer.close(shard.clock().now() + std::chrono::minutes(1));
   if (done) done = closed;
-  if (!done) fmt::print(stderr, "{}: {}\n", to_string(done.error().code), done.error().why);
+  if (!done) fmt::print(stderr, "{}: {}\n", to_string(done.error().code), done.error().message());
   const auto& totals = producer.statistics();
   fmt::print("{} delivered, {} failed\n", totals.records, totals.failed);
   exit_code = done && totals.failed == 0 ? 0 : 1;

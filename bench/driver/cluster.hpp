@@ -38,7 +38,7 @@ M parse_response(BytesView response, std::int16_t version) {
   protocol::Reader reader(response);
   if (!protocol::read_response_header(reader, M::api_key, version)) give_up("a malformed response");
   auto message = protocol::decode<M>(reader.rest(), version);
-  if (!message) give_up(message.error().why);
+  if (!message) give_up(message.error().message());
   return std::move(*message);
 }
 

@@ -17,7 +17,7 @@ runtime::Task<> connect_again_and_again(runtime::Shard& shard, runtime::Network&
     const std::int64_t began = now_ns();
     transport::Peer peer(shard, network, to, {});
     const Result<> ready = co_await peer.ready(shard.clock().now() + std::chrono::seconds(30));
-    if (!ready) give_up(ready.error().why);
+    if (!ready) give_up(ready.error().message());
     times.add(now_ns() - began);
     co_await peer.stop();
   }

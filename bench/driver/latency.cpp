@@ -87,7 +87,7 @@ class FollowingLane : public Lane {
     record::BatchIterator batches(answer.records);
     while (const auto batch = batches.next()) {
       auto reader = record::RecordReader::open(*batch);
-      if (!reader) give_up(reader.error().why);
+      if (!reader) give_up(reader.error().message());
       const auto first = reader->next();
       if (!first || !first->value || first->value->size() < 8) give_up("a record without its time");
       ages_.add(now - load_big_endian<std::int64_t>(first->value->data()));

@@ -66,7 +66,7 @@ class WritingLoop {
   static client::ClientOptions client_options(const Options& options) {
     client::ClientOptions made;
     const auto endpoints = client::parse_bootstrap(options.bootstrap);
-    if (!endpoints) give_up(endpoints.error().why);
+    if (!endpoints) give_up(endpoints.error().message());
     made.bootstrap = *endpoints;
     return made;
   }
@@ -112,12 +112,12 @@ class WritingLoop {
 
   /// A node may die while this measures; anything that no client could mend ends the program.
   runtime::Task<> mend(const Error& error) {
-    if (!transactional_ || producer_.remedy() == client::Remedy::give_up) give_up(error.why);
+    if (!transactional_ || producer_.remedy() == client::Remedy::give_up) give_up(error.message());
     while (true) {
       const bool again = producer_.remedy() == client::Remedy::retry;
       const Result<> ended = again ? co_await producer_.commit() : co_await producer_.abort();
       if (ended) co_return;
-      if (producer_.remedy() == client::Remedy::give_up) give_up(ended.error().why);
+      if (producer_.remedy() == client::Remedy::give_up) give_up(ended.error().message());
     }
   }
 

@@ -108,12 +108,12 @@ void Utf16Decoder::finish(std::string& out) {
   high_surrogate_ = 0;
 }
 
-std::expected<std::string, std::string> decode_text(std::string_view bytes) {
+Result<std::string> decode_text(std::string_view bytes) {
   const TextStart start = text_start(bytes);
   bytes.remove_prefix(start.mark_size);
   if (start.encoding == TextEncoding::utf8) return std::string(bytes);
   if (start.encoding == TextEncoding::utf32) {
-    return std::unexpected("it is UTF-32: save it as UTF-8");
+    return invalid("it is UTF-32: save it as UTF-8");
   }
   std::string text;
   text.reserve(bytes.size() / 2);

@@ -283,7 +283,7 @@ runtime::Task<Result<std::shared_ptr<transport::Peer>>> Cluster::reach(BrokerId 
   if (!tasks_.stopping() && out_of_reach_[broker].lasts(began, now())) {
     logging::warn(
         "a broker cannot be reached at the address it advertises: broker.id={} endpoint={}: {}",
-        broker, to_string(to->endpoint()), ready.error().why);
+        broker, to_string(to->endpoint()), ready.error().message());
   }
   co_return std::unexpected(ready.error());
 }
@@ -311,7 +311,8 @@ runtime::Task<Result<std::shared_ptr<transport::Peer>>> Cluster::any_peer(Instan
     const auto ready = co_await candidate->ready(now() + share);
     if (ready) co_return candidate;
     last = ready.error();
-    logging::debug("broker {} cannot be reached: {}", to_string(candidate->endpoint()), last.why);
+    logging::debug("broker {} cannot be reached: {}", to_string(candidate->endpoint()),
+                   last.message());
   }
   co_return std::unexpected(last);
 }

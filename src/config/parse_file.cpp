@@ -13,7 +13,7 @@ std::vector<Setting> parse_file(std::string_view bytes, std::string_view file_na
                                 Problems& problems) {
   const auto decoded = decode_text(bytes);
   if (!decoded) {
-    problems.push_back(fmt::format("{}: {}", file_name, decoded.error()));
+    problems.push_back(fmt::format("{}: {}", file_name, decoded.error().message()));
     return {};
   }
   const bool is_properties = text::lower(file_name).ends_with(".properties");

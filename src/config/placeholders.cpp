@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view providers_key = "config.providers";
 
-using Text = std::expected<std::string, std::string>;  // or what is wrong
+using Text = Result<std::string>;
 
 enum class Provider { environment, file, directory };
 
@@ -71,10 +71,10 @@ class Providers {
     for (const auto& [key, setting] : settings.providers()) settings_[key] = setting.value;
   }
 
-  std::expected<Provider, std::string> find(std::string_view name) const {
+  Result<Provider> find(std::string_view name) const {
     const auto names = split_list(value(std::string(providers_key)));
     if (std::ranges::find(names, name) == names.end()) {
-      return std::unexpected(
+      return invalid(
           fmt::format("{0} does not name {1}; write the value itself, or {0}={1} and {0}.{1}.class",
                       providers_key, name));
     }
@@ -83,7 +83,7 @@ class Providers {
     const auto known = std::ranges::find(provider_classes, std::string_view(class_name),
                                          &std::pair<std::string_view, Provider>::first);
     if (known != provider_classes.end()) return known->second;
-    return std::unexpected(
+    return invalid(
         class_name.empty()
             ? fmt::format("{} is missing", class_key)
             : fmt::format("{} is {}; this version has EnvVarConfigProvider, FileConfigProvider and "
@@ -100,9 +100,9 @@ class Providers {
       const auto above = parts_of(directory);
       return std::ranges::mismatch(above, parts).in1 == above.end();
     };
-    if (path.empty()) return std::unexpected("it names no path");
+    if (path.empty()) return invalid("it names no path");
     if (!allowed.empty() && (!path.starts_with('/') || std::ranges::none_of(allowed, holds))) {
-      return std::unexpected(fmt::format("{} does not allow {}", key, path));
+      return invalid(fmt::format("{} does not allow {}", key, path));
     }
     if (provider == Provider::directory) path += "/" + std::string(reference.key);
     return path;
@@ -110,15 +110,15 @@ class Providers {
 
   /// Whether allowlist.pattern lets a variable be read, as Kafka's does where it is found in a
   /// name.
-  std::expected<void, std::string> allow_variable(const Reference& reference) const {
+  Result<> allow_variable(const Reference& reference) const {
     const auto key = param(reference.provider, "allowlist.pattern");
     const auto pattern = value(key);
     if (pattern.empty()) return {};
     try {  // std::regex reports a bad pattern by throwing
       if (std::regex_search(std::string(reference.key), std::regex(pattern))) return {};
-      return std::unexpected(fmt::format("{} does not allow it", key));
+      return invalid(fmt::format("{} does not allow it", key));
     } catch (const std::regex_error&) {
-      return std::unexpected(fmt::format("{} is no regular expression", key));
+      return invalid(fmt::format("{} is no regular expression", key));
     }
   }
 
@@ -146,7 +146,7 @@ class Replacement {
     std::string out;
     while (const auto reference = find_reference(value)) {
       const auto text = text_of(*reference);
-      if (!text) return std::unexpected(fmt::format("{}: {}", reference->whole, text.error()));
+      if (!text) return invalid(fmt::format("{}: {}", reference->whole, text.error().message()));
       const auto at = static_cast<std::size_t>(reference->whole.data() - value.data());
       out.append(value.substr(0, at)).append(*text);
       value.remove_prefix(at + reference->whole.size());
@@ -156,17 +156,16 @@ class Replacement {
 
  private:
   Text text_of(const Reference& reference) const {
-    const auto provider = providers_.find(reference.provider);
-    if (!provider) return std::unexpected(provider.error());
-    if (*provider == Provider::environment) return variable(reference);
-    const auto path = providers_.file_of(reference, *provider);
+    TRY(const auto provider, providers_.find(reference.provider));
+    if (provider == Provider::environment) return variable(reference);
+    const auto path = providers_.file_of(reference, provider);
     if (!path) return path;
     const auto file = surroundings_.files.find(*path);
-    if (file == surroundings_.files.end()) return std::unexpected("it was not read");
+    if (file == surroundings_.files.end()) return invalid("it was not read");
     if (!file->second) return std::unexpected(file->second.error());
     auto text = decode_text(*file->second);
     if (!text) return text;
-    if (*provider == Provider::file) return property(*text, reference);
+    if (provider == Provider::file) return property(*text, reference);
     // Whoever writes a file with one value ends its line, and does not mean that.
     if (text->ends_with('\n')) text->pop_back();
     if (text->ends_with('\r')) text->pop_back();
@@ -175,8 +174,8 @@ class Replacement {
 
   Text variable(const Reference& reference) const {
     if (!reference.path.empty()) {
-      return std::unexpected(fmt::format("a variable has no path and no default: write ${{{}:{}}}",
-                                         reference.provider, reference.path));
+      return invalid(fmt::format("a variable has no path and no default: write ${{{}:{}}}",
+                                 reference.provider, reference.path));
     }
     if (auto allowed = providers_.allow_variable(reference); !allowed) {
       return std::unexpected(allowed.error());
@@ -184,7 +183,7 @@ class Replacement {
     const auto found = std::ranges::find(surroundings_.environment, reference.key,
                                          &std::pair<std::string, std::string>::first);
     if (found != surroundings_.environment.end()) return found->second;
-    return std::unexpected(fmt::format("the environment has no {}", reference.key));
+    return invalid(fmt::format("the environment has no {}", reference.key));
   }
 
   static Text property(std::string_view text, const Reference& reference) {
@@ -193,8 +192,8 @@ class Replacement {
     const auto last =
         std::ranges::find(settings.rbegin(), settings.rend(), reference.key, &Setting::key);
     if (last != settings.rend()) return last->value;
-    return std::unexpected(problems.empty() ? fmt::format("the file has no key {}", reference.key)
-                                            : problems.front());
+    return invalid(problems.empty() ? fmt::format("the file has no key {}", reference.key)
+                                    : problems.front());
   }
 
   const Providers& providers_;
@@ -262,7 +261,7 @@ void replace_placeholders(Overrides& properties, const Surroundings& surrounding
       value = *std::move(filled);
     } else if (key.starts_with("ssl.") || key.starts_with("sasl.") ||
                key.starts_with("security.")) {
-      problems.push_back(fmt::format("{}: {}", key, filled.error()));
+      problems.push_back(fmt::format("{}: {}", key, filled.error().message()));
     }
   }
 }
@@ -277,7 +276,7 @@ void replace_placeholders(StaticConfig& settings, const Surroundings& surroundin
     if (auto value = replacement.apply(setting.value)) {
       settings.fill_in(key, *std::move(value));
     } else if (find(Scope::broker, key)->effect == Effect::honoured) {
-      problems.push_back(fmt::format("{}: {}: {}", setting.where, key, value.error()));
+      problems.push_back(fmt::format("{}: {}: {}", setting.where, key, value.error().message()));
       unfilled.push_back(key);
     }
   }

@@ -73,7 +73,8 @@ Task<> note_answer(std::shared_ptr<transport::Peer> peer, BrokerId id, Instant d
   if (report) {
     answers.reports[id] = *std::move(report);
   } else {
-    answers.failures += fmt::format("; {}: {}", to_string(peer->endpoint()), report.error().why);
+    answers.failures +=
+        fmt::format("; {}: {}", to_string(peer->endpoint()), report.error().message());
   }
 }
 

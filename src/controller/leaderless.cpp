@@ -36,7 +36,7 @@ Task<> ask_voter(runtime::Clock& clock, std::shared_ptr<transport::Peer> peer, I
   topic.topic_name = log::metadata_topic_name;
   topic.partitions.emplace_back();
   const auto answer = co_await peer->call_by(std::move(request), std::nullopt, deadline);
-  if (!answer) word.unreachable = clock.now() < deadline ? answer.error().why : "no answer";
+  if (!answer) word.unreachable = clock.now() < deadline ? answer.error().message() : "no answer";
   if (!answer || answer->topics.empty() || answer->topics.front().partitions.empty()) co_return;
   word.leader = BrokerId(answer->topics.front().partitions.front().leader_id);
 }

@@ -12,7 +12,7 @@ namespace {
 template <class Result>
 void set(Result& result, const Error& error) {
   result.error_code = error.code;
-  result.error_message = error.why;
+  result.error_message = error.message();
 }
 
 template <class Response, class Request>
@@ -97,7 +97,7 @@ protocol::CreatePartitionsResponse refuse(const protocol::CreatePartitionsReques
 
 protocol::AlterClientQuotasResponse refuse(const protocol::AlterClientQuotasRequest& request,
                                            Error error) {
-  return metadata::refuse_quotas(request, {error.code, error.why});
+  return metadata::refuse_quotas(request, {error.code, error.message()});
 }
 
 protocol::AlterConfigsResponse refuse(const protocol::AlterConfigsRequest& request, Error error) {
@@ -122,7 +122,7 @@ protocol::UpdateFeaturesResponse refuse(const protocol::UpdateFeaturesRequest& r
 }
 
 protocol::ElectLeadersResponse refuse(const protocol::ElectLeadersRequest& request, Error error) {
-  return metadata::refuse_election(request, {error.code, error.why});
+  return metadata::refuse_election(request, {error.code, error.message()});
 }
 
 protocol::AlterPartitionReassignmentsResponse refuse(

@@ -33,7 +33,7 @@ template <class Request>
 typename Request::Response refuse(const Request&, Error error) {
   typename Request::Response response;
   response.error_code = error.code;
-  if constexpr (requires { response.error_message; }) response.error_message = error.why;
+  if constexpr (requires { response.error_message; }) response.error_message = error.message();
   return response;
 }
 

@@ -407,7 +407,7 @@ Task<Result<Offset>> ReplicaFetcher::ask_offset(std::shared_ptr<Followed> one,
 void ReplicaFetcher::failed(const std::shared_ptr<Followed>& one, const Error& error) {
   if (one->dropped) return;
   logging::info("following waits partition={} error={} reason=\"{}\"", one->partition->id(),
-                to_string(error.code), error.why);
+                to_string(error.code), error.message());
   one->state.on_failure(group_.shard_.clock().now());
   if (!one->partition->log().healthy()) return group_.fail(one);
   group_.move_to_joining(one);

@@ -34,7 +34,7 @@ class Translation {
  public:
   explicit Translation(std::string_view java) : rest_(java) {}
 
-  std::expected<std::string, std::string> run() {
+  Result<std::string> run() {
     while (!rest_.empty() && error_.empty()) {
       const bool follows_quantifier = std::exchange(at_quantifier_end_, false);
       if (rest_.starts_with('\\')) {
@@ -57,7 +57,7 @@ class Translation {
         copy(1);
       }
     }
-    if (!error_.empty()) return std::unexpected(error_);
+    if (!error_.empty()) return invalid(error_);
     return std::move(out_);
   }
 
@@ -274,14 +274,13 @@ class Matcher {
 
 }  // namespace
 
-std::expected<std::shared_ptr<const JavaPattern>, std::string> JavaPattern::compile(
-    std::string_view text) {
+Result<std::shared_ptr<const JavaPattern>> JavaPattern::compile(std::string_view text) {
   const auto unusable = [text](std::string_view why) {
-    return std::unexpected(fmt::format("the pattern {} cannot be used: {}", text, why));
+    return invalid(fmt::format("the pattern {} cannot be used: {}", text, why));
   };
   Translation translation(text);
   const auto translated = translation.run();
-  if (!translated) return unusable(translated.error());
+  if (!translated) return unusable(translated.error().message());
   const std::unique_ptr<pcre2_compile_context, FreeBy<pcre2_compile_context_free>> context(
       pcre2_compile_context_create(nullptr));
   pcre2_set_newline(context.get(), PCRE2_NEWLINE_ANY);  // what "." does not match in Java

@@ -4,12 +4,12 @@
 // PCRE2 would read differently is translated or rejected. Used inside this module only.
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/principal_rules.hpp>
 
 struct pcre2_real_code_8;
@@ -27,8 +27,7 @@ enum class MissingGroup : unsigned char { is_error, is_literal };
 class JavaPattern {
  public:
   /// Else what is wrong with the pattern.
-  static std::expected<std::shared_ptr<const JavaPattern>, std::string> compile(
-      std::string_view text);
+  static Result<std::shared_ptr<const JavaPattern>> compile(std::string_view text);
   JavaPattern(pcre2_real_code_8* code, CaseFolding folding) : code_(code), folding_(folding) {}
   JavaPattern(const JavaPattern&) = delete;
   JavaPattern& operator=(const JavaPattern&) = delete;

@@ -76,8 +76,7 @@ std::string jaas_file_of(const JavaProperties& properties) {
   return expand_properties(file, properties).value_or(file);
 }
 
-std::expected<std::string, std::string> expand_properties(std::string_view text,
-                                                          const JavaProperties& properties) {
+Result<std::string> expand_properties(std::string_view text, const JavaProperties& properties) {
   std::string expanded;
   for (auto at = text.find("${"); at != text.npos; at = text.find("${")) {
     const bool is_literal = text.substr(at).starts_with("${{");
@@ -90,7 +89,7 @@ std::expected<std::string, std::string> expand_properties(std::string_view text,
     } else if (found != properties.end()) {
       expanded.append(text.substr(0, at)).append(found->second);
     } else {
-      return std::unexpected(
+      return invalid(
           fmt::format("the property {0} is not set; add -D{0}=VALUE to KAFKA_OPTS", name));
     }
     text.remove_prefix(end + 1);

@@ -54,8 +54,8 @@ std::string keytab_of(const JaasEntry& entry) {
 
 }  // namespace
 
-std::expected<KerberosNames::Rule, std::string> KerberosNames::take_rule(std::string_view& rest) {
-  const auto malformed = std::unexpected(std::string(rule_form));
+Result<KerberosNames::Rule> KerberosNames::take_rule(std::string_view& rest) {
+  const auto malformed = invalid(std::string(rule_form));
   Rule rule;
   if (take_prefix(rest, "DEFAULT")) return rule;
   const auto count = take_prefix(rest, "RULE:[") ? take_until(rest, ':') : std::nullopt;
@@ -64,22 +64,19 @@ std::expected<KerberosNames::Rule, std::string> KerberosNames::take_rule(std::st
   rule.components = *count == "1" ? 1 : 2;
   rule.format = *format;
   if (!filled_in(*format, std::vector<std::string_view>(rule.components + 1))) {
-    return std::unexpected(fmt::format("{} may name $0 to ${} alone", *format, *count));
+    return invalid(fmt::format("{} may name $0 to ${} alone", *format, *count));
   }
   if (take_prefix(rest, "(")) {
     const auto pattern = take_until(rest, ')');
     if (!pattern) return malformed;
-    auto compiled = JavaPattern::compile(*pattern);
-    if (!compiled) return std::unexpected(compiled.error());
-    rule.pattern = *std::move(compiled);
+    TRY(rule.pattern, JavaPattern::compile(*pattern));
   }
   if (take_prefix(rest, "s/")) {
     const auto from = take_until(rest, '/');
     const auto to = from ? take_until(rest, '/') : std::nullopt;
     if (!to) return malformed;
-    auto compiled = JavaPattern::compile(*from);
-    if (!compiled) return std::unexpected(compiled.error());
-    rule.from = *std::move(compiled);
+    TRY(auto compiled, JavaPattern::compile(*from));
+    rule.from = std::move(compiled);
     rule.to = *to;
     rule.repeats = take_prefix(rest, "g");
   }
@@ -88,18 +85,17 @@ std::expected<KerberosNames::Rule, std::string> KerberosNames::take_rule(std::st
   return rule;
 }
 
-std::expected<KerberosNames, std::string> KerberosNames::parse(std::string_view text) {
+Result<KerberosNames> KerberosNames::parse(std::string_view text) {
   constexpr std::string_view between = " \t\r\n,";
   KerberosNames names;
   for (;;) {
     text.remove_prefix(std::min(text.find_first_not_of(between), text.size()));
     if (text.empty()) return names;
-    auto rule = take_rule(text);
-    if (!rule) return std::unexpected(rule.error());
+    TRY(auto rule, take_rule(text));
     if (!text.empty() && !between.contains(text.front())) {
-      return std::unexpected(fmt::format("a comma is missing before '{}'", text));
+      return invalid(fmt::format("a comma is missing before '{}'", text));
     }
-    names.rules_.push_back(*std::move(rule));
+    names.rules_.push_back(std::move(rule));
   }
 }
 
@@ -130,13 +126,12 @@ std::optional<std::string> KerberosNames::user_of(std::string_view principal,
   return std::nullopt;
 }
 
-std::expected<KerberosRules, std::string> read_kerberos_rules(const Keys& keys,
-                                                              const JaasEntry& entry) {
+Result<KerberosRules> read_kerberos_rules(const Keys& keys, const JaasEntry& entry) {
   constexpr std::string_view key = "sasl.kerberos.principal.to.local.rules";
   auto names = KerberosNames::parse(keys(key).value_or("DEFAULT"));
-  if (!names) return std::unexpected(fmt::format("{}: {}", key, names.error()));
+  if (!names) return invalid(fmt::format("{}: {}", key, names.error().message()));
   if (keytab_of(entry).empty()) {
-    return std::unexpected(
+    return invalid(
         "GSSAPI, the default of sasl.enabled.mechanisms, needs a Krb5LoginModule with "
         "keyTab=\"...\" in sasl.jaas.config; or name other mechanisms");
   }

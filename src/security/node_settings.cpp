@@ -12,8 +12,6 @@
 namespace cairn::security {
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 std::string key_of(const std::string& listener, std::string_view key) {
   return fmt::format("listener.name.{}.{}", ascii_lower(listener), key);
 }
@@ -30,41 +28,41 @@ Keys keys_of(const config::ServerConfig& server, const std::string& listener,
 }
 
 /// The error of a key that keys_of() has read.
-Refusal of_listener(const std::string& listener, std::string_view mechanism, std::string_view why) {
-  return Refusal(fmt::format("listener {} with {}: {}", listener, mechanism, why));
+std::unexpected<Error> of_listener(const std::string& listener, std::string_view mechanism,
+                                   std::string_view why) {
+  return invalid(fmt::format("listener {} with {}: {}", listener, mechanism, why));
 }
 
 /// Java fills "${name}" in JAAS files only. In a key it would be the password itself.
-std::expected<void, std::string> check_password(std::string_view name, std::string_view password) {
+Result<> check_password(std::string_view name, std::string_view password) {
   if (!password.starts_with("${") || !password.ends_with('}')) return {};
-  return Refusal(fmt::format(
+  return invalid(fmt::format(
       "the password of {} is a placeholder that was not replaced; write the password, or use "
       "config.providers",
       name));
 }
 
-std::expected<Passwords, std::string> users_of(const JaasEntry& entry) {
+Result<Passwords> users_of(const JaasEntry& entry) {
   constexpr std::string_view prefix = "user_";
   Passwords users;
   for (const auto& [name, password] : entry.options) {
     if (!name.starts_with(prefix)) continue;
-    if (auto usable = check_password(name, password); !usable) return Refusal(usable.error());
+    TRY(check_password(name, password));
     users[name.substr(prefix.size())] = {password};
   }
   return users;
 }
 
 /// Of a key of Cairn's own that holds a JAAS line.
-std::expected<Passwords, std::string> users_in(const config::ServerConfig& server,
-                                               const std::string& key) {
+Result<Passwords> users_in(const config::ServerConfig& server, const std::string& key) {
   const std::string text = config::value_of(server, key).value_or("");
   if (text.empty()) return Passwords{};
   const auto entries = parse_jaas(text);
-  auto users = entries ? users_of(entries->front()) : Refusal(entries.error());
-  if (!users) return Refusal(fmt::format("{}: {}", key, users.error()));
+  auto users = entries ? users_of(entries->front()) : invalid(entries.error());
+  if (!users) return invalid(fmt::format("{}: {}", key, users.error().message()));
   for (const auto& [name, password] : *users) {
     if (name.empty() || password.empty()) {
-      return Refusal(fmt::format("{}: user_{} needs a name and a password", key, name));
+      return invalid(fmt::format("{}: user_{} needs a name and a password", key, name));
     }
   }
   return users;
@@ -80,30 +78,26 @@ bool is_for_nodes(const config::ServerConfig& server, const std::string& listene
          config::value_of(server, "sasl.mechanism.inter.broker.protocol") == to_string(mechanism);
 }
 
-std::expected<void, std::string> add_plain(LoginRules& rules, const JaasEntry& entry,
-                                           const config::ServerConfig& server,
-                                           const std::string& listener) {
-  auto users = users_of(entry);
-  const auto initial = read_initial_users(server);
-  if (!users || !initial) return Refusal(users ? initial.error() : users.error());
-  if (users->empty()) {
-    return Refusal(R"(sasl.jaas.config names no user; write user_NAME="PASSWORD" in it)");
+Result<> add_plain(LoginRules& rules, const JaasEntry& entry, const config::ServerConfig& server,
+                   const std::string& listener) {
+  TRY(auto users, users_of(entry));
+  TRY(const auto initial, read_initial_users(server));
+  if (users.empty()) {
+    return invalid(R"(sasl.jaas.config names no user; write user_NAME="PASSWORD" in it)");
   }
   const bool for_nodes = is_for_nodes(server, listener, Mechanism::plain);
-  for (const auto& [name, password] : *users) {
-    const auto first = initial->find(name);
-    if (first == initial->end() || first->second != password) continue;
+  for (const auto& [name, password] : users) {
+    const auto first = initial.find(name);
+    if (first == initial.end() || first->second != password) continue;
     if (for_nodes && name == entry.option("username")) continue;
     rules.initial_users.emplace(name, ConfiguredPassword(password));
   }
-  rules.plain_users = *std::move(users);
+  rules.plain_users = std::move(users);
   return {};
 }
 
-std::expected<void, std::string> add_scram(LoginRules& rules, Mechanism mechanism,
-                                           const JaasEntry& entry,
-                                           const config::ServerConfig& server,
-                                           const std::string& listener) {
+Result<> add_scram(LoginRules& rules, Mechanism mechanism, const JaasEntry& entry,
+                   const config::ServerConfig& server, const std::string& listener) {
   const bool for_nodes = is_for_nodes(server, listener, mechanism);
   std::vector<std::string_view> idle;
   for (const auto& [name, value] : entry.options) {
@@ -117,39 +111,33 @@ std::expected<void, std::string> add_scram(LoginRules& rules, Mechanism mechanis
         listener, to_string(mechanism), fmt::join(idle, ", ")));
   }
   if (!for_nodes) return {};
-  auto logins = users_in(server, key_of(listener, "cairn.scram.node.logins"));
-  if (!logins) return Refusal(logins.error());
+  TRY(auto logins, users_in(server, key_of(listener, "cairn.scram.node.logins")));
   const auto own =
       read_login(keys_of(server, listener, to_string(mechanism)), "", to_string(mechanism));
   if (const auto* credentials = own ? std::get_if<Credentials>(&*own) : nullptr) {
     if (auto usable = check_password(credentials->user, credentials->password.value); !usable) {
       return usable;
     }
-    (*logins)[credentials->user] = credentials->password;
+    logins[credentials->user] = credentials->password;
   }
-  for (const auto& [name, password] : *logins) {
+  for (const auto& [name, password] : logins) {
     rules.node_logins[mechanism].emplace(name, ConfiguredPassword(password));
   }
   return {};
 }
 
-std::expected<void, std::string> add_mechanism(LoginRules& rules, Mechanism mechanism,
-                                               const config::ServerConfig& server,
-                                               const std::string& listener) {
+Result<> add_mechanism(LoginRules& rules, Mechanism mechanism, const config::ServerConfig& server,
+                       const std::string& listener) {
   const Keys keys = keys_of(server, listener, to_string(mechanism));
   rules.mechanisms.push_back(mechanism);
   const Duration longest = milliseconds_of(keys, "connections.max.reauth.ms", 0);
   if (longest > Duration::zero()) rules.longest_session[mechanism] = longest;
   const auto entry = login_module(keys, mechanism);
-  if (!entry) return Refusal(entry.error());
+  if (!entry) return invalid(entry.error());
   if (mechanism == Mechanism::oauthbearer) {
-    auto oauth = read_oauth_rules(keys, *entry);
-    if (!oauth) return Refusal(oauth.error());
-    rules.oauth = *std::move(oauth);
+    TRY(rules.oauth, read_oauth_rules(keys, *entry));
   } else if (mechanism == Mechanism::gssapi) {
-    auto kerberos = read_kerberos_rules(keys, *entry);
-    if (!kerberos) return Refusal(kerberos.error());
-    rules.kerberos = *std::move(kerberos);
+    TRY(rules.kerberos, read_kerberos_rules(keys, *entry));
   } else if (mechanism == Mechanism::plain) {
     return add_plain(rules, *entry, server, listener);
   } else {
@@ -160,25 +148,24 @@ std::expected<void, std::string> add_mechanism(LoginRules& rules, Mechanism mech
 
 }  // namespace
 
-std::expected<LoginRules, std::string> read_login_rules(const config::ServerConfig& server,
-                                                        const std::string& listener,
-                                                        config::SecurityProtocol protocol) {
+Result<LoginRules> read_login_rules(const config::ServerConfig& server, const std::string& listener,
+                                    config::SecurityProtocol protocol) {
   LoginRules rules;
   if (!uses_sasl(protocol)) return rules;
   const std::string key = key_of(listener, "sasl.enabled.mechanisms");
   const auto names = config::split_list(config::value_of(server, key).value_or(""));
   if (names.empty()) {
-    return Refusal(fmt::format("{} names no mechanism; there are {}", key, mechanism_names));
+    return invalid(fmt::format("{} names no mechanism; there are {}", key, mechanism_names));
   }
   for (const std::string& name : names) {
     const auto mechanism = mechanism_named(name);
     if (!mechanism) {
-      return Refusal(
+      return invalid(
           fmt::format("sasl.enabled.mechanisms of listener {}: {} is not served; there are {}",
                       listener, name, mechanism_names));
     }
     const auto added = add_mechanism(rules, *mechanism, server, listener);
-    if (!added) return of_listener(listener, name, added.error());
+    if (!added) return of_listener(listener, name, added.error().message());
   }
   if (const auto allowed =
           config::value_of(server, key_of(listener, "cairn.scram.allowed.users"))) {
@@ -191,27 +178,26 @@ std::expected<LoginRules, std::string> read_login_rules(const config::ServerConf
   return rules;
 }
 
-std::expected<TlsSettings, std::string> read_listener_tls(const config::ServerConfig& server,
-                                                          const std::string& listener,
-                                                          config::SecurityProtocol protocol) {
+Result<TlsSettings> read_listener_tls(const config::ServerConfig& server,
+                                      const std::string& listener,
+                                      config::SecurityProtocol protocol) {
   auto settings = read_tls_settings(
       [&](std::string_view key) { return config::value_of(server, key_of(listener, key)); });
-  if (!settings) return Refusal(fmt::format("listener {}: {}", listener, settings.error()));
+  if (!settings) return invalid(fmt::format("listener {}: {}", listener, settings.error()));
   // With SASL the login says who a client is: only the listener's own key asks for more.
   const std::string own = key_of(listener, "ssl.client.auth");
   if (uses_sasl(protocol) && !server.settings.contains(own) &&
       !server.dynamic_broker.contains(own)) {
     settings->client_certificate = ClientCertificate::none;
   }
-  return settings;
+  return *std::move(settings);
 }
 
-std::expected<Passwords, std::string> read_initial_users(const config::ServerConfig& server) {
+Result<Passwords> read_initial_users(const config::ServerConfig& server) {
   return users_in(server, "cairn.scram.initial.users");
 }
 
-std::expected<std::optional<OwnLogin>, std::string> read_own_login(
-    const config::ServerConfig& server, Towards to) {
+Result<std::optional<OwnLogin>> read_own_login(const config::ServerConfig& server, Towards to) {
   const bool to_brokers = to == Towards::brokers;
   const config::SecurityProtocol protocol =
       to_brokers ? server.inter_broker_protocol : server.controller_protocol;

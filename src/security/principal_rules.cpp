@@ -29,7 +29,7 @@ std::optional<std::string_view> take_field(std::string_view& rest) {
 
 }  // namespace
 
-std::expected<PrincipalRules, std::string> PrincipalRules::parse(std::string_view text) {
+Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
   PrincipalRules rules;
   std::string_view rest = text;
   for (;;) {
@@ -42,18 +42,17 @@ std::expected<PrincipalRules, std::string> PrincipalRules::parse(std::string_vie
       rest.remove_prefix(std::string_view("RULE:").size());
       const auto pattern = take_field(rest);
       const auto replacement = pattern ? take_field(rest) : std::nullopt;
-      if (!replacement) return std::unexpected("a rule is written RULE:PATTERN/REPLACEMENT/");
-      auto compiled = JavaPattern::compile(*pattern);
-      if (!compiled) return std::unexpected(compiled.error());
-      rules.rules_.push_back({*std::move(compiled), std::string(*replacement), take_case(rest)});
+      if (!replacement) return invalid("a rule is written RULE:PATTERN/REPLACEMENT/");
+      TRY(auto compiled, JavaPattern::compile(*pattern));
+      rules.rules_.push_back({std::move(compiled), std::string(*replacement), take_case(rest)});
     } else {
-      return std::unexpected(fmt::format("'{}' begins with neither DEFAULT nor RULE:", rest));
+      return invalid(fmt::format("'{}' begins with neither DEFAULT nor RULE:", rest));
     }
     // Kafka silently drops a rule that a line break without a comma follows.
     const std::string_view gap = rest.substr(0, rest.find_first_not_of(between_rules));
     const bool is_on_one_line = !gap.empty() && gap.find_first_of("\r\n") == gap.npos;
     const bool separated = gap == rest || gap.contains(',') || is_on_one_line;
-    if (!separated) return std::unexpected(fmt::format("a comma is missing before '{}'", rest));
+    if (!separated) return invalid(fmt::format("a comma is missing before '{}'", rest));
   }
 }
 

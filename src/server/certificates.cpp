@@ -43,18 +43,17 @@ Certificates::Certificates(const config::ServerConfig& config, runtime::Shard& s
   std::erase_if(uses_, [](const Use& use) { return !security::uses_tls(use.protocol); });
 }
 
-Task<std::expected<void, std::string>> Certificates::load() {
+Task<Result<>> Certificates::load() {
   for (Use& use : uses_) {
-    auto settings = security::read_listener_tls(config_, use.listener, use.protocol);
-    if (!settings) co_return std::unexpected(settings.error());
-    use.wanted = *std::move(settings);
+    CO_TRY(auto settings, security::read_listener_tls(config_, use.listener, use.protocol));
+    use.wanted = std::move(settings);
     use.files = co_await times_of(use.wanted);
     auto made = co_await make(use, use.wanted, Keep::nothing);
-    if (!made) co_return std::unexpected(fmt::format("{}: {}", use.name, made.error()));
+    if (!made) co_return invalid(fmt::format("{}: {}", use.name, made.error().message()));
     use.context = std::move(made->context);
     use.stores = std::move(made->stores);
   }
-  co_return std::expected<void, std::string>{};
+  co_return Result<>{};
 }
 
 Task<std::vector<WallTime>> Certificates::times_of(const security::TlsSettings& settings) {
@@ -67,28 +66,24 @@ Task<std::vector<WallTime>> Certificates::times_of(const security::TlsSettings& 
   co_return times;
 }
 
-Task<std::expected<Certificates::Made, std::string>> Certificates::make(
-    const Use& use, security::TlsSettings settings, Keep keep) {
+Task<Result<Certificates::Made>> Certificates::make(const Use& use, security::TlsSettings settings,
+                                                    Keep keep) {
   Stores stores = use.stores;
   if (keep == Keep::nothing) {
-    auto file = co_await transport::read_store_file(disk_, settings.identity);
-    if (!file) co_return std::unexpected(file.error());
-    stores.identity = *std::move(file);
+    CO_TRY(stores.identity, co_await transport::read_store_file(disk_, settings.identity));
   } else {
     settings.identity = use.context->settings().identity;
   }
   if (keep == Keep::both_stores) {
     settings.trusted = use.context->settings().trusted;
   } else {
-    auto file = co_await transport::read_store_file(disk_, settings.trusted);
-    if (!file) co_return std::unexpected(file.error());
-    stores.trusted = *std::move(file);
+    CO_TRY(stores.trusted, co_await transport::read_store_file(disk_, settings.trusted));
   }
   const auto side = use.to ? security::TlsSide::client : security::TlsSide::server;
   auto made =
       security::TlsContext::make(side, std::move(settings), stores.identity, stores.trusted);
-  if (!made) co_return std::unexpected(made.error());
-  if (std::string why = why_not_valid(use, **made); !why.empty()) co_return std::unexpected(why);
+  if (!made) co_return invalid(made.error());
+  if (std::string why = why_not_valid(use, **made); !why.empty()) co_return invalid(why);
   co_return Made{*std::move(made), std::move(stores)};
 }
 
@@ -112,9 +107,9 @@ std::string Certificates::why_not_valid(const Use& use, const security::TlsConte
 void Certificates::configure(const config::ServerConfig& effective) {
   for (Use& use : uses_) {
     auto settings = security::read_listener_tls(effective, use.listener, use.protocol);
-    use.unreadable = settings ? "" : settings.error();
+    use.unreadable = settings ? "" : settings.error().message();
     if (!settings) {
-      logging::error("{}: what was set cannot be used: {}", use.name, settings.error());
+      logging::error("{}: what was set cannot be used: {}", use.name, settings.error().message());
     } else if (*settings != use.wanted) {
       use.wanted = *std::move(settings);
       use.files.reset();
@@ -138,7 +133,7 @@ Task<bool> Certificates::renew(Use& use) {
   use.files = std::move(files);
   auto made = co_await make(use, use.wanted, Keep::nothing);
   if (co_await runtime::cancelled()) co_return false;
-  use.rejected = made ? "" : made.error();
+  use.rejected = made ? "" : made.error().message();
   if (made) {
     const auto& own = made->context->own_certificate();
     logging::info(
@@ -159,12 +154,12 @@ Task<bool> Certificates::renew(Use& use) {
 Task<std::string> Certificates::why_unusable(const config::ServerConfig& proposed) {
   for (const Use& use : uses_) {
     auto settings = security::read_listener_tls(proposed, use.listener, use.protocol);
-    if (!settings) co_return settings.error();
+    if (!settings) co_return settings.error().message();
     if (*settings == use.wanted && use.rejected.empty()) continue;
     // A key store that was rejected earlier must not block the change of another setting.
     const bool keeps = settings->identity == use.wanted.identity && *settings != use.wanted;
     const auto made = co_await make(use, *settings, keeps ? Keep::identity : Keep::nothing);
-    if (!made) co_return fmt::format("{}: {}", use.name, made.error());
+    if (!made) co_return fmt::format("{}: {}", use.name, made.error().message());
   }
   co_return "";
 }

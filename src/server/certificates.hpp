@@ -4,13 +4,13 @@
 // the node's first shard, by one task at a time. Owner: NodeSecurity.
 #pragma once
 
-#include <expected>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/runtime/disk.hpp>
 #include <cairn/runtime/shard.hpp>
@@ -29,7 +29,7 @@ class Certificates {
   Certificates(const config::ServerConfig& config, runtime::Shard& shard, runtime::Disk& disk);
 
   /// Loads the stores of the static configuration.
-  runtime::Task<std::expected<void, std::string>> load();
+  runtime::Task<Result<>> load();
   /// The settings that the next renew() applies.
   void configure(const config::ServerConfig& effective);
   /// Loads the settings and files that have changed. True: some context is new.
@@ -74,8 +74,7 @@ class Certificates {
   enum class Keep : std::uint8_t { nothing, identity, both_stores };
 
   runtime::Task<std::vector<WallTime>> times_of(const security::TlsSettings& settings);
-  runtime::Task<std::expected<Made, std::string>> make(const Use& use,
-                                                       security::TlsSettings settings, Keep keep);
+  runtime::Task<Result<Made>> make(const Use& use, security::TlsSettings settings, Keep keep);
   std::string why_not_valid(const Use& use, const security::TlsContext& made) const;
   runtime::Task<bool> renew(Use& use);
 

@@ -16,11 +16,9 @@ std::string_view value_of(const Environment& environment, std::string_view name)
   return found == environment.end() ? std::string_view{} : std::string_view(found->second);
 }
 
-runtime::Task<std::expected<std::string, std::string>> read_referred(runtime::Disk& disk,
-                                                                     std::string path) {
+runtime::Task<Result<std::string>> read_referred(runtime::Disk& disk, std::string path) {
   const auto bytes = co_await runtime::read_file(disk, std::move(path));
-  if (!bytes)
-    co_return std::unexpected(fmt::format("the file cannot be read: {}", bytes.error().why));
+  if (!bytes) co_return invalid(fmt::format("the file cannot be read: {}", bytes.error().why));
   co_return std::string(as_text(*bytes));
 }
 
@@ -69,7 +67,7 @@ runtime::Task<security::Container> read_container(runtime::Disk& disk, Environme
     if (text) {
       container.files[path] = *std::move(text);
     } else {
-      problems.push_back(fmt::format("{}: {}", path, text.error()));
+      problems.push_back(fmt::format("{}: {}", path, text.error().message()));
     }
   }
   co_return container;

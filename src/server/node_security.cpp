@@ -9,8 +9,6 @@ using runtime::Task;
 
 namespace {
 
-using Loaded = std::expected<void, std::string>;
-
 constexpr Duration between_looks_at_files = std::chrono::seconds(3);
 constexpr Duration between_warnings = std::chrono::hours(24);
 
@@ -33,15 +31,14 @@ NodeSecurity::NodeSecurity(const config::ServerConfig& config, const Seams& seam
       seams_{seams.data.front().shard, seams.data.front().network, seams.data.front().disk},
       certificates_(config, seams_.shard, seams_.disk) {}
 
-Task<Loaded> NodeSecurity::load() {
+Task<Result<>> NodeSecurity::load() {
   if (const auto users = security::read_initial_users(config_); !users) {
     co_return std::unexpected(users.error());
   }
-  if (auto loaded = co_await certificates_.load(); !loaded) co_return loaded;
-  auto sasl = co_await SaslSetup::load(config_, seams_);
-  if (!sasl) co_return std::unexpected(sasl.error());
-  sasl_ = *std::move(sasl);
-  co_return Loaded{};
+  CO_TRY(co_await certificates_.load());
+  CO_TRY(auto sasl, co_await SaslSetup::load(config_, seams_));
+  sasl_ = std::move(sasl);
+  co_return Result<>{};
 }
 
 void NodeSecurity::watch(runtime::TaskGroup& tasks, std::function<void()> changed) {
@@ -64,12 +61,12 @@ void NodeSecurity::configure(std::shared_ptr<const config::ServerConfig> effecti
   configured_.set();
 }
 
-Task<Loaded> NodeSecurity::catch_up() {
-  if (!is_in_use()) co_return Loaded{};
+Task<Result<>> NodeSecurity::catch_up() {
+  if (!is_in_use()) co_return Result<>{};
   co_await update();
   const std::string why = certificates_.unapplied_protection();
-  if (why.empty()) co_return Loaded{};
-  co_return std::unexpected(fmt::format(
+  if (why.empty()) co_return Result<>{};
+  co_return invalid(fmt::format(
       "the TLS settings in this node's dynamic configuration cannot be applied: {}. Restore the "
       "file, or delete the setting with kafka-configs.sh --bootstrap-controller",
       why));
@@ -111,7 +108,9 @@ Task<bool> NodeSecurity::update_sasl(const config::ServerConfig& effective) {
   sasl_keys_ = std::move(keys);
   auto sasl = co_await SaslSetup::load(effective, seams_);
   if (co_await runtime::cancelled()) co_return false;
-  sasl_problem_ = sasl ? "" : "the dynamic SASL settings are not in force: " + sasl.error();
+  sasl_problem_ =
+      sasl ? ""
+           : fmt::format("the dynamic SASL settings are not in force: {}", sasl.error().message());
   if (!sasl) {
     logging::error("{}", sasl_problem_);
     co_return false;
@@ -134,7 +133,7 @@ Task<std::string> NodeSecurity::try_out(const config::ServerConfig& proposed) {
   if (std::string why = co_await certificates_.why_unusable(proposed); !why.empty()) co_return why;
   if (sasl_keys_of(proposed) == sasl_keys_) co_return "";
   const auto sasl = co_await SaslSetup::load(proposed, seams_);
-  co_return sasl ? "" : sasl.error();
+  co_return sasl ? "" : sasl.error().message();
 }
 
 Task<std::string> NodeSecurity::why_unusable(runtime::Shard& caller,

@@ -4,11 +4,11 @@
 // on the node's first shard. Owner: Node::Parts.
 #pragma once
 
-#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
 
+#include <cairn/base/result.hpp>
 #include <cairn/broker/node_security.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/runtime/event.hpp>
@@ -29,7 +29,7 @@ class NodeSecurity final : public broker::NodeSecurity {
   transport::SecureNetwork to_controllers;
 
   /// Before all else is asked for. Fails with what is wrong, and with which key.
-  runtime::Task<std::expected<void, std::string>> load();
+  runtime::Task<Result<>> load();
   /// Whether any listener or connection has TLS or SASL.
   bool is_in_use() const {
     return !certificates_.empty() || !sasl_.listeners.empty() || !sasl_.own.empty();
@@ -46,7 +46,7 @@ class NodeSecurity final : public broker::NodeSecurity {
   /// Applied in the background, at once.
   void configure(std::shared_ptr<const config::ServerConfig> effective);
   /// Returns when configure() has taken effect. Fails if a TLS rule for peers cannot be applied.
-  runtime::Task<std::expected<void, std::string>> catch_up();
+  runtime::Task<Result<>> catch_up();
   /// Follows files, providers and configure() until `tasks` are cancelled, and calls `changed`
   /// when other certificates or logins are in force.
   void watch(runtime::TaskGroup& tasks, std::function<void()> changed);

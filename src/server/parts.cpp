@@ -234,7 +234,7 @@ Task<> Node::Parts::stop(Duration patience) {
     if (!left && left.error().code == ErrorCode::not_controller) {
       logging::info("stopping without moving leaderships: no controller is active");
     } else if (!left) {
-      logging::warn("controlled shutdown failed: {}", left.error().why);
+      logging::warn("controlled shutdown failed: {}", left.error().message());
     }
     co_await on_each_shard([](DataSide& side) { side.partitions.produce_gate().open(); });
   }

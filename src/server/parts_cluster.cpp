@@ -187,8 +187,8 @@ Task<StartResult> Node::Parts::find_cluster() {
   Result<std::string> found = co_await runtime::call_on(data.seams.shard, seams.control, find);
   if (!found) {
     const std::string& refusal = controller->refusal();
-    co_return std::unexpected(
-        fmt::format("this node has no cluster: {}", refusal.empty() ? found.error().why : refusal));
+    co_return std::unexpected(fmt::format("this node has no cluster: {}",
+                                          refusal.empty() ? found.error().message() : refusal));
   }
   cluster_id = *std::move(found);
   if (config.broker_role) {
@@ -210,9 +210,9 @@ std::string Node::Parts::why_no_controller(const Error& error) const {
   if (const std::string& refusal = controller->refusal(); !refusal.empty()) return refusal;
   if (error.code == ErrorCode::kafka_storage_error || error.code == ErrorCode::corrupt_message) {
     return fmt::format("the metadata log in {} cannot be used: {} ({})", config.metadata_log.dir,
-                       error.why, to_string(error.code));
+                       error.message(), to_string(error.code));
   }
-  return fmt::format("no place in the quorum of cluster {}: {} ({})", cluster_id, error.why,
+  return fmt::format("no place in the quorum of cluster {}: {} ({})", cluster_id, error.message(),
                      to_string(error.code));
 }
 
@@ -253,21 +253,23 @@ Task<StartResult> Node::Parts::join_cluster() {
   const auto epoch = co_await runtime::call_on(data.seams.shard, seams.control, enrol);
   if (!epoch) {
     co_return std::unexpected(
-        fmt::format("the controller refused this broker: {}", epoch.error().why));
+        fmt::format("the controller refused this broker: {}", epoch.error().message()));
   }
   broker_epoch = *epoch;
   report_failed_directories();  // while it registered
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
   co_await create_initial_users();
-  if (auto applied = co_await protection.catch_up(); !applied) co_return applied;
+  if (auto applied = co_await protection.catch_up(); !applied) {
+    co_return std::unexpected(applied.error().message());
+  }
   // Before it leads: followers and clients that hear of it sooner than this node wait a moment,
   // instead of being refused. They are answered by an image in which this broker serves.
   if (auto open = open_listeners(); !open) co_return open;
   auto unfence = [this] { return controller->unfence_local(); };
   const auto unfenced = co_await runtime::call_on(data.seams.shard, seams.control, unfence);
   if (!unfenced) {
-    co_return std::unexpected(
-        fmt::format("the controller does not let this broker serve: {}", unfenced.error().why));
+    co_return std::unexpected(fmt::format("the controller does not let this broker serve: {}",
+                                          unfenced.error().message()));
   }
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
   start_accepting();

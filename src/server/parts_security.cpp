@@ -19,7 +19,9 @@ constexpr Duration between_attempts_at_users = std::chrono::seconds(2);
 }  // namespace
 
 Task<StartResult> Node::Parts::protect() {
-  if (auto loaded = co_await protection.load(); !loaded) co_return loaded;
+  if (auto loaded = co_await protection.load(); !loaded) {
+    co_return std::unexpected(loaded.error().message());
+  }
   introduce_self();
   protection.watch(tasks, [this] { renew_protection(); });
   co_return co_await read_stored_metadata();
@@ -75,7 +77,9 @@ Task<StartResult> Node::Parts::check_metadata() {
         why));
   }
   protection.configure(effective_by(*image));
-  co_return co_await protection.catch_up();
+  const auto applied = co_await protection.catch_up();
+  if (!applied) co_return std::unexpected(applied.error().message());
+  co_return StartResult{};
 }
 
 /// How this node connects to others from now on.

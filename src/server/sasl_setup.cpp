@@ -11,16 +11,15 @@ namespace cairn::server {
 namespace {
 
 /// Adds the mechanisms that depend on others: a KDC's keytab, the keys of an identity provider.
-runtime::Task<std::expected<void, std::string>> add_servers(security::LoginRules& rules,
-                                                            transport::ProviderSeams seams,
-                                                            SaslSetup& setup) {
+runtime::Task<Result<>> add_servers(security::LoginRules& rules, transport::ProviderSeams seams,
+                                    SaslSetup& setup) {
   if (rules.kerberos) {
-    if (auto usable = transport::check_kerberos(*rules.kerberos); !usable) co_return usable;
+    CO_TRY(transport::check_kerberos(*rules.kerberos));
     rules.servers[security::Mechanism::gssapi] = [kerberos = *rules.kerberos](WallTime) {
       return transport::serve_kerberos(kerberos);
     };
   }
-  if (!rules.oauth) co_return std::expected<void, std::string>{};
+  if (!rules.oauth) co_return Result<>{};
   const auto keys = std::make_shared<SigningKeys>(seams, *rules.oauth);
   setup.signing_keys.push_back(keys);
   rules.servers[security::Mechanism::oauthbearer] = [keys](WallTime now) {
@@ -32,23 +31,21 @@ runtime::Task<std::expected<void, std::string>> add_servers(security::LoginRules
 
 }  // namespace
 
-runtime::Task<std::expected<SaslSetup, std::string>> SaslSetup::load(
-    const config::ServerConfig& config, transport::ProviderSeams seams) {
+runtime::Task<Result<SaslSetup>> SaslSetup::load(const config::ServerConfig& config,
+                                                 transport::ProviderSeams seams) {
   SaslSetup setup;
   for (const config::ListenerConfig& listener : config.listeners) {
-    auto rules = security::read_login_rules(config, listener.name, listener.protocol);
-    if (!rules) co_return std::unexpected(rules.error());
-    if (rules->asks_for_login()) setup.listeners[listener.name] = *std::move(rules);
+    CO_TRY(auto rules, security::read_login_rules(config, listener.name, listener.protocol));
+    if (rules.asks_for_login()) setup.listeners[listener.name] = std::move(rules);
   }
   for (const auto to : {security::Towards::brokers, security::Towards::controllers}) {
     if (!connects(config, to)) continue;
-    auto login = security::read_own_login(config, to);
-    if (!login) co_return std::unexpected(login.error());
-    if (*login) setup.own.emplace(to, **std::move(login));
+    CO_TRY(auto login, security::read_own_login(config, to));
+    if (login) setup.own.emplace(to, *std::move(login));
   }
   for (auto& [name, rules] : setup.listeners) {
     const auto added = co_await add_servers(rules, seams, setup);
-    if (!added) co_return std::unexpected(fmt::format("listener {}: {}", name, added.error()));
+    if (!added) co_return invalid(fmt::format("listener {}: {}", name, added.error().message()));
   }
   co_return setup;
 }

@@ -4,12 +4,12 @@
 // shard. Owner: NodeSecurity.
 #pragma once
 
-#include <expected>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/broker/node_security.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/security/node_settings.hpp>
@@ -20,8 +20,8 @@ namespace cairn::server {
 
 struct SaslSetup {
   /// Reads the settings and checks the keytabs and key sets that they name. Errors name the key.
-  static runtime::Task<std::expected<SaslSetup, std::string>> load(
-      const config::ServerConfig& config, transport::ProviderSeams seams);
+  static runtime::Task<Result<SaslSetup>> load(const config::ServerConfig& config,
+                                               transport::ProviderSeams seams);
 
   std::vector<broker::ConfiguredUser> users() const;
 

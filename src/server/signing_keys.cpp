@@ -20,11 +20,11 @@ constexpr Duration trusted_when_overdue = std::chrono::hours(1);
 
 }  // namespace
 
-Task<std::expected<void, std::string>> SigningKeys::load() {
+Task<Result<>> SigningKeys::load() {
   const auto first = co_await read();
   if (first || is_file()) co_return first;
-  note_failure(first.error());
-  co_return std::expected<void, std::string>{};
+  note_failure(first.error().message());
+  co_return Result<>{};
 }
 
 Task<> SigningKeys::watch(std::shared_ptr<SigningKeys> keys) { co_await keys->keep_current(); }
@@ -35,25 +35,25 @@ Task<> SigningKeys::keep_current() {
     const bool searches = one_is_missed_ && clock.now() >= asked_ + between_searches;
     if (!searches && clock.now() < due_) continue;
     const auto again = co_await read();
-    if (!again && !co_await runtime::cancelled()) note_failure(again.error());
+    if (!again && !co_await runtime::cancelled()) note_failure(again.error().message());
   }
 }
 
-Task<std::expected<void, std::string>> SigningKeys::read() {
+Task<Result<>> SigningKeys::read() {
   const std::string& url = rules_.keys.url.text;
   const auto unusable = [&url](std::string_view why) {
-    return std::unexpected(fmt::format("sasl.oauthbearer.jwks.endpoint.url {}: {}", url, why));
+    return invalid(fmt::format("sasl.oauthbearer.jwks.endpoint.url {}: {}", url, why));
   };
   one_is_missed_ = false;
   asked_ = seams_.shard.clock().now();
   auto answer = co_await transport::ask_provider(seams_, rules_.keys, std::nullopt);
-  if (!answer) co_return unusable(answer.error());
+  if (!answer) co_return unusable(answer.error().message());
   if (answer->status != answer->ok) co_return unusable(fmt::format("HTTP {}", answer->status));
   auto text = decode_text(answer->body);
-  if (!text) co_return unusable(text.error());
+  if (!text) co_return unusable(text.error().message());
   if (*text != text_ || keys_.load() == nullptr) {
     auto keys = security::KeySet::parse(*text);
-    if (!keys) co_return unusable(keys.error());
+    if (!keys) co_return unusable(keys.error().message());
     const std::size_t count = keys->keys().size();
     logging::log(count == 0 ? logging::Level::error : logging::Level::info,
                  "{} keys that sign tokens from {}{}", count, url,
@@ -65,7 +65,7 @@ Task<std::expected<void, std::string>> SigningKeys::read() {
   trusted_until_ = due_ + trusted_when_overdue;
   pause_ = {};
   trouble_.clear();
-  co_return std::expected<void, std::string>{};
+  co_return Result<>{};
 }
 
 void SigningKeys::note_failure(const std::string& why) {
@@ -82,14 +82,13 @@ void SigningKeys::note_failure(const std::string& why) {
   }
 }
 
-std::expected<security::Bearer, std::string> SigningKeys::verify(std::string_view token,
-                                                                 WallTime now) {
+Result<security::Bearer> SigningKeys::verify(std::string_view token, WallTime now) {
   const auto keys = keys_.load();
-  if (keys == nullptr) return std::unexpected("there are no keys from " + rules_.keys.url.text);
+  if (keys == nullptr) return invalid("there are no keys from " + rules_.keys.url.text);
   auto bearer = security::verify_token(token, *keys, rules_.tokens, now);
   if (bearer) return *std::move(bearer);
   if (bearer.error().lacks_key) one_is_missed_ = true;
-  return std::unexpected(std::move(bearer.error().why));
+  return invalid(bearer.error().why);
 }
 
 }  // namespace cairn::server

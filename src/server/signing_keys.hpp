@@ -6,11 +6,11 @@
 #pragma once
 
 #include <atomic>
-#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
 
+#include <cairn/base/result.hpp>
 #include <cairn/transport/provider.hpp>
 
 namespace cairn::server {
@@ -21,16 +21,16 @@ class SigningKeys {
       : seams_(seams), rules_(std::move(rules)) {}
 
   /// Fails where a file cannot be used. A provider may be away when a node starts: that is logged.
-  runtime::Task<std::expected<void, std::string>> load();
+  runtime::Task<Result<>> load();
   /// Until it is cancelled, or the keys are retired.
   static runtime::Task<> watch(std::shared_ptr<SigningKeys> keys);
   void retire() { is_retired_ = true; }
-  std::expected<security::Bearer, std::string> verify(std::string_view token, WallTime now);
+  Result<security::Bearer> verify(std::string_view token, WallTime now);
 
  private:
   bool is_file() const { return rules_.keys.url.scheme == security::Url::Scheme::file; }
   runtime::Task<> keep_current();
-  runtime::Task<std::expected<void, std::string>> read();
+  runtime::Task<Result<>> read();
   void note_failure(const std::string& why);
 
   transport::ProviderSeams seams_;

@@ -139,7 +139,7 @@ Task<bool> Connection::serve_frames() {
     Result<std::optional<Frame>> next = frames_.next();
     if (!next) {
       const runtime::Endpoint peer = stream_->peer();
-      logging::warn("closing connection client={}: {}", to_string(peer), next.error().why);
+      logging::warn("closing connection client={}: {}", to_string(peer), next.error().message());
       co_return false;
     }
     if (!*next) co_return true;

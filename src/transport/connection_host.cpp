@@ -104,7 +104,7 @@ Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<run
   const Result<> agreed = co_await secured->shake_hands();
   if (!agreed) {
     if (secured->was_asked_for_sign()) co_return nullptr;
-    logging::warn("closing connection client={}: no TLS: {}", client, agreed.error().why);
+    logging::warn("closing connection client={}: no TLS: {}", client, agreed.error().message());
     co_return nullptr;
   }
   if (const std::string subject = secured->peer_subject(); !subject.empty()) {

@@ -42,10 +42,10 @@ std::string default_realm(Symbols& symbols) {
   return realm;
 }
 
-std::expected<Library, std::string> open_library() {
+Result<Library> open_library() {
   void* const handle = ::dlopen(library_file, RTLD_NOW | RTLD_LOCAL);
   if (handle == nullptr) {
-    return std::unexpected(fmt::format(
+    return invalid(fmt::format(
         "GSSAPI needs {} of MIT Kerberos; install libgssapi-krb5-2 or krb5-libs", library_file));
   }
   Symbols symbols(handle);
@@ -67,13 +67,12 @@ std::expected<Library, std::string> open_library() {
   found.service_name = identifier(symbols, "GSS_C_NT_HOSTBASED_SERVICE");
   found.default_realm = default_realm(symbols);
   if (symbols.missing() == nullptr) return found;
-  return std::unexpected(
-      fmt::format("{} is too old: it lacks {}", library_file, symbols.missing()));
+  return invalid(fmt::format("{} is too old: it lacks {}", library_file, symbols.missing()));
 }
 
 }  // namespace
 
-const std::expected<Library, std::string>& load() {
+const Result<Library>& load() {
   static const auto loaded = open_library();
   return loaded;
 }

@@ -3,13 +3,13 @@
 // objects. The library stays loaded once it is. Used by kerberos.cpp alone.
 #pragma once
 
-#include <expected>
 #include <string>
 #include <vector>
 
 #include <gssapi/gssapi_ext.h>
 
 #include <cairn/base/bytes.hpp>
+#include <cairn/base/result.hpp>
 
 namespace cairn::transport::gss {
 
@@ -31,7 +31,7 @@ struct Library {
 };
 
 /// Else what to install.
-const std::expected<Library, std::string>& load();
+const Result<Library>& load();
 /// REQUIRES: it was loaded; so does all that follows.
 inline const Library& library() { return *load(); }
 

@@ -31,10 +31,10 @@ struct Curl {
   decltype(&curl_slist_free_all) slist_free_all;
 };
 
-std::expected<Curl, std::string> open_curl() {
+Result<Curl> open_curl() {
   void* const handle = ::dlopen(curl_file, RTLD_NOW | RTLD_LOCAL);
   if (handle == nullptr) {
-    return std::unexpected(fmt::format("HTTP needs {}; install libcurl4 or libcurl", curl_file));
+    return invalid(fmt::format("HTTP needs {}; install libcurl4 or libcurl", curl_file));
   }
   Symbols symbols(handle);
   Curl found{};
@@ -54,10 +54,10 @@ std::expected<Curl, std::string> open_curl() {
   symbols.find("curl_slist_free_all", found.slist_free_all);
   if (symbols.missing() == nullptr && found.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
     return found;
-  return std::unexpected(fmt::format("{} cannot be initialized", curl_file));
+  return invalid(fmt::format("{} cannot be initialized", curl_file));
 }
 
-const std::expected<Curl, std::string>& loaded_curl() {
+const Result<Curl>& loaded_curl() {
   static const auto loaded = open_curl();
   return loaded;
 }
@@ -72,7 +72,7 @@ std::size_t take_body(char* bytes, std::size_t, std::size_t size, void* to) {
 
 }  // namespace
 
-std::expected<void, std::string> HttpTransfer::load_library() {
+Result<> HttpTransfer::load_library() {
   if (loaded_curl()) return {};
   return std::unexpected(loaded_curl().error());
 }
@@ -140,23 +140,22 @@ HttpTransfer::~HttpTransfer() {
   curl().slist_free_all(headers_);
 }
 
-std::optional<std::expected<ProviderAnswer, std::string>> HttpTransfer::poll() {
+std::optional<Result<ProviderAnswer>> HttpTransfer::poll() {
   if (refused_ != CURLE_OK) {
-    return std::unexpected(
-        fmt::format("{} does not support a setting ({}); 7.85 or later is needed", curl_file,
-                    curl().easy_strerror(refused_)));
+    return invalid(fmt::format("{} does not support a setting ({}); 7.85 or later is needed",
+                               curl_file, curl().easy_strerror(refused_)));
   }
   int running = 0, queued = 0;
   curl().multi_perform(multi_, &running);
   const CURLMsg* ended = curl().multi_info_read(multi_, &queued);
   if (ended == nullptr) return std::nullopt;
   const CURLcode code = ended->data.result;
-  if (code == CURLE_WRITE_ERROR) return std::unexpected("its response is larger than 1 MiB");
+  if (code == CURLE_WRITE_ERROR) return invalid("its response is larger than 1 MiB");
   // The detailed text of this failure has the elapsed time in it, and would be logged at each
   // retry.
-  if (code == CURLE_COULDNT_CONNECT) return std::unexpected("the connection failed");
+  if (code == CURLE_COULDNT_CONNECT) return invalid("the connection failed");
   if (code != CURLE_OK) {
-    return std::unexpected(error_[0] != '\0' ? error_.c_str() : curl().easy_strerror(code));
+    return invalid(error_[0] != '\0' ? error_.c_str() : curl().easy_strerror(code));
   }
   long status = 0;
   curl().easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);

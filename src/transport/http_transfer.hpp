@@ -4,13 +4,13 @@
 // Owner: the task that waits for the response; destroying it aborts the transfer.
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include <curl/curl.h>
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/tls.hpp>
 #include <cairn/transport/provider.hpp>
 
@@ -19,7 +19,7 @@ namespace cairn::transport {
 class HttpTransfer {
  public:
   /// Else what to install. Loading takes some milliseconds.
-  static std::expected<void, std::string> load_library();
+  static Result<> load_library();
 
   /// GET, or POST with `request`. REQUIRES: the library is loaded.
   HttpTransfer(const security::ProviderEndpoint& endpoint, const security::ExportedTls& tls,
@@ -29,7 +29,7 @@ class HttpTransfer {
   ~HttpTransfer();
 
   /// Does what can be done without waiting. Returns nothing until the transfer has ended.
-  std::optional<std::expected<ProviderAnswer, std::string>> poll();
+  std::optional<Result<ProviderAnswer>> poll();
 
  private:
   template <class Value>

@@ -14,7 +14,7 @@ namespace cairn::transport {
 namespace {
 
 using security::SaslStep;
-using Sealed = std::expected<Bytes, std::string>;
+using Sealed = Result<Bytes>;
 
 /// No layer, and so no size of its buffers: TLS protects what follows, or nothing does.
 constexpr std::array<std::byte, 4> no_layer = {std::byte{1}};
@@ -25,7 +25,7 @@ Sealed sign(const gss::Context& context, BytesView text) {
   gss::Buffer output;
   status.major = gss::library().wrap(&status.minor, context.handle, 0, GSS_C_QOP_DEFAULT, &input,
                                      nullptr, &output.handle);
-  if (status.failed()) return std::unexpected(status.text());
+  if (status.failed()) return invalid(status.text());
   return to_bytes(gss::view(output));
 }
 
@@ -36,10 +36,10 @@ Sealed read_layers(const gss::Context& context, BytesView token) {
   gss::Buffer output;
   status.major = gss::library().unwrap(&status.minor, context.handle, &input, &output.handle,
                                        nullptr, nullptr);
-  if (status.failed()) return std::unexpected(status.text());
+  if (status.failed()) return invalid(status.text());
   const BytesView said = gss::view(output);
   if (said.size() < no_layer.size() || (said[0] & no_layer[0]) == std::byte{0}) {
-    return std::unexpected("the other side demands a security layer of SASL");
+    return invalid("the other side demands a security layer of SASL");
   }
   return to_bytes(said);
 }
@@ -92,12 +92,13 @@ class KerberosServer : public security::SaslServer {
   SaslStep offer() {
     offered_ = true;
     Sealed layers = sign(context_, no_layer);
-    return layers ? SaslStep{.answer = *std::move(layers)} : refuse_ticket(layers.error());
+    return layers ? SaslStep{.answer = *std::move(layers)}
+                  : refuse_ticket(layers.error().message());
   }
 
   SaslStep take_choice(BytesView token) {
     const Sealed choice = read_layers(context_, token);
-    if (!choice) return refuse_ticket(choice.error());
+    if (!choice) return refuse_ticket(choice.error().message());
     const std::string_view wanted = as_text(BytesView(*choice).subspan(no_layer.size()));
     if (!wanted.empty() && wanted != principal_) {
       return refuse_ticket(fmt::format("{} wants to be {:.200}", principal_, wanted));
@@ -116,8 +117,7 @@ class KerberosServer : public security::SaslServer {
 
 class KerberosClient : public security::SaslClient {
  public:
-  std::expected<void, std::string> begin(const security::KerberosLogin& login,
-                                         const std::string& host) {
+  Result<> begin(const security::KerberosLogin& login, const std::string& host) {
     // Tickets from a keytab stay in the process, and the library renews them there.
     const std::string cache =
         login.keytab.empty() ? login.ticket_cache
@@ -128,17 +128,17 @@ class KerberosClient : public security::SaslClient {
     gss::Status status = gss::acquire(login.principal, GSS_C_INITIATE, std::move(store), own_);
     const std::string service = fmt::format("{}@{}", login.service, host);
     if (!status.failed()) status = gss::import(service, gss::library().service_name, service_);
-    Sealed ticket = status.failed() ? std::unexpected(status.text()) : go_on({});
+    Sealed ticket = status.failed() ? invalid(status.text()) : go_on({});
     if (!ticket) {
-      return std::unexpected(
-          fmt::format("no Kerberos ticket for {}/{}: {}", login.service, host, ticket.error()));
+      return invalid(fmt::format("no Kerberos ticket for {}/{}: {}", login.service, host,
+                                 ticket.error().message()));
     }
     ticket_ = *std::move(ticket);
     return {};
   }
 
   Bytes first() override { return ticket_; }
-  std::expected<std::optional<Bytes>, std::string> next(BytesView token) override {
+  Result<std::optional<Bytes>> next(BytesView token) override {
     if (chosen_) return std::nullopt;
     if (!server_is_known_) return go_on(token);
     if (const Sealed layers = read_layers(context_, token); !layers) return layers;
@@ -155,7 +155,7 @@ class KerberosClient : public security::SaslClient {
         &status.minor, own_.handle, &context_.handle, service_.handle, gss::library().kerberos,
         GSS_C_MUTUAL_FLAG | GSS_C_INTEG_FLAG, GSS_C_INDEFINITE, GSS_C_NO_CHANNEL_BINDINGS, &input,
         nullptr, &output.handle, nullptr, nullptr);
-    if (status.failed()) return std::unexpected(status.text());
+    if (status.failed()) return invalid(status.text());
     server_is_known_ = status.major == GSS_S_COMPLETE;
     return to_bytes(gss::view(output));
   }
@@ -170,24 +170,23 @@ class KerberosClient : public security::SaslClient {
 
 }  // namespace
 
-std::expected<void, std::string> check_kerberos(const security::KerberosRules& rules) {
-  if (!gss::load()) return std::unexpected(gss::load().error());
+Result<> check_kerberos(const security::KerberosRules& rules) {
+  TRY(gss::load());
   gss::Credential own;
   const gss::Status status = acquire_for_listener(rules, own);
   if (!status.failed()) return {};
-  return std::unexpected(
-      fmt::format("the keyTab {} cannot be used: {}", rules.keytab, status.text()));
+  return invalid(fmt::format("the keyTab {} cannot be used: {}", rules.keytab, status.text()));
 }
 
 std::unique_ptr<security::SaslServer> serve_kerberos(security::KerberosRules rules) {
   return std::make_unique<KerberosServer>(std::move(rules));
 }
 
-std::expected<std::unique_ptr<security::SaslClient>, std::string> log_in_by_kerberos(
+Result<std::unique_ptr<security::SaslClient>> log_in_by_kerberos(
     const security::KerberosLogin& login, const std::string& host) {
-  if (!gss::load()) return std::unexpected(gss::load().error());
+  TRY(gss::load());
   auto client = std::make_unique<KerberosClient>();
-  if (auto begun = client->begin(login, host); !begun) return std::unexpected(begun.error());
+  TRY(client->begin(login, host));
   return client;
 }
 

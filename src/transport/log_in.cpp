@@ -9,7 +9,6 @@
 #include <cairn/protocol/messages/sasl_authenticate.hpp>
 #include <cairn/protocol/messages/sasl_handshake.hpp>
 #include <cairn/transport/frame.hpp>
-#include <cairn/transport/lasting_text.hpp>
 
 #include "tls_alert.hpp"
 
@@ -68,8 +67,8 @@ Task<Result<typename Request::Response>> ask_in_login(const LoginCall& call, Req
   co_return protocol::decode<typename Request::Response>(answer.bytes, version);
 }
 
-std::unexpected<Error> refused(ErrorCode code, const std::string& why) {
-  return fail(code, lasting_text(why));
+std::unexpected<Error> refused(ErrorCode code, std::string_view detail) {
+  return fail(code, "the SASL login failed", detail);
 }
 
 }  // namespace
@@ -105,7 +104,7 @@ Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism
       co_return refused(answer.error_code, answer.error_message.value_or("the login was refused"));
     }
     auto next = client.next(answer.auth_bytes);
-    if (!next) co_return refused(ErrorCode::sasl_authentication_failed, next.error());
+    if (!next) co_return refused(ErrorCode::sasl_authentication_failed, next.error().message());
     if (!*next) {
       if (answer.session_lifetime_ms <= 0) co_return std::nullopt;
       co_return std::chrono::milliseconds(std::min(answer.session_lifetime_ms, longest_session_ms));

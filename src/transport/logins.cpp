@@ -5,7 +5,6 @@
 
 #include <cairn/base/assert.hpp>
 #include <cairn/transport/kerberos.hpp>
-#include <cairn/transport/lasting_text.hpp>
 
 namespace cairn::transport {
 
@@ -41,10 +40,13 @@ Task<Logins::Begun> Logins::begin(const std::string& host, const ConnectionSecur
     CO_TRY(security::Secret token, co_await token_for(*oauth, *security.disk));
     co_return security::log_in_by_token(std::move(token), oauth->extensions);
   }
-  std::expected<std::unique_ptr<security::SaslClient>, std::string> client;
+  Result<std::unique_ptr<security::SaslClient>> client;
   const auto& kerberos = std::get<security::KerberosLogin>(*security.login);
   co_await security.disk->compute([&] { client = log_in_by_kerberos(kerberos, host); });
-  if (!client) co_return fail(ErrorCode::sasl_authentication_failed, lasting_text(client.error()));
+  if (!client) {
+    co_return fail(ErrorCode::sasl_authentication_failed, "the Kerberos login failed",
+                   client.error().message());
+  }
   co_return *std::move(client);
 }
 
@@ -73,19 +75,20 @@ Task<Result<security::IssuedToken>> Logins::new_token(const security::OAuthLogin
   const bool is_file = url.scheme == security::Url::Scheme::file;
   const auto none = [&url](bool for_now, std::string_view why) {
     return fail(for_now ? ErrorCode::network_exception : ErrorCode::sasl_authentication_failed,
-                lasting_text(fmt::format("no token from {}: {}", url.text, why)));
+                "no OAuth token could be obtained",
+                fmt::format("no token from {}: {}", url.text, why));
   };
   const ProviderSeams seams{shard_, plain_, disk};
   const auto answer = co_await ask_provider(seams, login.tokens, token_request(login));
-  if (!answer) co_return none(!is_file, answer.error());
+  if (!answer) co_return none(!is_file, answer.error().message());
   auto issued = is_file ? security::token_in_file(answer->body)
                         : security::token_in_answer(answer->body, shard_.clock().wall());
   if (issued && answer->status == ProviderAnswer::ok) co_return *std::move(issued);
-  if (is_file) co_return none(false, issued.error());
+  if (is_file) co_return none(false, issued.error().message());
   constexpr unsigned too_many_requests = 429, first_of_servers = 500;
   co_return none(
       answer->status == too_many_requests || answer->status >= first_of_servers,
-      fmt::format("HTTP {}, {}", answer->status, issued ? "no success" : issued.error()));
+      fmt::format("HTTP {}, {}", answer->status, issued ? "no success" : issued.error().message()));
 }
 
 }  // namespace cairn::transport

@@ -7,21 +7,20 @@ namespace cairn::transport {
 
 using runtime::Task;
 
-Task<std::expected<Bytes, std::string>> read_store_file(runtime::Disk& disk,
-                                                        const security::StoreSettings& store) {
+Task<Result<Bytes>> read_store_file(runtime::Disk& disk, const security::StoreSettings& store) {
   if (store.location.empty()) co_return Bytes{};
   auto bytes = co_await runtime::read_file(disk, store.location);
   if (bytes) co_return *std::move(bytes);
-  co_return std::unexpected(fmt::format("{}.location {} cannot be read: {}", store.key,
-                                        store.location, bytes.error().why));
+  co_return invalid(fmt::format("{}.location {} cannot be read: {}", store.key, store.location,
+                                bytes.error().why));
 }
 
 Task<LoadedTls> load_tls(runtime::Disk& disk, security::TlsSide side,
                          security::TlsSettings settings) {
   const auto identity = co_await read_store_file(disk, settings.identity);
-  if (!identity) co_return std::unexpected(identity.error());
+  if (!identity) co_return std::unexpected(identity.error().message());
   const auto trusted = co_await read_store_file(disk, settings.trusted);
-  if (!trusted) co_return std::unexpected(trusted.error());
+  if (!trusted) co_return std::unexpected(trusted.error().message());
   co_return security::TlsContext::make(side, std::move(settings), *identity, *trusted);
 }
 

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <array>
 
-#include <cairn/transport/lasting_text.hpp>
 #include <cairn/transport/liveness_probe.hpp>
 #include <cairn/transport/tls_stream.hpp>
 
@@ -98,7 +97,7 @@ Task<Result<>> TlsStream::shake_hands() {
     if (step == TlsEngine::Handshake::failed) {
       asked_for_sign_ = asks_for_sign(last_read);
       if (silent) inner_->close_after(speaks_no_tls);
-      co_return fail(ErrorCode::network_exception, lasting_text(engine_->trouble()));
+      co_return fail(ErrorCode::network_exception, "the TLS handshake failed", engine_->trouble());
     }
     if (!sent) co_return sent;
     if (step == TlsEngine::Handshake::done) break;
@@ -130,7 +129,7 @@ Task<Result<std::size_t>> TlsStream::read_some(MutableBytes into) {
   for (;;) {
     const auto read = engine_->read(into);
     if (!read) {
-      co_return fail(ErrorCode::network_exception, lasting_text(engine_->trouble()));
+      co_return fail(ErrorCode::network_exception, "the TLS connection failed", engine_->trouble());
     }
     if (*read) co_return **read;
     const MutableBytes space = engine_->space(std::clamp(into.size(), least_read, most_read));

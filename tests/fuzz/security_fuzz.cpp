@@ -42,9 +42,9 @@ void open_store(std::string_view text) {
 void show_token(std::string_view text) {
   static const KeySet known = *KeySet::parse(
       R"({"keys":[{"kty":"OKP","crv":"Ed25519","x":"cRE2S6bzUBdJRBIGTUmtJo_gVH3f7BzWZ0AwGGbDuGs"}]})");
-  const auto verify = [](std::string_view token) -> std::expected<Bearer, std::string> {
+  const auto verify = [](std::string_view token) -> Result<Bearer> {
     ASSERT(!verify_token(token, known, {}, WallTime()), "a guess was let in");
-    return std::unexpected("refused");
+    return invalid("refused");
   };
   static_cast<void>(verify(text));
   static_cast<void>(serve_oauthbearer(verify)->take(as_bytes(text)));

@@ -223,7 +223,8 @@ Task<> TransactionalWorker::rewind() {
       }
       co_return;
     }
-    logging::debug("{} looks for its offsets again: {}", plan_.options.id, committed.error().why);
+    logging::debug("{} looks for its offsets again: {}", plan_.options.id,
+                   committed.error().message());
     if (!co_await shard_.clock().sleep_for(100ms)) co_return;
   }
 }

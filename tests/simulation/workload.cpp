@@ -32,7 +32,7 @@ runtime::Task<> settle(Stage& stage, std::size_t send, client::Delivery delivery
   } else {
     stage.history.complete_send(send, Outcome::info, no_offset);
     logging::log(logging::Level::trace, "not delivered {}: {}", stage.history.sends[send].value,
-                 result.error().why);
+                 result.error().message());
   }
   --waiting;
 }
@@ -97,7 +97,7 @@ runtime::Task<bool> note_committed(Stage& stage, client::Consumer& consumer, std
   const std::uint64_t invoked = ++stage.history.step;
   const auto committed = co_await consumer.committed(partitions);
   if (!committed) {
-    logging::warn("reading committed offsets: {}", committed.error().why);
+    logging::warn("reading committed offsets: {}", committed.error().message());
     co_return false;
   }
   const std::uint64_t completed = ++stage.history.step;
@@ -232,7 +232,7 @@ runtime::Task<> read_all(runtime::Shard& shard, runtime::Network& network, Stage
   auto starts = co_await consumer.beginning_offsets(partitions);
   if (!assigned || !ends || !starts) {
     const Error* why = !ends ? &ends.error() : !starts ? &starts.error() : nullptr;
-    logging::warn("looking for the ends: {}", why == nullptr ? "" : why->why);
+    logging::warn("looking for the ends: {}", why == nullptr ? "" : why->message());
     ++stage.failures;
   } else {
     std::map<TopicPartition, Offset> missing;

@@ -200,7 +200,7 @@ runtime::Task<> administer(runtime::Shard& shard, runtime::Network& network, Sta
   co_await shard.clock().sleep_for(1s);  // a broker hears of a topic a little after it was made
   const auto listed = co_await admin.list_topics();
   if (!listed) {
-    logging::warn("listing the topics: {}", listed.error().why);
+    logging::warn("listing the topics: {}", listed.error().message());
     ++stage.failures;
   } else {
     for (const client::TopicMetadata& topic : *listed) {

@@ -5,9 +5,10 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <string>
 #include <string_view>
+
+#include <cairn/base/result.hpp>
 
 namespace cairn {
 
@@ -48,7 +49,7 @@ class Utf16Decoder {
 };
 
 /// A whole text as UTF-8 without a mark, or why it cannot be read. Bytes that are not UTF-8 stay.
-std::expected<std::string, std::string> decode_text(std::string_view bytes);
+Result<std::string> decode_text(std::string_view bytes);
 
 /// Where the first byte stands that does not belong to UTF-8; npos if all do.
 std::size_t find_not_utf8(std::string_view text);

@@ -5,7 +5,6 @@
 // files_referred_to() names.
 #pragma once
 
-#include <expected>
 #include <map>
 #include <span>
 #include <string>
@@ -13,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/config/option.hpp>
 #include <cairn/config/settings.hpp>
 
@@ -22,7 +22,7 @@ namespace cairn::config {
 struct Surroundings {
   std::span<const std::pair<std::string, std::string>> environment;
   /// By path: the bytes, or why they cannot be read.
-  std::map<std::string, std::expected<std::string, std::string>, std::less<>> files;
+  std::map<std::string, Result<std::string>, std::less<>> files;
 };
 
 /// The files behind the values in force.

@@ -4,10 +4,10 @@
 // better one. In PEM; nothing is stored here.
 #pragma once
 
-#include <expected>
 #include <string>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/security/secret.hpp>
 
@@ -27,7 +27,7 @@ struct CertificateWish {
 
 IssuedCertificate issue_authority(const CertificateWish& wish);
 /// Fails if the authority cannot be read.
-std::expected<IssuedCertificate, std::string> issue_certificate(const IssuedCertificate& authority,
-                                                                const CertificateWish& wish);
+Result<IssuedCertificate> issue_certificate(const IssuedCertificate& authority,
+                                            const CertificateWish& wish);
 
 }  // namespace cairn::security

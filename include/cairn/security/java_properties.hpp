@@ -4,12 +4,13 @@
 // Kerberos and proxies. Pure.
 #pragma once
 
-#include <expected>
 #include <map>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include <cairn/base/result.hpp>
 
 namespace cairn::security {
 
@@ -23,8 +24,7 @@ JavaProperties java_properties(const Environment& environment);
 std::string jaas_file_of(const JavaProperties& properties);
 
 /// Replaces each ${name}; else says which property is not set.
-std::expected<std::string, std::string> expand_properties(std::string_view text,
-                                                          const JavaProperties& properties);
+Result<std::string> expand_properties(std::string_view text, const JavaProperties& properties);
 
 /// One line for each property that would tighten Java's TLS and has no effect on OpenSSL.
 std::vector<std::string> unsupported_properties(const JavaProperties& properties);

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
 
 namespace cairn::security {
@@ -21,7 +22,7 @@ class KeySet {
   struct Key;
 
   /// Keys that cannot sign tokens, or are too weak, are left out. Else why it is no key set.
-  static std::expected<KeySet, std::string> parse(std::string_view json);
+  static Result<KeySet> parse(std::string_view json);
 
   const std::vector<std::shared_ptr<const Key>>& keys() const { return keys_; }
 

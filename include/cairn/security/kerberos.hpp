@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/jaas.hpp>
 #include <cairn/security/principal_rules.hpp>
 #include <cairn/security/tls_settings.hpp>
@@ -22,7 +23,7 @@ namespace cairn::security {
 class KerberosNames {
  public:
   /// Else what is wrong with them.
-  static std::expected<KerberosNames, std::string> parse(std::string_view text);
+  static Result<KerberosNames> parse(std::string_view text);
 
   /// Of "name/host@REALM". None: no rule fits, or what it makes still holds a / or an @.
   std::optional<std::string> user_of(std::string_view principal,
@@ -38,7 +39,7 @@ class KerberosNames {
     bool repeats = false;
     LetterCase letters = LetterCase::kept;
   };
-  static std::expected<Rule, std::string> take_rule(std::string_view& rest);
+  static Result<Rule> take_rule(std::string_view& rest);
 
   std::vector<Rule> rules_;
 };
@@ -58,8 +59,7 @@ struct KerberosLogin {
   std::string ticket_cache;  // empty: the system's
 };
 
-std::expected<KerberosRules, std::string> read_kerberos_rules(const Keys& keys,
-                                                              const JaasEntry& entry);
+Result<KerberosRules> read_kerberos_rules(const Keys& keys, const JaasEntry& entry);
 std::expected<KerberosLogin, std::string> read_kerberos_login(const Keys& keys,
                                                               const JaasEntry& entry);
 

@@ -5,7 +5,6 @@
 // elsewhere. Errors name the key and what to write.
 #pragma once
 
-#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -13,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/security/delegation_tokens.hpp>
@@ -57,20 +57,18 @@ struct LoginRules {
   bool asks_for_login() const { return !mechanisms.empty(); }
 };
 
-std::expected<LoginRules, std::string> read_login_rules(const config::ServerConfig& server,
-                                                        const std::string& listener,
-                                                        config::SecurityProtocol protocol);
+Result<LoginRules> read_login_rules(const config::ServerConfig& server, const std::string& listener,
+                                    config::SecurityProtocol protocol);
 /// REQUIRES: the listener uses TLS.
-std::expected<TlsSettings, std::string> read_listener_tls(const config::ServerConfig& server,
-                                                          const std::string& listener,
-                                                          config::SecurityProtocol protocol);
+Result<TlsSettings> read_listener_tls(const config::ServerConfig& server,
+                                      const std::string& listener,
+                                      config::SecurityProtocol protocol);
 
 /// The users of cairn.scram.initial.users.
-std::expected<Passwords, std::string> read_initial_users(const config::ServerConfig& server);
+Result<Passwords> read_initial_users(const config::ServerConfig& server);
 
 enum class Towards : std::uint8_t { brokers, controllers };
 /// How this node says who it is; none: the listener asks for no login.
-std::expected<std::optional<OwnLogin>, std::string> read_own_login(
-    const config::ServerConfig& server, Towards to);
+Result<std::optional<OwnLogin>> read_own_login(const config::ServerConfig& server, Towards to);
 
 }  // namespace cairn::security

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/jaas.hpp>
 #include <cairn/security/jwt.hpp>
 #include <cairn/security/sasl.hpp>
@@ -46,7 +47,7 @@ struct OAuthLogin {
   std::map<std::string, std::string> extensions = {};
 };
 
-std::expected<OAuthRules, std::string> read_oauth_rules(const Keys& keys, const JaasEntry& entry);
+Result<OAuthRules> read_oauth_rules(const Keys& keys, const JaasEntry& entry);
 std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const JaasEntry& entry);
 
 /// The value of the header Authorization, and the form to post.
@@ -61,11 +62,11 @@ struct IssuedToken {
   std::optional<WallTime> ends;
 };
 /// Of a file's text, or of a provider's answer; else why there is no token in it.
-std::expected<IssuedToken, std::string> token_in_file(std::string_view text);
-std::expected<IssuedToken, std::string> token_in_answer(std::string_view json, WallTime now);
+Result<IssuedToken> token_in_file(std::string_view text);
+Result<IssuedToken> token_in_answer(std::string_view json, WallTime now);
 
 /// Else why the token is refused.
-using VerifyToken = std::function<std::expected<Bearer, std::string>(std::string_view token)>;
+using VerifyToken = std::function<Result<Bearer>(std::string_view token)>;
 std::unique_ptr<SaslServer> serve_oauthbearer(VerifyToken verify);
 std::unique_ptr<SaslClient> log_in_by_token(Secret token,
                                             std::map<std::string, std::string> extensions);

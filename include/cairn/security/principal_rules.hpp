@@ -5,12 +5,13 @@
 // replaces by Java's replaceAll(). A value, pure.
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <cairn/base/result.hpp>
 
 namespace cairn::security {
 
@@ -21,7 +22,7 @@ enum class LetterCase : unsigned char { kept, lower, upper };
 class PrincipalRules {
  public:
   /// Else what is wrong with them.
-  static std::expected<PrincipalRules, std::string> parse(std::string_view text);
+  static Result<PrincipalRules> parse(std::string_view text);
 
   /// The name behind "User:"; none if no rule fits.
   std::optional<std::string> name_of(std::string_view subject) const;

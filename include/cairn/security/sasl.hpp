@@ -5,7 +5,6 @@
 // what is random comes in as an argument. Owner: the connection that logs in.
 #pragma once
 
-#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -14,6 +13,7 @@
 #include <string_view>
 
 #include <cairn/base/bytes.hpp>
+#include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/security/scram_keys.hpp>
 #include <cairn/security/secret.hpp>
@@ -91,7 +91,7 @@ class SaslClient {
   virtual Bytes first() = 0;
   /// The answer to the server's token, none once the login is complete; else why the server is not
   /// to be trusted.
-  virtual std::expected<std::optional<Bytes>, std::string> next(BytesView token) = 0;
+  virtual Result<std::optional<Bytes>> next(BytesView token) = 0;
 };
 
 std::unique_ptr<SaslClient> log_in_as(Credentials credentials, std::string nonce);

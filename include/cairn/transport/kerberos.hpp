@@ -5,22 +5,22 @@
 // time.
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <string>
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/kerberos.hpp>
 #include <cairn/security/sasl.hpp>
 
 namespace cairn::transport {
 
 /// Else why no login could succeed: the library is missing, or the keytab lacks the principal.
-std::expected<void, std::string> check_kerberos(const security::KerberosRules& rules);
+Result<> check_kerberos(const security::KerberosRules& rules);
 /// Its steps read the keytab and note tickets in the replay cache; they ask no other host.
 std::unique_ptr<security::SaslServer> serve_kerberos(security::KerberosRules rules);
 
 /// Gets the ticket for the service at `host`, and may wait long for the KDC: not on a shard.
-std::expected<std::unique_ptr<security::SaslClient>, std::string> log_in_by_kerberos(
+Result<std::unique_ptr<security::SaslClient>> log_in_by_kerberos(
     const security::KerberosLogin& login, const std::string& host);
 
 }  // namespace cairn::transport

@@ -4,10 +4,10 @@
 // It keeps nothing.
 #pragma once
 
-#include <expected>
 #include <optional>
 #include <string>
 
+#include <cairn/base/result.hpp>
 #include <cairn/runtime/disk.hpp>
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/shard.hpp>
@@ -30,8 +30,8 @@ struct ProviderAnswer {
 };
 
 /// GET, or POST with `request`. Else why there is no answer within the endpoint's patience.
-runtime::Task<std::expected<ProviderAnswer, std::string>> ask_provider(
-    ProviderSeams seams, security::ProviderEndpoint endpoint,
-    std::optional<security::TokenRequest> request);
+runtime::Task<Result<ProviderAnswer>> ask_provider(ProviderSeams seams,
+                                                   security::ProviderEndpoint endpoint,
+                                                   std::optional<security::TokenRequest> request);
 
 }  // namespace cairn::transport

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include <cairn/base/result.hpp>
 #include <cairn/runtime/disk.hpp>
 #include <cairn/security/tls.hpp>
 
@@ -15,8 +16,8 @@ namespace cairn::transport {
 using LoadedTls = std::expected<std::shared_ptr<const security::TlsContext>, std::string>;
 
 /// The file of a store; empty if it has no location.
-runtime::Task<std::expected<Bytes, std::string>> read_store_file(
-    runtime::Disk& disk, const security::StoreSettings& store);
+runtime::Task<Result<Bytes>> read_store_file(runtime::Disk& disk,
+                                             const security::StoreSettings& store);
 
 /// Else what is wrong, with the key that says so.
 runtime::Task<LoadedTls> load_tls(runtime::Disk& disk, security::TlsSide side,

@@ -27,20 +27,19 @@ struct ControllerArguments {
 };
 
 /// The replica that is meant. Whoever had another disk before stands there once for each.
-std::expected<QuorumReplica, std::string> find_replica(const std::vector<QuorumReplica>& replicas,
-                                                       const ControllerArguments& arguments,
-                                                       const char* none) {
+Result<QuorumReplica> find_replica(const std::vector<QuorumReplica>& replicas,
+                                   const ControllerArguments& arguments, const char* none) {
   std::vector<QuorumReplica> found;
   std::ranges::copy_if(replicas, std::back_inserter(found), [&](const QuorumReplica& replica) {
     return replica.id == BrokerId(arguments.id) &&
            (arguments.directory.empty() || replica.directory.text() == arguments.directory);
   });
-  if (found.empty()) return std::unexpected(fmt::format("controller {} {}", arguments.id, none));
+  if (found.empty()) return invalid(fmt::format("controller {} {}", arguments.id, none));
   if (found.size() == 1) return found.front();
   std::string directories;
   for (const auto& replica : found) directories += "\n  --directory " + replica.directory.text();
-  return std::unexpected(fmt::format("controller {} has several directories, give one of them:{}",
-                                     arguments.id, directories));
+  return invalid(fmt::format("controller {} has several directories, give one of them:{}",
+                             arguments.id, directories));
 }
 
 /// The quorum with its leader; says why it has none, and returns 1 then.
@@ -65,14 +64,14 @@ Task<int> remove(Session& session, Globals globals, ControllerArguments argument
   Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await find_quorum(admin, globals, doing);
   Result<client::Answered> answer;
-  std::expected<QuorumReplica, std::string> voter;
+  Result<QuorumReplica> voter;
   if (quorum) {
     voter = find_replica(quorum->voters, arguments, "has no vote: see `cairn cluster quorum`");
     if (voter) answer = co_await admin.remove_voter(voter->id, voter->directory);
   }
   co_await admin.stop();
   if (!quorum) co_return quorum.error();
-  if (!voter) co_return refuse(voter.error());
+  if (!voter) co_return refuse(voter.error().message());
   if (!answer) co_return report(globals, doing, answer.error());
   co_return conclude_change(doing, fmt::format("controller {} has no vote any more", arguments.id),
                             *answer);
@@ -95,13 +94,13 @@ Task<int> add(Session& session, Globals globals, ControllerArguments arguments) 
   Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await find_quorum(admin, globals, doing);
   Result<client::Answered> answer;
-  std::expected<QuorumReplica, std::string> observer;
+  Result<QuorumReplica> observer;
   if (quorum) {
     observer = find_replica(quorum->observers, arguments,
                             "does not follow the quorum: start it, and see `cairn cluster quorum`");
     auto at = listeners_of(*quorum, arguments);
     if (observer && at.empty()) {
-      observer = std::unexpected(fmt::format(
+      observer = invalid(fmt::format(
           "the quorum does not say where controller {} listens: add --address HOST:PORT",
           arguments.id));
     }
@@ -111,7 +110,7 @@ Task<int> add(Session& session, Globals globals, ControllerArguments arguments) 
   }
   co_await admin.stop();
   if (!quorum) co_return quorum.error();
-  if (!observer) co_return refuse(observer.error());
+  if (!observer) co_return refuse(observer.error().message());
   if (!answer) co_return report(globals, doing, answer.error());
   co_return conclude_change(doing, fmt::format("controller {} has a vote", arguments.id), *answer);
 }

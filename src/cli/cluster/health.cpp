@@ -37,12 +37,12 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
   if (code_of(quorum) == ErrorCode::unsupported_version) return;  // ZooKeeper is in its place
   if (!quorum || quorum->leader == no_broker) {
     const bool explained = quorum && !quorum->why_leaderless.empty();
-    problems.push_back(on_node(Kind::no_quorum_leader, "",
-                               explained
-                                   ? quorum->why_leaderless
-                                   : fmt::format("the quorum has no leader that answers: {}",
-                                                 quorum ? "it knows of none" : quorum.error().why),
-                               no_broker));
+    problems.push_back(
+        on_node(Kind::no_quorum_leader, "",
+                explained ? quorum->why_leaderless
+                          : fmt::format("the quorum has no leader that answers: {}",
+                                        quorum ? "it knows of none" : quorum.error().message()),
+                no_broker));
     return;
   }
   if (auto lost = describe_lost_majority(*quorum); !lost.empty()) {

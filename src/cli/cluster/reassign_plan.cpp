@@ -29,7 +29,7 @@ Plan places_of(const Topics& topics) {
 
 Task<std::expected<Plan, int>> plan_from_file(Session& session, std::string file) {
   const auto text = co_await read_text_file(session, file);
-  if (!text) co_return std::unexpected(refuse(text.error()));
+  if (!text) co_return std::unexpected(refuse(text.error().message()));
   auto plan = read_reassignment(*text);
   if (!plan) co_return std::unexpected(refuse(fmt::format("{}: {}", file, plan.error())));
   co_return *std::move(plan);

@@ -69,7 +69,7 @@ std::string key_value(const std::string& text) {
 }
 
 int report(const Globals& globals, const std::string& doing, const Error& error) {
-  report(doing, error.code, error.why);
+  report(doing, error.code, error.message());
   using enum ErrorCode;
   if (error.code == network_exception || error.code == request_timed_out) {
     if (globals.was_reached) {  // so it is another node, or the controllers
@@ -146,11 +146,12 @@ runtime::Task<int> run_protected(Session& session, Globals& globals, Command com
   if (!file.empty() || !globals.more_properties.empty()) {
     kafka::Properties over = kafka::read_properties(globals.more_properties);
     auto properties = co_await kafka::load_properties(session, file, std::move(over));
-    if (!properties) co_return refuse(fmt::format("--command-config: {}", properties.error()));
+    if (!properties)
+      co_return refuse(fmt::format("--command-config: {}", properties.error().message()));
     auto security = co_await kafka::load_security(session, *std::move(properties));
     if (!security) {
       const std::string from = file.empty() ? "--command-property" : "--command-config " + file;
-      co_return refuse(fmt::format("{}: {}", from, security.error()));
+      co_return refuse(fmt::format("{}: {}", from, security.error().message()));
     }
     globals.security = *std::move(security);
   }

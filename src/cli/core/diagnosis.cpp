@@ -26,7 +26,7 @@ Task<> listen_for(Session& session, client::BrokerNode broker, Silent& silent) {
   const auto ready = co_await peer.ready(deadline);
   const bool in_time = session.shard.clock().now() < deadline;
   co_await peer.stop();
-  if (!ready) silent[broker.id] = in_time ? ready.error().why : "no answer";
+  if (!ready) silent[broker.id] = in_time ? ready.error().message() : "no answer";
 }
 
 /// One line; empty if nothing is found.

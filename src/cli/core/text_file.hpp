@@ -3,8 +3,9 @@
 // All of them are read here, so that an editor's way of saving them matters to none.
 #pragma once
 
-#include <expected>
 #include <string>
+
+#include <cairn/base/result.hpp>
 
 #include "cli.hpp"
 
@@ -12,7 +13,6 @@ namespace cairn::cli {
 
 /// The whole text in UTF-8, however an editor saved it. Else a line that names the file and what is
 /// wrong with it.
-runtime::Task<std::expected<std::string, std::string>> read_text_file(Session& session,
-                                                                      std::string path);
+runtime::Task<Result<std::string>> read_text_file(Session& session, std::string path);
 
 }  // namespace cairn::cli

@@ -53,7 +53,7 @@ std::string versions_text(const protocol::ApiVersionsResponse& told) {
 Task<int> ask_api_versions(Session&, client::Admin& admin, Given) {
   auto& cluster = admin.cluster();
   const auto refreshed = co_await cluster.refresh(cluster.api_deadline());
-  if (!refreshed) co_return complain(refreshed.error().why);
+  if (!refreshed) co_return complain(refreshed.error().message());
   const auto brokers = cluster.metadata().brokers();
   Printer out;
   for (const auto& [id, node] : brokers) {
@@ -61,7 +61,7 @@ Task<int> ask_api_versions(Session&, client::Admin& admin, Given) {
     out.line(fmt::format("{} (id: {} rack: {} isFenced: false) -> {}", to_string(node.endpoint), id,
                          node.rack.value_or("null"),
                          peer ? versions_text((*peer)->api_versions())
-                              : fmt::format("ERROR: {}", peer.error().why)));
+                              : fmt::format("ERROR: {}", peer.error().message())));
   }
   co_return 0;
 }

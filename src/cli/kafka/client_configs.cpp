@@ -20,8 +20,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 struct Kind {
   std::string_view plural;    // as --entity-type has it
   std::string_view singular;  // "--user", and in what is said of it
@@ -111,18 +109,18 @@ std::string quota_line(const ClientQuota& quota) {
                      fmt::join(limits, ", "));
 }
 
-Task<Outcome> describe(AccessAdmin& admin, std::vector<Part> parts) {
+Task<Result<>> describe(AccessAdmin& admin, std::vector<Part> parts) {
   const auto quotas = co_await admin.quotas();
-  if (!quotas) co_return Refusal(exception_text(quotas.error().code));
+  if (!quotas) co_return invalid(exception_text(quotas.error().code));
   Printer out;
   for (const ClientQuota& quota : *quotas) {
     if (fits(quota, parts)) out.line(quota_line(quota));
   }
   if (parts.size() > 1 || parts.front().kind != &users || parts.front().is_default) {
-    co_return Outcome{};
+    co_return Result<>{};
   }
   const auto logins = co_await admin.users();
-  if (!logins) co_return Refusal(exception_text(logins.error().code));
+  if (!logins) co_return invalid(exception_text(logins.error().code));
   std::map<std::string, std::vector<std::string>> by_user;
   for (const client::ScramUser& user : *logins) {
     if (parts.front().name && user.name != *parts.front().name) continue;
@@ -133,7 +131,7 @@ Task<Outcome> describe(AccessAdmin& admin, std::vector<Part> parts) {
     out.line(fmt::format("SCRAM credential configs for user-principal '{}' are {}", name,
                          fmt::join(credentials, ", ")));
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 bool is_mechanism(std::string_view key) { return key.starts_with("SCRAM-"); }
@@ -163,16 +161,16 @@ std::string check_keys(const client::Configs& changes, const std::vector<Part>& 
          "--bootstrap-server.";
 }
 
-Task<Outcome> alter_quota(AccessAdmin& admin, client::Configs changes, std::vector<Part> parts) {
+Task<Result<>> alter_quota(AccessAdmin& admin, client::Configs changes, std::vector<Part> parts) {
   ClientQuota change;
   for (const Part& part : parts) change.entity[part.kind->type] = part.name;
   const auto quotas = co_await admin.quotas();
-  if (!quotas) co_return Refusal(exception_text(quotas.error().code));
+  if (!quotas) co_return invalid(exception_text(quotas.error().code));
   const auto now = std::ranges::find(*quotas, change.entity, &ClientQuota::entity);
   for (const auto& [key, value] : changes) {
     if (!value) {
       if (now == quotas->end() || !now->limits.contains(key)) {
-        co_return Refusal("Invalid config(s): " + key);
+        co_return invalid("Invalid config(s): " + key);
       }
       change.limits[key] = std::nullopt;
       continue;
@@ -181,65 +179,63 @@ Task<Outcome> alter_quota(AccessAdmin& admin, client::Configs changes, std::vect
     const char* end = value->data() + value->size();
     const auto [read, error] = std::from_chars(value->data(), end, limit);
     if (error != std::errc() || read != end) {
-      co_return Refusal(
+      co_return invalid(
           fmt::format("Cannot parse quota configuration value for {}: {}", key, *value));
     }
     change.limits[key] = limit;
   }
   const auto answer = co_await admin.alter_quota(std::move(change));
-  if (!answer) co_return Refusal(exception_text(answer.error().code));
+  if (!answer) co_return invalid(exception_text(answer.error().code));
   if (answer->error != ErrorCode::none) {
-    co_return Refusal(exception_text(answer->error, answer->message));
+    co_return invalid(exception_text(answer->error, answer->message));
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 /// "[iterations=8192,]password=...", where the password may have commas.
-std::expected<std::string, std::string> read_login(std::string_view text, client::ScramUser& user) {
+Result<std::string> read_login(std::string_view text, client::ScramUser& user) {
   constexpr std::int32_t usual = 4096;
   user.iterations = usual;
   constexpr std::string_view iterations = "iterations=", password = "password=";
   if (text.starts_with(iterations)) {
     const auto comma = text.find(',');
     const auto count = read_number(text.substr(iterations.size(), comma - iterations.size()));
-    if (!count || comma == std::string_view::npos) return Refusal("Invalid credential property");
+    if (!count || comma == std::string_view::npos) return invalid("Invalid credential property");
     user.iterations = static_cast<std::int32_t>(*count);
     text.remove_prefix(comma + 1);
   }
-  if (!text.starts_with(password)) return Refusal("A SCRAM credential needs password=...");
+  if (!text.starts_with(password)) return invalid("A SCRAM credential needs password=...");
   return std::string(text.substr(password.size()));
 }
 
-Task<Outcome> alter_logins(AccessAdmin& admin, client::Configs changes, std::string name) {
+Task<Result<>> alter_logins(AccessAdmin& admin, client::Configs changes, std::string name) {
   for (const auto& [key, value] : changes) {
     client::ScramUser user{.name = name,
                            .mechanism = static_cast<std::int8_t>(key == mechanisms[1] ? 1 : 2)};
     Result<client::Answered> answer;
     if (value) {
-      auto password = read_login(*value, user);
-      if (!password) co_return Refusal(password.error());
-      answer = co_await admin.set_password(user, {*std::move(password)});
+      CO_TRY(auto password, read_login(*value, user));
+      answer = co_await admin.set_password(user, {std::move(password)});
     } else {
       answer = co_await admin.remove_password(user);
     }
-    if (!answer) co_return Refusal(exception_text(answer.error().code));
+    if (!answer) co_return invalid(exception_text(answer.error().code));
     if (answer->error != ErrorCode::none) {
-      co_return Refusal(exception_text(answer->error, answer->message));
+      co_return invalid(exception_text(answer->error, answer->message));
     }
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
-Task<Outcome> alter(Session& session, AccessAdmin& admin, Given given, std::vector<Part> parts) {
-  auto changes = co_await changes_asked(session, given);
-  if (!changes) co_return Refusal(changes.error());
-  if (std::string wrong = check_keys(*changes, parts); !wrong.empty()) co_return Refusal(wrong);
-  const bool of_logins = !changes->empty() && is_mechanism(changes->begin()->first);
+Task<Result<>> alter(Session& session, AccessAdmin& admin, Given given, std::vector<Part> parts) {
+  CO_TRY(auto changes, co_await changes_asked(session, given));
+  if (std::string wrong = check_keys(changes, parts); !wrong.empty()) co_return invalid(wrong);
+  const bool of_logins = !changes.empty() && is_mechanism(changes.begin()->first);
   const Part first = parts.front();
-  if (of_logins && !first.name) co_return Refusal("A SCRAM credential needs the name of its user");
-  const Outcome done = of_logins
-                           ? co_await alter_logins(admin, *std::move(changes), *first.name)
-                           : co_await alter_quota(admin, *std::move(changes), std::move(parts));
+  if (of_logins && !first.name) co_return invalid("A SCRAM credential needs the name of its user");
+  const Result<> done = of_logins
+                            ? co_await alter_logins(admin, std::move(changes), *first.name)
+                            : co_await alter_quota(admin, std::move(changes), std::move(parts));
   if (!done) co_return done;
   if (first.is_default) {
     say("Completed updating default config for {} in the cluster.\n", first.kind->plural);
@@ -276,10 +272,10 @@ std::string check_client_configs(const Given& given) {
 Task<int> ask_client_configs(Session& session, client::Admin& admin, Given given) {
   AccessAdmin access(session.shard, session.network, admin.cluster().options());
   const std::vector<Part> parts = parts_of(given);
-  const Outcome done = given.has("alter") ? co_await alter(session, access, given, parts)
-                                          : co_await describe(access, parts);
+  const Result<> done = given.has("alter") ? co_await alter(session, access, given, parts)
+                                           : co_await describe(access, parts);
   co_await access.stop();
-  co_return done ? 0 : configs_failed(done.error());
+  co_return done ? 0 : configs_failed(done.error().message());
 }
 
 }  // namespace cairn::cli::kafka

@@ -10,8 +10,7 @@
 
 namespace cairn::cli::kafka {
 
-runtime::Task<std::expected<Properties, std::string>> complete_logins(Session& session,
-                                                                      Properties properties) {
+runtime::Task<Result<Properties>> complete_logins(Session& session, Properties properties) {
   config::Overrides values(properties.begin(), properties.end());
   config::Surroundings surroundings{.environment = session.environment, .files = {}};
   for (const std::string& path : config::files_referred_to(values)) {
@@ -20,7 +19,7 @@ runtime::Task<std::expected<Properties, std::string>> complete_logins(Session& s
   }
   config::Problems problems;
   config::replace_placeholders(values, surroundings, problems);
-  if (!problems.empty()) co_return std::unexpected(problems.front());
+  if (!problems.empty()) co_return invalid(problems.front());
   properties = Properties(values.begin(), values.end());
 
   const security::JavaProperties java = security::java_properties(session.environment);
@@ -29,13 +28,12 @@ runtime::Task<std::expected<Properties, std::string>> complete_logins(Session& s
   const bool has_sasl = protocol != properties.end() && protocol->second.contains('_');
   if (file.empty() || !has_sasl || properties.contains("sasl.jaas.config")) co_return properties;
   const auto text = co_await read_text_file(session, file);
-  if (!text) co_return std::unexpected("KAFKA_OPTS: " + text.error());
+  if (!text) co_return invalid(fmt::format("KAFKA_OPTS: {}", text.error().message()));
   const auto sections = security::parse_jaas_file(*text, java);
-  if (!sections)
-    co_return std::unexpected(fmt::format("KAFKA_OPTS: {}: {}", file, sections.error()));
+  if (!sections) co_return invalid(fmt::format("KAFKA_OPTS: {}: {}", file, sections.error()));
   const auto section = sections->find("KafkaClient");
   if (section == sections->end()) {
-    co_return std::unexpected(fmt::format(
+    co_return invalid(fmt::format(
         "KAFKA_OPTS: {} has no section KafkaClient; add one, or set sasl.jaas.config", file));
   }
   properties["sasl.jaas.config"] = security::to_text(section->second);

@@ -3,8 +3,9 @@
 // section KafkaClient of the JAAS file that KAFKA_OPTS names. Owner: the command.
 #pragma once
 
-#include <expected>
 #include <string>
+
+#include <cairn/base/result.hpp>
 
 #include "clients.hpp"
 
@@ -12,7 +13,6 @@ namespace cairn::cli::kafka {
 
 /// The properties with their placeholders replaced and, for SASL, with a login module if there is
 /// one anywhere.
-runtime::Task<std::expected<Properties, std::string>> complete_logins(Session& session,
-                                                                      Properties properties);
+runtime::Task<Result<Properties>> complete_logins(Session& session, Properties properties);
 
 }  // namespace cairn::cli::kafka

@@ -54,8 +54,8 @@ class PropertyReader {
     }
   }
   template <class Options>
-  std::expected<Options, std::string> result(Options options) const {
-    if (!complaint_.empty()) return std::unexpected(complaint_);
+  Result<Options> result(Options options) const {
+    if (!complaint_.empty()) return invalid(complaint_);
     return options;
   }
 
@@ -78,14 +78,14 @@ class PropertyReader {
 };
 
 /// Without what protects the connections.
-std::expected<client::ClientOptions, std::string> plain_options(const Properties& properties) {
+Result<client::ClientOptions> plain_options(const Properties& properties) {
   client::ClientOptions options;
   PropertyReader read(properties);
   const std::string* bootstrap = read.find("bootstrap.servers");
-  if (!bootstrap) return std::unexpected("--bootstrap-server must be specified");
+  if (!bootstrap) return invalid("--bootstrap-server must be specified");
   auto addresses = client::parse_bootstrap(*bootstrap);
   if (!addresses) {
-    return std::unexpected(
+    return invalid(
         fmt::format("Invalid url in bootstrap.servers: {}: {}", *bootstrap, addresses.error().why));
   }
   options.bootstrap = *std::move(addresses);
@@ -122,43 +122,39 @@ bool is_true(std::string_view text) {
   });
 }
 
-Task<std::expected<Properties, std::string>> load_properties(Session& session, std::string file,
-                                                             Properties over) {
+Task<Result<Properties>> load_properties(Session& session, std::string file, Properties over) {
   if (file.empty()) co_return over;
-  const auto text = co_await read_text_file(session, file);
-  if (!text) co_return std::unexpected(text.error());
+  CO_TRY(const auto text, co_await read_text_file(session, file));
   config::Problems problems;
-  auto settings = config::parse_properties(*text, file, problems);
+  auto settings = config::parse_properties(text, file, problems);
   std::ranges::reverse(settings);  // as in Java, the last line of a repeated key counts
   for (auto& setting : settings) {
     over.try_emplace(std::move(setting.key), std::move(setting.value));
   }
-  if (!problems.empty()) co_return std::unexpected(problems.front());
+  if (!problems.empty()) co_return invalid(problems.front());
   co_return over;
 }
 
-Task<std::expected<client::ClientOptions, std::string>> client_options(Session& session,
-                                                                       Properties properties) {
-  std::expected<client::ClientOptions, std::string> options = plain_options(properties);
+Task<Result<client::ClientOptions>> client_options(Session& session, Properties properties) {
+  Result<client::ClientOptions> options = plain_options(properties);
   if (!options) co_return options;
-  auto security = co_await load_security(session, std::move(properties));
-  if (!security) co_return std::unexpected(security.error());
-  options->security = *std::move(security);
+  CO_TRY(auto security, co_await load_security(session, std::move(properties)));
+  options->security = std::move(security);
   co_return options;
 }
 
-Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
-    Session& session, Properties properties) {
-  auto complete = co_await complete_logins(session, std::move(properties));
-  if (!complete) co_return std::unexpected(complete.error());
-  auto property = [properties = *std::move(complete)](std::string_view key) {
+Task<Result<transport::ConnectionSecurity>> load_security(Session& session, Properties properties) {
+  CO_TRY(auto complete, co_await complete_logins(session, std::move(properties)));
+  auto property = [properties = std::move(complete)](std::string_view key) {
     const auto found = properties.find(key);
     return found == properties.end() ? std::nullopt : std::optional(found->second);
   };
-  co_return co_await client::load_security(session.disk, std::move(property));
+  auto security = co_await client::load_security(session.disk, std::move(property));
+  if (!security) co_return invalid(security.error());
+  co_return *std::move(security);
 }
 
-std::expected<client::ProducerOptions, std::string> producer_options(const Properties& properties) {
+Result<client::ProducerOptions> producer_options(const Properties& properties) {
   using client::Acks;
   using client::PartitionerKind;
   client::ProducerOptions options;
@@ -185,16 +181,15 @@ std::expected<client::ProducerOptions, std::string> producer_options(const Prope
     options.partitioner = PartitionerKind::round_robin;
   }
   if (const std::string* id = read.find("transactional.id")) {
-    return std::unexpected(
-        fmt::format("transactional.id={}: cairn's producer has no transactions", *id));
+    return invalid(fmt::format("transactional.id={}: cairn's producer has no transactions", *id));
   }
   if (const auto good = client::Producer::check(options); !good) {
-    return std::unexpected(good.error().why);
+    return std::unexpected(good.error());
   }
   return read.result(std::move(options));
 }
 
-std::expected<client::ConsumerOptions, std::string> consumer_options(const Properties& properties) {
+Result<client::ConsumerOptions> consumer_options(const Properties& properties) {
   using client::Isolation;
   using client::OffsetReset;
   client::ConsumerOptions options;
@@ -236,7 +231,7 @@ Task<Result<>> await_broker(Session& session, client::ClientOptions options,
     if (!reached && !again) outcome = std::unexpected(reached.error());
     if (!again || std::exchange(told, true)) continue;
     complain(fmt::format("WARN Connection to {} could not be established: {}. Trying on.",
-                         to_string(first), reached.error().why));
+                         to_string(first), reached.error().message()));
   }
   co_await cluster.stop();
   co_return outcome;

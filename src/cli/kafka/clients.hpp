@@ -4,18 +4,15 @@
 // with those they do not know. Owner: the tool that was called.
 #pragma once
 
-#include <expected>
 #include <map>
 
+#include <cairn/base/result.hpp>
 #include <cairn/client/admin.hpp>
 
 #include "core/cli.hpp"
 #include "options.hpp"
 
 namespace cairn::cli::kafka {
-
-/// Else why it failed, in the tool's words.
-using Outcome = std::expected<void, std::string>;
 
 using Properties = std::map<std::string, std::string, std::less<>>;
 
@@ -26,18 +23,17 @@ Properties read_properties(const std::vector<std::string>& texts);
 bool is_true(std::string_view text);
 
 /// What the file says (none if it has no name), and the options over it.
-runtime::Task<std::expected<Properties, std::string>> load_properties(Session& session,
-                                                                      std::string file,
-                                                                      Properties over);
+runtime::Task<Result<Properties>> load_properties(Session& session, std::string file,
+                                                  Properties over);
 
 /// What they say of TLS and of the login.
-runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
-    Session& session, Properties properties);
+runtime::Task<Result<transport::ConnectionSecurity>> load_security(Session& session,
+                                                                   Properties properties);
 /// With what protects the connections; the files that this takes are read.
-runtime::Task<std::expected<client::ClientOptions, std::string>> client_options(
-    Session& session, Properties properties);
-std::expected<client::ProducerOptions, std::string> producer_options(const Properties& properties);
-std::expected<client::ConsumerOptions, std::string> consumer_options(const Properties& properties);
+runtime::Task<Result<client::ClientOptions>> client_options(Session& session,
+                                                            Properties properties);
+Result<client::ProducerOptions> producer_options(const Properties& properties);
+Result<client::ConsumerOptions> consumer_options(const Properties& properties);
 
 /// Waits until a broker answers, as Kafka's clients do, and says what for. Without `patience` until
 /// the time of a whole call is up; with none left, one attempt is made.
@@ -46,5 +42,6 @@ runtime::Task<Result<>> await_broker(Session& session, client::ClientOptions opt
 
 /// A line on standard error; returns 1.
 int complain(std::string_view why);
+inline int complain(const Error& error) { return complain(error.message()); }
 
 }  // namespace cairn::cli::kafka

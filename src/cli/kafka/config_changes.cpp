@@ -7,10 +7,8 @@ namespace cairn::cli::kafka {
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 /// "k1=v1,k2=[v2,v3]": a comma within brackets belongs to the value.
-std::expected<client::Configs, std::string> read_added(std::string_view text) {
+Result<client::Configs> read_added(std::string_view text) {
   client::Configs changes;
   while (!text.empty()) {
     std::size_t end = 0;
@@ -23,7 +21,7 @@ std::expected<client::Configs, std::string> read_added(std::string_view text) {
     if (pair.empty()) continue;
     const auto equals = pair.find('=');
     if (equals == std::string_view::npos) {
-      return Refusal(
+      return invalid(
           "Invalid entity config: all configs to be added must be in the format \"key=val\" or  "
           "\"key=[val1,val2]\" to group values which contain commas.");
     }
@@ -36,13 +34,11 @@ std::expected<client::Configs, std::string> read_added(std::string_view text) {
 
 }  // namespace
 
-runtime::Task<std::expected<client::Configs, std::string>> changes_asked(Session& session,
-                                                                         Given given) {
+runtime::Task<Result<client::Configs>> changes_asked(Session& session, Given given) {
   auto changes = read_added(given.text("add-config"));
   if (!changes) co_return changes;
-  const auto file = co_await load_properties(session, given.text("add-config-file"), {});
-  if (!file) co_return Refusal(file.error());
-  for (const auto& [key, value] : *file) (*changes)[key] = value;
+  CO_TRY(const auto file, co_await load_properties(session, given.text("add-config-file"), {}));
+  for (const auto& [key, value] : file) (*changes)[key] = value;
   for (const auto& key : split(given.text("delete-config"), ',')) (*changes)[key] = std::nullopt;
   co_return changes;
 }

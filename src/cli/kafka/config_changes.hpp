@@ -8,8 +8,7 @@
 namespace cairn::cli::kafka {
 
 /// A value each, none for what is to be deleted; else what is wrong.
-runtime::Task<std::expected<client::Configs, std::string>> changes_asked(Session& session,
-                                                                         Given given);
+runtime::Task<Result<client::Configs>> changes_asked(Session& session, Given given);
 /// Scripts look for the exception.
 int configs_failed(const std::string& exception);
 

@@ -22,8 +22,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 constexpr Option configs_options[] = {
     {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
     {"bootstrap-controller", Takes::text, "Controllers instead: not with cairn's brokers"},
@@ -72,8 +70,8 @@ struct Chosen {
   bool of_all_brokers = false;
 };
 
-std::expected<Chosen, std::string> chosen_entity(const Given& given) {
-  if (given.has("client-metrics")) return Refusal("--client-metrics: cairn takes no metrics");
+Result<Chosen> chosen_entity(const Given& given) {
+  if (given.has("client-metrics")) return invalid("--client-metrics: cairn takes no metrics");
   std::vector<Chosen> all;
   for (const Entity& entity : entities) {
     if (given.has(entity.singular)) all.push_back({&entity, given.text(entity.singular), false});
@@ -82,7 +80,7 @@ std::expected<Chosen, std::string> chosen_entity(const Given& given) {
   for (const auto& type : given.texts("entity-type")) {
     const auto found = std::ranges::find(entities, type, &Entity::type);
     if (found == std::end(entities)) {
-      return Refusal(
+      return invalid(
           type == "client-metrics"
               ? "client-metrics: cairn takes no metrics"
               : fmt::format("Invalid entity type {}, the entity type must be one of topics, "
@@ -95,14 +93,14 @@ std::expected<Chosen, std::string> chosen_entity(const Given& given) {
     if (given.has("entity-default")) chosen = {found, "", true};
     all.push_back(chosen);
   }
-  if (all.empty()) return Refusal("At least one entity type must be specified");
+  if (all.empty()) return invalid("At least one entity type must be specified");
   if (all.size() > 1 || given.texts("entity-name").size() > 1) {
-    return Refusal("Exactly one entity type, and one name of it, can be specified at a time");
+    return invalid("Exactly one entity type, and one name of it, can be specified at a time");
   }
   const Chosen& chosen = all.front();
   const bool of_broker = chosen.entity->type.starts_with("broker") && !chosen.of_all_brokers;
   if (of_broker && chosen.name && !read_number(*chosen.name)) {
-    return Refusal(
+    return invalid(
         fmt::format("The entity name for {} must be a valid integer broker id, found: {}",
                     chosen.entity->type, *chosen.name));
   }
@@ -118,7 +116,7 @@ std::string check_configs(const Given& given) {
                "specified");
   if (is_about_clients(given)) return rules.complaint() + check_client_configs(given);
   const auto chosen = chosen_entity(given);
-  rules.demand(chosen.has_value(), chosen ? "" : chosen.error());
+  rules.demand(chosen.has_value(), chosen ? "" : chosen.error().message());
   if (!given.has("alter") || !chosen) return rules.complaint();
   rules.demand(chosen->name.has_value(), "An entity name must be specified with --alter");
   rules.demand(
@@ -130,7 +128,7 @@ std::string check_configs(const Given& given) {
 
 Task<int> alter_entity(Session& session, Admin& admin, Given given, Chosen chosen) {
   auto changes = co_await changes_asked(session, given);
-  if (!changes) co_return configs_failed(changes.error());
+  if (!changes) co_return configs_failed(changes.error().message());
   const auto answer =
       co_await admin.alter_configs(chosen.entity->kind, *chosen.name, *std::move(changes));
   if (!answer) co_return configs_failed(exception_text(answer.error().code));
@@ -169,13 +167,13 @@ std::string entry_line(const client::ConfigEntry& entry) {
                      entry.value.value_or("null"), entry.sensitive, synonyms);
 }
 
-Task<Outcome> describe_entity(Admin& admin, const Entity& entity, std::string name, bool all) {
+Task<Result<>> describe_entity(Admin& admin, const Entity& entity, std::string name, bool all) {
   auto entries = co_await admin.describe_configs(entity.kind, name);
   if (code_of(entries) == ErrorCode::unknown_topic_or_partition) {
     say("The {} '{}' doesn't exist and doesn't have dynamic config.\n", entity.singular, name);
-    co_return Outcome{};
+    co_return Result<>{};
   }
-  if (!entries) co_return Refusal(exception_text(entries.error().code));
+  if (!entries) co_return invalid(exception_text(entries.error().code));
   constexpr std::int8_t of_all_brokers = 3;
   const bool is_default = entity.kind == ResourceKind::broker && name.empty();
   const std::int8_t wanted = is_default ? of_all_brokers : entity.own_source;
@@ -187,13 +185,13 @@ Task<Outcome> describe_entity(Admin& admin, const Entity& entity, std::string na
   for (const auto& entry : *entries) {
     if (all || entry.source == wanted) out.line(entry_line(entry));
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 /// Also groups that have settings and nothing else yet.
-Task<std::expected<std::vector<std::string>, std::string>> group_names(Admin& admin) {
+Task<Result<std::vector<std::string>>> group_names(Admin& admin) {
   const auto groups = co_await admin.list_groups();
-  if (!groups) co_return Refusal(exception_text(groups.error().code));
+  if (!groups) co_return invalid(exception_text(groups.error().code));
   std::vector<std::string> names;
   for (const auto& group : *groups) names.push_back(group.id);
   protocol::ListConfigResourcesRequest request;
@@ -210,18 +208,17 @@ Task<std::expected<std::vector<std::string>, std::string>> group_names(Admin& ad
   co_return names;
 }
 
-Task<std::expected<std::vector<std::string>, std::string>> names_of(Admin& admin,
-                                                                    ResourceKind kind) {
+Task<Result<std::vector<std::string>>> names_of(Admin& admin, ResourceKind kind) {
   if (kind == ResourceKind::group) co_return co_await group_names(admin);
   std::vector<std::string> names;
   if (kind == ResourceKind::topic) {
     const auto topics = co_await admin.list_topics();
-    if (!topics) co_return Refusal(exception_text(topics.error().code));
+    if (!topics) co_return invalid(exception_text(topics.error().code));
     for (const auto& topic : *topics) names.push_back(topic.name);
     co_return names;
   }
   const auto cluster = co_await admin.describe_cluster();
-  if (!cluster) co_return Refusal(exception_text(cluster.error().code));
+  if (!cluster) co_return invalid(exception_text(cluster.error().code));
   for (const auto& broker : cluster->brokers) names.push_back(fmt::to_string(broker.id.value()));
   if (kind == ResourceKind::broker) names.emplace_back();  // what holds for all
   co_return names;
@@ -236,12 +233,12 @@ Task<int> ask_configs(Session& session, Admin& admin, Given given) {
     names.push_back(*chosen->name);
   } else {
     auto all = co_await names_of(admin, chosen->entity->kind);
-    if (!all) co_return configs_failed(all.error());
+    if (!all) co_return configs_failed(all.error().message());
     names = *std::move(all);
   }
   for (const auto& name : names) {
     const auto told = co_await describe_entity(admin, *chosen->entity, name, given.has("all"));
-    if (!told) co_return configs_failed(told.error());
+    if (!told) co_return configs_failed(told.error().message());
   }
   co_return 0;
 }

@@ -74,7 +74,7 @@ Properties consumer_properties(const Given& given) {
 }
 
 /// What `cairn consume` would have been told.
-std::expected<std::pair<ConsumeArguments, ConsumePlan>, std::string> plan_consuming(
+Result<std::pair<ConsumeArguments, ConsumePlan>> plan_consuming(
     const Given& given, const client::ConsumerOptions& options) {
   ConsumeArguments arguments;
   ConsumePlan plan;
@@ -83,10 +83,9 @@ std::expected<std::pair<ConsumeArguments, ConsumePlan>, std::string> plan_consum
   arguments.group = options.group_id;
   arguments.topics = {given.text("topic", given.text("include"))};
   if (!given.has("topic")) {
-    const auto pattern = TopicPattern::parse(arguments.topics.front());
-    if (!pattern) return std::unexpected(pattern.error());
+    TRY(const auto pattern, TopicPattern::parse(arguments.topics.front()));
     arguments.regex = true;
-    plan.pattern = pattern->text();
+    plan.pattern = pattern.text();
   }
   if (const auto partition = given.number("partition")) {
     arguments.partitions.push_back(static_cast<std::int32_t>(*partition));
@@ -106,7 +105,7 @@ std::expected<std::pair<ConsumeArguments, ConsumePlan>, std::string> plan_consum
   return std::pair(std::move(arguments), std::move(plan));
 }
 
-Task<std::expected<RecordPrinter, std::string>> printer_of(Session& session, Given given) {
+Task<Result<RecordPrinter>> printer_of(Session& session, Given given) {
   auto properties = read_properties(given.texts("formatter-property"));
   for (const auto* key : {"key", "value"}) {
     const std::string option = fmt::format("{}-deserializer", key);
@@ -114,10 +113,9 @@ Task<std::expected<RecordPrinter, std::string>> printer_of(Session& session, Giv
       properties.try_emplace(fmt::format("{}.deserializer", key), given.text(option));
     }
   }
-  const auto all =
-      co_await load_properties(session, given.text("formatter-config"), std::move(properties));
-  if (!all) co_return std::unexpected(all.error());
-  co_return RecordPrinter::make(given.text("formatter"), *all);
+  CO_TRY(const auto all,
+         co_await load_properties(session, given.text("formatter-config"), std::move(properties)));
+  co_return RecordPrinter::make(given.text("formatter"), all);
 }
 
 Task<int> run_console_consumer(Session& session, Given given) {

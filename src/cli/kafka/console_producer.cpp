@@ -94,8 +94,8 @@ class ConsoleProducing {
   Task<int> run();
 
  private:
-  Task<std::expected<void, std::string>> send_all();
-  Task<std::expected<void, std::string>> send(std::string_view line);
+  Task<Result<>> send_all();
+  Task<Result<>> send(std::string_view line);
   void reap();
   void prompt() const;
 
@@ -125,14 +125,13 @@ void ConsoleProducing::prompt() const {
   if (session_.input.is_terminal()) say(">");
 }
 
-Task<std::expected<void, std::string>> ConsoleProducing::send_all() {
-  using Done = std::expected<void, std::string>;
+Task<Result<>> ConsoleProducing::send_all() {
   prompt();
   bool more = true;
   while (more && !session_.stop.is_set()) {
     const auto filled = co_await lines_.fill();
     if (session_.stop.is_set()) break;  // what is left may be half a line
-    if (!filled) co_return std::unexpected(fmt::format("standard input: {}", filled.error().why));
+    if (!filled) co_return invalid(fmt::format("standard input: {}", filled.error().why));
     more = *filled;
     while (const auto line = lines_.next()) {
       auto done = co_await send(*line);
@@ -140,32 +139,31 @@ Task<std::expected<void, std::string>> ConsoleProducing::send_all() {
       prompt();
     }
   }
-  co_return Done{};
+  co_return Result<>{};
 }
 
-Task<std::expected<void, std::string>> ConsoleProducing::send(std::string_view line) {
-  using Done = std::expected<void, std::string>;
+Task<Result<>> ConsoleProducing::send(std::string_view line) {
   if (line.ends_with('\r')) line.remove_suffix(1);
   client::ProducerRecord record;
   record.topic = topic_;
   headers_.clear();
-  if (const auto read = reader_.read(line, ++number_, record, headers_); !read) co_return read;
+  CO_TRY(reader_.read(line, ++number_, record, headers_));
   record.headers = headers_;
   auto sent = producer_.try_send(record);
   if (!sent) sent = co_await producer_.send(record);
   if (!*sent) {
     lost_++;
     complain(fmt::format("ERROR Error when sending message to topic {}: {}: {}", topic_,
-                         to_string(sent->error().code), sent->error().why));
+                         to_string(sent->error().code), sent->error().message()));
     // Another line may be smaller, and may find a leader; but not a topic that there is not.
-    if (waits_) co_return std::unexpected("The record was not sent.");
-    co_return Done{};
+    if (waits_) co_return invalid("The record was not sent.");
+    co_return Result<>{};
   }
   under_way_.push_back(**std::move(sent));
   if (waits_) static_cast<void>(co_await under_way_.back().wait());
   reap();
-  if (waits_ && lost_ > 0) co_return std::unexpected("The record was not delivered.");
-  co_return Done{};
+  if (waits_ && lost_ > 0) co_return invalid("The record was not delivered.");
+  co_return Result<>{};
 }
 
 void ConsoleProducing::reap() {
@@ -175,7 +173,7 @@ void ConsoleProducing::reap() {
     if (result) continue;
     lost_++;
     complain(fmt::format("ERROR Error when sending message to topic {}: {}: {}", topic_,
-                         to_string(result.error().code), result.error().why));
+                         to_string(result.error().code), result.error().message()));
   }
 }
 

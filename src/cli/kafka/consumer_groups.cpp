@@ -135,7 +135,7 @@ std::string check_names(const std::string& list, std::initializer_list<const cha
   return "";
 }
 
-Task<Outcome> list_groups(Admin& admin, Given given) {
+Task<Result<>> list_groups(Admin& admin, Given given) {
   const std::string states = given.text("state");
   const std::string types = given.text("type");
   const std::string complaint = check_names(states,
@@ -143,9 +143,9 @@ Task<Outcome> list_groups(Admin& admin, Given given) {
                                              "Dead", "Empty", "Assigning", "Reconciling"},
                                             "state") +
                                 check_names(types, {"Classic", "Consumer"}, "type");
-  if (!complaint.empty()) co_return std::unexpected(complaint);
+  if (!complaint.empty()) co_return invalid(complaint);
   const auto groups = co_await admin.list_groups();
-  if (!groups) co_return std::unexpected(exception_text(groups.error().code));
+  if (!groups) co_return invalid(exception_text(groups.error().code));
   std::vector<Column> columns = {{"GROUP", 25, false}};
   if (given.has("type")) columns.push_back({"TYPE", 20});
   if (given.has("state")) columns.push_back({"STATE", 20});
@@ -165,17 +165,17 @@ Task<Outcome> list_groups(Admin& admin, Given given) {
   Printer out;
   if (columns.size() == 1) {
     for (const auto& row : rows) out.line(row.front());
-    co_return Outcome{};
+    co_return Result<>{};
   }
   Columns table(std::move(columns));
   for (auto& row : rows) table.add(std::move(row));
   out.buffer() = table.text();
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
-Task<Outcome> delete_groups(Admin& admin, std::vector<std::string> groups) {
+Task<Result<>> delete_groups(Admin& admin, std::vector<std::string> groups) {
   const auto answers = co_await admin.delete_groups(groups);
-  if (!answers) co_return std::unexpected(exception_text(answers.error().code));
+  if (!answers) co_return invalid(exception_text(answers.error().code));
   std::vector<std::string> deleted;
   std::string failures;
   for (const auto& answer : *answers) {
@@ -188,14 +188,14 @@ Task<Outcome> delete_groups(Admin& admin, std::vector<std::string> groups) {
   }
   if (failures.empty()) {
     say("Deletion of requested consumer groups ({}) was successful.\n", fmt::join(deleted, ", "));
-    co_return Outcome{};
+    co_return Result<>{};
   }
   print_group_error("Deletion of some consumer groups failed:");
   say("{}", failures);
   if (!deleted.empty()) {
     say("\nThese consumer groups were deleted successfully: {}\n", fmt::join(deleted, ", "));
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 std::string describe_forgetting(ErrorCode code, const std::string& group) {
@@ -219,7 +219,7 @@ std::string describe_forgetting(ErrorCode code, const std::string& group) {
   }
 }
 
-Task<Outcome> forget_offsets(Admin& admin, std::string group, std::vector<std::string> topics) {
+Task<Result<>> forget_offsets(Admin& admin, std::string group, std::vector<std::string> topics) {
   std::map<TopicPartition, std::string> outcomes;
   client::Partitions partitions;
   for (const auto& topic : topics) {
@@ -255,14 +255,13 @@ Task<Outcome> forget_offsets(Admin& admin, std::string group, std::vector<std::s
     table.add({partition.topic, index < 0 ? "-" : fmt::to_string(index), outcome});
   }
   say("\n{}", table.text());
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
-Task<std::expected<std::vector<std::string>, std::string>> chosen_groups(Admin& admin,
-                                                                         Given given) {
+Task<Result<std::vector<std::string>>> chosen_groups(Admin& admin, Given given) {
   if (!given.has("all-groups")) co_return given.texts("group");
   const auto groups = co_await admin.list_groups();
-  if (!groups) co_return std::unexpected(exception_text(groups.error().code));
+  if (!groups) co_return invalid(exception_text(groups.error().code));
   std::vector<std::string> names;
   for (const auto& group : *groups) {
     if (is_of_consumers(group)) names.push_back(group.id);
@@ -271,7 +270,7 @@ Task<std::expected<std::vector<std::string>, std::string>> chosen_groups(Admin& 
 }
 
 Task<int> ask_consumer_groups(Session& session, Admin& admin, Given given) {
-  Outcome outcome;
+  Result<> outcome;
   const auto groups = co_await chosen_groups(admin, given);
   if (!groups) {
     outcome = std::unexpected(groups.error());
@@ -287,7 +286,8 @@ Task<int> ask_consumer_groups(Session& session, Admin& admin, Given given) {
     outcome = co_await reset_offsets(session, admin, given, *groups);
   }
   if (!outcome) {
-    print_group_error("Executing consumer group command failed due to " + outcome.error());
+    print_group_error(fmt::format("Executing consumer group command failed due to {}",
+                                  outcome.error().message()));
   }
   co_return 0;
 }

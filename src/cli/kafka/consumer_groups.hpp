@@ -8,10 +8,10 @@
 
 namespace cairn::cli::kafka {
 
-runtime::Task<Outcome> describe_groups(client::Admin& admin, Given given,
-                                       std::vector<std::string> groups);
-runtime::Task<Outcome> reset_offsets(Session& session, client::Admin& admin, Given given,
-                                     std::vector<std::string> groups);
+runtime::Task<Result<>> describe_groups(client::Admin& admin, Given given,
+                                        std::vector<std::string> groups);
+runtime::Task<Result<>> reset_offsets(Session& session, client::Admin& admin, Given given,
+                                      std::vector<std::string> groups);
 
 /// "\nError: ..." on standard output, where the tool says what went wrong.
 void print_group_error(std::string_view why);

@@ -16,7 +16,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
 using Marks = std::map<TopicPartition, Offset>;
 
 constexpr Option delete_records_options[] = {
@@ -30,28 +29,28 @@ std::string check_delete_records(const Given& given) {
   return Rules(given).needs("bootstrap-server").needs("offset-json-file").complaint();
 }
 
-std::expected<Marks, std::string> read_marks(std::string_view text) {
+Result<Marks> read_marks(std::string_view text) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
   if (json.is_discarded() || !json.is_object())
-    return Refusal("The input string is not a valid JSON");
+    return invalid("The input string is not a valid JSON");
   const int version = json.value("version", nlohmann::json(1)) == 1 ? 1 : 0;
-  if (version != 1) return Refusal("Not supported version field value");
+  if (version != 1) return invalid("Not supported version field value");
   const auto partitions = json.find("partitions");
   if (partitions == json.end() || !partitions->is_array())
-    return Refusal("Missing partitions field");
+    return invalid("Missing partitions field");
   Marks marks;
   for (const auto& entry : *partitions) {
     const bool whole = entry.is_object() && entry.contains("topic") && entry["topic"].is_string() &&
                        entry.contains("partition") && entry["partition"].is_number_integer() &&
                        entry.contains("offset") && entry["offset"].is_number_integer();
     if (!whole) {
-      return Refusal(
+      return invalid(
           fmt::format("expected a topic, a partition and an offset, found {}", entry.dump()));
     }
     const PartitionIndex index(entry["partition"].get<std::int32_t>());
     const TopicPartition partition{entry["topic"].get<std::string>(), index};
     if (!marks.emplace(partition, Offset(entry["offset"].get<std::int64_t>())).second) {
-      return Refusal(
+      return invalid(
           fmt::format("Offset json file contains duplicate topic partitions: {}", partition));
     }
   }
@@ -63,7 +62,7 @@ Task<int> ask_delete_records(Session& session, Admin& admin, Given given) {
   const auto text = co_await read_text_file(session, file);
   if (!text) co_return complain(text.error());
   auto marks = read_marks(*text);
-  if (!marks) co_return complain(fmt::format("{}: {}", file, marks.error()));
+  if (!marks) co_return complain(fmt::format("{}: {}", file, marks.error().message()));
   say("Executing records delete operation\n");
   const auto answers = co_await admin.delete_records(*std::move(marks));
   if (!answers) co_return complain(exception_text(answers.error().code));

@@ -17,7 +17,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
 using Levels = std::map<std::string, std::int16_t>;
 
 constexpr std::string_view metadata_version = "metadata.version";
@@ -96,13 +95,13 @@ Task<Levels> levels_of_release(Admin& admin, std::int16_t version, bool upgrades
   co_return levels;
 }
 
-Task<std::expected<Levels, std::string>> levels_asked(Admin& admin, Given given) {
+Task<Result<Levels>> levels_asked(Admin& admin, Given given) {
   const std::string& command = given.words().front();
   Levels levels;
   const std::string release = given.text("release-version", given.text("metadata"));
   if (!release.empty()) {
     const auto version = metadata_version_named(release);
-    if (!version) co_return Refusal(fmt::format("Unknown metadata.version {}", release));
+    if (!version) co_return invalid(fmt::format("Unknown metadata.version {}", release));
     if (given.has("release-version")) {
       co_return co_await levels_of_release(admin, *version, command == "upgrade");
     }
@@ -114,18 +113,18 @@ Task<std::expected<Levels, std::string>> levels_asked(Admin& admin, Given given)
     std::optional<std::int64_t> level = 0;
     if (command != "disable") {
       if (equals == std::string::npos) {
-        co_return Refusal(
+        co_return invalid(
             fmt::format("Can't parse feature=level string {}: equals sign not found.", text));
       }
       level = read_number(trimmed(text).substr(equals + 1));
     }
     if (!level || *level < 0 || *level > std::numeric_limits<std::int16_t>::max()) {
-      co_return Refusal(
+      co_return invalid(
           fmt::format("Can't parse feature=level string {}: unable to parse {} as a short.", text,
                       text.substr(equals + 1)));
     }
     if (!levels.emplace(name, static_cast<std::int16_t>(*level)).second) {
-      co_return Refusal(fmt::format("Feature {} was specified more than once.", name));
+      co_return invalid(fmt::format("Feature {} was specified more than once.", name));
     }
   }
   co_return levels;

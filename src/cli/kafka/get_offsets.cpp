@@ -17,8 +17,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 constexpr Option get_offsets_options[] = {
     {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
     other_name("broker-list", "bootstrap-server"),
@@ -40,7 +38,7 @@ std::string check_get_offsets(const Given& given) {
   return rules.complaint();
 }
 
-std::expected<std::int64_t, std::string> read_place(const std::string& text) {
+Result<std::int64_t> read_place(const std::string& text) {
   constexpr std::pair<std::string_view, std::int64_t> names[] = {
       {"latest", -1},         {"earliest", -2},      {"max-timestamp", -3},
       {"earliest-local", -4}, {"latest-tiered", -5}, {"earliest-pending-upload", -6}};
@@ -49,7 +47,7 @@ std::expected<std::int64_t, std::string> read_place(const std::string& text) {
   }
   const auto number = read_number(text);
   if (number) return *number;
-  return Refusal(fmt::format(
+  return invalid(fmt::format(
       "Malformed time argument {}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp "
       "/ "
       "-4 or earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified "
@@ -65,12 +63,11 @@ struct PartitionRule {
 };
 
 /// "topic:3", "topic:1-3" (3 is not among them), "topic:4-", "topic:-3", "topic", ":0"
-std::expected<PartitionRule, std::string> read_rule(std::string_view text) {
+Result<PartitionRule> read_rule(std::string_view text) {
   const auto colon = text.rfind(':');
   const auto name = text.substr(0, colon);
-  auto topics = TopicPattern::parse(name.empty() ? ".*" : name);
-  if (!topics) return Refusal(topics.error());
-  PartitionRule rule{.topics = *std::move(topics)};
+  TRY(auto topics, TopicPattern::parse(name.empty() ? ".*" : name));
+  PartitionRule rule{.topics = std::move(topics)};
   const auto range = colon == std::string_view::npos ? "" : text.substr(colon + 1);
   const auto dash = range.find('-');
   const auto from = range.substr(0, dash);
@@ -78,7 +75,7 @@ std::expected<PartitionRule, std::string> read_rule(std::string_view text) {
   const auto first = read_number(from);
   const auto end = read_number(to);
   if ((!from.empty() && !first) || (!to.empty() && !end)) {
-    return Refusal(fmt::format("Invalid rule specification: {}", text));
+    return invalid(fmt::format("Invalid rule specification: {}", text));
   }
   rule.first = first.value_or(0);
   if (end) rule.last = *end - 1;
@@ -86,53 +83,49 @@ std::expected<PartitionRule, std::string> read_rule(std::string_view text) {
   return rule;
 }
 
-std::expected<std::vector<PartitionRule>, std::string> read_rules(const Given& given) {
+Result<std::vector<PartitionRule>> read_rules(const Given& given) {
   std::vector<PartitionRule> rules;
   for (const auto& text : split(given.text("topic-partitions"), ',')) {
-    auto rule = read_rule(text);
-    if (!rule) return Refusal(rule.error());
-    rules.push_back(*std::move(rule));
+    TRY(auto rule, read_rule(text));
+    rules.push_back(std::move(rule));
   }
   if (!rules.empty()) return rules;
-  auto topics = TopicPattern::parse(given.text("topic", ".*"));
-  if (!topics) return Refusal(topics.error());
+  TRY(auto topics, TopicPattern::parse(given.text("topic", ".*")));
   for (const auto& id : split(given.text("partitions"), ',')) {
     const auto number = read_number(id);
     if (!number) {
-      return Refusal(
+      return invalid(
           fmt::format("--partitions expects a comma separated list of numeric partition ids, but "
                       "received: {}",
                       given.text("partitions")));
     }
-    rules.push_back({*topics, *number, *number});
+    rules.push_back({topics, *number, *number});
   }
-  if (rules.empty()) rules.push_back({.topics = *std::move(topics)});
+  if (rules.empty()) rules.push_back({.topics = std::move(topics)});
   return rules;
 }
 
-Task<Outcome> print_places(Admin& admin, Given given) {
-  const auto place = read_place(given.text("time", "latest"));
-  if (!place) co_return Refusal(place.error());
-  const auto rules = read_rules(given);
-  if (!rules) co_return Refusal(rules.error());
+Task<Result<>> print_places(Admin& admin, Given given) {
+  CO_TRY(const auto place, read_place(given.text("time", "latest")));
+  CO_TRY(const auto rules, read_rules(given));
   const auto topics = co_await admin.list_topics();
-  if (!topics) co_return Refusal(exception_text(topics.error().code));
+  if (!topics) co_return invalid(exception_text(topics.error().code));
   std::map<TopicPartition, std::int64_t> wanted;
   for (const auto& topic : *topics) {
     if (topic.internal && given.has("exclude-internal-topics")) continue;
     for (const auto& partition : topic.partitions) {
       const std::int64_t index = partition.index.value();
-      const bool meant = std::ranges::any_of(*rules, [&](const PartitionRule& rule) {
+      const bool meant = std::ranges::any_of(rules, [&](const PartitionRule& rule) {
         return rule.first <= index && index <= rule.last && rule.topics.matches(topic.name);
       });
-      if (meant) wanted[{topic.name, partition.index}] = *place;
+      if (meant) wanted[{topic.name, partition.index}] = place;
     }
   }
   if (wanted.empty()) {
-    co_return Refusal("Could not match any topic-partitions with the specified filters");
+    co_return invalid("Could not match any topic-partitions with the specified filters");
   }
   const auto found = co_await admin.list_offsets(std::move(wanted));
-  if (!found) co_return Refusal(exception_text(found.error().code));
+  if (!found) co_return invalid(exception_text(found.error().code));
   Printer out;
   for (const auto& [partition, offset] : *found) {
     if (!offset) {
@@ -142,12 +135,12 @@ Task<Outcome> print_places(Admin& admin, Given given) {
       out.line(fmt::format("{}:{}:{}", partition.topic, partition.partition, offset->offset));
     }
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 Task<int> ask_get_offsets(Session&, Admin& admin, Given given) {
   const auto printed = co_await print_places(admin, std::move(given));
-  if (!printed) co_return complain("Error occurred: " + printed.error());
+  if (!printed) co_return complain(fmt::format("Error occurred: {}", printed.error().message()));
   co_return 0;
 }
 

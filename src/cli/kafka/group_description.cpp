@@ -64,16 +64,16 @@ std::vector<std::pair<TopicPartition, const GroupMember*>> rows_of(
   return rows;
 }
 
-Task<Outcome> print_offsets(Admin& admin, const GroupDescription& group, bool verbose) {
+Task<Result<>> print_offsets(Admin& admin, const GroupDescription& group, bool verbose) {
   const auto committed = co_await admin.group_offsets(group.id);
-  if (!committed) co_return std::unexpected(exception_text(committed.error().code));
+  if (!committed) co_return invalid(exception_text(committed.error().code));
   const auto rows = rows_of(group, *committed);
-  if (!tell_state(group) || rows.empty()) co_return Outcome{};
+  if (!tell_state(group) || rows.empty()) co_return Result<>{};
   std::map<TopicPartition, std::int64_t> wanted;
   constexpr std::int64_t latest = -1;
   for (const auto& [partition, member] : rows) wanted[partition] = latest;
   const auto ends = co_await admin.list_offsets(std::move(wanted));
-  if (!ends) co_return std::unexpected(exception_text(ends.error().code));
+  if (!ends) co_return invalid(exception_text(ends.error().code));
   std::vector<Column> columns = {
       {"GROUP", 15, true}, {"TOPIC", 15, true}, {"PARTITION", 10}, {"LEADER-EPOCH", 15}};
   if (!verbose) columns.pop_back();
@@ -107,7 +107,7 @@ Task<Outcome> print_offsets(Admin& admin, const GroupDescription& group, bool ve
     table.add(std::move(row));
   }
   say("\n{}", table.text());
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 /// "orders:0,1;payments:2"
@@ -180,14 +180,14 @@ void print_state(Admin& admin, const GroupDescription& group, bool verbose) {
 
 }  // namespace
 
-Task<Outcome> describe_groups(Admin& admin, Given given, std::vector<std::string> groups) {
+Task<Result<>> describe_groups(Admin& admin, Given given, std::vector<std::string> groups) {
   std::ranges::sort(groups);
   const auto described = co_await admin.describe_groups(groups);
-  if (!described) co_return std::unexpected(exception_text(described.error().code));
+  if (!described) co_return invalid(exception_text(described.error().code));
   for (const auto& group : *described) {
     if (group.error == ErrorCode::none) continue;
     const bool is_absent = group.error == ErrorCode::group_id_not_found;
-    co_return std::unexpected(exception_text(
+    co_return invalid(exception_text(
         group.error, is_absent ? fmt::format("Group {} not found.", group.id) : group.message));
   }
   const bool verbose = given.has("verbose");
@@ -200,7 +200,7 @@ Task<Outcome> describe_groups(Admin& admin, Given given, std::vector<std::string
       co_return printed;
     }
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 }  // namespace cairn::cli::kafka

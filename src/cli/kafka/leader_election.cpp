@@ -19,8 +19,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 constexpr Option election_options[] = {
     {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
     {"command-config", Takes::text, "A file of properties for the client"},
@@ -54,40 +52,38 @@ std::string check_election(const Given& given) {
   return rules.complaint();
 }
 
-std::expected<client::Partitions, std::string> read_partitions(std::string_view text) {
+Result<client::Partitions> read_partitions(std::string_view text) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
-  if (json.is_discarded() || !json.is_object()) return Refusal("Replica election data is empty");
+  if (json.is_discarded() || !json.is_object()) return invalid("Replica election data is empty");
   const auto list = json.find("partitions");
   if (list == json.end() || !list->is_array()) {
-    return Refusal("Replica election data is missing \"partitions\" field");
+    return invalid("Replica election data is missing \"partitions\" field");
   }
   client::Partitions partitions;
   for (const auto& entry : *list) {
     const bool whole = entry.is_object() && entry.contains("topic") && entry["topic"].is_string() &&
                        entry.contains("partition") && entry["partition"].is_number_integer();
-    if (!whole) return Refusal(fmt::format("expected a topic and a partition: {}", entry.dump()));
+    if (!whole) return invalid(fmt::format("expected a topic and a partition: {}", entry.dump()));
     partitions.push_back({entry["topic"].get<std::string>(),
                           PartitionIndex(entry["partition"].get<std::int32_t>())});
   }
   std::ranges::sort(partitions);
   if (std::ranges::adjacent_find(partitions) != partitions.end()) {
-    return Refusal("Replica election data contains duplicate partitions");
+    return invalid("Replica election data contains duplicate partitions");
   }
   return partitions;
 }
 
-Task<std::expected<std::optional<client::Partitions>, std::string>> partitions_to_elect(
-    Session& session, Given given) {
+Task<Result<std::optional<client::Partitions>>> partitions_to_elect(Session& session, Given given) {
   if (given.has("all-topic-partitions")) co_return std::nullopt;
   if (given.has("topic")) {
     const PartitionIndex index(static_cast<std::int32_t>(*given.number("partition")));
     co_return client::Partitions{{given.text("topic"), index}};
   }
   const std::string file = given.text("path-to-json-file");
-  const auto text = co_await read_text_file(session, file);
-  if (!text) co_return Refusal(text.error());
-  auto partitions = read_partitions(*text);
-  if (!partitions) co_return Refusal(fmt::format("{}: {}", file, partitions.error()));
+  CO_TRY(const auto text, co_await read_text_file(session, file));
+  auto partitions = read_partitions(text);
+  if (!partitions) co_return invalid(fmt::format("{}: {}", file, partitions.error().message()));
   co_return *std::move(partitions);
 }
 

@@ -5,7 +5,7 @@
 
 namespace cairn::cli::kafka {
 
-std::expected<LineReader, std::string> LineReader::make(const Properties& properties) {
+Result<LineReader> LineReader::make(const Properties& properties) {
   LineReader reader;
   const auto text = [&](std::string_view key, std::string& into) {
     const auto found = properties.find(key);
@@ -30,16 +30,16 @@ std::expected<LineReader, std::string> LineReader::make(const Properties& proper
       {"key.separator", reader.key_separator_},
   };
   for (const auto& [name, value] : separators) {
-    if (value.empty()) return std::unexpected(fmt::format("{} may not be empty", name));
+    if (value.empty()) return invalid(fmt::format("{} may not be empty", name));
     if (reader.is_null(value)) {
-      return std::unexpected(fmt::format("null.marker and {} may not be equal", name));
+      return invalid(fmt::format("null.marker and {} may not be equal", name));
     }
   }
   for (int first = 0; first < 3; first++) {
     for (int second = first + 1; second < 3; second++) {
       if (separators[first].second != separators[second].second) continue;
-      return std::unexpected(fmt::format("{} and {} may not be equal", separators[first].first,
-                                         separators[second].first));
+      return invalid(fmt::format("{} and {} may not be equal", separators[first].first,
+                                 separators[second].first));
     }
   }
   return reader;
@@ -49,9 +49,9 @@ record::OptionalBytes LineReader::bytes_of(std::string_view text) const {
   return is_null(text) ? std::nullopt : record::OptionalBytes(as_bytes(text));
 }
 
-std::expected<void, std::string> LineReader::read(std::string_view line, std::uint64_t number,
-                                                  client::ProducerRecord& record,
-                                                  std::vector<record::Header>& headers) const {
+Result<> LineReader::read(std::string_view line, std::uint64_t number,
+                          client::ProducerRecord& record,
+                          std::vector<record::Header>& headers) const {
   std::string_view rest = line;
   const auto take = [&](const std::string& separator) -> std::optional<std::string_view> {
     const auto at = rest.find(separator);
@@ -61,13 +61,13 @@ std::expected<void, std::string> LineReader::read(std::string_view line, std::ui
     return part;
   };
   const auto lacks = [&](const char* what) {
-    return std::unexpected(fmt::format("No {} found on line number {}: '{}'", what, number, line));
+    return invalid(fmt::format("No {} found on line number {}: '{}'", what, number, line));
   };
   if (headers_) {
     const auto part = take(headers_delimiter_);
     if (!part && !ignores_errors_) return lacks("headers delimiter");
     if (part && !is_null(*part)) {
-      if (const auto read = read_headers(*part, number, headers); !read) return read;
+      TRY(read_headers(*part, number, headers));
     }
   }
   if (keys_) {
@@ -79,8 +79,8 @@ std::expected<void, std::string> LineReader::read(std::string_view line, std::ui
   return {};
 }
 
-std::expected<void, std::string> LineReader::read_headers(
-    std::string_view text, std::uint64_t number, std::vector<record::Header>& headers) const {
+Result<> LineReader::read_headers(std::string_view text, std::uint64_t number,
+                                  std::vector<record::Header>& headers) const {
   while (!text.empty()) {
     const auto end = text.find(headers_separator_);
     const auto pair = text.substr(0, end);
@@ -88,15 +88,15 @@ std::expected<void, std::string> LineReader::read_headers(
     const auto at = pair.find(headers_key_separator_);
     if (at == std::string_view::npos) {
       if (!ignores_errors_) {
-        return std::unexpected(fmt::format(
-            "No header key separator found in pair '{}' on line number {}", pair, number));
+        return invalid(fmt::format("No header key separator found in pair '{}' on line number {}",
+                                   pair, number));
       }
       headers.push_back({pair, std::nullopt});
       continue;
     }
     const auto key = pair.substr(0, at);
     if (is_null(key)) {
-      return std::unexpected(fmt::format(
+      return invalid(fmt::format(
           "Header keys should not be equal to the null marker '{}' as they can't be null", key));
     }
     headers.push_back({key, bytes_of(pair.substr(at + headers_key_separator_.size()))});

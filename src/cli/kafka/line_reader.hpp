@@ -3,8 +3,7 @@
 // parse.headers, their separators, null.marker, ignore.error. Pure. Owner: the tool.
 #pragma once
 
-#include <expected>
-
+#include <cairn/base/result.hpp>
 #include <cairn/client/producer.hpp>
 
 #include "clients.hpp"
@@ -14,17 +13,16 @@ namespace cairn::cli::kafka {
 class LineReader {
  public:
   /// Else which properties contradict each other.
-  static std::expected<LineReader, std::string> make(const Properties& properties);
+  static Result<LineReader> make(const Properties& properties);
 
   /// Sets key, value and headers, all views into the line. Else what the line lacks; `number` is
   /// its own, from 1.
-  std::expected<void, std::string> read(std::string_view line, std::uint64_t number,
-                                        client::ProducerRecord& record,
-                                        std::vector<record::Header>& headers) const;
+  Result<> read(std::string_view line, std::uint64_t number, client::ProducerRecord& record,
+                std::vector<record::Header>& headers) const;
 
  private:
-  std::expected<void, std::string> read_headers(std::string_view text, std::uint64_t number,
-                                                std::vector<record::Header>& headers) const;
+  Result<> read_headers(std::string_view text, std::uint64_t number,
+                        std::vector<record::Header>& headers) const;
   bool is_null(std::string_view text) const { return null_marker_ && text == *null_marker_; }
   record::OptionalBytes bytes_of(std::string_view text) const;
 

@@ -190,32 +190,31 @@ struct NewVoter {
 };
 
 /// The node whose configuration --command-config is.
-Task<std::expected<NewVoter, std::string>> new_voter(Session& session, std::string file) {
-  const auto server = co_await load_server(session, std::move(file));
-  if (!server) co_return std::unexpected(server.error());
-  if (!server->controller_role) {
-    co_return std::unexpected("process.roles did not contain 'controller' in configuration file.");
+Task<Result<NewVoter>> new_voter(Session& session, std::string file) {
+  CO_TRY(const auto server, co_await load_server(session, std::move(file)));
+  if (!server.controller_role) {
+    co_return invalid("process.roles did not contain 'controller' in configuration file.");
   }
-  NewVoter voter{.id = server->node_id, .directory = {}, .listeners = {}};
-  const auto directories = co_await look_at_storage(session, *server);
+  NewVoter voter{.id = server.node_id, .directory = {}, .listeners = {}};
+  const auto directories = co_await look_at_storage(session, server);
   for (const Storage& found : directories) {
-    const bool known = found.path == server->metadata_log.dir && found.meta;
+    const bool known = found.path == server.metadata_log.dir && found.meta;
     if (known && found.meta->directory_id) voter.directory = *found.meta->directory_id;
   }
   if (voter.directory.is_zero()) {
-    co_return std::unexpected(fmt::format("No directory id found in {}", server->metadata_log.dir));
+    co_return invalid(fmt::format("No directory id found in {}", server.metadata_log.dir));
   }
   const auto add = [&](const std::vector<config::ListenerConfig>& listeners) {
     for (const auto& listener : listeners) {
-      if (!server->is_controller_listener(listener.name)) continue;
+      if (!server.is_controller_listener(listener.name)) continue;
       std::erase_if(voter.listeners,
                     [&](const auto& other) { return other.name == listener.name; });
       const std::string host = listener.host.empty() ? "localhost" : listener.host;
       voter.listeners.push_back({listener.name, {host, listener.port}});
     }
   };
-  add(server->listeners);
-  add(server->advertised_listeners);
+  add(server.listeners);
+  add(server.advertised_listeners);
   co_return voter;
 }
 

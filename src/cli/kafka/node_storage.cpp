@@ -13,15 +13,12 @@
 namespace cairn::cli::kafka {
 
 using runtime::Task;
-using Refusal = std::unexpected<std::string>;
 
-Task<std::expected<config::ServerConfig, std::string>> load_server(Session& session,
-                                                                   std::string file) {
-  const auto text = co_await read_text_file(session, file);
-  if (!text) co_return Refusal(text.error());
+Task<Result<config::ServerConfig>> load_server(Session& session, std::string file) {
+  CO_TRY(const auto text, co_await read_text_file(session, file));
   config::Problems problems;
   config::StaticConfig settings;
-  settings.add(config::parse_properties(*text, file, problems), problems);
+  settings.add(config::parse_properties(text, file, problems), problems);
   config::Surroundings surroundings{.environment = session.environment, .files = {}};
   for (std::string& path : config::files_referred_to(settings)) {
     auto content = co_await read_text_file(session, path);
@@ -31,9 +28,9 @@ Task<std::expected<config::ServerConfig, std::string>> load_server(Session& sess
   if (!settings.contains("log.dirs") && !settings.contains("log.dir")) {
     problems.push_back(fmt::format("{}: log.dirs is not set", file));
   }
-  if (!problems.empty()) co_return Refusal(fmt::format("{}", fmt::join(problems, "\n")));
+  if (!problems.empty()) co_return invalid(fmt::format("{}", fmt::join(problems, "\n")));
   auto server = config::make_server_config(std::move(settings), "");
-  if (!server) co_return Refusal(fmt::format("{}", fmt::join(server.error(), "\n")));
+  if (!server) co_return invalid(fmt::format("{}", fmt::join(server.error(), "\n")));
   co_return *std::move(server);
 }
 

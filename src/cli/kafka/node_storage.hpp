@@ -3,9 +3,9 @@
 // tool.
 #pragma once
 
-#include <expected>
 #include <optional>
 
+#include <cairn/base/result.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/storage/meta_properties.hpp>
 
@@ -15,8 +15,7 @@ namespace cairn::cli::kafka {
 
 /// Else all that is wrong with the file. It must say where data lies: cairnd's own default is not
 /// known here.
-runtime::Task<std::expected<config::ServerConfig, std::string>> load_server(Session& session,
-                                                                            std::string file);
+runtime::Task<Result<config::ServerConfig>> load_server(Session& session, std::string file);
 
 /// What was found in a directory.
 struct Storage {

@@ -20,12 +20,10 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
 /// What the lines of a file of CSV ask for: [GROUP,]TOPIC,PARTITION,OFFSET.
 using ResetPlan = std::map<std::string, std::map<TopicPartition, Offset>>;
 
-std::expected<ResetPlan, std::string> read_plan(std::string_view text,
-                                                const std::vector<std::string>& groups) {
+Result<ResetPlan> read_plan(std::string_view text, const std::vector<std::string>& groups) {
   ResetPlan plan;
   for (const auto& line : split(text, '\n')) {
     auto cells = split(line, ',');
@@ -33,7 +31,7 @@ std::expected<ResetPlan, std::string> read_plan(std::string_view text,
     const auto partition = cells.size() == 4 ? read_number(cells[2]) : std::nullopt;
     const auto offset = cells.size() == 4 ? read_number(cells[3]) : std::nullopt;
     if (!partition || !offset) {
-      return Refusal(fmt::format("expected [group,]topic,partition,offset, found '{}'", line));
+      return invalid(fmt::format("expected [group,]topic,partition,offset, found '{}'", line));
     }
     const PartitionIndex index(static_cast<std::int32_t>(*partition));
     plan[cells[0]][{cells[1], index}] = Offset(*offset);
@@ -42,7 +40,7 @@ std::expected<ResetPlan, std::string> read_plan(std::string_view text,
 }
 
 /// What the options say to any group.
-std::expected<ResetGoal, std::string> goal_of(const Given& given, WallTime now) {
+Result<ResetGoal> goal_of(const Given& given, WallTime now) {
   using Kind = StartPoint::Kind;
   ResetGoal goal;
   goal.by = given.number("shift-by");
@@ -50,12 +48,12 @@ std::expected<ResetGoal, std::string> goal_of(const Given& given, WallTime now) 
   if (const auto offset = given.number("to-offset")) goal.to = {Kind::offset, *offset};
   if (given.has("to-datetime")) {
     const auto time = StartPoint::parse("@" + given.text("to-datetime"));
-    if (!time) return Refusal(fmt::format("to-datetime: {}", time.error().why));
+    if (!time) return invalid(fmt::format("to-datetime: {}", time.error().why));
     goal.to = *time;
   }
   if (given.has("by-duration")) {
     const auto ago = read_iso_duration(given.text("by-duration"));
-    if (!ago) return Refusal("by-duration: expected a duration as in P1DT2H30M");
+    if (!ago) return invalid("by-duration: expected a duration as in P1DT2H30M");
     goal.to = {Kind::time, std::max<std::int64_t>(to_timestamp(now) - ago->count(), 0)};
   }
   return goal;
@@ -67,11 +65,11 @@ struct Prepared {
 };
 
 /// The partitions that the options mean in this group, and what it has committed.
-Task<std::expected<Prepared, std::string>> prepare(Admin& admin, Given given, std::string group,
-                                                   const ResetPlan& plan) {
+Task<Result<Prepared>> prepare(Admin& admin, Given given, std::string group,
+                               const ResetPlan& plan) {
   Prepared out;
   auto committed = co_await admin.group_offsets(group);
-  if (!committed) co_return Refusal(exception_text(committed.error().code));
+  if (!committed) co_return invalid(exception_text(committed.error().code));
   out.committed = *std::move(committed);
   if (given.has("from-file")) {
     const auto found = plan.find(group);
@@ -83,38 +81,35 @@ Task<std::expected<Prepared, std::string>> prepare(Admin& admin, Given given, st
     for (const auto& [partition, offset] : out.committed) out.partitions.push_back(partition);
   } else {
     auto named = co_await partitions_named(admin, given.texts("topic"));
-    if (!named) co_return Refusal(message_of(named.error().code));
+    if (!named) co_return invalid(message_of(named.error().code));
     out.partitions = *std::move(named);
   }
   for (const auto& partition : out.partitions) {
     if (!given.has("shift-by") || out.committed.contains(partition)) continue;
-    co_return Refusal(fmt::format(
+    co_return invalid(fmt::format(
         "Cannot shift offset for partition {} since there is no current committed offset",
         partition));
   }
   co_return out;
 }
 
-Task<std::expected<client::CommittedOffsets, std::string>> reset_group(Admin& admin, Given given,
-                                                                       std::string group,
-                                                                       ResetGoal goal,
-                                                                       const ResetPlan& plan) {
-  const auto prepared = co_await prepare(admin, given, group, plan);
-  if (!prepared) co_return Refusal(prepared.error());
+Task<Result<client::CommittedOffsets>> reset_group(Admin& admin, Given given, std::string group,
+                                                   ResetGoal goal, const ResetPlan& plan) {
+  CO_TRY(const auto prepared, co_await prepare(admin, given, group, plan));
   if (const auto found = plan.find(group); found != plan.end()) goal.exact = found->second;
   if (given.has("to-current")) {
-    for (const auto& [partition, offset] : prepared->committed) {
+    for (const auto& [partition, offset] : prepared.committed) {
       goal.exact[partition] = offset.offset;
     }
   }
-  if (prepared->partitions.empty()) co_return client::CommittedOffsets{};
-  auto targets = co_await reset_targets(admin, prepared->partitions, prepared->committed, goal);
-  if (!targets) co_return Refusal(message_of(targets.error().code));
+  if (prepared.partitions.empty()) co_return client::CommittedOffsets{};
+  auto targets = co_await reset_targets(admin, prepared.partitions, prepared.committed, goal);
+  if (!targets) co_return invalid(message_of(targets.error().code));
   if (!given.has("execute")) co_return *std::move(targets);
   const auto outcome = co_await admin.alter_group_offsets(group, *targets);
-  if (!outcome) co_return Refusal(exception_text(outcome.error().code));
+  if (!outcome) co_return invalid(exception_text(outcome.error().code));
   for (const auto& [partition, code] : *outcome) {
-    if (code != ErrorCode::none) co_return Refusal(exception_text(code));
+    if (code != ErrorCode::none) co_return invalid(exception_text(code));
   }
   co_return *std::move(targets);
 }
@@ -140,29 +135,25 @@ void print_reset(const Given& given,
 
 }  // namespace
 
-Task<Outcome> reset_offsets(Session& session, Admin& admin, Given given,
-                            std::vector<std::string> groups) {
+Task<Result<>> reset_offsets(Session& session, Admin& admin, Given given,
+                             std::vector<std::string> groups) {
   if (!given.has("execute") && !given.has("dry-run")) {
     complain("WARN: No action will be performed as the --execute option is missing.");
   }
-  const auto goal = goal_of(given, session.shard.clock().wall());
-  if (!goal) co_return Refusal(goal.error());
+  CO_TRY(const auto goal, goal_of(given, session.shard.clock().wall()));
   ResetPlan plan;
   if (given.has("from-file")) {
     const std::string file = given.text("from-file");
-    const auto content = co_await read_text_file(session, file);
-    if (!content) co_return Refusal(content.error());
-    auto read = read_plan(*content, groups);
-    if (!read) co_return Refusal(read.error());
-    plan = *std::move(read);
+    CO_TRY(const auto content, co_await read_text_file(session, file));
+    CO_TRY(plan, read_plan(content, groups));
   }
   const auto described = co_await admin.describe_groups(groups);
-  if (!described) co_return Refusal(exception_text(described.error().code));
+  if (!described) co_return invalid(exception_text(described.error().code));
   std::map<std::string, client::CommittedOffsets> outcomes;
   for (const auto& group : *described) {
     const bool is_absent = group.error == ErrorCode::group_id_not_found;
     if (group.error != ErrorCode::none && !is_absent) {
-      co_return Refusal(exception_text(group.error, group.message));
+      co_return invalid(exception_text(group.error, group.message));
     }
     outcomes[group.id] = {};
     if (!is_absent && group.state != "Empty" && group.state != "Dead") {
@@ -172,12 +163,11 @@ Task<Outcome> reset_offsets(Session& session, Admin& admin, Given given,
                       group.id, group.state));
       continue;
     }
-    auto offsets = co_await reset_group(admin, given, group.id, *goal, plan);
-    if (!offsets) co_return Refusal(offsets.error());
-    outcomes[group.id] = *std::move(offsets);
+    CO_TRY(auto offsets, co_await reset_group(admin, given, group.id, goal, plan));
+    outcomes[group.id] = std::move(offsets);
   }
   print_reset(given, outcomes);
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
 }  // namespace cairn::cli::kafka

@@ -60,10 +60,9 @@ Word word_of(std::span<const Option> options, std::string_view argument) {
 
 }  // namespace
 
-std::expected<Given, std::string> Given::read(std::span<const Option> options,
-                                              std::span<const std::string> arguments) {
+Result<Given> Given::read(std::span<const Option> options, std::span<const std::string> arguments) {
   Given given;
-  const auto refuse = [](std::string why) { return std::unexpected(std::move(why)); };
+  const auto refuse = [](std::string why) { return invalid(std::move(why)); };
   for (std::size_t i = 0; i < arguments.size(); i++) {
     const std::string_view argument = arguments[i];
     if (argument == "--") {

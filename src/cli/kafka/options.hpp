@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <initializer_list>
 #include <map>
 #include <optional>
@@ -14,6 +13,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <cairn/base/result.hpp>
 
 namespace cairn::cli::kafka {
 
@@ -42,8 +43,8 @@ constexpr Option other_name(std::string_view name, std::string_view meant) {
 class Given {
  public:
   /// Else what is wrong, in the words that Kafka's tools have for it.
-  static std::expected<Given, std::string> read(std::span<const Option> options,
-                                                std::span<const std::string> arguments);
+  static Result<Given> read(std::span<const Option> options,
+                            std::span<const std::string> arguments);
 
   bool has(std::string_view name) const { return values_.contains(name); }
   std::string text(std::string_view name, std::string_view otherwise = "") const;

@@ -91,7 +91,7 @@ Task<int> run_producer_perf(Session& session, Given given) {
   print_produced(*measured);
   if (measured->failed == 0) co_return 0;
   co_return complain(fmt::format("{} records were not delivered: {}", measured->failed,
-                                 exception_text(measured->why->code, measured->why->why)));
+                                 exception_text(measured->why->code, measured->why->message())));
 }
 
 }  // namespace

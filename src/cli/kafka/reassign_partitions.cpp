@@ -23,8 +23,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 constexpr Option reassign_options[] = {
     {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
     {"command-config", Takes::text, "A file of properties for the client"},
@@ -61,15 +59,15 @@ std::string check_reassign(const Given& given) {
   return rules.complaint();
 }
 
-std::expected<std::vector<std::string>, std::string> read_topics(std::string_view text) {
+Result<std::vector<std::string>> read_topics(std::string_view text) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
   const bool good = !json.is_discarded() && json.is_object() && json.contains("topics") &&
                     json["topics"].is_array() && !json["topics"].empty();
-  if (!good) return Refusal("expected {\"topics\":[{\"topic\":\"name\"}],\"version\":1}");
+  if (!good) return invalid("expected {\"topics\":[{\"topic\":\"name\"}],\"version\":1}");
   std::vector<std::string> topics;
   for (const auto& entry : json["topics"]) {
     const bool named = entry.is_object() && entry.contains("topic") && entry["topic"].is_string();
-    if (!named) return Refusal(fmt::format("expected a topic, found {}", entry.dump()));
+    if (!named) return invalid(fmt::format("expected a topic, found {}", entry.dump()));
     topics.push_back(entry["topic"].get<std::string>());
   }
   return topics;
@@ -88,14 +86,13 @@ std::string plan_text(const Plan& plan) {
 }
 
 /// Where partitions are now, without what moves are adding; of all partitions of the topics.
-Task<std::expected<Plan, std::string>> current_places(Admin& admin,
-                                                      std::vector<std::string> topics) {
+Task<Result<Plan>> current_places(Admin& admin, std::vector<std::string> topics) {
   const auto described = co_await admin.describe_topics(std::move(topics));
-  if (!described) co_return Refusal(exception_text(described.error().code));
+  if (!described) co_return invalid(exception_text(described.error().code));
   Plan plan;
   for (const auto& topic : *described) {
     if (topic.error != ErrorCode::none) {
-      co_return Refusal(
+      co_return invalid(
           exception_text(topic.error, fmt::format("Topic {} not found.", topic.name)));
     }
     for (const auto& partition : topic.partitions) {
@@ -118,33 +115,30 @@ std::string names_of_partitions(const Places& places) {
   return fmt::format("{}", fmt::join(names, ","));
 }
 
-Task<Outcome> propose(Session& session, Admin& admin, Given given) {
-  const auto text = co_await read_text_file(session, given.text("topics-to-move-json-file"));
-  if (!text) co_return Refusal(text.error());
-  auto topics = read_topics(*text);
-  if (!topics) co_return Refusal(topics.error());
+Task<Result<>> propose(Session& session, Admin& admin, Given given) {
+  CO_TRY(const auto text, co_await read_text_file(session, given.text("topics-to-move-json-file")));
+  CO_TRY(auto topics, read_topics(text));
   const auto brokers = read_broker_ids(given.text("broker-list"));
-  if (!brokers) co_return Refusal("--broker-list: expected broker ids, each once, as 1,2,3");
+  if (!brokers) co_return invalid("--broker-list: expected broker ids, each once, as 1,2,3");
   const auto cluster = co_await admin.describe_cluster();
-  if (!cluster) co_return Refusal(exception_text(cluster.error().code));
+  if (!cluster) co_return invalid(exception_text(cluster.error().code));
   std::vector<SpreadTarget> targets;
   for (const auto id : *brokers) {
     const auto found = std::ranges::find(cluster->brokers, id, &client::BrokerNode::id);
-    if (found == cluster->brokers.end()) co_return Refusal(fmt::format("Unknown broker id {}", id));
+    if (found == cluster->brokers.end()) co_return invalid(fmt::format("Unknown broker id {}", id));
     targets.push_back({id, given.has("disable-rack-aware") ? std::nullopt : found->rack});
   }
-  const auto now = co_await current_places(admin, *topics);
-  if (!now) co_return Refusal(now.error());
+  CO_TRY(const auto now, co_await current_places(admin, topics));
   Spread spread(std::move(targets));
   Plan proposed;
-  for (const auto& topic : topics_in(*now)) {
+  for (const auto& topic : topics_in(now)) {
     std::vector<Replicas> current;
-    for (const auto& [id, replicas] : *now) {
+    for (const auto& [id, replicas] : now) {
       if (id.topic == topic) current.push_back(replicas);
     }
     const auto placed = spread.place(current, current.front().size());
     if (!placed) {
-      co_return Refusal(fmt::format("Replication factor: {} larger than available brokers: {}.",
+      co_return invalid(fmt::format("Replication factor: {} larger than available brokers: {}.",
                                     current.front().size(), brokers->size()));
     }
     for (std::size_t i = 0; i < placed->size(); i++) {
@@ -153,21 +147,21 @@ Task<Outcome> propose(Session& session, Admin& admin, Given given) {
   }
   say("Current partition replica assignment\n{}\n\nProposed partition reassignment "
       "configuration\n{}\n",
-      plan_text(*now), plan_text(proposed));
-  co_return Outcome{};
+      plan_text(now), plan_text(proposed));
+  co_return Result<>{};
 }
 
 /// What the moves are from; the partitions of the plan alone.
-Task<std::expected<Plan, std::string>> places_before(Admin& admin, Given given, const Plan& plan) {
+Task<Result<Plan>> places_before(Admin& admin, Given given, const Plan& plan) {
   auto all = co_await current_places(admin, topics_in(plan));
   if (!all) co_return all;
   Plan before;
   for (const auto& [id, replicas] : plan) {
     const auto found = all->find(id);
-    if (found == all->end()) co_return Refusal(fmt::format("Unable to find partition: {}", id));
+    if (found == all->end()) co_return invalid(fmt::format("Unable to find partition: {}", id));
     if (given.has("disallow-replication-factor-change") &&
         found->second.size() != replicas.size()) {
-      co_return Refusal(fmt::format("{} would have {} replicas instead of {}", id, replicas.size(),
+      co_return invalid(fmt::format("{} would have {} replicas instead of {}", id, replicas.size(),
                                     found->second.size()));
     }
     before.insert(*found);
@@ -175,44 +169,43 @@ Task<std::expected<Plan, std::string>> places_before(Admin& admin, Given given, 
   co_return before;
 }
 
-Task<Outcome> execute(Admin& admin, Given given, Plan plan) {
+Task<Result<>> execute(Admin& admin, Given given, Plan plan) {
   const auto under_way = co_await admin.list_reassignments();
-  if (!under_way) co_return Refusal(exception_text(under_way.error().code));
+  if (!under_way) co_return invalid(exception_text(under_way.error().code));
   if (!under_way->empty() && !given.has("additional")) {
-    co_return Refusal(
+    co_return invalid(
         "Cannot execute because there is an existing partition assignment.  Use --additional to "
         "override this and create a new partition assignment in addition to the existing one.");
   }
-  const auto before = co_await places_before(admin, given, plan);
-  if (!before) co_return Refusal(before.error());
+  CO_TRY(const auto before, co_await places_before(admin, given, plan));
   say("Current partition replica assignment\n\n{}\n\nSave this to use as the "
       "--reassignment-json-file option during rollback\n",
-      plan_text(*before));
+      plan_text(before));
   if (const auto rate = given.number("throttle"); rate && *rate >= 0) {
     say("Warning: You must run --verify periodically, until the reassignment completes, to ensure "
         "the throttle is removed.\n");
-    const auto throttled = co_await throttle_moves(admin, *before, plan, *rate);
-    if (!throttled) co_return Refusal(exception_text(throttled.error().code));
+    const auto throttled = co_await throttle_moves(admin, before, plan, *rate);
+    if (!throttled) co_return invalid(exception_text(throttled.error().code));
     say("The inter-broker throttle limit was set to {} B/s\n", *rate);
   }
   client::Placements placements;
   for (const auto& [id, replicas] : plan) placements[id] = replicas;
   const auto answers = co_await admin.alter_reassignments(std::move(placements));
-  if (!answers) co_return Refusal(exception_text(answers.error().code));
+  if (!answers) co_return invalid(exception_text(answers.error().code));
   std::string errors;
   for (const auto& [id, answer] : *answers) {
     if (answer.error != ErrorCode::none) errors += fmt::format("\n{}: {}", id, answer.message);
   }
-  if (!errors.empty()) co_return Refusal("Error reassigning partition(s):" + errors);
+  if (!errors.empty()) co_return invalid("Error reassigning partition(s):" + errors);
   say("Successfully started partition reassignment{} for {}\n", plan.size() == 1 ? "" : "s",
       names_of_partitions(plan));
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
-Task<Outcome> clear(Admin& admin, const Plan& plan) {
+Task<Result<>> clear(Admin& admin, const Plan& plan) {
   const auto topics = topics_in(plan);
   const auto cluster = co_await admin.describe_cluster();
-  if (!cluster) co_return Refusal(exception_text(cluster.error().code));
+  if (!cluster) co_return invalid(exception_text(cluster.error().code));
   std::vector<BrokerId> brokers;
   for (const auto& broker : cluster->brokers) brokers.push_back(broker.id);
   say("Clearing broker-level throttles on broker{} {}\nClearing topic-level throttles on topic{} "
@@ -220,15 +213,15 @@ Task<Outcome> clear(Admin& admin, const Plan& plan) {
       brokers.size() == 1 ? "" : "s", fmt::join(brokers, ","), topics.size() == 1 ? "" : "s",
       fmt::join(topics, ","));
   const auto cleared = co_await clear_throttles(admin, topics);
-  if (!cleared) co_return Refusal(exception_text(cleared.error().code));
-  co_return Outcome{};
+  if (!cleared) co_return invalid(exception_text(cleared.error().code));
+  co_return Result<>{};
 }
 
-Task<Outcome> verify(Admin& admin, Given given, Plan plan) {
+Task<Result<>> verify(Admin& admin, Given given, Plan plan) {
   const auto under_way = co_await admin.list_reassignments();
-  if (!under_way) co_return Refusal(exception_text(under_way.error().code));
+  if (!under_way) co_return invalid(exception_text(under_way.error().code));
   const auto now = co_await admin.describe_topics(topics_in(plan));
-  if (!now) co_return Refusal(exception_text(now.error().code));
+  if (!now) co_return invalid(exception_text(now.error().code));
   Plan places;
   for (const auto& topic : *now) {
     for (const auto& partition : topic.partitions) {
@@ -251,13 +244,13 @@ Task<Outcome> verify(Admin& admin, Given given, Plan plan) {
   }
   out.line("");
   out.flush();
-  if (!under_way->empty() || given.has("preserve-throttles")) co_return Outcome{};
+  if (!under_way->empty() || given.has("preserve-throttles")) co_return Result<>{};
   co_return co_await clear(admin, plan);
 }
 
-Task<Outcome> cancel(Admin& admin, Given given, Plan plan) {
+Task<Result<>> cancel(Admin& admin, Given given, Plan plan) {
   const auto under_way = co_await admin.list_reassignments();
-  if (!under_way) co_return Refusal(exception_text(under_way.error().code));
+  if (!under_way) co_return invalid(exception_text(under_way.error().code));
   client::Placements placements;
   for (const auto& [id, replicas] : plan) {
     if (under_way->contains(id)) placements[id] = std::nullopt;
@@ -266,22 +259,22 @@ Task<Outcome> cancel(Admin& admin, Given given, Plan plan) {
     say("None of the specified partition reassignments are active.\n");
   } else {
     const auto answers = co_await admin.alter_reassignments(placements);
-    if (!answers) co_return Refusal(exception_text(answers.error().code));
+    if (!answers) co_return invalid(exception_text(answers.error().code));
     for (const auto& [id, answer] : *answers) {
       if (answer.error == ErrorCode::none) continue;
-      co_return Refusal(
+      co_return invalid(
           fmt::format("Error cancelling partition reassignment for:\n{}: {}", id, answer.message));
     }
     say("Successfully cancelled partition reassignment{} for: {}\n",
         placements.size() == 1 ? "" : "s", names_of_partitions(placements));
   }
-  if (given.has("preserve-throttles")) co_return Outcome{};
+  if (given.has("preserve-throttles")) co_return Result<>{};
   co_return co_await clear(admin, plan);
 }
 
-Task<Outcome> list_under_way(Admin& admin) {
+Task<Result<>> list_under_way(Admin& admin) {
   const auto moves = co_await admin.list_reassignments();
-  if (!moves) co_return Refusal(exception_text(moves.error().code));
+  if (!moves) co_return invalid(exception_text(moves.error().code));
   Printer out;
   out.line(moves->empty() ? "No partition reassignments found."
                           : "Current partition reassignments:");
@@ -292,17 +285,16 @@ Task<Outcome> list_under_way(Admin& admin) {
     out.line(fmt::format("{}:{}{}{}", id, part("replicas", move.replicas),
                          part("adding", move.adding), part("removing", move.removing)));
   }
-  co_return Outcome{};
+  co_return Result<>{};
 }
 
-Task<Outcome> reassign(Session& session, Admin& admin, Given given) {
+Task<Result<>> reassign(Session& session, Admin& admin, Given given) {
   if (given.has("list")) co_return co_await list_under_way(admin);
   if (given.has("generate")) co_return co_await propose(session, admin, given);
   const std::string file = given.text("reassignment-json-file");
-  const auto text = co_await read_text_file(session, file);
-  if (!text) co_return Refusal(text.error());
-  const auto plan = read_reassignment(*text);
-  if (!plan) co_return Refusal(fmt::format("{}: {}", file, plan.error()));
+  CO_TRY(const auto text, co_await read_text_file(session, file));
+  const auto plan = read_reassignment(text);
+  if (!plan) co_return invalid(fmt::format("{}: {}", file, plan.error()));
   if (given.has("execute")) co_return co_await execute(admin, given, *plan);
   if (given.has("verify")) co_return co_await verify(admin, given, *plan);
   co_return co_await cancel(admin, given, *plan);
@@ -311,7 +303,7 @@ Task<Outcome> reassign(Session& session, Admin& admin, Given given) {
 Task<int> ask_reassign(Session& session, Admin& admin, Given given) {
   const auto done = co_await reassign(session, admin, std::move(given));
   if (done) co_return 0;
-  say("{}\n", done.error());  // where the tool prints it
+  say("{}\n", done.error().message());  // where the tool prints it
   co_return 1;
 }
 

@@ -7,8 +7,7 @@
 
 namespace cairn::cli::kafka {
 
-std::expected<RecordPrinter::Form, std::string> RecordPrinter::form_named(
-    const std::string& deserializer) {
+Result<RecordPrinter::Form> RecordPrinter::form_named(const std::string& deserializer) {
   constexpr std::pair<std::string_view, Form> forms[] = {
       {"StringDeserializer", Form::text},   {"ByteArrayDeserializer", Form::text},
       {"ShortDeserializer", Form::int16},   {"IntegerDeserializer", Form::int32},
@@ -17,19 +16,19 @@ std::expected<RecordPrinter::Form, std::string> RecordPrinter::form_named(
   for (const auto& [name, form] : forms) {
     if (deserializer.ends_with(name)) return form;
   }
-  return std::unexpected(
+  return invalid(
       fmt::format("deserializer {}: cairn has no classes of Java, and reads String, Short, "
                   "Integer, Long, Float "
                   "and Double",
                   deserializer));
 }
 
-std::expected<RecordPrinter, std::string> RecordPrinter::make(std::string_view formatter,
-                                                              const Properties& properties) {
+Result<RecordPrinter> RecordPrinter::make(std::string_view formatter,
+                                          const Properties& properties) {
   RecordPrinter printer;
   printer.silent_ = formatter.ends_with("NoOpMessageFormatter");
   if (!formatter.empty() && !printer.silent_ && !formatter.ends_with("DefaultMessageFormatter")) {
-    return std::unexpected(
+    return invalid(
         fmt::format("formatter {}: cairn has no classes of Java; `cairn log dump` shows records of "
                     "__consumer_offsets and the like",
                     formatter));
@@ -60,9 +59,8 @@ std::expected<RecordPrinter, std::string> RecordPrinter::make(std::string_view f
     }
     for (const auto& [name, into] : forms) {
       if (key != name) continue;
-      const auto form = form_named(value);
-      if (!form) return std::unexpected(form.error());
-      into = *form;
+      TRY(const auto form, form_named(value));
+      into = form;
     }
   }
   return printer;

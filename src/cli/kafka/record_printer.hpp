@@ -3,8 +3,7 @@
 // print.headers, ..., separators, null.literal, deserializers. Pure. Owner: the tool.
 #pragma once
 
-#include <expected>
-
+#include <cairn/base/result.hpp>
 #include <cairn/client/consumer.hpp>
 
 #include "clients.hpp"
@@ -14,8 +13,7 @@ namespace cairn::cli::kafka {
 class RecordPrinter {
  public:
   /// `formatter` is a class of Kafka's. Else what cannot be had.
-  static std::expected<RecordPrinter, std::string> make(std::string_view formatter,
-                                                        const Properties& properties);
+  static Result<RecordPrinter> make(std::string_view formatter, const Properties& properties);
 
   void print(std::string& to, const client::PolledRecords& among,
              const record::RecordView& record) const;
@@ -24,7 +22,7 @@ class RecordPrinter {
   /// What a value is to those who wrote it; text for most.
   enum class Form : std::uint8_t { text, int16, int32, int64, float32, float64 };
 
-  static std::expected<Form, std::string> form_named(const std::string& deserializer);
+  static Result<Form> form_named(const std::string& deserializer);
   void add(std::string& to, const record::OptionalBytes& bytes, Form form) const;
 
   bool silent_ = false;

@@ -25,8 +25,6 @@ using runtime::Task;
 
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
 constexpr std::size_t salt_size = 20;
 
 std::optional<std::int32_t> iterations_in(const std::string& text) {
@@ -39,13 +37,13 @@ std::optional<std::int32_t> iterations_in(const std::string& text) {
 }
 
 /// "SCRAM-SHA-256=[name=alice,password=secret,iterations=8192]".
-std::expected<protocol::UserScramCredentialRecord, std::string> read_scram_user(
-    const std::string& text, const Bytes& salt) {
+Result<protocol::UserScramCredentialRecord> read_scram_user(const std::string& text,
+                                                            const Bytes& salt) {
   const auto equals = text.find("=[");
   const auto mechanism = security::mechanism_named(text.substr(0, equals));
   const bool is_scram = mechanism && *mechanism != security::Mechanism::plain;
   if (equals == text.npos || !is_scram || !text.ends_with(']')) {
-    return Refusal("write SCRAM-SHA-512=[name=NAME,password=PASSWORD]");
+    return invalid("write SCRAM-SHA-512=[name=NAME,password=PASSWORD]");
   }
   const std::string fields = text.substr(equals + 2, text.size() - equals - 3);
   const Properties properties = read_properties(split(fields, ','));
@@ -58,8 +56,8 @@ std::expected<protocol::UserScramCredentialRecord, std::string> read_scram_user(
   const security::Secret password{field("password", "")};
   protocol::UserScramCredentialRecord record;
   record.name = field("name", "");
-  if (record.name.empty() || password.empty()) return Refusal("name= and password= are needed");
-  if (!iterations) return Refusal("iterations must be from 4096 to 16384");
+  if (record.name.empty() || password.empty()) return invalid("name= and password= are needed");
+  if (!iterations) return invalid("iterations must be from 4096 to 16384");
   security::ScramKeys keys =
       security::derive_scram_keys(security::digest_of(*mechanism), password, salt, *iterations);
   record.mechanism = *mechanism == security::Mechanism::scram_sha_256 ? 1 : 2;
@@ -92,7 +90,8 @@ std::string check_storage(const Given& given) {
   rules.demand(!given.text("cluster-id").empty(), "argument --cluster-id/-t is required");
   for (const std::string& user : given.texts("add-scram")) {
     const auto read = read_scram_user(user, {});
-    rules.demand(read.has_value(), read ? "" : fmt::format("--add-scram: {}", read.error()));
+    rules.demand(read.has_value(),
+                 read ? "" : fmt::format("--add-scram: {}", read.error().message()));
   }
   rules.demand(
       given.has("standalone") + given.has("initial-controllers") +
@@ -129,21 +128,20 @@ int print_storage(const std::vector<Storage>& all) {
 }
 
 /// "1@host:9093:DIRECTORY,..."
-std::expected<raft::VoterSet, std::string> read_voters(const std::string& text,
-                                                       const std::string& listener) {
+Result<raft::VoterSet> read_voters(const std::string& text, const std::string& listener) {
   std::vector<raft::Voter> voters;
   for (const auto& one : split(text, ',')) {
     const auto at = one.find('@');
     const auto directory = one.rfind(':');
     const auto port = directory == 0 ? one.npos : one.rfind(':', directory - 1);
     if (at == one.npos || directory == one.npos || port == one.npos || port < at) {
-      return Refusal(fmt::format("{}: expected id@host:port:directory", one));
+      return invalid(fmt::format("{}: expected id@host:port:directory", one));
     }
     const auto id = read_number(one.substr(0, at));
     const auto number = read_number(one.substr(port + 1, directory - port - 1));
     const auto uuid = Uuid::parse(one.substr(directory + 1));
     if (!id || !number || !uuid) {
-      return Refusal(fmt::format("{}: expected id@host:port:directory", one));
+      return invalid(fmt::format("{}: expected id@host:port:directory", one));
     }
     raft::Voter& voter = voters.emplace_back();
     voter.key = {BrokerId(static_cast<std::int32_t>(*id)), *uuid};
@@ -154,19 +152,18 @@ std::expected<raft::VoterSet, std::string> read_voters(const std::string& text,
 }
 
 /// Those that vote at first, as the options say; none where the configuration names them.
-std::expected<raft::VoterSet, std::string> first_voters(const Given& given,
-                                                        const config::ServerConfig& server,
-                                                        DirectoryId directory) {
+Result<raft::VoterSet> first_voters(const Given& given, const config::ServerConfig& server,
+                                    DirectoryId directory) {
   const bool named = given.has("standalone") || given.has("initial-controllers");
   if (!server.quorum.voters.empty()) {
     if (!named) return raft::VoterSet();
-    return Refusal(
+    return invalid(
         "You cannot specify controller.quorum.voters and format the node with "
         "--initial-controllers or --standalone.");
   }
   const bool must_tell = !server.quorum.standalone && server.controller_role;
   if (!named && must_tell && !given.has("no-initial-controllers")) {
-    return Refusal(
+    return invalid(
         "Because controller.quorum.voters is not set on this controller, you must specify one of "
         "the following: --standalone, --initial-controllers, or --no-initial-controllers.");
   }
@@ -175,7 +172,7 @@ std::expected<raft::VoterSet, std::string> first_voters(const Given& given,
   if (given.has("initial-controllers")) return read_voters(given.text("initial-controllers"), name);
   const auto own = std::ranges::find(server.listeners, name, &config::ListenerConfig::name);
   if (!server.controller_role || own == server.listeners.end()) {
-    return Refusal("You can only use --standalone on a controller.");
+    return invalid("You can only use --standalone on a controller.");
   }
   raft::Voter self;
   self.key = {server.node_id, directory};

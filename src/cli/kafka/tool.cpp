@@ -78,7 +78,7 @@ Task<int> run_with_admin(const Tool& tool, Session& session, Given given) {
   if (const auto reached = co_await await_broker(session, *options, patience); !reached) {
     co_return complain(
         fmt::format("Timed out waiting for a node assignment: no broker answers at {}: {}",
-                    properties->at("bootstrap.servers"), reached.error().why));
+                    properties->at("bootstrap.servers"), reached.error().message()));
   }
   client::Admin admin(session.shard, session.network, *options);
   const int code = co_await tool.ask(session, admin, std::move(given));
@@ -106,7 +106,7 @@ int run_tool(const Tool& tool, const std::vector<std::string>& arguments, Machin
   options.push_back({"version"});
   const auto given = Given::read(options, arguments);
   const std::string hint = fmt::format("See {} --help.", tool.name);
-  if (!given) return complain(fmt::format("{}\n{}", given.error(), hint));
+  if (!given) return complain(fmt::format("{}\n{}", given.error().message(), hint));
   if (given->has("help") || arguments.empty()) return print_help(tool);
   if (given->has("version")) {
     say("{}\n", kafka_version);

@@ -8,7 +8,7 @@
 
 namespace cairn::cli::kafka {
 
-std::expected<TopicPattern, std::string> TopicPattern::parse(std::string_view text) {
+Result<TopicPattern> TopicPattern::parse(std::string_view text) {
   std::string meant;
   for (const char c : text) {
     if (c != ' ') meant += c == ',' ? '|' : c;
@@ -19,7 +19,7 @@ std::expected<TopicPattern, std::string> TopicPattern::parse(std::string_view te
   TopicPattern out;
   out.pattern_ = std::make_shared<re2::RE2>(meant, re2::RE2::Quiet);
   if (out.pattern_->ok()) return out;
-  return std::unexpected(fmt::format("{} is an invalid regex: {}", text, out.pattern_->error()));
+  return invalid(fmt::format("{} is an invalid regex: {}", text, out.pattern_->error()));
 }
 
 bool TopicPattern::matches(const std::string& topic) const {

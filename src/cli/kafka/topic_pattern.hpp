@@ -3,10 +3,11 @@
 // comma stands for "or". Pure. Owner: the tool.
 #pragma once
 
-#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
+
+#include <cairn/base/result.hpp>
 
 namespace re2 {
 class RE2;
@@ -17,7 +18,7 @@ namespace cairn::cli::kafka {
 class TopicPattern {
  public:
   /// Else why the text is none.
-  static std::expected<TopicPattern, std::string> parse(std::string_view text);
+  static Result<TopicPattern> parse(std::string_view text);
 
   bool matches(const std::string& topic) const;
   /// As our clients take it.

@@ -84,60 +84,59 @@ int topics_failed(std::string_view why) {
 using Assignment = std::map<std::int32_t, std::vector<BrokerId>>;
 
 /// "1:2,2:3": the brokers of each partition in turn.
-std::expected<Assignment, std::string> read_replica_assignment(const Given& given) {
+Result<Assignment> read_replica_assignment(const Given& given) {
   Assignment assignment;
   for (const auto& partition : split(given.text("replica-assignment"), ',')) {
     const auto index = static_cast<std::int32_t>(assignment.size());
     auto& replicas = assignment[index];
     for (const auto& id : split(partition, ':')) {
       const auto number = read_number(id);
-      if (!number) return std::unexpected(fmt::format("For input string: \"{}\"", id));
+      if (!number) return invalid(fmt::format("For input string: \"{}\"", id));
       const BrokerId broker(static_cast<std::int32_t>(*number));
       if (std::ranges::count(replicas, broker) > 0) {
-        return std::unexpected(
+        return invalid(
             fmt::format("Partition replica lists may not contain duplicate entries: {}", broker));
       }
       replicas.push_back(broker);
     }
     if (replicas.size() != assignment.at(0).size()) {
-      return std::unexpected(fmt::format("Partition {} has different replication factor: [{}]",
-                                         index, fmt::join(replicas, ", ")));
+      return invalid(fmt::format("Partition {} has different replication factor: [{}]", index,
+                                 fmt::join(replicas, ", ")));
     }
   }
   return assignment;
 }
 
-std::expected<client::NewTopic, std::string> new_topic(const Given& given) {
+Result<client::NewTopic> new_topic(const Given& given) {
   client::NewTopic topic;
   topic.name = given.text("topic");
   const auto partitions = given.number("partitions");
   const auto replicas = given.number("replication-factor");
   constexpr std::int64_t most = std::numeric_limits<std::int16_t>::max();
   if (replicas && (*replicas < 1 || *replicas > most)) {
-    return std::unexpected("The replication factor must be between 1 and 32767 inclusive");
+    return invalid("The replication factor must be between 1 and 32767 inclusive");
   }
   if (partitions && *partitions < 1) {
-    return std::unexpected("The partitions must be greater than 0");
+    return invalid("The partitions must be greater than 0");
   }
   topic.partitions = static_cast<std::int32_t>(partitions.value_or(-1));
   topic.replication_factor = static_cast<std::int16_t>(replicas.value_or(-1));
   for (const auto& [key, value] : read_properties(given.texts("config"))) {
     if (value.empty()) {
-      return std::unexpected(
+      return invalid(
           "requirement failed: Invalid topic config: all configs to be added must be in the format "
           "\"key=val\".");
     }
     topic.configs[std::string(trimmed(key))] = std::string(trimmed(value));
   }
-  auto assignment = read_replica_assignment(given);
-  if (!assignment) return std::unexpected(assignment.error());
-  topic.assignment = *std::move(assignment);
+  TRY(auto assignment, read_replica_assignment(given));
+  topic.assignment = std::move(assignment);
   return topic;
 }
 
 Task<int> create_topic(Admin& admin, Given given) {
   auto topic = new_topic(given);
-  if (!topic) co_return topics_failed(topic.error());
+  if (!topic) co_return topics_failed(topic.error().message());
   const std::string name = topic->name;
   if (name.find_first_of("._") != std::string::npos) {
     say("WARNING: Due to limitations in metric names, topics with a period ('.') or underscore "
@@ -146,7 +145,7 @@ Task<int> create_topic(Admin& admin, Given given) {
   std::vector<client::NewTopic> topics;
   topics.push_back(*std::move(topic));
   const auto answers = co_await admin.create_topics(std::move(topics));
-  if (!answers) co_return topics_failed(answers.error().why);
+  if (!answers) co_return topics_failed(answers.error().message());
   const auto& answer = answers->front();
   if (answer.error == ErrorCode::topic_already_exists && given.has("if-not-exists")) co_return 0;
   if (answer.error != ErrorCode::none) co_return topics_failed(answer.message);
@@ -155,19 +154,16 @@ Task<int> create_topic(Admin& admin, Given given) {
 }
 
 /// The names that --topic and --exclude-internal leave, in order.
-Task<std::expected<std::vector<std::string>, std::string>> chosen_topics(Admin& admin,
-                                                                         Given given) {
+Task<Result<std::vector<std::string>>> chosen_topics(Admin& admin, Given given) {
   std::optional<TopicPattern> pattern;
   if (given.has("topic")) {
-    const auto parsed = TopicPattern::parse(given.text("topic"));
-    if (!parsed) co_return std::unexpected(parsed.error());
-    pattern = *parsed;
+    CO_TRY(const auto parsed, TopicPattern::parse(given.text("topic")));
+    pattern = parsed;
   }
-  const auto topics = co_await admin.list_topics();
-  if (!topics) co_return std::unexpected(topics.error().why);
+  CO_TRY(const auto topics, co_await admin.list_topics());
   std::vector<std::string> names;
   const std::string id = given.text("topic-id");
-  for (const auto& topic : *topics) {
+  for (const auto& topic : topics) {
     if (topic.internal && given.has("exclude-internal")) continue;
     const bool wanted =
         !id.empty() ? topic.id.text() == id : !pattern || pattern->matches(topic.name);
@@ -175,11 +171,10 @@ Task<std::expected<std::vector<std::string>, std::string>> chosen_topics(Admin& 
   }
   if (names.empty() && !given.has("if-exists") && !given.has("list")) {
     if (!id.empty()) {
-      co_return std::unexpected(fmt::format("TopicId '{}' does not exist as expected", id));
+      co_return invalid(fmt::format("TopicId '{}' does not exist as expected", id));
     }
     if (pattern) {
-      co_return std::unexpected(
-          fmt::format("Topic '{}' does not exist as expected", given.text("topic")));
+      co_return invalid(fmt::format("Topic '{}' does not exist as expected", given.text("topic")));
     }
   }
   co_return names;
@@ -187,20 +182,20 @@ Task<std::expected<std::vector<std::string>, std::string>> chosen_topics(Admin& 
 
 Task<int> add_partitions(Admin& admin, Given given, std::vector<std::string> names) {
   const auto assignment = read_replica_assignment(given);
-  if (!assignment) co_return topics_failed(assignment.error());
+  if (!assignment) co_return topics_failed(assignment.error().message());
   const auto total = static_cast<std::int32_t>(*given.number("partitions"));
   for (const auto& name : names) {
     std::vector<std::vector<BrokerId>> added;
     if (!assignment->empty()) {
       const auto topics = co_await admin.describe_topics({name});
-      if (!topics) co_return topics_failed(topics.error().why);
+      if (!topics) co_return topics_failed(topics.error().message());
       const auto before = static_cast<std::int32_t>(topics->front().partitions.size());
       for (const auto& [index, replicas] : *assignment) {
         if (index >= before) added.push_back(replicas);
       }
     }
     const auto answer = co_await admin.create_partitions(name, total, std::move(added));
-    if (!answer) co_return topics_failed(answer.error().why);
+    if (!answer) co_return topics_failed(answer.error().message());
     if (answer->error != ErrorCode::none) co_return topics_failed(answer->message);
   }
   co_return 0;
@@ -209,7 +204,7 @@ Task<int> add_partitions(Admin& admin, Given given, std::vector<std::string> nam
 Task<int> remove_topics(Admin& admin, std::vector<std::string> names) {
   if (names.empty()) co_return 0;
   const auto answers = co_await admin.delete_topics(std::move(names));
-  if (!answers) co_return topics_failed(answers.error().why);
+  if (!answers) co_return topics_failed(answers.error().message());
   for (const auto& answer : *answers) {
     if (answer.error != ErrorCode::none) co_return topics_failed(answer.message);
   }
@@ -315,9 +310,9 @@ Task<int> describe_chosen(Admin& admin, Given given, std::vector<std::string> na
   constexpr std::int64_t usual_page = 2000;
   const auto page = given.number("partition-size-limit-per-response").value_or(usual_page);
   const auto topics = co_await describe_topics(admin, names, static_cast<std::int32_t>(page));
-  if (!topics) co_return topics_failed(topics.error().why);
+  if (!topics) co_return topics_failed(topics.error().message());
   const auto around = co_await look_around(admin, std::move(names));
-  if (!around) co_return topics_failed(around.error().why);
+  if (!around) co_return topics_failed(around.error().message());
   const bool filtered = given.has("under-replicated-partitions") ||
                         given.has("under-min-isr-partitions") ||
                         given.has("at-min-isr-partitions") || given.has("unavailable-partitions");
@@ -345,7 +340,7 @@ Task<int> ask_topics(Session&, Admin& admin, Given given) {
   }
   if (given.has("create")) co_return co_await create_topic(admin, std::move(given));
   auto names = co_await chosen_topics(admin, given);
-  if (!names) co_return topics_failed(names.error());
+  if (!names) co_return topics_failed(names.error().message());
   if (given.has("list")) {
     say("{}\n", fmt::join(*names, "\n"));
     co_return 0;

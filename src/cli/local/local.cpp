@@ -128,14 +128,14 @@ Task<LocalHealth> health_of(Session& session, Globals globals, const LocalCluste
   const auto own = co_await globals_of(session, std::move(globals), cluster);
   LocalHealth out;
   if (!own) {
-    out.text = fmt::format("NOT healthy: {}\n", own.error());
+    out.text = fmt::format("NOT healthy: {}\n", own.error().message());
     co_return out;
   }
   client::Admin admin(session.shard, session.network, own->client_options());
   const auto seen = co_await look_at(session, *own, admin);
   co_await admin.stop();
   if (!seen) {
-    out.text = fmt::format("NOT healthy: {}\n", seen.error().why);
+    out.text = fmt::format("NOT healthy: {}\n", seen.error().message());
     co_return out;
   }
   const auto problems = judge(*seen);

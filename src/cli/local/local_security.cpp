@@ -47,31 +47,27 @@ Task<bool> is_there(Session& session, std::string path) {
   co_return status && status->exists;
 }
 
-Task<std::expected<void, std::string>> write_secret(Session& session, std::string path,
-                                                    std::string text) {
+Task<Result<>> write_secret(Session& session, std::string path, std::string text) {
   auto written = co_await write_secret_file(session.disk, path + ".new", text);
   if (written) written = co_await session.disk.rename(path + ".new", path);
-  if (written) co_return std::expected<void, std::string>{};
-  co_return std::unexpected(fmt::format("cannot write {}: {}", path, written.error().why));
+  if (written) co_return Result<>{};
+  co_return invalid(fmt::format("cannot write {}: {}", path, written.error().why));
 }
 
-Task<std::expected<std::string, std::string>> node_password_of(Session& session,
-                                                               const LocalCluster& cluster) {
+Task<Result<std::string>> node_password_of(Session& session, const LocalCluster& cluster) {
   auto text = co_await read_text_file(session, node_password_file(cluster));
   if (text) text->erase(text->find_last_not_of("\r\n") + 1);
   co_return text;
 }
 
 /// As client.properties has it.
-Task<std::expected<std::string, std::string>> password_of(Session& session,
-                                                          const LocalCluster& cluster) {
+Task<Result<std::string>> password_of(Session& session, const LocalCluster& cluster) {
   const std::string file = cluster.client_file();
-  const auto properties = co_await kafka::load_properties(session, file, {});
-  if (!properties) co_return std::unexpected(properties.error());
-  const auto line = properties->find("sasl.jaas.config");
-  const auto entries = security::parse_jaas(line == properties->end() ? "" : line->second);
+  CO_TRY(const auto properties, co_await kafka::load_properties(session, file, {}));
+  const auto line = properties.find("sasl.jaas.config");
+  const auto entries = security::parse_jaas(line == properties.end() ? "" : line->second);
   if (!entries) {
-    co_return std::unexpected(fmt::format("{}: sasl.jaas.config: {}", file, entries.error()));
+    co_return invalid(fmt::format("{}: sasl.jaas.config: {}", file, entries.error()));
   }
   co_return std::string(entries->front().option("password"));
 }
@@ -85,13 +81,12 @@ std::string new_password() {
   return password;
 }
 
-Task<std::expected<void, std::string>> create_secrets(Session& session, const LocalCluster& cluster,
-                                                      CertificateFiles& files) {
-  const auto made = co_await files.issue({.name = std::string(node_name),
-                                          .hosts = {"localhost", "127.0.0.1"},
-                                          .from = session.shard.clock().wall(),
-                                          .valid_for = std::chrono::days(3650)});
-  if (!made) co_return std::unexpected(made.error());
+Task<Result<>> create_secrets(Session& session, const LocalCluster& cluster,
+                              CertificateFiles& files) {
+  CO_TRY(co_await files.issue({.name = std::string(node_name),
+                               .hosts = {"localhost", "127.0.0.1"},
+                               .from = session.shard.clock().wall(),
+                               .valid_for = std::chrono::days(3650)}));
   co_return co_await write_secret(
       session, cluster.client_file(),
       fmt::format("# How clients reach and enter this cluster.\n"
@@ -121,23 +116,21 @@ std::string with_node_login(std::string text, std::string_view node_password) {
 }
 
 /// REQUIRES: no node runs, for all must change their login together.
-Task<std::expected<void, std::string>> give_nodes_their_login(Session& session,
-                                                              const LocalCluster& cluster) {
+Task<Result<>> give_nodes_their_login(Session& session, const LocalCluster& cluster) {
   if (!co_await is_there(session, node_password_file(cluster))) {
     auto made = co_await write_secret(session, node_password_file(cluster), new_password() + "\n");
     if (!made) co_return made;
   }
-  const auto password = co_await node_password_of(session, cluster);
-  if (!password) co_return std::unexpected(password.error());
+  CO_TRY(const auto password, co_await node_password_of(session, cluster));
   for (int id = 1; id <= cluster.brokers; ++id) {
     const auto before = co_await read_text_file(session, cluster.config_file(id));
     if (!before) continue;
-    const std::string after = with_node_login(*before, *password);
+    const std::string after = with_node_login(*before, password);
     if (after == *before) continue;
     auto written = co_await write_secret(session, cluster.config_file(id), after);
     if (!written) co_return written;
   }
-  co_return std::expected<void, std::string>{};
+  co_return Result<>{};
 }
 
 std::string security_keys(const CertificateFiles& files, std::string_view node_login) {
@@ -159,10 +152,9 @@ std::string security_keys(const CertificateFiles& files, std::string_view node_l
 
 }  // namespace
 
-Task<std::expected<std::string, std::string>> protect_local_cluster(Session& session,
-                                                                    const LocalCluster& cluster) {
+Task<Result<std::string>> protect_local_cluster(Session& session, const LocalCluster& cluster) {
   CertificateFiles files(session, cluster.directory + "/certificates");
-  std::expected<void, std::string> done;
+  Result<> done;
   if (!co_await is_there(session, cluster.client_file())) {
     done = co_await create_secrets(session, cluster, files);
   }
@@ -172,31 +164,28 @@ Task<std::expected<std::string, std::string>> protect_local_cluster(Session& ses
       std::ranges::any_of(found, [](const LocalNode& node) { return node.process.has_value(); });
   if (done && !any_runs) done = co_await give_nodes_their_login(session, cluster);
   if (!done) co_return std::unexpected(done.error());
-  const auto password = co_await password_of(session, cluster);
-  if (!password) co_return std::unexpected(password.error());
+  CO_TRY(const auto password, co_await password_of(session, cluster));
   done = co_await write_secret(
       session, cluster.directory + "/librdkafka.properties",
       fmt::format("bootstrap.servers={}\nsecurity.protocol=SASL_SSL\nssl.ca.location={}\n"
                   "sasl.mechanism=SCRAM-SHA-512\nsasl.username={}\nsasl.password={}\n",
-                  cluster.bootstrap(), files.trust_store(), administrator, *password));
+                  cluster.bootstrap(), files.trust_store(), administrator, password));
   if (!done) co_return std::unexpected(done.error());
   const auto of_nodes = co_await node_password_of(session, cluster);
-  if (!of_nodes) co_return security_keys(files, jaas_line(administrator, *password));
-  co_return security_keys(files, jaas_line(node_user, *of_nodes)) + administrator_key(*password);
+  if (!of_nodes) co_return security_keys(files, jaas_line(administrator, password));
+  co_return security_keys(files, jaas_line(node_user, *of_nodes)) + administrator_key(password);
 }
 
-Task<std::expected<Globals, std::string>> globals_of(Session& session, Globals globals,
-                                                     const LocalCluster& cluster) {
+Task<Result<Globals>> globals_of(Session& session, Globals globals, const LocalCluster& cluster) {
   globals.bootstrap = cluster.bootstrap();
   if (!cluster.secure) co_return globals;
-  auto properties = co_await kafka::load_properties(session, cluster.client_file(), {});
-  if (!properties) co_return std::unexpected(properties.error());
+  CO_TRY(auto properties, co_await kafka::load_properties(session, cluster.client_file(), {}));
   if (const auto password = co_await node_password_of(session, cluster)) {
-    (*properties)["sasl.jaas.config"] = jaas_line(node_user, *password);
+    properties["sasl.jaas.config"] = jaas_line(node_user, *password);
   }
-  auto security = co_await kafka::load_security(session, *std::move(properties));
+  auto security = co_await kafka::load_security(session, std::move(properties));
   if (!security) {
-    co_return std::unexpected(fmt::format("{}: {}", cluster.client_file(), security.error()));
+    co_return invalid(fmt::format("{}: {}", cluster.client_file(), security.error().message()));
   }
   globals.security = *std::move(security);
   co_return globals;

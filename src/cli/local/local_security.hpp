@@ -11,12 +11,12 @@ namespace cairn::cli {
 
 /// The keys for each node's configuration, made with all that they name if they are not there yet.
 /// Else why not.
-runtime::Task<std::expected<std::string, std::string>> protect_local_cluster(
-    Session& session, const LocalCluster& cluster);
+runtime::Task<Result<std::string>> protect_local_cluster(Session& session,
+                                                         const LocalCluster& cluster);
 
 /// For `cairn local` itself: where the cluster is, and the nodes' login, which an administrator's
 /// new password leaves alone. Else why not.
-runtime::Task<std::expected<Globals, std::string>> globals_of(Session& session, Globals globals,
-                                                              const LocalCluster& cluster);
+runtime::Task<Result<Globals>> globals_of(Session& session, Globals globals,
+                                          const LocalCluster& cluster);
 
 }  // namespace cairn::cli

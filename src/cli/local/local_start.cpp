@@ -216,7 +216,7 @@ Task<bool> Starting::await_ready(int id) {
 Task<bool> Starting::await_brokers() {
   const auto globals = co_await globals_of(session_, globals_, nodes_.cluster());
   if (!globals) {
-    fmt::print(stderr, "cairn: {}\n", globals.error());
+    fmt::print(stderr, "cairn: {}\n", globals.error().message());
     co_return false;
   }
   client::Admin admin(session_.shard, session_.network, globals->client_options());
@@ -277,10 +277,10 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   }
   const auto lock = co_await lock_local_cluster(session, *cluster);
   if (!lock) co_return lock.error();
-  std::expected<std::string, std::string> protection;
+  Result<std::string> protection;
   if (cluster->secure) protection = co_await protect_local_cluster(session, *cluster);
   if (!protection) {
-    fmt::print(stderr, "cairn: {}\n", protection.error());
+    fmt::print(stderr, "cairn: {}\n", protection.error().message());
     co_return 1;
   }
   Starting starting(session, globals, *cluster, *std::move(protection),

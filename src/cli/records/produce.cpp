@@ -119,8 +119,8 @@ struct Missed {
   void print(std::uint64_t of, const char* what) const {
     if (records == 0) return;
     fmt::print(stderr, "cairn: {} of {} records were {}: {}: {}{} ({} {})\n", records, of, what,
-               to_string(why->code), why->why, advice, records == 1 ? "line" : "the first is line",
-               first);
+               to_string(why->code), why->message(), advice,
+               records == 1 ? "line" : "the first is line", first);
   }
 };
 
@@ -247,7 +247,7 @@ int Producing::conclude(Result<> sent, const Result<>& committed) {
     const bool is_news = sent && !committed;
     fmt::print(stderr, "cairn: the last transaction, of {} records, was not committed{}{}\n",
                transactions_.not_committed(), is_news ? ": " : "",
-               is_news ? committed.error().why : "");
+               is_news ? committed.error().message() : "");
   }
   const bool done = sent && committed && !stopped && delivered_ == sent_;
   if (done && (globals_.errors_go_to_terminal || arguments_.report)) {

@@ -41,7 +41,7 @@ Task<int> make_certificate(Session& session, Globals, CertificateArguments argum
   const auto made = co_await files.issue(
       {.name = arguments.name, .hosts = arguments.hosts, .from = now, .valid_for = valid_for});
   if (!made) {
-    fmt::print(stderr, "cairn: {}\n", made.error());
+    fmt::print(stderr, "cairn: {}\n", made.error().message());
     co_return 1;
   }
   say("# {} is known by this certificate until {:%F}.\n", arguments.name, now + valid_for);

@@ -11,9 +11,8 @@ namespace {
 
 constexpr std::chrono::days authority_lasts(3650);
 
-std::unexpected<std::string> no_file(std::string_view what, const std::string& path,
-                                     const Error& error) {
-  return std::unexpected(fmt::format("cannot {} {}: {}", what, path, error.why));
+std::unexpected<Error> no_file(std::string_view what, const std::string& path, const Error& error) {
+  return invalid(fmt::format("cannot {} {}: {}", what, path, error.why));
 }
 
 }  // namespace
@@ -30,8 +29,7 @@ std::string CertificateFiles::key_store(std::string_view name) const {
   return fmt::format("{}/{}.pem", directory_, name);
 }
 
-Task<std::expected<security::IssuedCertificate, std::string>> CertificateFiles::authority(
-    WallTime now) {
+Task<Result<security::IssuedCertificate>> CertificateFiles::authority(WallTime now) {
   const std::string key_file = directory_ + "/authority-key.pem";
   const auto certificate = co_await runtime::read_file(session_.disk, trust_store());
   if (certificate) {
@@ -56,19 +54,18 @@ Task<std::expected<security::IssuedCertificate, std::string>> CertificateFiles::
   co_return made;
 }
 
-Task<std::expected<void, std::string>> CertificateFiles::issue(security::CertificateWish wish) {
+Task<Result<>> CertificateFiles::issue(security::CertificateWish wish) {
   const auto folder = co_await session_.disk.create_directory(directory_);
   if (!folder) co_return no_file("make", directory_, folder.error());
-  const auto by = co_await authority(wish.from);
-  if (!by) co_return std::unexpected(by.error());
-  const auto made = security::issue_certificate(*by, wish);
-  if (!made) co_return std::unexpected(fmt::format("{}: {}", trust_store(), made.error()));
+  CO_TRY(const auto by, co_await authority(wish.from));
+  const auto made = security::issue_certificate(by, wish);
+  if (!made) co_return invalid(fmt::format("{}: {}", trust_store(), made.error().message()));
   const std::string path = key_store(wish.name);
   // Without the authority: a peer has it already, and would parse it again in each handshake.
   const auto written =
       co_await write_secret_file(session_.disk, path, made->key.value + made->certificate);
   if (!written) co_return no_file("write", path, written.error());
-  co_return std::expected<void, std::string>{};
+  co_return Result<>{};
 }
 
 }  // namespace cairn::cli

@@ -4,6 +4,7 @@
 // with keys can be read by their owner alone. Owner: the command.
 #pragma once
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/issue.hpp>
 
 #include "core/cli.hpp"
@@ -23,10 +24,10 @@ class CertificateFiles {
   std::string trust_store() const { return directory_ + "/authority.pem"; }
 
   /// Makes the authority, too, if there is none. Else why not, with the file.
-  runtime::Task<std::expected<void, std::string>> issue(security::CertificateWish wish);
+  runtime::Task<Result<>> issue(security::CertificateWish wish);
 
  private:
-  runtime::Task<std::expected<security::IssuedCertificate, std::string>> authority(WallTime now);
+  runtime::Task<Result<security::IssuedCertificate>> authority(WallTime now);
 
   Session& session_;
   std::string directory_;

@@ -38,7 +38,7 @@ ScramUser user_of(std::string name, std::string_view mechanism) {
 }
 
 /// The first line of standard input: an argument would be seen by all who list processes.
-Task<std::expected<std::string, std::string>> read_password(Session& session) {
+Task<Result<std::string>> read_password(Session& session) {
   if (session.input.is_terminal()) fmt::print(stderr, "password: ");
   std::string bytes;
   Bytes some(1024);
@@ -48,10 +48,11 @@ Task<std::expected<std::string, std::string>> read_password(Session& session) {
     bytes += as_text(BytesView(some).first(*read));
   }
   auto text = decode_text(bytes);
-  if (!text) co_return std::unexpected("the password on standard input: " + text.error());
+  if (!text)
+    co_return invalid(fmt::format("the password on standard input: {}", text.error().message()));
   text->erase(std::min(text->find('\n'), text->size()));
   if (text->ends_with('\r')) text->pop_back();
-  if (text->empty()) co_return std::unexpected("no password came on standard input");
+  if (text->empty()) co_return invalid("no password came on standard input");
   co_return text;
 }
 
@@ -65,7 +66,7 @@ Task<ConfiguredUsers> configured_users(Session& session, Globals globals) {
   ConfiguredUsers users;
   const auto warn = [](std::string_view of, const Error& error) {
     fmt::print(stderr, "cairn: the users in the configuration of {} are not known: {}\n", of,
-               error.why);
+               error.message());
   };
   if (!cluster) {
     warn("the brokers", cluster.error());
@@ -126,7 +127,7 @@ Task<std::vector<std::string_view>> mechanisms_to_set(AccessAdmin& admin, std::s
 
 Task<int> set_user(Session& session, Globals globals, UserArguments arguments) {
   const auto password = co_await read_password(session);
-  if (!password) co_return refuse(password.error());
+  if (!password) co_return refuse(password.error().message());
   const std::string name = bare_user_name(arguments.name);
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto chosen = co_await mechanisms_to_set(admin, name, arguments.mechanism);

@@ -195,7 +195,7 @@ Task<int> find_hanging(Session& session, Globals globals, TransactionArguments a
 void warn_of_untold(const client::Untold& untold) {
   for (const auto& [broker, error] : untold) {
     fmt::print(stderr, "cairn: broker {} does not tell of its transactional ids: {}: {}\n", broker,
-               to_string(error.code), error.why);
+               to_string(error.code), error.message());
   }
 }
 

@@ -68,9 +68,8 @@ Task<int> abort_by_id(Admin& admin, Globals globals, AbortArguments arguments) {
 }
 
 /// The one that begins there; else why it cannot be aborted in this way.
-std::expected<OpenTransaction, std::string> choose_open(const OpenTransactions& found,
-                                                        const TopicPartition& partition,
-                                                        Offset start) {
+Result<OpenTransaction> choose_open(const OpenTransactions& found, const TopicPartition& partition,
+                                    Offset start) {
   std::vector<Offset> others;
   for (const auto& open : found.all) {
     if (open.producer.open_since != start) {
@@ -78,18 +77,17 @@ std::expected<OpenTransaction, std::string> choose_open(const OpenTransactions& 
     } else if (open.fate == Fate::hanging) {
       return open;
     } else if (open.fate == Fate::unknown) {
-      return std::unexpected(fmt::format(
+      return invalid(fmt::format(
           "{}, and a coordinator that may know it does not answer: try again when it does",
           describe_open(open)));
     } else {
-      return std::unexpected(
-          fmt::format("{}, and its coordinator knows it: end it by its id, with {}",
-                      describe_open(open), command_to_end(open)));
+      return invalid(fmt::format("{}, and its coordinator knows it: end it by its id, with {}",
+                                 describe_open(open), command_to_end(open)));
     }
   }
   std::string why = fmt::format("no transaction on {} begins at offset {}", partition, start);
   if (!others.empty()) why += fmt::format("; open are those at {}", fmt::join(others, ", "));
-  return std::unexpected(std::move(why));
+  return invalid(std::move(why));
 }
 
 Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments arguments) {
@@ -112,7 +110,7 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   if (!found) co_return report(globals, doing, found.error());
   warn_of_untold(found->untold);
   const auto chosen = choose_open(*found, partition, Offset(*arguments.start_offset));
-  if (!chosen) co_return decline(chosen.error());
+  if (!chosen) co_return decline(chosen.error().message());
   const bool commits = chosen->outcome == machine::Outcome::commit;
   const std::string_view ended = commits ? "committed" : "aborted";
   say("On {}, {}.\nIt will be {}: readers of committed records will go on, and {} what it wrote "

@@ -94,7 +94,7 @@ runtime::Task<> Fetcher::fetch(BrokerId broker, Plan plan) {
   if (answer) {
     on_answer(broker, plan.wants, *std::move(answer));
   } else {
-    logging::debug("fetch from broker {} failed: {}", broker, answer.error().why);
+    logging::debug("fetch from broker {} failed: {}", broker, answer.error().message());
     sessions_[broker].interrupted();
     cluster_.mark_stale();
     wait_out(plan.wants);

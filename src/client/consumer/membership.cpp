@@ -309,7 +309,8 @@ runtime::Task<> Membership::leave(std::string member_id, const char* reason, Ins
     older.member_id = member_id;
     response = co_await link_.call(std::move(older), deadline);
   }
-  if (!response) logging::debug("leaving group={} failed: {}", link_.key(), response.error().why);
+  if (!response)
+    logging::debug("leaving group={} failed: {}", link_.key(), response.error().message());
 }
 
 runtime::Task<> Membership::close(Instant deadline) {

@@ -259,7 +259,7 @@ runtime::Task<Result<>> Processor::State::commit_done() {
       if (lane != lanes_.end() && !lane->second->done) lane->second->done = offset;
     }
     logging::warn("commit of processed offsets failed: {} ({})", to_string(committed.error().code),
-                  committed.error().why);
+                  committed.error().message());
   }
   co_return committed;
 }
@@ -369,7 +369,7 @@ runtime::Task<Result<>> Processor::State::commit_with_offsets() {
   auto committed = co_await producer.commit();
   while (!committed && producer.remedy() == Remedy::retry) {
     logging::warn("the outcome of a transaction is not known yet: {} ({})",
-                  to_string(committed.error().code), committed.error().why);
+                  to_string(committed.error().code), committed.error().message());
     if (!co_await consumer_.cluster().pause(backoff_)) break;
     committed = co_await producer.commit();
   }
@@ -396,7 +396,7 @@ runtime::Task<Result<>> Processor::State::begin_again(Error why) {
   if (!aborted) co_return aborted;
   if (!begins_again(why.code)) co_return std::unexpected(why);
   logging::warn("a transaction was aborted, and its records are processed again: {} ({})",
-                to_string(why.code), why.why);
+                to_string(why.code), why.message());
   static_cast<void>(co_await consumer_.cluster().pause(backoff_));
   halted_ = false;
   co_return Result<>{};

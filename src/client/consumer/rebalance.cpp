@@ -138,7 +138,7 @@ runtime::Task<> Consumer::State::commit_before_revoking() {
   const auto committed = co_await commit(positions_.committable());
   if (!committed) {
     logging::warn("group={} commit before a rebalance failed: {} ({})", options_.group_id,
-                  to_string(committed.error().code), committed.error().why);
+                  to_string(committed.error().code), committed.error().message());
   }
 }
 
@@ -159,7 +159,7 @@ runtime::Task<> Consumer::State::commit_in_background(CommittedOffsets offsets) 
   const auto committed = co_await write_offsets(std::move(offsets));
   if (committed || co_await runtime::cancelled()) co_return;
   logging::warn("group={} automatic commit failed: {} ({})", options_.group_id,
-                to_string(committed.error().code), committed.error().why);
+                to_string(committed.error().code), committed.error().message());
 }
 
 }  // namespace cairn::client

@@ -134,7 +134,10 @@ void Producer::Sender::expire(PartitionQueue& queue, Instant now) {
             "the record was not delivered within delivery.timeout.ms"};
   if (!unreachable_.empty()) {
     const auto found = unreachable_.find(cluster_.metadata().leader(queue.partition()));
-    if (found != unreachable_.end()) why.why = found->second.why;
+    if (found != unreachable_.end()) {
+      why.why = found->second.why;
+      why.detail = found->second.detail;
+    }
   }
   const auto ended = queue.expire(why, now);
   release(ended);

@@ -125,7 +125,7 @@ runtime::Task<Result<typename Request::Response>> TransactionLink::ask(Coordinat
 std::unexpected<Error> TransactionLink::failed(const Error& why, TransactionStep step) {
   constexpr const char* names[] = {"init", "produce", "add", "offsets", "commit", "abort"};
   logging::debug("transactional.id={} {} failed: {} ({})", id(),
-                 names[static_cast<std::size_t>(step)], to_string(why.code), why.why);
+                 names[static_cast<std::size_t>(step)], to_string(why.code), why.message());
   transaction_.failed(why, step);
   return std::unexpected(why);
 }

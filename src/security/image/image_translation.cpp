@@ -47,10 +47,11 @@ std::string ImageTranslation::variable(std::string_view name) {
 
 std::string ImageTranslation::text_of(const std::string& path, std::string_view named_by) {
   const auto file = container.files.find(path);
-  auto text = file == container.files.end() ? std::unexpected("it is missing or not readable")
+  auto text = file == container.files.end() ? invalid("it is missing or not readable")
                                             : decode_text(file->second);
   if (!text) {
-    problems.push_back(fmt::format("{}: cannot read {}: {}", named_by, path, text.error()));
+    problems.push_back(
+        fmt::format("{}: cannot read {}: {}", named_by, path, text.error().message()));
     return {};
   }
   text->erase(text->find_last_not_of("\r\n") + 1);

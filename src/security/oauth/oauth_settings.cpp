@@ -14,23 +14,20 @@
 namespace cairn::security {
 namespace {
 
-using Unusable = std::unexpected<std::string>;
-
-std::expected<ProviderEndpoint, std::string> read_endpoint(const Keys& keys, const JaasEntry& entry,
-                                                           std::string_view key,
-                                                           std::string_view needed_for) {
+Result<ProviderEndpoint> read_endpoint(const Keys& keys, const JaasEntry& entry,
+                                       std::string_view key, std::string_view needed_for) {
   const std::string text = keys(key).value_or("");
   if (text.empty()) {
-    return Unusable(fmt::format("{} is not set: {}. Tokens without a signature are not served", key,
-                                needed_for));
+    return invalid(fmt::format("{} is not set: {}. Tokens without a signature are not served", key,
+                               needed_for));
   }
   auto url = Url::parse(text);
-  if (!url) return Unusable(fmt::format("{}: {}", key, url.error()));
+  if (!url) return invalid(fmt::format("{}: {}", key, url.error()));
   auto tls = read_tls_settings([&entry](std::string_view option) {
     const auto found = entry.options.find(option);
     return found == entry.options.end() ? std::nullopt : std::optional(found->second);
   });
-  if (!tls) return Unusable(fmt::format("sasl.jaas.config: {}", tls.error()));
+  if (!tls) return invalid(fmt::format("sasl.jaas.config: {}", tls.error()));
   constexpr std::int64_t usual_ms = 5'000;
   return ProviderEndpoint{
       .url = *std::move(url),
@@ -40,12 +37,12 @@ std::expected<ProviderEndpoint, std::string> read_endpoint(const Keys& keys, con
 }
 
 /// A provider signs tokens for many others, too: without this key all of them would get in.
-std::expected<std::string, std::string> read_expected(const Keys& keys, std::string_view what) {
+Result<std::string> read_expected(const Keys& keys, std::string_view what) {
   std::string value = keys(fmt::format("sasl.oauthbearer.expected.{}", what)).value_or("");
   const std::string waiver = fmt::format("sasl.oauthbearer.allow.unverified.{}", what);
   if (!config::split_list(value).empty()) return value;
   if (is_true(keys(waiver).value_or(""))) return std::string();
-  return Unusable(
+  return invalid(
       fmt::format("sasl.oauthbearer.expected.{} is not set; set it, or {}=true to take "
                   "tokens of any {}",
                   what, waiver, what));
@@ -59,21 +56,20 @@ bool is_token_text(std::string_view text) {
 
 }  // namespace
 
-std::expected<OAuthRules, std::string> read_oauth_rules(const Keys& keys, const JaasEntry& entry) {
-  auto endpoint = read_endpoint(keys, entry, "sasl.oauthbearer.jwks.endpoint.url",
-                                "OAUTHBEARER needs the keys that sign tokens");
-  if (!endpoint) return Unusable(endpoint.error());
-  const auto issuer = read_expected(keys, "issuer"), audiences = read_expected(keys, "audience");
-  if (!issuer || !audiences) return Unusable(issuer ? audiences.error() : issuer.error());
+Result<OAuthRules> read_oauth_rules(const Keys& keys, const JaasEntry& entry) {
+  TRY(auto endpoint, read_endpoint(keys, entry, "sasl.oauthbearer.jwks.endpoint.url",
+                                   "OAUTHBEARER needs the keys that sign tokens"));
+  TRY(const auto issuer, read_expected(keys, "issuer"));
+  TRY(const auto audiences, read_expected(keys, "audience"));
   const auto time = [&keys](std::string_view name, std::int64_t otherwise) {
     return milliseconds_of(keys, fmt::format("sasl.oauthbearer.jwks.endpoint.{}.ms", name),
                            otherwise);
   };
   const int skew = std::max(number_of(keys, "sasl.oauthbearer.clock.skew.seconds", 30), 0);
   return OAuthRules{
-      .keys = *std::move(endpoint),
-      .tokens = {.issuer = issuer->empty() ? std::nullopt : std::optional(*issuer),
-                 .audiences = config::split_list(*audiences),
+      .keys = std::move(endpoint),
+      .tokens = {.issuer = issuer.empty() ? std::nullopt : std::optional(issuer),
+                 .audiences = config::split_list(audiences),
                  .subject_claim = keys("sasl.oauthbearer.sub.claim.name").value_or("sub"),
                  .clock_skew = std::chrono::seconds(skew)},
       .refresh = time("refresh", 3'600'000),
@@ -84,7 +80,7 @@ std::expected<OAuthRules, std::string> read_oauth_rules(const Keys& keys, const 
 std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const JaasEntry& entry) {
   auto endpoint = read_endpoint(keys, entry, "sasl.oauthbearer.token.endpoint.url",
                                 "OAUTHBEARER needs a provider of tokens, or a file: with one");
-  if (!endpoint) return Unusable(endpoint.error());
+  if (!endpoint) return std::unexpected(endpoint.error().message());
   const auto text = [&](std::string_view key, std::string_view option) {
     return keys(fmt::format("sasl.oauthbearer.{}", key))
         .value_or(std::string(entry.option(option)));
@@ -99,7 +95,7 @@ std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const 
           std::clamp(number_of(keys, "sasl.login.refresh.window.factor", 0.8), 0.5, 0.8)};
   const bool asks = login.tokens.url.scheme != Url::Scheme::file;
   if (asks && (login.client_id.empty() || login.client_secret.empty())) {
-    return Unusable(
+    return std::unexpected(
         "sasl.oauthbearer.client.credentials.client.id and .secret are not set, nor clientId and "
         "clientSecret in sasl.jaas.config; other grants than client_credentials are not served");
   }
@@ -120,26 +116,25 @@ TokenRequest token_request(const OAuthLogin& login) {
   return request;
 }
 
-std::expected<IssuedToken, std::string> token_in_file(std::string_view text) {
-  auto token = decode_text(text);
-  if (!token) return Unusable(token.error());
+Result<IssuedToken> token_in_file(std::string_view text) {
+  TRY(auto token, decode_text(text));
   constexpr std::string_view around = " \t\r\n";
-  token->erase(0, token->find_first_not_of(around));
-  token->erase(token->find_last_not_of(around) + 1);
-  if (!is_token_text(*token)) return Unusable("it must hold one token and nothing else");
-  const auto ends = claimed_end(*token);
-  return IssuedToken{{*std::move(token)}, ends};
+  token.erase(0, token.find_first_not_of(around));
+  token.erase(token.find_last_not_of(around) + 1);
+  if (!is_token_text(token)) return invalid("it must hold one token and nothing else");
+  const auto ends = claimed_end(token);
+  return IssuedToken{{std::move(token)}, ends};
 }
 
-std::expected<IssuedToken, std::string> token_in_answer(std::string_view json, WallTime now) {
+Result<IssuedToken> token_in_answer(std::string_view json, WallTime now) {
   const auto answer = parse_object(json);
-  if (!answer) return Unusable("its answer is no JSON object");
+  if (!answer) return invalid("its answer is no JSON object");
   if (const std::string error = text_in(*answer, "error"); !error.empty()) {
-    return Unusable(fmt::format("it says {:.100}", error));
+    return invalid(fmt::format("it says {:.100}", error));
   }
   IssuedToken issued{{text_in(*answer, "access_token")}, std::nullopt};
   if (issued.token.empty()) issued.token = {text_in(*answer, "id_token")};
-  if (!is_token_text(issued.token.value)) return Unusable("its answer has no access_token");
+  if (!is_token_text(issued.token.value)) return invalid("its answer has no access_token");
   issued.ends = claimed_end(issued.token.value);
   if (const auto life = number_in(*answer, "expires_in"); life && !issued.ends) {
     constexpr double a_year = 365 * 86'400.0;

@@ -73,7 +73,7 @@ class BearerServer : public SaslServer {
     if (!bearer) {
       refused_ = true;
       return {.answer = to_bytes(invalid_token),
-              .cause = "the token is refused: " + bearer.error()};
+              .cause = fmt::format("the token is refused: {}", bearer.error().message())};
     }
     if (!message->authorized.empty() && message->authorized != bearer->subject) {
       return {.refusal =
@@ -100,9 +100,9 @@ class BearerClient : public SaslClient {
     }
     return to_bytes(message + between_pairs);
   }
-  std::expected<std::optional<Bytes>, std::string> next(BytesView answer) override {
+  Result<std::optional<Bytes>> next(BytesView answer) override {
     if (answer.empty()) return std::nullopt;
-    return std::unexpected(
+    return invalid(
         fmt::format("the node refuses the token, and its log says why: {:.200}", as_text(answer)));
   }
 

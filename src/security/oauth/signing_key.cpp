@@ -135,10 +135,10 @@ Bytes in_der(BytesView signature) {
 
 }  // namespace
 
-std::expected<KeySet, std::string> KeySet::parse(std::string_view json) {
+Result<KeySet> KeySet::parse(std::string_view json) {
   const auto set = parse_object(json);
   if (!set || !set->contains("keys") || !set->at("keys").is_array()) {
-    return std::unexpected(R"(it is no JSON Web Key Set, which reads {"keys": [...]})");
+    return invalid(R"(it is no JSON Web Key Set, which reads {"keys": [...]})");
   }
   KeySet usable;
   for (const Json& one : set->at("keys")) {

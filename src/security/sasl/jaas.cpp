@@ -222,7 +222,7 @@ std::string to_text(const std::vector<JaasEntry>& entries) {
 
 std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text) {
   const auto decoded = decode_text(text);
-  if (!decoded) return std::unexpected(decoded.error());
+  if (!decoded) return std::unexpected(decoded.error().message());
   Tokens tokens(*decoded);
   JaasFile sections;
   while (tokens.peek().kind != Token::Kind::end) {
@@ -252,11 +252,11 @@ std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text,
       for (auto& [name, value] : entry.options) {
         auto expanded = expand_properties(value, properties);
         if (expanded && expanded->empty() && !value.empty()) {
-          expanded = std::unexpected("its property is empty; give it a value in KAFKA_OPTS");
+          expanded = invalid("its property is empty; give it a value in KAFKA_OPTS");
         }
         if (!expanded) {
           return std::unexpected(
-              fmt::format("section {}: {}: {}", section, name, expanded.error()));
+              fmt::format("section {}: {}: {}", section, name, expanded.error().message()));
         }
         value = *std::move(expanded);
       }

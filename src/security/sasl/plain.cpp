@@ -64,7 +64,7 @@ class PlainClient : public SaslClient {
     message += credentials_.password.value;
     return to_bytes(message);
   }
-  std::expected<std::optional<Bytes>, std::string> next(BytesView) override { return std::nullopt; }
+  Result<std::optional<Bytes>> next(BytesView) override { return std::nullopt; }
 
  private:
   Credentials credentials_;

@@ -216,17 +216,16 @@ class ScramClient : public SaslClient {
 
   Bytes first() override { return to_bytes("n,," + bare_); }
 
-  std::expected<std::optional<Bytes>, std::string> next(BytesView token) override {
+  Result<std::optional<Bytes>> next(BytesView token) override {
     const std::string_view message = as_text(token);
     if (expected_signature_.empty()) return prove(message);
     const auto signature = from_base64(attribute(message, "v").value_or("?"));
     if (signature && equal_in_constant_time(*signature, expected_signature_)) return std::nullopt;
-    return std::unexpected(
-        "the server does not know the password: it is not the one that is meant");
+    return invalid("the server does not know the password: it is not the one that is meant");
   }
 
  private:
-  std::expected<std::optional<Bytes>, std::string> prove(std::string_view asked) {
+  Result<std::optional<Bytes>> prove(std::string_view asked) {
     const auto nonce = attribute(asked, "r");
     const auto salt = from_base64(attribute(asked, "s").value_or("?"));
     const std::string_view count = attribute(asked, "i").value_or("");
@@ -234,7 +233,7 @@ class ScramClient : public SaslClient {
     std::from_chars(count.data(), count.data() + count.size(), iterations);
     const bool goes_on = nonce && nonce->size() > nonce_.size() && nonce->starts_with(nonce_);
     if (!goes_on || !salt || iterations < least_scram_iterations || iterations > longest_wait) {
-      return std::unexpected("the server's answer is not one of SCRAM");
+      return invalid("the server's answer is not one of SCRAM");
     }
     const Digest digest = digest_of(credentials_.mechanism);
     const Bytes salted = salted_password(digest, credentials_.password, *salt, iterations);

@@ -87,14 +87,14 @@ IssuedCertificate issue_authority(const CertificateWish& wish) {
   return {.certificate = pem_of(*made), .key = pem_of(key.get())};
 }
 
-std::expected<IssuedCertificate, std::string> issue_certificate(const IssuedCertificate& authority,
-                                                                const CertificateWish& wish) {
+Result<IssuedCertificate> issue_certificate(const IssuedCertificate& authority,
+                                            const CertificateWish& wish) {
   const BioPtr certificate_text = reading(as_bytes(authority.certificate));
   const CertificatePtr issuer(PEM_read_bio_X509(certificate_text.get(), nullptr, nullptr, nullptr));
   const BioPtr key_text = reading(as_bytes(authority.key.value));
   const KeyPtr issuer_key(PEM_read_bio_PrivateKey(key_text.get(), nullptr, nullptr, nullptr));
   if (issuer == nullptr || issuer_key == nullptr) {
-    return std::unexpected(openssl_trouble("the authority's certificate or key cannot be read"));
+    return invalid(openssl_trouble("the authority's certificate or key cannot be read"));
   }
   const KeyPtr key(EVP_EC_gen("P-256"));
   const CertificatePtr made = unsigned_certificate(wish, key.get());

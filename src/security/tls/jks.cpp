@@ -171,12 +171,12 @@ bool is_jks(BytesView file) {
 
 ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_password) {
   const Bytes store_password = wide(password.value);
-  if (file.size() < SHA_DIGEST_LENGTH) return std::unexpected(cut_off);
+  if (file.size() < SHA_DIGEST_LENGTH) return invalid(cut_off);
   const BytesView content = file.first(file.size() - SHA_DIGEST_LENGTH);
   const Sha1 digest = sha1({store_password, as_bytes("Mighty Aphrodite"), content});
   const bool is_whole = std::ranges::equal(digest, file.last(SHA_DIGEST_LENGTH));
   if (!password.empty() && !is_whole) {
-    return std::unexpected("the password is wrong, or the file is corrupt");
+    return invalid("the password is wrong, or the file is corrupt");
   }
   JksReader reader(content);
   reader.number<std::uint32_t>();  // the magic
@@ -189,7 +189,7 @@ ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_pas
     reader.take(sizeof(std::uint64_t));
     if (kind == certificate_entry) {
       found.trusted.push_back(reader.certificate(version));
-      if (found.trusted.back() == nullptr) return std::unexpected(cut_off);
+      if (found.trusted.back() == nullptr) return invalid(cut_off);
     } else if (kind == key_entry) {
       Identity identity;
       const BytesView sealed = reader.take(reader.number<std::uint32_t>());
@@ -198,7 +198,7 @@ ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_pas
       const auto certificates = reader.number<std::uint32_t>();
       for (std::uint32_t at = 0; at < certificates && reader.ok(); ++at) {
         CertificatePtr certificate = reader.certificate(version);
-        if (certificate == nullptr) return std::unexpected(cut_off);
+        if (certificate == nullptr) return invalid(cut_off);
         if (at == 0) {
           identity.certificate = std::move(certificate);
         } else {
@@ -207,12 +207,12 @@ ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_pas
       }
       if (identity.certificate != nullptr) found.identities.push_back(std::move(identity));
     } else if (reader.ok()) {  // a secret key is a serialized Java object without a length
-      return std::unexpected(
+      return invalid(
           "the store holds an entry that is neither a private key nor a certificate; convert it "
           "with keytool -importkeystore -deststoretype PKCS12");
     }
   }
-  if (!reader.ok()) return std::unexpected(cut_off);
+  if (!reader.ok()) return invalid(cut_off);
   return found;
 }
 

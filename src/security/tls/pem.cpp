@@ -79,8 +79,7 @@ int give_password(char* into, int size, int, void* secret) {
 
 bool is_pem(std::string_view text) { return text.contains(pem_begin); }
 
-std::expected<std::vector<CertificatePtr>, std::string> read_pem_certificates(
-    std::string_view text) {
+Result<std::vector<CertificatePtr>> read_pem_certificates(std::string_view text) {
   std::vector<CertificatePtr> found;
   for (const PemBlock& block : pem_blocks(text)) {
     if (!block.text.empty() && !block.label.ends_with("CERTIFICATE")) continue;
@@ -88,14 +87,14 @@ std::expected<std::vector<CertificatePtr>, std::string> read_pem_certificates(
     found.emplace_back(PEM_read_bio_X509_AUX(bio.get(), nullptr, nullptr, nullptr));
     ERR_clear_error();
     if (found.back() != nullptr) continue;
-    return std::unexpected(fmt::format("certificate {}, at line {}, is {}; replace or remove it",
-                                       found.size(), block.line,
-                                       block.text.empty() ? "incomplete" : "corrupt"));
+    return invalid(fmt::format("certificate {}, at line {}, is {}; replace or remove it",
+                               found.size(), block.line,
+                               block.text.empty() ? "incomplete" : "corrupt"));
   }
   return found;
 }
 
-std::expected<KeyPtr, std::string> read_pem_key(std::string_view text, const Secret& password) {
+Result<KeyPtr> read_pem_key(std::string_view text, const Secret& password) {
   for (const PemBlock& block : pem_blocks(text)) {
     if (!block.label.ends_with("PRIVATE KEY")) continue;
     const BioPtr bio = reading(as_bytes(block.text));
@@ -103,11 +102,10 @@ std::expected<KeyPtr, std::string> read_pem_key(std::string_view text, const Sec
         PEM_read_bio_PrivateKey(bio.get(), nullptr, give_password, const_cast<Secret*>(&password)));
     if (key != nullptr) return key;
     const std::string why = openssl_trouble("");
-    return std::unexpected(
-        fmt::format("the private key cannot be read{}{}; is ssl.key.password right?",
-                    why.empty() ? "" : ": ", why));
+    return invalid(fmt::format("the private key cannot be read{}{}; is ssl.key.password right?",
+                               why.empty() ? "" : ": ", why));
   }
-  return std::unexpected("there is no private key in it");
+  return invalid("there is no private key in it");
 }
 
 }  // namespace cairn::security

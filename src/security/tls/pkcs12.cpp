@@ -140,7 +140,7 @@ class Pkcs12Reader {
 ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_password) {
   const auto unusable = [](const char* why) {
     ERR_clear_error();
-    return std::unexpected<std::string>(why);
+    return invalid(why);
   };
   const BioPtr bio = reading(file);
   const std::unique_ptr<PKCS12, FreeBy<PKCS12_free>> store(d2i_PKCS12_bio(bio.get(), nullptr));

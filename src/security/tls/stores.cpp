@@ -11,11 +11,9 @@
 namespace cairn::security {
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-
-Refusal unreadable(const StoreSettings& store, std::string_view why) {
-  if (store.location.empty()) return Refusal(fmt::format("{}: {}", store.key, why));
-  return Refusal(fmt::format("{}.location {}: {}", store.key, store.location, why));
+std::unexpected<Error> unreadable(const StoreSettings& store, std::string_view why) {
+  if (store.location.empty()) return invalid(fmt::format("{}: {}", store.key, why));
+  return invalid(fmt::format("{}.location {}: {}", store.key, store.location, why));
 }
 
 /// The store's text if it is PEM.
@@ -31,8 +29,8 @@ ReadStore read_binary(const StoreSettings& store, BytesView file, const Secret* 
 }
 
 /// The certificate that belongs to the key stands first, whatever the order in the file.
-std::expected<Identity, std::string> joined(const StoreSettings& store, KeyPtr key,
-                                            std::vector<CertificatePtr> certificates) {
+Result<Identity> joined(const StoreSettings& store, KeyPtr key,
+                        std::vector<CertificatePtr> certificates) {
   if (certificates.empty()) return unreadable(store, "there is no certificate in it");
   const auto own = std::ranges::find_if(certificates, [&](const CertificatePtr& each) {
     return X509_check_private_key(each.get(), key.get()) == 1;
@@ -49,17 +47,17 @@ std::expected<Identity, std::string> joined(const StoreSettings& store, KeyPtr k
 
 }  // namespace
 
-std::expected<Identity, std::string> read_identity(const StoreSettings& store, BytesView file) {
+Result<Identity> read_identity(const StoreSettings& store, BytesView file) {
   const Secret& key_password = store.key_password.empty() ? store.password : store.key_password;
   if (const auto pem = pem_of(store, file)) {
     auto key = read_pem_key(store.location.empty() ? store.private_key.value : *pem, key_password);
-    if (!key) return unreadable(store, key.error());
+    if (!key) return unreadable(store, key.error().message());
     auto certificates = read_pem_certificates(*pem);
-    if (!certificates) return unreadable(store, certificates.error());
+    if (!certificates) return unreadable(store, certificates.error().message());
     return joined(store, *std::move(key), *std::move(certificates));
   }
   auto content = read_binary(store, file, &key_password);
-  if (!content) return unreadable(store, content.error());
+  if (!content) return unreadable(store, content.error().message());
   if (content->identities.empty()) return unreadable(store, "there is no private key in it");
   for (Identity& identity : content->identities) {
     if (identity.key == nullptr) continue;
@@ -70,16 +68,15 @@ std::expected<Identity, std::string> read_identity(const StoreSettings& store, B
 }
 
 /// Of a key entry Java trusts the first certificate only, not the CAs of its chain.
-std::expected<std::vector<CertificatePtr>, std::string> read_trusted(const StoreSettings& store,
-                                                                     BytesView file) {
+Result<std::vector<CertificatePtr>> read_trusted(const StoreSettings& store, BytesView file) {
   std::vector<CertificatePtr> found;
   if (const auto pem = pem_of(store, file)) {
     auto certificates = read_pem_certificates(*pem);
-    if (!certificates) return unreadable(store, certificates.error());
+    if (!certificates) return unreadable(store, certificates.error().message());
     found = *std::move(certificates);
   } else {
     auto content = read_binary(store, file, nullptr);
-    if (!content) return unreadable(store, content.error());
+    if (!content) return unreadable(store, content.error().message());
     found = std::move(content->trusted);
     for (Identity& identity : content->identities) found.push_back(std::move(identity.certificate));
   }

@@ -4,10 +4,10 @@
 // default. Errors name the key that is wrong and the remedy, and quote no secret.
 #pragma once
 
-#include <expected>
 #include <optional>
 #include <vector>
 
+#include <cairn/base/result.hpp>
 #include <cairn/security/tls_settings.hpp>
 
 #include "openssl.hpp"
@@ -21,16 +21,15 @@ struct Identity {
 };
 
 /// `file`: what the store's location holds, if it has one.
-std::expected<Identity, std::string> read_identity(const StoreSettings& store, BytesView file);
-std::expected<std::vector<CertificatePtr>, std::string> read_trusted(const StoreSettings& store,
-                                                                     BytesView file);
+Result<Identity> read_identity(const StoreSettings& store, BytesView file);
+Result<std::vector<CertificatePtr>> read_trusted(const StoreSettings& store, BytesView file);
 
 /// The entries of a store, as Java's KeyStore sees them.
 struct StoreContent {
   std::vector<Identity> identities;  // the key is null if it was not opened
   std::vector<CertificatePtr> trusted;
 };
-using ReadStore = std::expected<StoreContent, std::string>;
+using ReadStore = Result<StoreContent>;
 
 /// For each reader: `key_password` opens the private keys; without one they stay closed.
 bool is_jks(BytesView file);
@@ -39,8 +38,7 @@ ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_
 
 bool is_pem(std::string_view text);
 /// Every certificate of the text, or the position of the first one that cannot be read.
-std::expected<std::vector<CertificatePtr>, std::string> read_pem_certificates(
-    std::string_view text);
-std::expected<KeyPtr, std::string> read_pem_key(std::string_view text, const Secret& password);
+Result<std::vector<CertificatePtr>> read_pem_certificates(std::string_view text);
+Result<KeyPtr> read_pem_key(std::string_view text, const Secret& password);
 
 }  // namespace cairn::security

@@ -14,22 +14,21 @@
 namespace cairn::security {
 namespace {
 
-using Refusal = std::unexpected<std::string>;
-using Checked = std::expected<void, std::string>;
+using Checked = Result<>;
 
 /// Java and IANA have one name for a suite; OpenSSL has another for those before TLS 1.3.
 struct Suites {
   std::string newer, older;  // for TLS 1.3 and 1.2, separated by colons
 };
 
-std::expected<Suites, std::string> suites_named(const std::vector<std::string>& names) {
+Result<Suites> suites_named(const std::vector<std::string>& names) {
   Suites suites;
   for (const std::string& name : names) {
     if (name == "TLS_EMPTY_RENEGOTIATION_INFO_SCSV")
       continue;  // a signal that Java lists as a suite
     const std::string_view known = OPENSSL_cipher_name(name.c_str());
     if (known == "(NONE)") {
-      return Refusal(
+      return invalid(
           fmt::format("ssl.cipher.suites: {} is not a suite that this machine has", name));
     }
     std::string& list = name.contains("_WITH_") ? suites.older : suites.newer;
@@ -43,22 +42,21 @@ Checked choose_versions_and_suites(SSL_CTX* context, const TlsSettings& settings
   bool older = std::ranges::count(settings.protocols, "TLSv1.2") > 0;
   bool newer = std::ranges::count(settings.protocols, "TLSv1.3") > 0;
   if (!older && !newer) {
-    return Refusal("ssl.enabled.protocols names neither TLSv1.2 nor TLSv1.3; others are not safe");
+    return invalid("ssl.enabled.protocols names neither TLSv1.2 nor TLSv1.3; others are not safe");
   }
   if (settings.cipher_suites.empty()) {  // OpenSSL's own, but the cheapest first
     SSL_CTX_set_ciphersuites(
         context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
   } else {
-    const auto suites = suites_named(settings.cipher_suites);
-    if (!suites) return Refusal(suites.error());
-    const bool has_newer = SSL_CTX_set_ciphersuites(context, suites->newer.c_str()) == 1;
-    newer = newer && has_newer && !suites->newer.empty();
-    older = older && SSL_CTX_set_cipher_list(context, suites->older.c_str()) == 1 &&
-            !suites->older.empty();
+    TRY(const auto suites, suites_named(settings.cipher_suites));
+    const bool has_newer = SSL_CTX_set_ciphersuites(context, suites.newer.c_str()) == 1;
+    newer = newer && has_newer && !suites.newer.empty();
+    older = older && SSL_CTX_set_cipher_list(context, suites.older.c_str()) == 1 &&
+            !suites.older.empty();
     ERR_clear_error();
   }
   if (!older && !newer) {
-    return Refusal("ssl.cipher.suites has no usable suite for a version in ssl.enabled.protocols");
+    return invalid("ssl.cipher.suites has no usable suite for a version in ssl.enabled.protocols");
   }
   SSL_CTX_set_min_proto_version(context, older ? TLS1_2_VERSION : TLS1_3_VERSION);
   SSL_CTX_set_max_proto_version(context, newer ? TLS1_3_VERSION : TLS1_2_VERSION);
@@ -74,29 +72,27 @@ Checked check_suites_fit_key(SSL_CTX* context) {
     const int signer = SSL_CIPHER_get_auth_nid(sk_SSL_CIPHER_value(suites, i));
     if (signer == (is_rsa ? NID_auth_rsa : NID_auth_ecdsa)) return {};
   }
-  return Refusal(
+  return invalid(
       fmt::format("ssl.cipher.suites has no suite for the key of ssl.keystore; add one such as "
                   "TLS_ECDHE_{}_WITH_AES_256_GCM_SHA384",
                   is_rsa ? "RSA" : "ECDSA"));
 }
 
 Checked show(SSL_CTX* context, const StoreSettings& store, BytesView file) {
-  auto identity = read_identity(store, file);
-  if (!identity) return Refusal(identity.error());
-  const bool used = SSL_CTX_use_certificate(context, identity->certificate.get()) == 1 &&
-                    SSL_CTX_use_PrivateKey(context, identity->key.get()) == 1;
+  TRY(auto identity, read_identity(store, file));
+  const bool used = SSL_CTX_use_certificate(context, identity.certificate.get()) == 1 &&
+                    SSL_CTX_use_PrivateKey(context, identity.key.get()) == 1;
   if (!used) {
-    return Refusal(fmt::format("{}: {}", store.key, openssl_trouble("it cannot be used")));
+    return invalid(fmt::format("{}: {}", store.key, openssl_trouble("it cannot be used")));
   }
-  for (const CertificatePtr& each : identity->chain) SSL_CTX_add1_chain_cert(context, each.get());
+  for (const CertificatePtr& each : identity.chain) SSL_CTX_add1_chain_cert(context, each.get());
   return {};
 }
 
 Checked trust(SSL_CTX* context, const StoreSettings& store, BytesView file, TlsSide side) {
-  const auto trusted = read_trusted(store, file);
-  if (!trusted) return Refusal(trusted.error());
+  TRY(const auto trusted, read_trusted(store, file));
   X509_STORE* into = SSL_CTX_get_cert_store(context);
-  for (const CertificatePtr& each : *trusted) {
+  for (const CertificatePtr& each : trusted) {
     X509_STORE_add_cert(into, each.get());
     if (side == TlsSide::server) SSL_CTX_add_client_CA(context, each.get());
   }
@@ -122,11 +118,11 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
                   BytesView trusted) {
   const bool is_server = side == TlsSide::server;
   if (is_server && !settings.identity.is_given()) {
-    return Refusal("ssl.keystore.location is not set: a listener needs a certificate and its key");
+    return invalid("ssl.keystore.location is not set: a listener needs a certificate and its key");
   }
   const bool asks = is_server && settings.client_certificate != ClientCertificate::none;
   if (asks && !settings.trusted.is_given()) {
-    return Refusal(
+    return invalid(
         "ssl.client.auth asks for certificates, but ssl.truststore.location does not say whose");
   }
   SSL_CTX_set_options(
@@ -141,11 +137,11 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
                                  reinterpret_cast<const unsigned char*>(session_context.data()),
                                  static_cast<unsigned>(session_context.size()));
   SSL_CTX_set_verify(context, verify_mode(side, settings), nullptr);
-  if (auto done = choose_versions_and_suites(context, settings); !done) return done;
+  TRY(choose_versions_and_suites(context, settings));
   if (settings.identity.is_given()) {
-    if (auto done = show(context, settings.identity, identity); !done) return done;
+    TRY(show(context, settings.identity, identity));
   }
-  if (auto done = is_server ? check_suites_fit_key(context) : Checked(); !done) return done;
+  TRY(is_server ? check_suites_fit_key(context) : Checked());
   if (settings.trusted.is_given()) return trust(context, settings.trusted, trusted, side);
   if (side == TlsSide::client) SSL_CTX_set_default_verify_paths(context);
   return {};
@@ -167,12 +163,14 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(T
                                                                                BytesView identity,
                                                                                BytesView trusted) {
   auto rules = PrincipalRules::parse(settings.principal_rules);
-  if (!rules) return Refusal(fmt::format("ssl.principal.mapping.rules: {}", rules.error()));
+  if (!rules) {
+    return std::unexpected(fmt::format("ssl.principal.mapping.rules: {}", rules.error().message()));
+  }
   auto native = std::make_unique<Native>();
   native->ssl.reset(
       SSL_CTX_new(side == TlsSide::server ? TLS_server_method() : TLS_client_method()));
   const Checked done = configure(native->ssl.get(), side, settings, identity, trusted);
-  if (!done) return Refusal(done.error());
+  if (!done) return std::unexpected(done.error().message());
   return std::make_shared<const TlsContext>(side, std::move(settings), *std::move(rules),
                                             std::move(native));
 }

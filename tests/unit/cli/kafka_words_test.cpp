@@ -26,9 +26,7 @@ constexpr Option options[] = {{"topic", Takes::text, "", 't'},
                               {"list"},
                               other_name("settings", "config")};
 
-std::expected<Given, std::string> read(std::vector<std::string> words) {
-  return Given::read(options, words);
-}
+Result<Given> read(std::vector<std::string> words) { return Given::read(options, words); }
 
 TEST(KafkaOptions, are_read_in_each_way_that_the_tools_allow) {
   for (const std::vector<std::string>& words :
@@ -40,14 +38,14 @@ TEST(KafkaOptions, are_read_in_each_way_that_the_tools_allow) {
                                              {"-ta"},
                                              {"-t=a"}}) {
     const auto given = read(words);
-    ASSERT_TRUE(given) << words.front() << ": " << given.error();
+    ASSERT_TRUE(given) << words.front() << ": " << given.error().message();
     EXPECT_EQ(given->text("topic"), "a") << words.front();
   }
 }
 
 TEST(KafkaOptions, take_the_next_word_whatever_it_looks_like) {
   const auto given = read({"--shift-by", "-5", "--topic", "--list", "create"});
-  ASSERT_TRUE(given) << given.error();
+  ASSERT_TRUE(given) << given.error().message();
   EXPECT_EQ(given->number("shift-by"), -5);
   EXPECT_EQ(given->text("topic"), "--list");
   EXPECT_FALSE(given->has("list"));
@@ -57,7 +55,7 @@ TEST(KafkaOptions, take_the_next_word_whatever_it_looks_like) {
 TEST(KafkaOptions, may_have_no_value_or_many) {
   const auto given =
       read({"--state", "--config", "a=1", "--config", "b=2", "--props", "x=1", "y=2", "--list"});
-  ASSERT_TRUE(given) << given.error();
+  ASSERT_TRUE(given) << given.error().message();
   EXPECT_TRUE(given->has("state"));
   EXPECT_EQ(given->text("state"), "");
   EXPECT_EQ(given->texts("config"), (std::vector<std::string>{"a=1", "b=2"}));
@@ -67,7 +65,7 @@ TEST(KafkaOptions, may_have_no_value_or_many) {
 
 TEST(KafkaOptions, may_have_had_another_name) {
   const auto given = read({"--settings", "a=1", "--config", "b=2"});
-  ASSERT_TRUE(given) << given.error();
+  ASSERT_TRUE(given) << given.error().message();
   EXPECT_EQ(given->texts("config"), (std::vector<std::string>{"a=1", "b=2"}));
 }
 
@@ -84,7 +82,7 @@ TEST(KafkaOptions, are_refused_in_the_words_of_the_tools) {
   for (const auto& [words, why] : mistakes) {
     const auto given = read(words);
     ASSERT_FALSE(given) << why;
-    EXPECT_EQ(given.error(), why);
+    EXPECT_EQ(std::string(given.error().message()), why);
   }
 }
 
@@ -117,7 +115,7 @@ TEST(KafkaTools, have_options_that_can_be_told_apart) {
 TEST(KafkaLineReader, makes_records_of_headers_keys_and_values) {
   const auto reader = LineReader::make(
       {{"parse.headers", "true"}, {"parse.key", " TRUE "}, {"null.marker", "NULL"}});
-  ASSERT_TRUE(reader) << reader.error();
+  ASSERT_TRUE(reader) << reader.error().message();
   client::ProducerRecord record;
   std::vector<record::Header> headers;
   ASSERT_TRUE(reader->read("h1:v1,h2:NULL\tkey\tthe\tvalue", 1, record, headers));
@@ -130,8 +128,8 @@ TEST(KafkaLineReader, makes_records_of_headers_keys_and_values) {
   ASSERT_TRUE(reader->read("NULL\tNULL\tNULL", 2, record, headers));
   EXPECT_FALSE(record.key);
   EXPECT_FALSE(record.value);
-  EXPECT_EQ(reader->read("h:v\tonly", 3, record, headers).error(),
-            "No key separator found on line number 3: 'h:v\tonly'");
+  EXPECT_STREQ(reader->read("h:v\tonly", 3, record, headers).error().message(),
+               "No key separator found on line number 3: 'h:v\tonly'");
 }
 
 TEST(KafkaLineReader, takes_what_lacks_a_separator_as_the_value_if_told_to) {
@@ -153,7 +151,7 @@ TEST(KafkaLineReader, refuses_separators_that_cannot_be_told_apart) {
 std::string printed(const Properties& properties, const record::RecordView& record,
                     std::string_view formatter = "") {
   const auto printer = RecordPrinter::make(formatter, properties);
-  if (!printer) return "refused: " + printer.error();
+  if (!printer) return std::string("refused: ") + printer.error().message();
   client::PolledRecords among;
   among.partition = {"orders", PartitionIndex(2)};
   std::string out;

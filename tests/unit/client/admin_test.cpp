@@ -65,7 +65,7 @@ TEST(Admin, starts_and_cancels_moves_and_says_what_became_of_each) {
     placements[first] = std::vector{BrokerId(2), BrokerId(3)};
     placements[second] = std::nullopt;
     const auto answers = co_await admin.alter_reassignments(std::move(placements));
-    EXPECT_TRUE(answers) << answers.error().why;
+    EXPECT_TRUE(answers) << answers.error().message();
     if (!answers) co_return;
     EXPECT_EQ(answers->at(first).error, ErrorCode::none);
     EXPECT_EQ(answers->at(second).error, ErrorCode::no_reassignment_in_progress);
@@ -97,7 +97,7 @@ TEST(Admin, asks_again_while_the_controller_moves) {
   };
   with_admin(script, [&](Admin& admin) -> Task<> {
     const auto moves = co_await admin.list_reassignments();
-    EXPECT_TRUE(moves) << moves.error().why;
+    EXPECT_TRUE(moves) << moves.error().message();
     if (!moves) co_return;
     EXPECT_THAT(moves->at(first).adding, ::testing::ElementsAre(BrokerId(3)));
     EXPECT_THAT(moves->at(first).removing, ::testing::ElementsAre(BrokerId(1)));
@@ -126,7 +126,7 @@ TEST(Admin, makes_the_topics_that_a_quota_held_back_once_it_has_recovered) {
     std::vector<NewTopic> topics(3);
     for (std::size_t i = 0; i < topics.size(); ++i) topics[i].name = "abc"[i];
     const auto answers = co_await admin.create_topics(std::move(topics));
-    EXPECT_TRUE(answers) << answers.error().why;
+    EXPECT_TRUE(answers) << answers.error().message();
     if (!answers) co_return;
     EXPECT_EQ(answers->size(), 3U);
     for (const Answered& answer : *answers) EXPECT_EQ(answer.error, ErrorCode::none) << answer.name;
@@ -180,7 +180,7 @@ TEST(Admin, describes_the_quorum_once_it_has_a_leader) {
   };
   with_admin(script, [&](Admin& admin) -> Task<> {
     const auto quorum = co_await admin.describe_quorum();
-    EXPECT_TRUE(quorum) << quorum.error().why;
+    EXPECT_TRUE(quorum) << quorum.error().message();
     if (!quorum) co_return;
     EXPECT_EQ(quorum->leader, BrokerId(2));
     EXPECT_EQ(quorum->high_watermark, Offset(41));

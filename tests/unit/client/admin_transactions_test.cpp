@@ -63,7 +63,7 @@ TEST(AdminTransactions, are_listed_by_all_brokers_and_one_that_is_down_is_named)
   };
   ask(script, [](Admin& admin) -> Task<> {
     const auto found = co_await admin.list_transactions();
-    EXPECT_TRUE(found) << found.error().why;
+    EXPECT_TRUE(found) << found.error().message();
     if (!found) co_return;
     EXPECT_EQ(found->all.size(), 2U);
     EXPECT_EQ(found->all.front().id, "a");
@@ -98,7 +98,7 @@ TEST(AdminTransactions, are_ended_although_the_coordinator_is_busy_with_them) {
   };
   ask(script, [](Admin& admin) -> Task<> {
     const auto owner = co_await admin.end_transaction("pay");
-    EXPECT_TRUE(owner) << owner.error().why;
+    EXPECT_TRUE(owner) << owner.error().message();
     if (owner) EXPECT_EQ(owner->epoch, ProducerEpoch(3));
   });
   EXPECT_EQ(tries, 3);
@@ -130,7 +130,7 @@ TEST(AdminTransactions, hold_up_partitions_that_are_found_by_two_questions_a_lea
     std::map<BrokerId, Partitions> where;
     where[BrokerId(1)] = {partition, {partition.topic, PartitionIndex(1)}};
     const auto undecided = co_await admin.undecided_offsets(std::move(where));
-    EXPECT_TRUE(undecided) << undecided.error().why;
+    EXPECT_TRUE(undecided) << undecided.error().message();
     if (!undecided) co_return;
     EXPECT_EQ(undecided->size(), 1U);
     EXPECT_EQ(undecided->at(partition), Offset(5));

@@ -214,7 +214,7 @@ Task<> late_for_a_leader(runtime::Shard& shard, Shifting& cluster) {
   EXPECT_TRUE(sent);
   const auto result = co_await sent->wait();
   EXPECT_EQ(code_of(result), ErrorCode::request_timed_out);
-  if (!result) EXPECT_THAT(result.error().why, ::testing::HasSubstr("the node"));
+  if (!result) EXPECT_THAT(result.error().message(), ::testing::HasSubstr("the node"));
   EXPECT_THAT(warnings.lines, ::testing::ElementsAre(::testing::HasSubstr("endpoint=memory:9093")));
   EXPECT_TRUE(co_await producer.close(shard.clock().now() + 60s));
 }

@@ -234,7 +234,7 @@ Task<> rebalances(Stage& stage) {
   std::map<std::string, int> times;
   for (auto& running : all) {
     co_await running->stop();
-    EXPECT_TRUE(running->result) << running->result.error().why;
+    EXPECT_TRUE(running->result) << running->result.error().message();
     for (const auto& value : running->work.values) ++times[value];
   }
   EXPECT_EQ(times.size(), static_cast<std::size_t>(partitions * count));

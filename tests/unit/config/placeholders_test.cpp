@@ -38,7 +38,7 @@ std::string replaced(std::string_view key, std::string value) {
   Surroundings surroundings{.environment = variables, .files = {}};
   surroundings.files["/etc/kafka/node.properties"] = "id=7\nid = 8\nrack=r\\u00e4\n";
   surroundings.files["/run/ids/rack"] = "r1\n";
-  surroundings.files["/run/ids/gone"] = std::unexpected("the file cannot be read: no such file");
+  surroundings.files["/run/ids/gone"] = invalid("the file cannot be read: no such file");
   replace_placeholders(settings, surroundings, problems);
   if (!problems.empty()) return problems.front();
   return settings.find(key)->value;

@@ -47,7 +47,7 @@ TEST(KerberosSettings, say_what_is_missing) {
   const auto entry = [](std::string_view options) {
     return parse_jaas(fmt::format("a.Krb5LoginModule required {};", options))->front();
   };
-  EXPECT_THAT(read_kerberos_rules(none, {}).error(), HasSubstr("keyTab"));
+  EXPECT_THAT(read_kerberos_rules(none, {}).error().message(), HasSubstr("keyTab"));
   EXPECT_EQ(read_kerberos_rules(none, entry(R"(keyTab="file:///k" principal="*")"))->keytab, "/k");
   EXPECT_THAT(read_kerberos_login(none, entry(R"(keyTab="/k")")).error(), HasSubstr("useKeyTab"));
   EXPECT_THAT(read_kerberos_login(none, entry("useTicketCache=true")).error(),

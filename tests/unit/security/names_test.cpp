@@ -51,7 +51,7 @@ TEST(Jaas, reads_a_file_with_sections) {
 
 std::string name_by(std::string_view rules, std::string_view subject) {
   const auto parsed = PrincipalRules::parse(rules);
-  if (!parsed) return "bad rules: " + parsed.error();
+  if (!parsed) return std::string("bad rules: ") + parsed.error().message();
   return parsed->name_of(subject).value_or("no rule fits");
 }
 

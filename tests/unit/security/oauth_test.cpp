@@ -206,8 +206,8 @@ TEST(KeySet, leaves_out_what_cannot_vouch_for_a_token) {
 }
 
 std::unique_ptr<SaslServer> server() {
-  return serve_oauthbearer([](std::string_view token) -> std::expected<Bearer, std::string> {
-    if (token != "good") return std::unexpected("it is bad");
+  return serve_oauthbearer([](std::string_view token) -> Result<Bearer> {
+    if (token != "good") return invalid("it is bad");
     return Bearer{"a,b", WallTime(5s)};
   });
 }
@@ -260,7 +260,7 @@ TEST(OAuthSettings, of_a_listener_need_keys_issuer_and_audience_CVE_2026_110985_
   std::map<std::string, std::string, std::less<>> values;
   const auto trouble = [&] {
     const auto rules = read_oauth_rules(keys_of(values), {});
-    return rules ? "" : rules.error();
+    return rules ? "" : rules.error().message();
   };
   EXPECT_THAT(trouble(), HasSubstr("jwks.endpoint.url is not set"));
   values["jwks.endpoint.url"] = "https://id.example/keys";
@@ -292,7 +292,7 @@ TEST(IssuedTokens, come_from_answers_and_from_files_as_people_save_them) {
   const auto issued = token_in_answer(R"({"access_token":"abc","expires_in":60})", WallTime(5s));
   EXPECT_EQ(issued->token.value, "abc");
   EXPECT_EQ(issued->ends, WallTime(65s));
-  EXPECT_THAT(token_in_answer(R"({"error":"invalid_client"})", {}).error(),
+  EXPECT_THAT(token_in_answer(R"({"error":"invalid_client"})", {}).error().message(),
               HasSubstr("invalid_client"));
   EXPECT_FALSE(token_in_answer("{\"access_token\":\"a\\u0001b\"}", {}));
   for (const std::string& text : {"abc"s,

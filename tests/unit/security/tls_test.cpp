@@ -62,7 +62,7 @@ std::string shake_hands(TlsEngine& server, TlsEngine& client) {
 std::string received(TlsEngine& engine) {
   Bytes text(100'000);
   const auto size = engine.read(text);
-  if (!size) return size.error().why;
+  if (!size) return size.error().message();
   if (!*size) return "waiting";
   return std::string(as_text(BytesView(text).first(**size)));
 }
