@@ -85,7 +85,7 @@ bool Partition::holds_back(BrokerId follower) const {
 
 void Partition::count_sent(std::size_t bytes) {
   if (!throttled_.leader || replication_ == nullptr) return;
-  replication_->leader_throttle().record(static_cast<double>(bytes), shard_.clock().now());
+  replication_->leader_throttle().take(static_cast<double>(bytes), shard_.clock().now());
 }
 
 bool Partition::proposes(const IsrProposal& proposal) const {

@@ -21,8 +21,11 @@ PartitionTable::PartitionTable(runtime::Shard& shard, storage::LogDirectories& d
 
 PartitionTable::~PartitionTable() = default;
 
-void PartitionTable::connect(runtime::Network& network, ControllerChannel& controller) {
-  replication_ = std::make_unique<Replication>(shard_, network, controller, static_config_);
+void PartitionTable::connect(runtime::Network& network, ControllerChannel& controller,
+                             std::shared_ptr<ReplicationThrottles> throttles) {
+  if (!throttles) throttles = std::make_shared<ReplicationThrottles>();
+  replication_ = std::make_unique<Replication>(shard_, network, controller, static_config_,
+                                               std::move(throttles));
   replication_->fetchers().save_log_starts_with([this] { return directories_.write_log_starts(); });
   replication_->fetchers().watch(directories_.directory_failed());
 }

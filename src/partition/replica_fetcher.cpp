@@ -149,7 +149,7 @@ std::optional<Instant> ReplicaFetcher::next_retry() const {
     if (one.busy) continue;  // whoever is at work on it wakes us
     Instant at = one.state.retry_at();
     if (!one.partition->at_rest()) at = std::max(at, now + pause_of_changes);
-    if (held_back(one, now)) at = std::max(at, group_.throttle_.free_at(now));
+    if (held_back(one, now)) at = std::max(at, now + group_.throttle_.wait(now));
     if (!next || at < *next) next = at;
   }
   return next;
@@ -345,7 +345,7 @@ Task<> ReplicaFetcher::take_records(std::shared_ptr<Followed> one, FetchWish ask
   if (!taken) co_return failed(one, taken.error());
   group_.bytes_in_.add(static_cast<double>(records.size()));
   if (one->partition->throttled().follower) {
-    group_.throttle_.record(static_cast<double>(records.size()), group_.shard_.clock().now());
+    group_.throttle_.take(static_cast<double>(records.size()), group_.shard_.clock().now());
   }
   one->state.on_taken(high_watermark, log.log_end());
   // Far behind: with the others who are.

@@ -21,11 +21,12 @@ Labels of_all_replicas() { return {{"clientId", "Replica"}}; }
 }  // namespace
 
 ReplicaFetchers::ReplicaFetchers(runtime::Shard& shard, runtime::Network& network,
-                                 const config::ServerConfig& config)
+                                 const config::ServerConfig& config, runtime::SharedRate& throttle)
     : shard_(shard),
       network_(network),
       config_(config),
       image_(std::make_shared<const metadata::Image>()),
+      throttle_(throttle),
       steady_count_(config.replica.fetchers),
       bytes_in_(shard.metrics().counter("kafka_server_brokertopicmetrics_replicationbytesin_total",
                                         "Bytes of batches received from leaders.")),

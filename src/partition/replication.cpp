@@ -5,7 +5,8 @@
 namespace cairn::partition {
 
 Replication::Replication(runtime::Shard& shard, runtime::Network& network,
-                         ControllerChannel& controller, const config::ServerConfig& config)
+                         ControllerChannel& controller, const config::ServerConfig& config,
+                         std::shared_ptr<ReplicationThrottles> throttles)
     : shard_(shard),
       image_(std::make_shared<const metadata::Image>()),
       eligible_([this](BrokerId id) -> std::optional<BrokerEpoch> {
@@ -13,7 +14,8 @@ Replication::Replication(runtime::Shard& shard, runtime::Network& network,
         if (broker == nullptr || !broker->active()) return std::nullopt;
         return broker->epoch;
       }),
-      fetchers_(shard, network, config),
+      throttles_(std::move(throttles)),
+      fetchers_(shard, network, config, throttles_->follower),
       isr_changes_(
           shard, controller,
           {.id = config.node_id, .epoch = [this, id = config.node_id] { return epoch_of(id); }},
@@ -30,8 +32,8 @@ BrokerEpoch Replication::epoch_of(BrokerId id) const {
 }
 
 void Replication::configure(const config::ReplicaConfig& config) {
-  leader_throttle_.set_rate({.per_second = static_cast<double>(config.leader_throttled_rate)},
-                            shard_.clock().now());
+  throttles_->leader.set_rate({.per_second = static_cast<double>(config.leader_throttled_rate)},
+                              shard_.clock().now());
   fetchers_.resize(config.fetchers);
   fetchers_.set_throttled_rate(config.follower_throttled_rate);
 }

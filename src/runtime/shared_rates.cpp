@@ -4,44 +4,44 @@
 #include <cairn/runtime/shared_rates.hpp>
 
 namespace cairn::runtime {
-namespace {
-
-/// The longest that is counted: a point in time must stay one.
-constexpr std::chrono::duration<double> longest = std::chrono::hours(24 * 365);
-/// The longest wait, for a rate may change.
-constexpr Duration longest_wait = std::chrono::hours(1);
-
-Duration time_for(double amount, double per_second) {
-  const std::chrono::duration<double> time(amount / per_second);
-  return std::chrono::ceil<Duration>(std::min(time, longest));
-}
-
-}  // namespace
 
 void SharedRate::set_rate(Rate rate, Instant now) {
-  const double per_second = std::max(rate.per_second, 1.0);
-  const double before = per_second_.exchange(per_second);
-  burst_ = time_for(rate.burst, per_second);
-  if (before == per_second || is_paid(now)) return;
-  const double owed = to_seconds(paid_at_.load() - now) * before;
-  paid_at_ = now + time_for(owed, per_second);
+  pay_until(now);
+  per_second_ = std::max(rate.per_second, 1.0);
+  burst_ = rate.burst;
 }
 
-Duration SharedRate::wait(Instant paid_at, Instant now) const {
-  return std::clamp(paid_at - now - burst_.load(), Duration::zero(), longest_wait);
+double SharedRate::owed(Instant now) const {
+  const double seconds = std::max(to_seconds(now - paid_until_.load()), 0.0);
+  return std::max(owed_ - per_second_ * seconds, 0.0);
+}
+
+/// The thread that advances `paid_until_` credits that interval, so no time is credited twice.
+void SharedRate::pay_until(Instant now) {
+  Instant from = paid_until_;
+  do {
+    if (from >= now) return;
+  } while (!paid_until_.compare_exchange_weak(from, now));
+  const double paid = per_second_ * to_seconds(now - from);
+  double before = owed_;
+  while (!owed_.compare_exchange_weak(before, std::max(before - paid, 0.0))) {
+  }
+}
+
+Duration SharedRate::wait(Instant now) const {
+  constexpr std::chrono::duration<double> longest = std::chrono::hours(1);
+  const std::chrono::duration<double> time(std::max(owed(now) - burst_, 0.0) / per_second_);
+  return std::chrono::round<Duration>(std::min(time, longest));
 }
 
 Duration SharedRate::take(double amount, Instant now) {
-  const Duration cost = time_for(amount, per_second_);
-  Instant before = paid_at_, after;
-  do {
-    after = std::max(before, now) + cost;
-  } while (!paid_at_.compare_exchange_weak(before, after));
-  return wait(after, now);
+  pay_until(now);
+  owed_ += amount;
+  return wait(now);
 }
 
 bool SharedRate::take_if_free(double amount, Instant now, Duration& until_free) {
-  until_free = wait(paid_at_, now);
+  until_free = wait(now);
   if (until_free > Duration::zero()) return false;
   take(amount, now);
   return true;

@@ -67,11 +67,10 @@ transport::AcceptorLimits limits_of(const config::ServerConfig& config,
 
 Acceptors::Acceptors(runtime::Shard& shard, runtime::Network& network,
                      std::shared_ptr<const config::ServerConfig> config,
-                     std::uint64_t machine_memory, transport::ConnectionDescriptors* descriptors,
-                     std::size_t shards)
+                     std::uint64_t machine_memory, transport::ConnectionDescriptors* descriptors)
     : shard_(shard),
       network_(network),
-      memory_(request_memory_of(*config, machine_memory) / static_cast<std::int64_t>(shards)),
+      memory_(request_memory_of(*config, machine_memory)),
       quota_({}, descriptors),
       tasks_(shard.context()) {
   configure(std::move(config));

@@ -19,11 +19,10 @@ namespace cairn::server {
 
 class Acceptors {
  public:
-  /// `machine_memory` in bytes; 0: unknown. `descriptors`, if known, outlive this. So many shards
-  /// share the memory for requests.
+  /// `machine_memory` in bytes; 0: unknown. `descriptors`, if known, outlive this.
   Acceptors(runtime::Shard& shard, runtime::Network& network,
             std::shared_ptr<const config::ServerConfig> config, std::uint64_t machine_memory,
-            transport::ConnectionDescriptors* descriptors = nullptr, std::size_t shards = 1);
+            transport::ConnectionDescriptors* descriptors = nullptr);
 
   /// Accepts from now on. Without `tls` connections are in plain text. The service and the hosts of
   /// other shards outlive this.
@@ -32,7 +31,7 @@ class Acceptors {
             const std::vector<transport::ConnectionHost*>& others = {});
   /// New certificates of a listener with TLS.
   void renew(const std::string& listener, std::shared_ptr<const security::TlsContext> tls);
-  /// Of requests on this shard.
+  /// Of requests on this shard; the other shards share its budget.
   transport::RequestMemory& memory() { return memory_; }
   void configure(std::shared_ptr<const config::ServerConfig> config);
   /// The quotas of addresses, if they are others than before.

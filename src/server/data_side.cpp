@@ -24,13 +24,13 @@ storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config
 }  // namespace
 
 DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
-                   std::size_t open_files, ShardShare share)
+                   storage::EnvironmentLimits limits, ShardShare share)
     : seams(seams),
       config(config),
-      environment(seams.disk, seams.shard.clock(), seams.shard.random().fork(),
-                  {.open_files = open_files}),
+      environment(seams.disk, seams.shard.clock(), seams.shard.random().fork(), limits),
       directories(environment, seams.shard, directories_of(config, share)),
       to_brokers(seams.shard, seams.network),
+      throttles(std::make_shared<partition::ReplicationThrottles>()),
       partitions(seams.shard, directories, config),
       groups(seams.shard, config),
       markers(seams.shard, partitions, groups),
@@ -39,7 +39,7 @@ DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
 
 void DataSide::connect(controller::Controller& controller, std::string cluster_id) {
   to_controller = std::make_unique<ToController>(seams.shard, controller);
-  partitions.connect(to_brokers, *to_controller);
+  partitions.connect(to_brokers, *to_controller, throttles);
   partitions.replication()->fetchers().tell_reach(
       [this](BrokerId id, std::optional<Instant> since) { tell_others(id, since); });
   groups.start();
@@ -82,12 +82,17 @@ void DataSide::share_with(const std::vector<std::unique_ptr<DataSide>>& all) {
   std::vector<storage::LogDirectories*> all_directories;
   std::vector<coordinator::TransactionCoordinator*> all_transactions;
   std::vector<coordinator::MarkerWriter*> all_markers;
+  std::vector<storage::OpenFiles*> all_files;
   for (const auto& each : all) {
+    all_files.push_back(&each->environment.open_files);
     all_directories.push_back(&each->directories);
     all_transactions.push_back(&each->transactions);
     all_markers.push_back(&each->markers);
     if (each.get() != this) others.push_back(each.get());
   }
+  throttles = all.front()->throttles;
+  environment.buffers->share_with(*all.front()->environment.buffers);
+  environment.open_files.share_with(seams.shard, std::move(all_files));
   directories.share_with(std::move(all_directories));
   transactions.share_with(std::move(all_transactions));
   markers.share_with(std::move(all_markers));
@@ -117,8 +122,9 @@ Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {
 
 transport::ConnectionHost* DataSide::host_of(const std::string& listener,
                                              security::LoginRules login_rules,
-                                             std::int64_t memory) {
-  if (!request_memory) request_memory = std::make_unique<transport::RequestMemory>(memory);
+                                             const transport::RequestMemory& accepting) {
+  if (!request_memory)
+    request_memory = std::make_unique<transport::RequestMemory>(accepting.budget());
   broker->request_memory = request_memory.get();
   services.push_back(std::make_unique<broker::ListenerService>(
       *broker, listener, broker::ListenerRole::broker, std::move(login_rules)));

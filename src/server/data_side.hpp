@@ -26,8 +26,8 @@
 namespace cairn::server {
 
 struct DataSide {
-  DataSide(const DataSeams& seams, const config::ServerConfig& config, std::size_t open_files,
-           ShardShare share);
+  DataSide(const DataSeams& seams, const config::ServerConfig& config,
+           storage::EnvironmentLimits limits, ShardShare share);
 
   /// With the broker role: from here on partitions replicate, groups and transactions are
   /// coordinated. Before the controller starts.
@@ -39,9 +39,9 @@ struct DataSide {
                                      controller::Controller& controller, std::string cluster_id);
   /// Every image, in order. The first one says which logs there are.
   runtime::Task<> deliver(std::shared_ptr<const metadata::Image> image);
-  /// A host for connections that another shard accepts, with so much memory for their requests.
+  /// A host for connections that another shard accepts, with the memory budget of that shard.
   transport::ConnectionHost* host_of(const std::string& listener, security::LoginRules login_rules,
-                                     std::int64_t memory);
+                                     const transport::RequestMemory& accepting);
   void renew(const std::string& listener, const security::LoginRules& rules);
   /// Once this broker serves.
   void look_after_clients();
@@ -67,6 +67,7 @@ struct DataSide {
   storage::LogDirectories directories;
   transport::SecureNetwork to_brokers;  // of the cluster
   std::unique_ptr<ToController> to_controller;
+  std::shared_ptr<partition::ReplicationThrottles> throttles;  // the same on every shard
   partition::PartitionTable partitions;
   coordinator::GroupCoordinator groups;
   coordinator::MarkerWriter markers;

@@ -91,7 +91,8 @@ struct Machine {
             runtime::asio::machine_memory(),
             [this] { return runtime::asio::host_name(data.shard.context()); },
             runtime::asio::process_usage,
-            descriptors};
+            descriptors,
+            runtime::asio::return_unused_memory};
   }
 };
 

@@ -16,15 +16,23 @@ namespace {
 /// run it takes milliseconds; others lead these partitions only afterwards.
 constexpr Duration finish_limit = std::chrono::milliseconds(500);
 
-std::vector<std::unique_ptr<DataSide>> make_shards(const std::vector<DataSeams>& seams,
+/// What idle read buffers may take of the machine's memory, or of the control group's.
+std::size_t pooled_bytes_of(std::uint64_t memory) {
+  constexpr std::uint64_t least = std::uint64_t{4} << 20, most = std::uint64_t{64} << 20;
+  return memory == 0 ? most : std::clamp(memory / 64, least, most);
+}
+
+std::vector<std::unique_ptr<DataSide>> make_shards(const Seams& seams,
                                                    const config::ServerConfig& config,
                                                    std::size_t open_files) {
+  const storage::EnvironmentLimits limits{.open_files = open_files,
+                                          .pooled_bytes = pooled_bytes_of(seams.memory_bytes)};
   std::vector<std::unique_ptr<DataSide>> shards;
-  const auto count = static_cast<int>(seams.size());
+  const auto count = static_cast<int>(seams.data.size());
   for (int i = 0; i < count; ++i) {
-    shards.push_back(std::make_unique<DataSide>(seams[static_cast<std::size_t>(i)], config,
-                                                open_files / seams.size(),
-                                                ShardShare{.index = i, .shards = count}));
+    shards.push_back(std::make_unique<DataSide>(seams.data[static_cast<std::size_t>(i)], config,
+                                                limits, ShardShare{.index = i, .shards = count}));
+    shards.back()->environment.return_memory = seams.return_memory;
   }
   for (const auto& each : shards) each->share_with(shards);
   return shards;
@@ -59,7 +67,7 @@ Node::Parts::Parts(Seams with, config::ServerConfig configured, const Descriptor
     : seams(with),
       config(std::move(configured)),
       descriptors{.for_clients = shares.clients, .for_all = shares.connections},
-      shards(make_shards(seams.data, config, shares.files)),
+      shards(make_shards(seams, config, shares.files)),
       data(*shards.front()),
       protection(config, seams),
       tasks(data.seams.shard.context()) {
@@ -176,7 +184,7 @@ Task<StartResult> Node::Parts::start_http() {
 void Node::Parts::start_accepting() {
   acceptors = std::make_unique<Acceptors>(data.seams.shard, data.seams.network,
                                           data.broker->effective_config(), seams.memory_bytes,
-                                          &descriptors, shards.size());
+                                          &descriptors);
   acceptors->limit_rates(*data.broker->image());
   data.broker->request_memory = &acceptors->memory();
   for (ControlSide::Socket& socket : bound.for_clients) {
@@ -186,7 +194,7 @@ void Node::Parts::start_accepting() {
         *data.broker, socket.name, broker::ListenerRole::broker, rules));
     std::vector<transport::ConnectionHost*> others;
     for (const auto& side : shards | std::views::drop(1)) {
-      others.push_back(side->host_of(socket.name, rules, acceptors->memory().limit()));
+      others.push_back(side->host_of(socket.name, rules, acceptors->memory()));
     }
     acceptors->open(socket.name, std::move(socket.listener), protection.tls_of(socket.name),
                     *data.services.back(), others);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 #include <new>
+#include <utility>
 
 #include <cairn/storage/buffer_pool.hpp>
 
@@ -12,13 +13,12 @@ struct BufferPool::Block {
   std::size_t capacity = 0;
   std::size_t size_class = classes;  // classes: too large to keep
   Block* next = nullptr;
+  bool unused = false;  // since the last release_unused()
 };
 
 BufferPool::~BufferPool() {
-  collect();
-  for (auto& blocks : idle_) {
-    for (Block* block : blocks) destroy(block);
-  }
+  release_unused();  // marks every buffer
+  release_unused();
 }
 
 BufferPool::Lent BufferPool::lend(std::size_t size) {
@@ -30,7 +30,8 @@ BufferPool::Lent BufferPool::lend(std::size_t size) {
   if (size_class < classes && !idle_[size_class].empty()) {
     block = idle_[size_class].back();
     idle_[size_class].pop_back();
-    idle_bytes_ -= block->capacity;
+    *idle_bytes_ -= block->capacity;
+    block->unused = false;
   } else {
     const std::size_t capacity = size_class < classes ? std::size_t{1} << power : size;
     block =
@@ -41,8 +42,27 @@ BufferPool::Lent BufferPool::lend(std::size_t size) {
   return {MutableBytes(block->memory, size), std::move(owner)};
 }
 
+std::size_t BufferPool::release_unused() {
+  collect();
+  std::size_t released = 0;
+  for (auto& blocks : idle_) {
+    std::erase_if(blocks, [&released](Block* block) {
+      if (!std::exchange(block->unused, true)) return false;
+      released += block->capacity;
+      destroy(block);
+      return true;
+    });
+  }
+  *idle_bytes_ -= released;
+  return released;
+}
+
 void BufferPool::give_back(Block* block) {
   if (block->size_class == classes) return destroy(block);
+  std::size_t idle = *idle_bytes_;
+  do {
+    if (idle + block->capacity > idle_limit_) return destroy(block);
+  } while (!idle_bytes_->compare_exchange_weak(idle, idle + block->capacity));
   block->next = returned_.load(std::memory_order_relaxed);
   while (!returned_.compare_exchange_weak(block->next, block, std::memory_order_release,
                                           std::memory_order_relaxed)) {
@@ -51,16 +71,7 @@ void BufferPool::give_back(Block* block) {
 
 void BufferPool::collect() {
   Block* block = returned_.exchange(nullptr, std::memory_order_acquire);
-  while (block != nullptr) {
-    Block* next = block->next;
-    if (idle_bytes_ + block->capacity <= idle_limit_) {
-      idle_bytes_ += block->capacity;
-      idle_[block->size_class].push_back(block);
-    } else {
-      destroy(block);
-    }
-    block = next;
-  }
+  for (; block != nullptr; block = block->next) idle_[block->size_class].push_back(block);
 }
 
 void BufferPool::destroy(Block* block) {

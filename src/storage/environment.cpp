@@ -93,4 +93,12 @@ void DirectoryHealth::end_flush() {
   flush_ended_.set_one();
 }
 
+void Environment::release_unused_buffers() {
+  constexpr std::size_t worth_returning = std::size_t{1} << 20;
+  const std::size_t released = buffers->release_unused();
+  // Returning pages stalls all threads, so a node that uses most of its buffers does not do it.
+  if (return_memory && released >= std::max(worth_returning, buffers->idle_bytes()))
+    return_memory();
+}
+
 }  // namespace cairn::storage

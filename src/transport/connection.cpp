@@ -112,7 +112,7 @@ Task<bool> Connection::reserve_memory() {
   const std::size_t length = frames_.next_length().value_or(0);
   const bool large = length > FrameBuffer::block_size;
   const bool modest = !large && replies_.empty() && !frames_.expects_large();
-  if (!modest && !co_await memory_.wait_for_room()) co_return false;
+  if (!modest && !co_await memory_.wait_for_room(shard_.clock())) co_return false;
   if (large) memory_.take(reserved_ = memory_for(frames_.begun(), length));
   co_return true;
 }

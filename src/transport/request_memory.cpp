@@ -3,17 +3,39 @@
 
 namespace cairn::transport {
 
-runtime::Task<bool> RequestMemory::wait_for_room() {
+runtime::Task<bool> RequestMemory::wait_for_room(runtime::Clock& clock) {
   while (!has_room()) {
-    if (!co_await room_.wait()) co_return false;
+    if (watching_ || budget_.use_count() == 1) {
+      co_await room_.wait();
+    } else {
+      co_await watch_budget(clock);
+    }
+    if (co_await runtime::cancelled()) co_return false;
   }
   co_return true;
 }
 
+/// Memory that another shard gives back wakes nobody here, so one waiter polls for all. That shard
+/// could take it again first every time, so a waiter that runs out of patience reserves the next.
+runtime::Task<> RequestMemory::watch_budget(runtime::Clock& clock) {
+  constexpr std::chrono::milliseconds interval(2), patience(20);
+  watching_ = true;
+  const Instant patient_until = clock.now() + patience;
+  while (!has_room()) {
+    const RequestMemory* nobody = nullptr;
+    if (clock.now() >= patient_until) budget_->reserved_for.compare_exchange_strong(nobody, this);
+    co_await room_.wait_until(clock, clock.now() + interval);
+    if (co_await runtime::cancelled()) break;
+  }
+  const RequestMemory* self = this;
+  budget_->reserved_for.compare_exchange_strong(self, nullptr);
+  watching_ = false;
+  room_.set();
+}
+
 void RequestMemory::give_back(std::size_t bytes) {
-  const bool was_used_up = !has_room();
-  left_ += static_cast<std::int64_t>(bytes);
-  if (was_used_up && has_room()) room_.set();
+  budget_->left += static_cast<std::int64_t>(bytes);
+  if (room_.has_waiters() && has_room()) room_.set();
 }
 
 }  // namespace cairn::transport

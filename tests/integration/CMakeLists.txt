@@ -8,7 +8,7 @@ target_link_options(cairn_fault_shim PRIVATE -fno-sanitize=all)
 foreach(name kill_test traps_test protocol_traps_test start_test first_contact_test dynamic_config_test command_test transaction_command_test
     disk_fault_test full_disk_test damage_test compaction_test quorum_test replaced_disks_test scale_test failed_directory_test cluster_test emergency_test
     local_test losses_test metrics_test stop_test descriptors_test released_test image_start_test docker_test
-    secure_image_test node_login_test
+    secure_image_test node_login_test node_limits_test
     compositions_test testcontainers_test exactly_once_test security_test authorization_test delegation_tokens_test quotas_test
     transaction_traps_test advisories_test shard_order_test protection_faults_test)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)

@@ -25,6 +25,7 @@ namespace cairn::partition {
 
 class ControllerChannel;
 class Replication;
+struct ReplicationThrottles;
 
 /// Told, in order, of what happens to partitions: the group coordinator loads and unloads by it.
 /// Called on the shard, between two images; must not wait.
@@ -46,8 +47,10 @@ class PartitionTable {
   ~PartitionTable();
 
   /// Lets the partitions replicate: followers fetch over `network`, leaders change their ISR
-  /// through `controller`. Before load; without it this broker does neither.
-  void connect(runtime::Network& network, ControllerChannel& controller);
+  /// through `controller`. Before load; without it this broker does neither. All shards of a
+  /// node get the same `throttles`; null: the table has its own.
+  void connect(runtime::Network& network, ControllerChannel& controller,
+               std::shared_ptr<ReplicationThrottles> throttles = nullptr);
   /// Opens the logs the image knows (LogDirectories::load). Once, before the first apply. After an
   /// unclean stop those still recover afterwards; each partition is there once its log is ready.
   runtime::Task<storage::StartResult<>> load(std::shared_ptr<const metadata::Image> image);

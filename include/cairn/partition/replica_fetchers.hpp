@@ -13,12 +13,12 @@
 #include <set>
 
 #include <cairn/base/metrics.hpp>
-#include <cairn/base/rate_limiter.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/metadata/image.hpp>
 #include <cairn/replication/fetcher_session.hpp>
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/shard.hpp>
+#include <cairn/runtime/shared_rates.hpp>
 
 namespace cairn::partition {
 
@@ -29,7 +29,7 @@ struct Followed;
 class ReplicaFetchers {
  public:
   ReplicaFetchers(runtime::Shard& shard, runtime::Network& network,
-                  const config::ServerConfig& config);
+                  const config::ServerConfig& config, runtime::SharedRate& throttle);
   ReplicaFetchers(const ReplicaFetchers&) = delete;
   ReplicaFetchers& operator=(const ReplicaFetchers&) = delete;
   ~ReplicaFetchers();
@@ -97,7 +97,7 @@ class ReplicaFetchers {
   std::shared_ptr<const metadata::Image> image_;
   std::map<replication::ReplicaKey, std::shared_ptr<Followed>> followed_;
   std::map<FetcherId, std::unique_ptr<ReplicaFetcher>> fetchers_;
-  RateLimiter throttle_;
+  runtime::SharedRate& throttle_;  // the node's
   std::function<runtime::Task<>()> save_log_starts_;
   std::int32_t steady_count_;
   std::set<replication::ReplicaKey> failed_;  // would be followed, had they a log

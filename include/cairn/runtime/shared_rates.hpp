@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rates by name. One shard knows the names; what is taken may be counted on any: a rate is a point
-// in time at which all that was taken will be paid for, and takers push it on. Owner: the actor
-// that gives the names.
+// Rates that several shards count against. SharedRate is a RateLimiter that any thread may use; it
+// counts the amount owed, so a change of the rate needs no agreement with those who take.
+// NamedRates finds them by name. Owner: the node, or the actor that gives the names.
 #pragma once
 
 #include <atomic>
@@ -15,23 +15,28 @@ namespace cairn::runtime {
 
 class SharedRate {
  public:
-  explicit SharedRate(Rate rate) { set_rate(rate, Instant{}); }
+  explicit SharedRate(Rate rate = {}) { set_rate(rate, Instant{}); }
 
-  /// What is owed stays, and is paid at the new rate. By the owner alone.
+  /// What is owed stays, and is paid at the new rate.
   void set_rate(Rate rate, Instant now);
   /// Counts what was taken, and tells how long its taker has to wait; zero: not at all.
   Duration take(double amount, Instant now);
   /// Takes it, however much it is, if nothing has to wait now; else false, and `wait` says how
   /// long.
   bool take_if_free(double amount, Instant now, Duration& wait);
-  bool is_paid(Instant now) const { return paid_at_.load() <= now; }
+  /// How long a taker has to wait; an hour at most, because the rate may change.
+  Duration wait(Instant now) const;
+  bool exceeded(Instant now) const { return wait(now) > Duration::zero(); }
+  bool is_paid(Instant now) const { return owed(now) == 0; }
 
  private:
-  Duration wait(Instant paid_at, Instant now) const;
+  double owed(Instant now) const;
+  void pay_until(Instant now);
 
   std::atomic<double> per_second_ = 1;
-  std::atomic<Duration> burst_{};  // the time that pays for it
-  std::atomic<Instant> paid_at_{};
+  std::atomic<double> burst_ = 0;
+  std::atomic<double> owed_ = 0;
+  std::atomic<Instant> paid_until_{};
 };
 
 /// Used on one shard.

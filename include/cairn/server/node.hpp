@@ -48,6 +48,7 @@ struct Seams {
   std::function<runtime::Task<std::string>()> host_name = {};
   std::function<runtime::ProcessUsage()> process_usage = {};  // for metrics; empty: unknown
   std::size_t descriptors = 0;  // files and connections that may be open together; 0: unknown
+  std::function<void()> return_memory = {};  // gives freed pages to the system; may be empty
 };
 
 struct BoundListener {

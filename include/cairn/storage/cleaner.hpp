@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log cleaner: compacts the logs whose cleanup.policy has "compact", the dirtiest that is due
-// first. log.cleaner.threads are tasks of one shard that take turns with all else: a piece of a
-// file at a time, throttled. Invariants: a log is cleaned by one run at a time; a log that cannot
-// be cleaned is set aside, with one line that says why, and the others go on. Owner:
-// LogDirectories.
+// first. log.cleaner.threads are tasks that take turns with all else: a piece of a file at a time,
+// throttled. Each shard cleans its own logs, and all shards share the threads and the rate.
+// Invariants: a log is cleaned by one run at a time; a log that cannot be cleaned is set aside,
+// with one line that says why, and the others go on. Owner: LogDirectories.
 #pragma once
 
 #include <chrono>
@@ -12,11 +12,12 @@
 #include <vector>
 
 #include <cairn/base/metrics.hpp>
-#include <cairn/base/rate_limiter.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/log/cleaning.hpp>
 #include <cairn/log/cleaning_filter.hpp>
 #include <cairn/runtime/event.hpp>
+#include <cairn/runtime/permits.hpp>
+#include <cairn/runtime/shared_rates.hpp>
 #include <cairn/runtime/task_group.hpp>
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_row.hpp>
@@ -41,8 +42,11 @@ CleanerOptions cleaner_options(const config::CleanerConfig& config);
 class IoThrottle {
  public:
   IoThrottle(runtime::Clock& clock, double bytes_per_second)
-      : clock_(clock), limiter_({.per_second = bytes_per_second}) {}
+      : clock_(clock),
+        rate_(std::make_shared<runtime::SharedRate>(Rate{.per_second = bytes_per_second})) {}
 
+  /// Counts against the rate of another shard's throttle. Before either is used.
+  void share_with(const IoThrottle& first) { rate_ = first.rate_; }
   /// What is owed is paid at the new rate.
   void set_rate(double bytes_per_second);
   /// Lets others have their turn, and waits while the rate is exceeded. False: cancelled.
@@ -50,7 +54,7 @@ class IoThrottle {
 
  private:
   runtime::Clock& clock_;
-  RateLimiter limiter_;
+  std::shared_ptr<runtime::SharedRate> rate_;
 };
 
 struct CleaningReport {
@@ -88,8 +92,10 @@ class Cleaner {
     virtual runtime::Task<> save_clean_points() = 0;
   };
 
-  Cleaner(Environment& environment, Metrics& metrics, CleanerOptions options, Logs& logs);
+  Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions options, Logs& logs);
 
+  /// Uses the threads and the rate of the first shard's cleaner. Before start().
+  void share_with(const Cleaner& first);
   /// Cleans for ever, until the group is cancelled.
   void start(runtime::TaskGroup& tasks);
   /// Cleans the dirtiest log that is due. False: there is none.
@@ -120,10 +126,13 @@ class Cleaner {
   void show_uncleanable();
 
   Environment& environment_;
+  runtime::Shard& shard_;
   Metrics& metrics_;
   CleanerOptions options_;
   Logs& logs_;
   IoThrottle throttle_;
+  runtime::Permits own_threads_;
+  runtime::Permits* threads_ = &own_threads_;  // those of the first shard
   std::vector<std::shared_ptr<PartitionLog>> in_progress_;
   std::vector<SetAside> set_aside_;
   std::shared_ptr<Instant> last_run_;

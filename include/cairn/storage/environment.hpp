@@ -20,6 +20,7 @@
 
 namespace cairn::storage {
 
+/// Open files and read buffers are counted over all shards that share them.
 struct EnvironmentLimits {
   std::size_t open_files = 4096;                     // descriptors kept for reuse
   std::size_t pooled_bytes = std::size_t{32} << 20;  // idle read buffers kept for reuse
@@ -114,6 +115,8 @@ struct Environment {
         deletes(disk, clock) {}
 
   std::int64_t now_ms() const { return to_timestamp(clock.wall()); }
+  /// Frees the read buffers that were not used since the previous call.
+  void release_unused_buffers();
   /// Counts a flush that began then.
   void note_flush(Instant began) const {
     if (flush_times == nullptr) return;
@@ -126,6 +129,7 @@ struct Environment {
   EnvironmentLimits limits;
   OpenFiles open_files;
   std::shared_ptr<BufferPool> buffers;
+  std::function<void()> return_memory;  // gives freed pages to the system; may be empty
   DelayedDeletes deletes;  // LogDirectories runs it, or else the owner: spawn deletes.run()
   std::shared_ptr<Segment> unwritten_segment;  // of all logs that were never written to
   std::uint64_t high_watermark_moves = 0;      // of all logs: whether a checkpoint is due

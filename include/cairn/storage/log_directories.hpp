@@ -34,7 +34,7 @@ class LogDirectories : private Cleaner::Logs {
   /// The logs of a node's directories are shared out to several of these, each on a shard of its
   /// own. `all` of them, in the order of their shares; the first is locked, formatted and stopped
   /// for the others, too. Before load().
-  void share_with(std::vector<LogDirectories*> all) { sharers_ = std::move(all); }
+  void share_with(std::vector<LogDirectories*> all);
   const ShardShare& share() const { return options_.share; }
   runtime::Shard& shard() { return shard_; }
   ~LogDirectories() override;
@@ -172,6 +172,7 @@ class LogDirectories : private Cleaner::Logs {
   void start_recovery(LogDirectory& directory, std::vector<Found> found);
   void expose_recovery(LogDirectory& directory);
   runtime::Task<> recover_logs(LogDirectory& directory, std::size_t thread);
+  runtime::Task<> recover_next(LogDirectory& directory, std::size_t thread);
   runtime::Task<> report_recovery(LogDirectory& directory);
   void end_recovery(LogDirectory& directory);
   runtime::Task<bool> recover_log(Recovering& recovering);

@@ -4,13 +4,15 @@
 // request larger than all that is left may still take it below zero, so that one large request
 // cannot wait for ever. Answers have a budget of the same size, from when they are read until they
 // are sent: while it runs short, fetches are answered with less, so that slow readers keep nobody
-// from asking, and who takes nothing at all is cut off sooner. Owner: the broker, one a shard; it
-// outlives the connections.
+// from asking, and who takes nothing at all is cut off sooner. Each shard has a RequestMemory, and
+// all those of a node count against one Budget. Owner: the broker; it outlives the connections.
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <limits>
+#include <memory>
 
 #include <cairn/runtime/event.hpp>
 #include <cairn/transport/frame.hpp>
@@ -19,36 +21,50 @@ namespace cairn::transport {
 
 class RequestMemory {
  public:
+  struct Budget {
+    explicit Budget(std::int64_t bytes) : limit(bytes), left(bytes), answers_left(bytes) {}
+
+    const std::int64_t limit;
+    std::atomic<std::int64_t> left, answers_left;
+    std::atomic<const RequestMemory*> reserved_for = nullptr;  // a shard that has waited long
+  };
+
   /// No limit by default, as in Kafka (-1).
   explicit RequestMemory(std::int64_t limit = std::numeric_limits<std::int64_t>::max())
-      : limit_(limit), left_(limit), answers_left_(limit) {}
+      : budget_(std::make_shared<Budget>(limit)) {}
+  /// For another shard of the same node.
+  explicit RequestMemory(std::shared_ptr<Budget> budget) : budget_(std::move(budget)) {}
+  const std::shared_ptr<Budget>& budget() const { return budget_; }
 
   /// Returns once something is left; false if the task was cancelled.
-  runtime::Task<bool> wait_for_room();
-  bool has_room() const { return left_ > 0; }
-  std::int64_t left() const { return left_; }
-  std::int64_t limit() const { return limit_; }
-  void take(std::size_t bytes) { left_ -= static_cast<std::int64_t>(bytes); }
+  runtime::Task<bool> wait_for_room(runtime::Clock& clock);
+  bool has_room() const {
+    const RequestMemory* next = budget_->reserved_for;
+    return left() > 0 && (next == nullptr || next == this);
+  }
+  std::int64_t left() const { return budget_->left; }
+  void take(std::size_t bytes) { budget_->left -= static_cast<std::int64_t>(bytes); }
   void give_back(std::size_t bytes);
 
   /// What an answer that holds so much already may hold at most. Many that grow side by side end
   /// with equal shares.
   std::size_t answer_room(std::size_t held = 0) const {
-    const std::int64_t left_by_others = answers_left_ + static_cast<std::int64_t>(held);
+    const std::int64_t left_by_others = budget_->answers_left + static_cast<std::int64_t>(held);
     return static_cast<std::size_t>(std::max(left_by_others / 4, least_answer));
   }
-  bool is_short_for_answers() const { return answers_left_ < limit_ / 4; }
-  void hold_answer(std::size_t bytes) { answers_left_ -= static_cast<std::int64_t>(bytes); }
-  void drop_answer(std::size_t bytes) { answers_left_ += static_cast<std::int64_t>(bytes); }
+  bool is_short_for_answers() const { return budget_->answers_left < budget_->limit / 4; }
+  void hold_answer(std::size_t bytes) { budget_->answers_left -= static_cast<std::int64_t>(bytes); }
+  void drop_answer(std::size_t bytes) { budget_->answers_left += static_cast<std::int64_t>(bytes); }
 
   BlockPool& blocks() { return blocks_; }
 
  private:
   static constexpr std::int64_t least_answer = std::int64_t{64} << 10;
 
-  std::int64_t limit_;
-  std::int64_t left_;
-  std::int64_t answers_left_;
+  runtime::Task<> watch_budget(runtime::Clock& clock);
+
+  std::shared_ptr<Budget> budget_;
+  bool watching_ = false;
   runtime::Event room_;
   BlockPool blocks_;
 };
@@ -66,8 +82,9 @@ class AnswerMemory {
   std::size_t room() const { return memory_.answer_room(held_); }
   /// So many bytes from now on, in place of those before.
   void hold(std::size_t bytes) {
-    memory_.drop_answer(held_);
-    memory_.hold_answer(held_ = bytes);
+    if (bytes > held_) memory_.hold_answer(bytes - held_);
+    if (bytes < held_) memory_.drop_answer(held_ - bytes);
+    held_ = bytes;
   }
 
  private:

@@ -35,29 +35,32 @@ CleanerOptions cleaner_options(const config::CleanerConfig& config) {
 }
 
 void IoThrottle::set_rate(double bytes_per_second) {
-  limiter_.set_rate({.per_second = bytes_per_second}, clock_.now());
+  rate_->set_rate({.per_second = bytes_per_second}, clock_.now());
 }
 
 runtime::Task<bool> IoThrottle::take(std::size_t bytes) {
-  limiter_.record(static_cast<double>(bytes), clock_.now());
-  if (limiter_.free_at(clock_.now()) - clock_.now() <= burst) {
+  const Duration wait = rate_->take(static_cast<double>(bytes), clock_.now());
+  if (wait <= burst) {
     co_await runtime::let_others();
     co_return !co_await runtime::cancelled();
   }
-  for (Instant now = clock_.now(); limiter_.exceeded(now); now = clock_.now()) {
+  for (Instant now = clock_.now(); rate_->exceeded(now); now = clock_.now()) {
     // A new rate may shorten the wait.
-    const Instant until = std::min(limiter_.free_at(now), now + longest_sleep);
+    const Instant until = now + std::min(rate_->wait(now), longest_sleep);
     if (!co_await clock_.sleep_until(until)) co_return false;
   }
   co_return true;
 }
 
-Cleaner::Cleaner(Environment& environment, Metrics& metrics, CleanerOptions options, Logs& logs)
+Cleaner::Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions options,
+                 Logs& logs)
     : environment_(environment),
-      metrics_(metrics),
+      shard_(shard),
+      metrics_(shard.metrics()),
       options_(options),
       logs_(logs),
       throttle_(environment.clock, options.max_bytes_per_second),
+      own_threads_(shard, options.threads),
       last_run_(std::make_shared<Instant>(environment.clock.now())) {
   metrics_.observe(
       "kafka_log_logcleanermanager_time_since_last_run_ms", "Ms since the cleaner last ran.", {},
@@ -67,9 +70,15 @@ Cleaner::Cleaner(Environment& environment, Metrics& metrics, CleanerOptions opti
       MetricKind::greatest);
 }
 
+void Cleaner::share_with(const Cleaner& first) {
+  threads_ = first.threads_;
+  throttle_.share_with(first.throttle_);
+}
+
 void Cleaner::configure(const CleanerOptions& options) {
   options_ = options;
   throttle_.set_rate(options.max_bytes_per_second);
+  own_threads_.set_limit(options.threads);
   configured_.set();  // who sleeps may sleep too long, or be one too many
   hire();
 }
@@ -88,7 +97,9 @@ void Cleaner::hire() {
 
 runtime::Task<> Cleaner::work() {
   while (workers_ <= options_.threads) {
+    if (!co_await threads_->take(shard_)) co_return;
     const bool cleaned = co_await clean_one();
+    co_await threads_->give_back(shard_);
     if (co_await runtime::cancelled()) co_return;
     if (cleaned) continue;
     const Instant until =

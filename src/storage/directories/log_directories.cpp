@@ -15,27 +15,14 @@
 
 namespace cairn::storage {
 
-namespace {
-
-/// What all shards of the node may use together, divided.
-CleanerOptions share_of(CleanerOptions all, const ShardShare& share) {
-  const auto shards = static_cast<std::size_t>(share.shards);
-  all.dedupe_buffer_size /= shards;
-  all.io_buffer_size /= shards;
-  all.max_bytes_per_second /= share.shards;
-  return all;
-}
-
-}  // namespace
-
 LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
                                LogDirectoriesOptions options)
     : environment_(environment),
       shard_(shard),
       options_(std::move(options)),
-      moves_throttle_(environment.clock, options_.move_bytes_per_second / options_.share.shards),
+      moves_throttle_(environment.clock, options_.move_bytes_per_second),
       roots_(std::make_unique<DirectoryRoots>(options_.paths.size(), options_.metadata_path)),
-      cleaner_(environment, shard.metrics(), share_of(options_.cleaner, options_.share), *this),
+      cleaner_(environment, shard, options_.cleaner, *this),
       recoveries_(shard.context()),
       tasks_(shard.context()) {
   environment_.flush_times = &shard.metrics().histogram(
@@ -50,6 +37,7 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
   }
   for (LogDirectory* directory : all()) roots_->add(environment_, directory->health);
   for (const auto& directory : directories_) {
+    directory->recovery_threads.emplace(shard, options_.config.recovery_threads_per_dir);
     directory->health.save_recovery_points = [this, at = directory.get()] {
       return write_checkpoint_of(*at, Checkpoint::recovery_point);
     };
@@ -70,17 +58,23 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
 
 LogDirectories::~LogDirectories() = default;
 
+void LogDirectories::share_with(std::vector<LogDirectories*> all) {
+  sharers_ = std::move(all);
+  cleaner_.share_with(sharers_.front()->cleaner_);
+  moves_throttle_.share_with(sharers_.front()->moves_throttle_);
+}
+
 void LogDirectories::configure(const config::ServerConfig& config) {
   options_.file_delete_delay = config.topic_defaults.file_delete_delay;
   options_.config.recovery_threads_per_dir = config.log.recovery_threads_per_dir;
   const bool cleans = options_.cleaner.enabled;
   options_.cleaner = cleaner_options(config.cleaner);
   options_.cleaner.enabled = cleans && options_.cleaner.enabled;
-  cleaner_.configure(share_of(options_.cleaner, options_.share));
-  moves_throttle_.set_rate(double(config.log.move_bytes_per_second) / options_.share.shards);
+  cleaner_.configure(options_.cleaner);
+  moves_throttle_.set_rate(double(config.log.move_bytes_per_second));
   for (const auto& directory : directories_) {
-    directory->cordoned = std::ranges::find(config.log.cordoned_dirs, directory->path) !=
-                          config.log.cordoned_dirs.end();
+    if (!listed_) directory->recovery_threads->set_limit(config.log.recovery_threads_per_dir);
+    directory->cordoned = std::ranges::count(config.log.cordoned_dirs, directory->path) > 0;
   }
 }
 

@@ -119,6 +119,7 @@ runtime::Task<> LogDirectories::apply_retention() {
 /// Files that are open outlive the removal of their directory, and take what is lost with them. And
 /// once clients have given up, no request finds out that a disk has room again.
 runtime::Task<> LogDirectories::look_at_directories() {
+  environment_.release_unused_buffers();  // on this timer, so that an idle node has no other
   for (LogDirectory* directory : all()) {
     DirectoryHealth& health = directory->health;
     if (!co_await directory->check_in_place() || !health.refuses_clients()) continue;

@@ -19,9 +19,8 @@ constexpr auto report_interval = std::chrono::seconds(10);
 }  // namespace
 
 void LogDirectories::start_recovery(LogDirectory& directory, std::vector<Found> found) {
-  const auto width = std::min(
-      static_cast<std::size_t>(std::max(options_.config.recovery_threads_per_dir, std::int32_t{1})),
-      found.size());
+  const auto most = static_cast<std::size_t>(std::max(options_.config.recovery_threads_per_dir, 1));
+  const std::size_t width = std::min(most, found.size());
   if (!found.empty()) {  // a new directory has nothing to say
     logging::info("{}: directory={} logs={} threads={}",
                   directory.clean ? "opening the logs" : "recovering after an unclean stop",
@@ -66,27 +65,33 @@ void LogDirectories::expose_recovery(LogDirectory& directory) {
 
 /// One of the directory's threads: takes logs until none is left.
 runtime::Task<> LogDirectories::recover_logs(LogDirectory& directory, std::size_t thread) {
+  runtime::Permits& threads = *sharers_.front()->directories_[directory.index]->recovery_threads;
   while (!directory.recovery->queue.empty() && !stopping_) {
-    const LogKey key = directory.recovery->queue.front();
-    directory.recovery->queue.pop_front();
-    const auto at = recovering_.find(key);
-    if (at == recovering_.end() || at->second->thread)
-      continue;                            // given up, or went ahead of the queue
-    Recovering& recovering = *at->second;  // stays until this task erases it
-    recovering.thread = thread;
-    const auto progress = recovering.progress;
-    directory.recovery->threads[thread] = progress;
-    const bool left = co_await recover_log(recovering);
-    directory.recovery->threads[thread].reset();
-    if (!left) co_return;  // what the checkpoints said of it is still to be kept
-    for (const FoundCopy& copy : recovering.other_copies) count_recovered(*copy.directory);
-    recovering_.erase(key);
-    count_recovered(directory);
-    recovered_.set();
-    if (!progress->abandoned && !found_copies_.empty()) co_await resume_moves();
-    if (!progress->abandoned && tell_recovered_) tell_recovered_(key);
-    co_await runtime::let_others();  // all that a closed log needs may be cached
+    if (!co_await threads.take(shard_)) co_return;
+    co_await recover_next(directory, thread);
+    co_await threads.give_back(shard_);
   }
+}
+
+runtime::Task<> LogDirectories::recover_next(LogDirectory& directory, std::size_t thread) {
+  if (directory.recovery->queue.empty() || stopping_) co_return;
+  const LogKey key = directory.recovery->queue.front();
+  directory.recovery->queue.pop_front();
+  const auto at = recovering_.find(key);
+  if (at == recovering_.end() || at->second->thread) co_return;  // given up, or prioritized
+  Recovering& recovering = *at->second;                          // stays until this task erases it
+  recovering.thread = thread;
+  const auto progress = directory.recovery->threads[thread] = recovering.progress;
+  const bool left = co_await recover_log(recovering);
+  directory.recovery->threads[thread].reset();
+  if (!left) co_return;  // what the checkpoints said of it is still to be kept
+  for (const FoundCopy& copy : recovering.other_copies) count_recovered(*copy.directory);
+  recovering_.erase(key);
+  count_recovered(directory);
+  recovered_.set();
+  if (!progress->abandoned && !found_copies_.empty()) co_await resume_moves();
+  if (!progress->abandoned && tell_recovered_) tell_recovered_(key);
+  co_await runtime::let_others();  // all that a closed log needs may be cached
 }
 
 void LogDirectories::prioritize_recovery(const LogKey& key) {

@@ -12,6 +12,7 @@
 #include <unordered_map>
 
 #include <cairn/log/checkpoint.hpp>
+#include <cairn/runtime/permits.hpp>
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_directories.hpp>
 
@@ -67,6 +68,8 @@ class LogDirectory {
   std::vector<Listed> listed;         // as read, until the load
   std::set<TopicPartition> withheld;  // of which topic their records are, nobody knows
   std::shared_ptr<DirectoryRecovery> recovery = std::make_shared<DirectoryRecovery>();
+  /// num.recovery.threads.per.data.dir. All shards use those of the first.
+  std::optional<runtime::Permits> recovery_threads;
 
  private:
   /// Leaves it empty if the checkpoint is missing or void.

@@ -77,7 +77,7 @@ class ReplicasTest : public ::testing::Test {
     config.replica.fetch_backoff = 1s;
     controller = std::make_unique<ScriptedController>(stage.process().clock());
     replication = std::make_unique<Replication>(stage.process().shard(), stage.process().network(),
-                                                *controller, config);
+                                                *controller, config, throttles);
     replication->adopt(image);
     replication->fetchers().watch(directory_failed);
     partition = std::make_shared<Partition>(stage.process().shard(), Uuid{77, 78}, stage.log());
@@ -140,6 +140,7 @@ class ReplicasTest : public ::testing::Test {
   config::ServerConfig config{};
   runtime::Event directory_failed;
   std::unique_ptr<ScriptedController> controller;
+  std::shared_ptr<ReplicationThrottles> throttles = std::make_shared<ReplicationThrottles>();
   std::unique_ptr<Replication> replication;
   std::shared_ptr<Partition> partition;
 };

@@ -246,6 +246,21 @@ TEST_F(ReplicasTest, holds_back_who_catches_up_faster_than_throttled_replicas_ma
   EXPECT_FALSE(partition->holds_back(third));
 }
 
+TEST_F(ReplicasTest, counts_what_other_shards_replicate_against_the_same_throttles) {
+  config::ReplicaConfig rates{};
+  rates.leader_throttled_rate = 1'000;
+  rates.follower_throttled_rate = 2'000;
+  replication->configure(rates);
+  lead(3, {self, other});
+  partition->configure(stage.options, 1, {.leader = true});
+  const Instant now = stage.process().clock().now();
+  throttles->leader.take(500, now);
+  EXPECT_EQ(throttles->follower.take(500, now), 250ms);
+  EXPECT_TRUE(partition->holds_back(third));
+  stage.world().run_for(501ms);
+  EXPECT_FALSE(partition->holds_back(third)) << "one shard may use the whole rate";
+}
+
 TEST_F(ReplicasTest, has_no_timer_where_it_has_no_followers) {
   ASSERT_TRUE(stage.run(partition->lead(
       {.self = self, .leader_epoch = Epoch(3), .replicas = {self}, .isr = {self}})));

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <thread>
+#include <vector>
+
 #include <gtest/gtest.h>
 
 #include <cairn/runtime/shared_rates.hpp>
@@ -34,6 +37,30 @@ TEST(NamedRates, takes_all_or_nothing) {
   EXPECT_FALSE(rate.take_if_free(1, noon, wait));
   EXPECT_EQ(wait, 40s);
   EXPECT_TRUE(rate.take_if_free(1, noon + 40s, wait));
+}
+
+TEST(SharedRate, loses_nothing_that_threads_take_while_they_set_the_rate) {
+  SharedRate rate;
+  {
+    std::vector<std::jthread> shards;
+    for (int shard = 1; shard <= 4; ++shard) {
+      shards.emplace_back([&rate, shard] {
+        for (int i = 0; i < 1'000; ++i) {
+          rate.set_rate({.per_second = shard * 1e6}, Instant{});
+          rate.take(1, Instant{});
+        }
+      });
+    }
+  }
+  rate.set_rate({.per_second = 100}, Instant{});
+  EXPECT_EQ(rate.wait(Instant{}), 40s);
+}
+
+TEST(SharedRate, owes_only_what_was_taken_when_a_shard_with_an_earlier_time_sets_a_limit) {
+  SharedRate rate;
+  rate.take(100, noon);
+  rate.set_rate({.per_second = 100}, noon - 1ms);
+  EXPECT_EQ(rate.wait(noon), 1s);
 }
 
 TEST(NamedRates, forgets_names_that_owe_nothing) {

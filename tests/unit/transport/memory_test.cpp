@@ -47,6 +47,45 @@ TEST(RequestMemory, answers_that_nobody_takes_leave_less_room_for_others) {
   runtime::testing::SimulatedBackend::run(answers_not_taken);
 }
 
+Task<> take_when_free(Seams& s, RequestMemory& memory, std::size_t bytes, int& served) {
+  if (!co_await memory.wait_for_room(s.shard.clock())) co_return;
+  memory.take(bytes);
+  ++served;
+}
+
+Task<> budget_of_two_shards(Seams& s) {
+  RequestMemory busy(1'000'000);
+  RequestMemory other(busy.budget());
+  busy.take(999'999);
+  EXPECT_TRUE(busy.has_room()) << "one shard may use all of it";
+  busy.take(1);
+  EXPECT_FALSE(other.has_room());
+  busy.hold_answer(900'000);
+  EXPECT_TRUE(other.is_short_for_answers());
+
+  int served = 0;
+  runtime::TaskGroup tasks(s.shard.context());
+  for (int i = 0; i < 3; ++i) tasks.spawn(take_when_free(s, other, 10, served));
+  co_await s.shard.clock().sleep_for(100ms);
+  EXPECT_EQ(served, 0);
+  busy.give_back(1'000'000);
+  EXPECT_FALSE(busy.has_room()) << "the shard that has waited goes first";
+  co_await s.shard.clock().sleep_for(100ms);
+  EXPECT_EQ(served, 3);
+  EXPECT_TRUE(busy.has_room());
+
+  busy.take(1'000'000);
+  tasks.spawn(take_when_free(s, other, 10, served));
+  co_await s.shard.clock().sleep_for(100ms);
+  tasks.cancel();
+  co_await tasks.join();
+  busy.give_back(1'000'000);
+  EXPECT_TRUE(busy.has_room()) << "a cancelled waiter reserves nothing";
+}
+TEST(RequestMemory, is_one_budget_for_all_shards) {
+  runtime::testing::SimulatedBackend::run(budget_of_two_shards);
+}
+
 Task<> memory_budget(Seams& s) {
   Server server(s);
   const std::int64_t all = server.memory.left();
