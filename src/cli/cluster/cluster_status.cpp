@@ -71,11 +71,11 @@ Task<std::vector<EndingCertificate>> ending_certificates(Session& session,
   co_return ending;
 }
 
-using Moves = std::map<TopicPartition, client::Reassignment>;
+using Reassignments = std::map<TopicPartition, client::Reassignment>;
 
 /// On connections of its own, for a leader that has lost its majority answers nobody, and what is
 /// asked behind that waits, too.
-Task<Result<Moves>> ask_moves(Session& session, Globals globals) {
+Task<Result<Reassignments>> ask_moves(Session& session, Globals globals) {
   globals.timeout_seconds = std::min(globals.timeout_seconds, 2.0);
   Admin admin(session.shard, session.network, globals.client_options());
   auto moves = co_await moves_under_way(admin);
