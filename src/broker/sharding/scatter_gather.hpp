@@ -107,6 +107,9 @@ runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<R
   if constexpr (requires { merge(answers[0], std::move(answers[0])); }) {
     for (std::size_t i = 1; i < answers.size(); ++i) merge(answers[0], std::move(answers[i]));
   }
+  if constexpr (requires { restore_order(answers[0], parts[0].order); }) {
+    restore_order(answers[0], parts[0].order);
+  }
   co_return std::move(answers[0]);
 }
 

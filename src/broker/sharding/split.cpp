@@ -35,6 +35,12 @@ Parts<Request> whole(Request request, int shard) {
   return parts;
 }
 
+template <class Request>
+Parts<Request> with_order(Parts<Request> parts, RequestOrder order) {
+  parts.front().order = std::move(order);
+  return parts;
+}
+
 /// The shard that owns all that `topics` name, if there is one.
 template <class Topic, class Partition, class Owner>
 std::optional<int> only_owner(const std::vector<Topic>& topics,
@@ -59,6 +65,7 @@ Parts<Request> divide_topics(Request request, std::vector<Topic> Request::* topi
   if (const auto only = only_owner(request.*topics, partitions, owner)) {
     return whole(std::move(request), *only);
   }
+  RequestOrder order = order_of(request.*topics, partitions);
   std::vector<Topic> all = std::exchange(request.*topics, {});
   Parts<Request> parts;
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -73,7 +80,7 @@ Parts<Request> divide_topics(Request request, std::vector<Topic> Request::* topi
       (to.back().*partitions).push_back(std::move(one));
     }
   }
-  return or_whole(std::move(parts), std::move(request), owners);
+  return with_order(or_whole(std::move(parts), std::move(request), owners), std::move(order));
 }
 
 /// `divide_one(element)` gives the parts of each element of a list.
@@ -94,12 +101,14 @@ Parts<Request> divide_list(Request request, std::vector<Element> Request::* list
 template <class Request, class Element, class Owner>
 Parts<Request> divide_keys(Request request, std::vector<Element> Request::* list,
                            const ShardOwners& owners, Owner owner) {
-  return divide_list(std::move(request), list, owners, [owner](Element element) {
+  RequestOrder order = order_of(request.*list);
+  auto parts = divide_list(std::move(request), list, owners, [owner](Element element) {
     Parts<Element> whole;
     const int shard = owner(element);
     whole.push_back({shard, std::move(element)});
     return whole;
   });
+  return with_order(std::move(parts), std::move(order));
 }
 
 /// That of the connection first: what is the same everywhere is taken from its answer.
@@ -255,7 +264,18 @@ Parts<AlterReplicaLogDirsRequest> split(AlterReplicaLogDirsRequest request,
                            return owners.of(topic.name, PartitionIndex(partition));
                          });
   };
-  return divide_list(std::move(request), &AlterReplicaLogDirsRequest::dirs, owners, divide_one);
+  RequestOrder order;  // the response has one entry per topic, whatever its directories
+  std::map<OrderEntry::Key, std::size_t> places;
+  for (const Directory& directory : request.dirs) {
+    for (OrderEntry& topic : order_of(directory.topics, &Topic::partitions)) {
+      const auto [place, is_new] = places.emplace(topic.key, order.size());
+      if (is_new) order.push_back({topic.key});
+      take(order[place->second].children, topic.children);
+    }
+  }
+  return with_order(
+      divide_list(std::move(request), &AlterReplicaLogDirsRequest::dirs, owners, divide_one),
+      std::move(order));
 }
 
 void merge(AlterReplicaLogDirsResponse& to, AlterReplicaLogDirsResponse from) {
@@ -263,30 +283,17 @@ void merge(AlterReplicaLogDirsResponse& to, AlterReplicaLogDirsResponse from) {
   take_topics(to.results, from.results, &Topic::partitions, &Topic::topic_name);
 }
 
+/// Goes whole to the owner of its first partition: MarkerWriter passes the others on, and a merge
+/// could not tell two markers of one producer apart.
 Parts<WriteTxnMarkersRequest> split(WriteTxnMarkersRequest request, const ShardOwners& owners) {
-  using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
-  using Topic = WriteTxnMarkersRequest::WritableTxnMarkerTopic;
-  const auto divide_one = [&](Marker marker) {
-    return divide_topics(std::move(marker), &Marker::topics, &Topic::partition_indexes, owners,
-                         [&](const Topic& topic, std::int32_t partition) {
-                           return owners.of(topic.name, PartitionIndex(partition));
-                         });
-  };
-  return divide_list(std::move(request), &WriteTxnMarkersRequest::markers, owners, divide_one);
-}
-
-/// Coordinators look a producer up once.
-void merge(WriteTxnMarkersResponse& to, WriteTxnMarkersResponse from) {
-  using Topic = WriteTxnMarkersResponse::WritableTxnMarkerTopicResult;
-  for (auto& marker : from.markers) {
-    const auto same = std::ranges::find(to.markers, marker.producer_id,
-                                        [](auto& one) { return one.producer_id; });
-    if (same == to.markers.end()) {
-      to.markers.push_back(std::move(marker));
-    } else {
-      take_topics(same->topics, marker.topics, &Topic::partitions, &Topic::name);
+  int owner = owners.here();
+  if (!request.markers.empty() && !request.markers.front().topics.empty()) {
+    const auto& topic = request.markers.front().topics.front();
+    if (!topic.partition_indexes.empty()) {
+      owner = owners.of(topic.name, PartitionIndex(topic.partition_indexes.front()));
     }
   }
+  return whole(std::move(request), owner);
 }
 
 // ---- several groups or transactional ids ----
@@ -378,6 +385,54 @@ void merge(DescribeLogDirsResponse& to, DescribeLogDirsResponse from) {
     keep_error(same->error_code, directory.error_code);
     take_topics(same->topics, directory.topics, &Topic::partitions, &Topic::name);
   }
+}
+
+// ---- the order of a merged response ----
+
+void restore_order(ProduceResponse& response, const RequestOrder& order) {
+  arrange(response.responses, order, &ProduceResponse::TopicProduceResponse::partition_responses);
+}
+
+void restore_order(ListOffsetsResponse& response, const RequestOrder& order) {
+  arrange(response.topics, order, &ListOffsetsResponse::ListOffsetsTopicResponse::partitions);
+}
+
+void restore_order(OffsetForLeaderEpochResponse& response, const RequestOrder& order) {
+  arrange(response.topics, order,
+          &OffsetForLeaderEpochResponse::OffsetForLeaderTopicResult::partitions);
+}
+
+void restore_order(DeleteRecordsResponse& response, const RequestOrder& order) {
+  arrange(response.topics, order, &DeleteRecordsResponse::DeleteRecordsTopicResult::partitions);
+}
+
+void restore_order(DescribeProducersResponse& response, const RequestOrder& order) {
+  arrange(response.topics, order, &DescribeProducersResponse::TopicResponse::partitions);
+}
+
+void restore_order(AlterReplicaLogDirsResponse& response, const RequestOrder& order) {
+  arrange(response.results, order,
+          &AlterReplicaLogDirsResponse::AlterReplicaLogDirTopicResult::partitions);
+}
+
+void restore_order(OffsetFetchResponse& response, const RequestOrder& order) {
+  arrange(response.groups, order);
+}
+
+void restore_order(DescribeGroupsResponse& response, const RequestOrder& order) {
+  arrange(response.groups, order);
+}
+
+void restore_order(DeleteGroupsResponse& response, const RequestOrder& order) {
+  arrange(response.results, order);
+}
+
+void restore_order(DescribeTransactionsResponse& response, const RequestOrder& order) {
+  arrange(response.transaction_states, order);
+}
+
+void restore_order(AddPartitionsToTxnResponse& response, const RequestOrder& order) {
+  arrange(response.results_by_transaction, order);
 }
 
 }  // namespace cairn::broker

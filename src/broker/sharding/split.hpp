@@ -34,6 +34,8 @@
 #include <cairn/protocol/messages/txn_offset_commit.hpp>
 #include <cairn/protocol/messages/write_txn_markers.hpp>
 
+#include "request_order.hpp"
+
 namespace cairn::broker {
 
 using coordinator::ShardOwners;
@@ -43,6 +45,7 @@ struct Part {
   int shard = 0;
   Request request;
   std::size_t latest = SIZE_MAX;  // the element of the whole that was added last
+  RequestOrder order = {};        // of the whole request; only in the first of several parts
 };
 
 template <class Request>
@@ -70,7 +73,6 @@ void merge(protocol::OffsetForLeaderEpochResponse& to, protocol::OffsetForLeader
 void merge(protocol::DeleteRecordsResponse& to, protocol::DeleteRecordsResponse from);
 void merge(protocol::DescribeProducersResponse& to, protocol::DescribeProducersResponse from);
 void merge(protocol::AlterReplicaLogDirsResponse& to, protocol::AlterReplicaLogDirsResponse from);
-void merge(protocol::WriteTxnMarkersResponse& to, protocol::WriteTxnMarkersResponse from);
 
 // Several groups or transactional ids.
 Parts<protocol::OffsetFetchRequest> split(protocol::OffsetFetchRequest request,
@@ -100,9 +102,22 @@ void merge(protocol::ListGroupsResponse& to, protocol::ListGroupsResponse from);
 void merge(protocol::ListTransactionsResponse& to, protocol::ListTransactionsResponse from);
 void merge(protocol::DescribeLogDirsResponse& to, protocol::DescribeLogDirsResponse from);
 
+// Puts a merged response into the order of its request.
+void restore_order(protocol::ProduceResponse& response, const RequestOrder& order);
+void restore_order(protocol::ListOffsetsResponse& response, const RequestOrder& order);
+void restore_order(protocol::OffsetForLeaderEpochResponse& response, const RequestOrder& order);
+void restore_order(protocol::DeleteRecordsResponse& response, const RequestOrder& order);
+void restore_order(protocol::DescribeProducersResponse& response, const RequestOrder& order);
+void restore_order(protocol::AlterReplicaLogDirsResponse& response, const RequestOrder& order);
+void restore_order(protocol::OffsetFetchResponse& response, const RequestOrder& order);
+void restore_order(protocol::DescribeGroupsResponse& response, const RequestOrder& order);
+void restore_order(protocol::DeleteGroupsResponse& response, const RequestOrder& order);
+void restore_order(protocol::DescribeTransactionsResponse& response, const RequestOrder& order);
+void restore_order(protocol::AddPartitionsToTxnResponse& response, const RequestOrder& order);
+
 template <class Request>
-concept OfOneGroup = Request::routing == protocol::Routing::group &&
-                     requires(Request request) { request.group_id; };
+concept OfOneGroup =
+    Request::routing == protocol::Routing::group && requires(Request request) { request.group_id; };
 
 template <class Request>
 concept OfOneTransaction = Request::routing == protocol::Routing::transaction &&

@@ -145,27 +145,50 @@ TEST_F(Split, joins_answers_to_one_entry_a_topic) {
   EXPECT_EQ(whole.topics[1].partitions.size(), std::size_t{partition_count});
 }
 
-TEST_F(Split, answers_for_a_transaction_s_markers_once_a_producer) {
-  WriteTxnMarkersRequest request;
-  auto& marker = request.markers.emplace_back();
-  marker.producer_id = 5;
-  marker.topics.push_back({.name = "orders", .partition_indexes = {0, 1, 2}});
-  WriteTxnMarkersResponse whole;
-  for (const auto& part : split(request, owners())) {
-    WriteTxnMarkersResponse answer;
-    auto& to = answer.markers.emplace_back();
-    to.producer_id = part.request.markers.at(0).producer_id;
-    for (const auto& topic : part.request.markers.at(0).topics) {
-      to.topics.emplace_back().name = topic.name;
-      for (const std::int32_t index : topic.partition_indexes) {
-        to.topics.back().partitions.push_back({.partition_index = index});
+TEST_F(Split, restores_the_order_of_the_request) {
+  ListOffsetsRequest request = ends_of({"orders", "bills"});
+  std::ranges::reverse(request.topics[0].partitions);
+  const auto parts = split(request, owners());
+  ListOffsetsResponse whole;
+  for (const auto& part : parts) {
+    ListOffsetsResponse answer;
+    for (const auto& topic : part.request.topics) {
+      answer.topics.emplace_back().name = topic.name;
+      for (const auto& one : topic.partitions) {
+        answer.topics.back().partitions.push_back({.partition_index = one.partition_index});
       }
     }
     merge(whole, std::move(answer));
   }
-  ASSERT_EQ(whole.markers.size(), 1u);
-  ASSERT_EQ(whole.markers[0].topics.size(), 1u);
-  EXPECT_EQ(whole.markers[0].topics[0].partitions.size(), 3u);
+  restore_order(whole, parts.front().order);
+  ASSERT_EQ(whole.topics.size(), 2u);
+  for (std::size_t t = 0; t < 2; ++t) {
+    EXPECT_EQ(whole.topics[t].name, request.topics[t].name);
+    for (std::size_t i = 0; i < request.topics[t].partitions.size(); ++i) {
+      EXPECT_EQ(whole.topics[t].partitions.at(i).partition_index,
+                request.topics[t].partitions[i].partition_index);
+    }
+  }
+}
+
+TEST_F(Split, keeps_repeated_and_unexpected_entries_when_it_restores_the_order) {
+  const auto parts = split(DescribeGroupsRequest{.groups = {"c", "a", "c", "b"}}, owners());
+  DescribeGroupsResponse whole;
+  for (const char* id : {"z", "a", "b", "c", "c"}) whole.groups.emplace_back().group_id = id;
+  restore_order(whole, parts.front().order);
+  std::string ids;
+  for (const auto& group : whole.groups) ids += group.group_id;
+  EXPECT_EQ(ids, "cacbz");
+}
+
+TEST_F(Split, keeps_the_markers_of_a_request_together) {
+  WriteTxnMarkersRequest request;
+  request.markers.emplace_back().topics.push_back(
+      {.name = "orders", .partition_indexes = {2, 1, 0}});
+  const auto parts = split(request, owners());
+  ASSERT_EQ(parts.size(), 1u);
+  EXPECT_EQ(parts[0].shard, owners().of("orders", PartitionIndex(2)));
+  EXPECT_EQ(parts[0].request.markers.at(0).topics.at(0).partition_indexes.size(), 3u);
 }
 
 }  // namespace divide_test
