@@ -20,6 +20,8 @@ constexpr Duration joining_patience = std::chrono::milliseconds(50);
 constexpr std::int32_t joining_bytes = 2 << 20;
 /// For what is still done to a log because the leader before said so.
 constexpr Duration pause_of_changes = std::chrono::milliseconds(10);
+/// How long a fetcher without partitions keeps its connection.
+constexpr Duration idle_connection_limit = std::chrono::seconds(5);
 constexpr std::int64_t latest_mark = -1, earliest_mark = -2;
 
 }  // namespace
@@ -88,6 +90,10 @@ Task<> ReplicaFetcher::run() {
       co_await changed_.wait_until(group_.shard_.clock(), retry_at_);
     } else if (const auto at = next_retry()) {
       co_await changed_.wait_until(group_.shard_.clock(), *at);
+    } else if (partitions_.empty() && peer_ && peer_->connected()) {
+      const Instant until = group_.shard_.clock().now() + idle_connection_limit;
+      const bool woken = co_await changed_.wait_until(group_.shard_.clock(), until);
+      if (!woken) disconnect();
     } else {
       co_await changed_.wait();
     }

@@ -12,6 +12,27 @@ using runtime::Task;
 
 namespace {
 
+/// A broker's host name may get another address without a new registration.
+constexpr Duration between_lookups = std::chrono::seconds(30);
+
+/// The most connections that another broker opens to this one. Each of its shards has its replica
+/// fetchers, one more for replicas that catch up, and three for coordinators. Its shard count is
+/// not in the metadata: it is taken to be this broker's, or the largest default.
+std::size_t connections_of_a_broker(const config::ServerConfig& config, std::size_t shards) {
+  const auto fetchers = static_cast<std::size_t>(std::max(config.replica.fetchers, 1));
+  return (fetchers + 4) * std::max<std::size_t>(shards, 8);
+}
+
+bool limits_connections(const config::SocketConfig& socket) {
+  const auto is_set = [](std::int32_t limit) {
+    return static_cast<std::size_t>(limit) != transport::ConnectionCaps::none;
+  };
+  return is_set(socket.max_connections) || is_set(socket.max_connections_per_ip) ||
+         !socket.max_connections_per_ip_overrides.empty() ||
+         std::ranges::any_of(socket.listener_max_connections,
+                             [&](const auto& listener) { return is_set(listener.second); });
+}
+
 /// What requests in progress may hold together. Where nothing is configured Kafka has no limit; we
 /// take an eighth of the machine's memory.
 std::int64_t request_memory_of(const config::ServerConfig& config, std::uint64_t machine_memory) {
@@ -52,6 +73,7 @@ transport::AcceptorLimits limits_of(const config::ServerConfig& config,
   limits.rate = rate_of(socket, socket.listener_max_connection_creation_rate.at(listener));
   limits.longest_hold = socket.quota_window_size;
   limits.of_nodes = is_of_nodes(config, listener);
+  limits.inter_broker = listener == config.inter_broker_listener_name;
   if (limits.of_nodes) {  // what a listener has for lack of its own is meant for clients
     if (limits.max_connections == of_all.in_all) limits.max_connections = of_all.none;
     if (limits.rate.per_second == of_all.rate.per_second) limits.rate = {};
@@ -71,6 +93,7 @@ Acceptors::Acceptors(runtime::Shard& shard, runtime::Network& network,
                      std::size_t shards)
     : shard_(shard),
       network_(network),
+      shards_(shards),
       memory_(request_memory_of(*config, machine_memory) / static_cast<std::int64_t>(shards)),
       quota_({}, descriptors),
       tasks_(shard.context()) {
@@ -95,6 +118,40 @@ void Acceptors::configure(std::shared_ptr<const config::ServerConfig> config) {
   quota_.configure(caps_of(*config_), shard_.clock().now());
   for (const auto& [host, limit] : config_->socket.max_connections_per_ip_overrides) {
     tasks_.spawn(limit_host(host, static_cast<std::size_t>(limit), config_));
+  }
+  renew_reserve();
+}
+
+void Acceptors::reserve_for_brokers(const metadata::Image& image) {
+  if (image.brokers.identity() == brokers_) return;
+  brokers_ = image.brokers.identity();
+  broker_hosts_.clear();
+  for (const auto& [id, broker] : image.brokers) {
+    const metadata::Endpoint* at = broker.endpoint(config_->inter_broker_listener_name);
+    if (id != config_->node_id && at != nullptr) broker_hosts_.push_back(at->host);
+  }
+  renew_reserve();
+}
+
+void Acceptors::renew_reserve() {
+  ++reserve_generation_;
+  if (broker_hosts_.empty() || !limits_connections(config_->socket)) return quota_.reserve({});
+  if (!tasks_.stopping()) tasks_.spawn(keep_reserve(reserve_generation_, broker_hosts_));
+}
+
+Task<> Acceptors::keep_reserve(std::uint64_t generation, std::vector<std::string> hosts) {
+  while (generation == reserve_generation_) {
+    std::map<std::string, std::size_t> reserve;
+    for (const std::string& host : hosts) {
+      const std::vector<std::string> addresses = co_await network_.addresses(host);
+      if (generation != reserve_generation_ || tasks_.stopping()) co_return;
+      for (const std::string& address : addresses) {
+        reserve[address] += connections_of_a_broker(*config_, shards_);
+      }
+    }
+    quota_.reserve(std::move(reserve));
+    for (const auto& acceptor : acceptors_) configure(*acceptor);  // wakes one that is full
+    if (!co_await shard_.clock().sleep_for(between_lookups)) co_return;
   }
 }
 

@@ -37,6 +37,9 @@ class Acceptors {
   void configure(std::shared_ptr<const config::ServerConfig> config);
   /// The quotas of addresses, if they are others than before.
   void limit_rates(const metadata::Image& image);
+  /// Lets the addresses of the other registered brokers exceed the connection limits on the
+  /// inter-broker listener, by as many connections as a broker needs.
+  void reserve_for_brokers(const metadata::Image& image);
   /// Answers what has been read, for at most `patience`; then closes everything.
   runtime::Task<> stop(Duration patience);
 
@@ -44,13 +47,19 @@ class Acceptors {
   void configure(transport::Acceptor& acceptor);
   runtime::Task<> limit_host(std::string host, std::size_t limit,
                              std::shared_ptr<const config::ServerConfig> config);
+  void renew_reserve();
+  runtime::Task<> keep_reserve(std::uint64_t generation, std::vector<std::string> hosts);
 
   runtime::Shard& shard_;
   runtime::Network& network_;
   std::shared_ptr<const config::ServerConfig> config_;
+  std::size_t shards_;
   transport::RequestMemory memory_;
   transport::ConnectionQuota quota_;
   std::shared_ptr<const void> client_quotas_;  // of which the rates of addresses are
+  std::shared_ptr<const void> brokers_;        // the registrations that broker_hosts_ came from
+  std::vector<std::string> broker_hosts_;
+  std::uint64_t reserve_generation_ = 0;  // a keep_reserve() of an older one ends
   std::vector<std::unique_ptr<transport::Acceptor>> acceptors_;
   std::map<std::string, std::shared_ptr<const security::TlsContext>> tls_;  // by listener
   runtime::TaskGroup tasks_;

@@ -178,6 +178,7 @@ void Node::Parts::start_accepting() {
                                           data.broker->effective_config(), seams.memory_bytes,
                                           &descriptors, shards.size());
   acceptors->limit_rates(*data.broker->image());
+  acceptors->reserve_for_brokers(*data.broker->image());
   data.broker->request_memory = &acceptors->memory();
   for (ControlSide::Socket& socket : bound.for_clients) {
     // Rules and certificates may have been renewed since the port was bound.

@@ -220,7 +220,10 @@ std::string Node::Parts::why_no_controller(const Error& error) const {
 Task<> Node::Parts::deliver(std::shared_ptr<const metadata::Image> image) {
   const auto before = data.broker->effective_config();
   co_await data.deliver(image);
-  if (acceptors != nullptr) acceptors->limit_rates(*image);
+  if (acceptors != nullptr) {
+    acceptors->limit_rates(*image);
+    acceptors->reserve_for_brokers(*image);
+  }
   if (data.broker->effective_config() == before) co_return;
   report_cordoned_directories();
   protection.configure(data.broker->effective_config());

@@ -53,11 +53,12 @@ void Acceptor::configure(AcceptorLimits limits) {
 
 Task<> Acceptor::accept_loop() {
   while (!stopping_ && !tasks_.stopping()) {
-    if (count_ >= limits_.max_connections) {
+    const std::size_t reserved = limits_.inter_broker ? quota_.reserved() : 0;
+    if (count_ >= limits_.max_connections + reserved) {
       co_await closed_one_.wait();  // the backlog of the socket holds the others
       continue;
     }
-    if (quota_.full() && !limits_.of_nodes) {
+    if (quota_.full(reserved) && !limits_.of_nodes) {
       co_await quota_.released().wait();
       continue;
     }
@@ -84,19 +85,33 @@ Task<> Acceptor::accept_loop() {
       }
       continue;
     }
-    if (!quota_.admit(peer.host)) {
-      if (const auto count = above_share_.add(shard_.clock().now())) {
-        logging::warn(
-            "refused connections listener={} count={} latest={}: the address has as many as "
-            "max.connections.per.ip allows",
-            name_, *count, peer.host);
-      }
-      continue;
-    }
+    if (!admit(peer.host)) continue;
     accepted_.add();
     open_connections_.set(static_cast<double>(++count_));
     hand_over(*std::move(stream));
   }
+}
+
+/// Counts a new connection in, or logs why it is refused.
+bool Acceptor::admit(const std::string& address) {
+  const bool has_reserve = limits_.inter_broker && quota_.reserved() > 0;
+  const std::size_t extra = has_reserve ? quota_.reserved_for(address) : 0;
+  const bool full = count_ >= limits_.max_connections || (quota_.full() && !limits_.of_nodes);
+  if (has_reserve && full && extra == 0) {
+    if (const auto count = above_total_.add(shard_.clock().now())) {
+      logging::warn("refused connections listener={} count={} latest={}: max.connections reached",
+                    name_, *count, address);
+    }
+    return false;
+  }
+  if (quota_.admit(address, extra)) return true;
+  if (const auto count = above_share_.add(shard_.clock().now())) {
+    logging::warn(
+        "refused connections listener={} count={} latest={}: the address has as many as "
+        "max.connections.per.ip allows",
+        name_, *count, address);
+  }
+  return false;
 }
 
 std::optional<std::size_t> Acceptor::Refused::add(Instant now) {

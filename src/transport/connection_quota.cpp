@@ -11,11 +11,23 @@ void ConnectionQuota::configure(ConnectionCaps caps, Instant now) {
   released_.set();
 }
 
-bool ConnectionQuota::admit(const std::string& address) {
+void ConnectionQuota::reserve(std::map<std::string, std::size_t> by_address) {
+  reserved_ = std::move(by_address);
+  reserved_in_all_ = 0;
+  for (const auto& [address, count] : reserved_) reserved_in_all_ += count;
+  released_.set();
+}
+
+std::size_t ConnectionQuota::reserved_for(const std::string& address) const {
+  const auto found = reserved_.find(address);
+  return found == reserved_.end() ? 0 : found->second;
+}
+
+bool ConnectionQuota::admit(const std::string& address, std::size_t extra) {
   const auto own = overrides_.find(address);
   const std::size_t limit = own == overrides_.end() ? caps_.per_address : own->second;
   const auto known = by_address_.find(address);
-  if ((known == by_address_.end() ? 0 : known->second) >= limit) return false;
+  if ((known == by_address_.end() ? 0 : known->second) >= limit + extra) return false;
   ++by_address_[address];
   ++open_;
   if (descriptors_ != nullptr) ++descriptors_->used;

@@ -3,7 +3,8 @@
 // Keeps the caps in all and per address (max.connections, max.connections.per.ip) and the rate
 // (max.connection.creation.rate). A connection over its address's cap is closed at once, with one
 // line in the log, and so is one that the process lacks descriptors for; those over the other
-// limits wait. Owner: the server.
+// limits wait. While connections are reserved for brokers, one over the total is closed too, since
+// a broker could not pass it in the backlog. Owner: the server.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,8 @@ struct AcceptorLimits {
   Duration longest_hold = std::chrono::seconds(1);  // of a connection for the sake of a rate
   /// Other nodes come here: neither the total nor the rate of all listeners holds them up.
   bool of_nodes = false;
+  /// The inter-broker listener, on which ConnectionQuota::reserve() applies.
+  bool inter_broker = false;
   ConnectionLimits connection;
   std::shared_ptr<const security::TlsContext> tls;  // null: connections are in plain text
 };
@@ -50,6 +53,7 @@ class Acceptor {
 
  private:
   runtime::Task<> accept_loop();
+  bool admit(const std::string& address);
   runtime::Task<> keep_rate();
   runtime::Task<> refuse_late(std::unique_ptr<runtime::Stream> stream, Duration after);
   void tell_limits();
@@ -74,7 +78,7 @@ class Acceptor {
     /// How many, if it is time to tell.
     std::optional<std::size_t> add(Instant now);
   };
-  Refused lacking_descriptors_, above_share_, above_rate_;
+  Refused lacking_descriptors_, above_total_, above_share_, above_rate_;
   std::size_t held_ = 0;  // of those above the rate
   bool stopping_ = false;
   Gauge& open_connections_;

@@ -48,13 +48,17 @@ class ConnectionQuota {
   void configure(ConnectionCaps caps, Instant now);
   /// A cap of its own for an address, until configure().
   void limit(const std::string& address, std::size_t cap) { overrides_[address] = cap; }
-  bool full() const { return open_ >= caps_.in_all; }
+  /// Connections that the addresses of other brokers may open beyond the caps, for replication.
+  void reserve(std::map<std::string, std::size_t> by_address);
+  std::size_t reserved() const { return reserved_in_all_; }
+  std::size_t reserved_for(const std::string& address) const;
+  bool full(std::size_t extra = 0) const { return open_ >= caps_.in_all + extra; }
   bool out_of_descriptors(bool for_node) const {
     if (descriptors_ == nullptr) return false;
     return descriptors_->used >= (for_node ? descriptors_->for_all : descriptors_->for_clients);
   }
-  /// Counts a connection in; false if its address has as many as it may.
-  bool admit(const std::string& address);
+  /// Counts a connection in; false if its address has as many as it may, plus `extra`.
+  bool admit(const std::string& address, std::size_t extra = 0);
   /// The rate of all listeners that clients use.
   RateLimiter& rate() { return rate_; }
   void limit_rates(AddressRates rates) { address_rates_ = std::move(rates); }
@@ -70,6 +74,8 @@ class ConnectionQuota {
   ConnectionCaps caps_;
   ConnectionDescriptors* descriptors_;
   std::map<std::string, std::size_t> overrides_;
+  std::map<std::string, std::size_t> reserved_;
+  std::size_t reserved_in_all_ = 0;
   RateLimiter rate_;
   AddressRates address_rates_;
   runtime::NamedRates rates_;  // by address

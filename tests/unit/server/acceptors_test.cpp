@@ -61,6 +61,28 @@ TEST(Acceptors, limit_the_connections_of_an_address_to_a_controller_too) {
   runtime::testing::SimulatedBackend::run(for_controllers);
 }
 
+/// This broker and one other, whose inter-broker listener is on `host`.
+metadata::Image with_broker_at(std::string host) {
+  metadata::Broker other;
+  other.id = BrokerId(77);
+  other.endpoints.push_back({.listener = "PLAINTEXT", .host = std::move(host), .port = 9092});
+  metadata::Image image;
+  image.brokers.set(BrokerId(77), std::move(other));
+  return image;
+}
+
+Task<> reserve(Seams& s) {
+  Stage stage(s, {{"max.connections.per.ip", "2"}});
+  co_await stage.open("PLAINTEXT");
+  stage.acceptors.reserve_for_brokers(with_broker_at("127.0.0.1"));
+  while (stage.clients.size() < 2 + 40) co_await stage.serves_another();  // until it is looked up
+  EXPECT_FALSE(co_await stage.serves_another()) << "the reserve is bounded";
+  co_await stage.acceptors.stop(1s);
+}
+TEST(Acceptors, reserve_connections_for_the_address_of_another_broker) {
+  runtime::testing::RealBackend::run(reserve);
+}
+
 Task<> few_descriptors(Seams& s) {
   transport::ConnectionDescriptors descriptors{.for_clients = 1, .for_all = 2};
   Stage stage(s, {}, &descriptors), control(s, {}, &descriptors);
