@@ -19,8 +19,9 @@ from run import COMMAND, DRIVER, Bench, arguments, call, figure, good, head, sho
 from servers import Cairn, end, remove
 from watch import MOST_OTHERS, TICKS
 
-CLIENTS = max(1, (os.cpu_count() or 1) // 2)
-NOT_MEASURED = "Not measured, for lack of processors: that eight shards serve six times the small requests of one."
+PROCESSORS = len(os.sched_getaffinity(0))
+CLIENTS = max(1, PROCESSORS // 2)
+NOT_MEASURED = "Scaling beyond {} cores is unmeasured; `scripts/bench --cores` measures it on a machine with more."
 SMALL = ["--batch-bytes", "1", "--record-bytes", "100", "--in-flight", "5", "--idempotent", *LAZY]
 WARM_UP = ["--warm-up", "0.3"]
 
@@ -113,7 +114,7 @@ class Cores(Bench):
 def main() -> None:
     options = arguments("docs/BENCHMARKS_CORES.md", pairs=9)
     root = tempfile.mkdtemp(prefix="cairn-bench-")
-    counts = [1 << power for power in range(7) if 1 << power <= max(2, os.cpu_count() or 1)]
+    counts = [1 << power for power in range(7) if 1 << power <= max(2, PROCESSORS)]
     sharded = [Cairn(root, shards) for shards in counts]
     two_nodes = [sharded[0], Cairn(os.path.join(root, "second"), 1)]
     servers = [*sharded, two_nodes[1]]
@@ -136,11 +137,11 @@ def main() -> None:
         remove(root)
     text = ["# Benchmarks of data shards", "", *head(options),
             "Each cell: processor time of the server (more than one shard's in the same turn), throughput, and the busiest",
-            f"shard's part of the time of all. Clients: {CLIENTS}. On two processors the goal is 15 % more at most.",
+            f"shard's part of the time of all. Clients: {CLIENTS}.",
             "Two nodes take half of the connections each and share nothing: what they cost more than one, this machine charges",
             "for a second busy thread. What two shards cost beyond that is the crossing. Up to two processors the default is one",
             "shard.",
-            *([] if counts[-1] >= 8 else [NOT_MEASURED]), "",
+            NOT_MEASURED.format(PROCESSORS), "",
             "| Work (one node) | " + " | ".join(f"{count} shard{'s' if count > 1 else ''}" for count in counts)
             + " | two nodes of 1 shard |", "|---|" + "---|" * (len(counts) + 1), *lines, ""]
     if options.only:

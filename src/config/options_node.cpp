@@ -30,8 +30,8 @@ std::span<const Option> node() {
       {"cairn.cluster.id", Type::string, "", any, read_only, internal, honoured, "",
        "Id of the cluster that an empty node may form or join; by default any, and a new one."},
       {"cairn.data.shards", Type::int32, "0", between(0, 64), read_only, internal, honoured, "",
-       "Threads that serve clients and other brokers, each with its share of the partitions; 0: as "
-       "many as there are processors for them."},
+       "Threads that serve clients and other brokers, each with its share of the partitions; 0: "
+       "one per processor, at most 8."},
       {"controlled.shutdown.enable", Type::boolean, "true", any, read_only, listed, none, "",
        "Whether a stopping broker first hands over its leaderships."},
       {"controller.listener.names", Type::list, nullptr,

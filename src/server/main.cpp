@@ -17,7 +17,7 @@ namespace cairn::server {
 namespace {
 
 constexpr Duration drain_patience = std::chrono::seconds(5);
-constexpr std::int32_t most_data_shards = 64;  // as the configuration allows
+constexpr std::int32_t most_default_data_shards = 8;  // cairn.data.shards may set more
 
 Environment process_environment() {
   Environment variables;
@@ -62,12 +62,12 @@ struct Machine {
   Thread control{1, pool};
   std::vector<std::unique_ptr<Thread>> more_data;
 
-  /// So many data shards in all; 0: one for each processor. Where there are two the other one has
-  /// the controller, the flushes and the kernel's work to do.
+  /// Starts `count` data shards in all; 0 means one per processor, up to a limit. Of two
+  /// processors, one is left to the controller, the flushes and the kernel.
   void start_data(std::int32_t count) {
     if (count == 0) {
       const auto processors = static_cast<std::int32_t>(runtime::asio::processors());
-      count = processors <= 2 ? 1 : std::min(processors, most_data_shards);
+      count = processors <= 2 ? 1 : std::min(processors, most_default_data_shards);
     }
     for (std::int32_t i = 1; i < count; ++i) {
       more_data.push_back(std::make_unique<Thread>(i + 1, pool));
