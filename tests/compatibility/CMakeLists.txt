@@ -31,18 +31,16 @@ cairn_compatibility_test(parsers_test)
 cairn_compatibility_test(franz_go_cluster_test franz_go_test 3)
 cairn_compatibility_test(cluster_tools_test cluster_clients_test compare)
 cairn_compatibility_test(cluster_work_test cluster_clients_test work)
-# Against nodes with three data shards. CAIRN_DATA_SHARDS=3 does the same to every other test.
-foreach(name log_dirs_test franz_go_test transactions_tool_test)
-  cairn_compatibility_test(${name}_shards ${name})
-  set_tests_properties(${name}_shards PROPERTIES
-    ENVIRONMENT "CAIRN_BUILD=${PROJECT_BINARY_DIR};CAIRN_DATA_SHARDS=3")
-endforeach()
+# Nodes have three data shards unless CAIRN_DATA_SHARDS is set. These tests cover a single shard; franz_go_cluster_test
+# and kcat_test_tsan run the same clients against three.
+set_tests_properties(franz_go_test kcat_test PROPERTIES
+  ENVIRONMENT "CAIRN_BUILD=${PROJECT_BINARY_DIR};CAIRN_DATA_SHARDS=1")
 # Several clients on one node, and on three, each with three data shards, watched by ThreadSanitizer: its first report
 # ends the node. What runs is build/tsan (scripts/build tsan cairnd cairn).
 foreach(name kcat_test python_clients_test transactions_test)
   cairn_compatibility_test(${name}_tsan ${name})
   set_tests_properties(${name}_tsan PROPERTIES
-    ENVIRONMENT "CAIRN_BUILD=${PROJECT_SOURCE_DIR}/build/tsan;TSAN_OPTIONS=halt_on_error=1;CAIRN_DATA_SHARDS=3")
+    ENVIRONMENT "CAIRN_BUILD=${PROJECT_SOURCE_DIR}/build/tsan;TSAN_OPTIONS=halt_on_error=1")
 endforeach()
 # The longest first, so that none is left over at the end.
 set_tests_properties(takeover_test PROPERTIES TIMEOUT 1800 COST 900)

@@ -304,9 +304,12 @@ class ClusterRun {
     cluster_.run_for(idle_limit + 5s);
     const auto nodes = static_cast<std::size_t>(plan_.size());
     const std::size_t fetchers = plan_.settings.contains("num.replica.fetchers") ? 2 : 1;
+    std::size_t shards = 1;  // the most of any node, since each shard of a peer connects
+    for (int id = 1; id <= plan_.size(); ++id) {
+      shards = std::max(shards, static_cast<std::size_t>(cluster_.node(id).data_shards()));
+    }
     for (int id = 1; id <= plan_.size(); ++id) {
       const std::string host = QuorumCluster::host(id);
-      const auto shards = static_cast<std::size_t>(cluster_.node(id).data_shards());
       const std::size_t files = cluster_.node(id).machine().open_files();
       const std::size_t timers = world_.process(host)->timer_count();
       const std::size_t connections = world_.fabric().connections_of(host);

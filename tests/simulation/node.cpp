@@ -41,6 +41,8 @@ SimNode::SimNode(world::World& world, std::string host, Settings settings)
 void SimNode::start() {
   ASSERT(!up(), "one life at a time");
   data_shards_ = static_cast<int>(world_.random().between(1, most_data_shards));
+  // One seed in fifty has 1, 8 or 16 shards. The draw above is the same for every seed.
+  if (world_.seed() % 50 == 47 && data_shards_ > 1) data_shards_ = 8 * (data_shards_ - 1);
   world::Process& process = world_.start(host_, data_shards_ + 1);
   set_wall_skew(wall_skew_);
   auto life = std::make_shared<Life>();

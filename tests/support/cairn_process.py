@@ -91,7 +91,7 @@ class Cairn:
             "log.dirs": self.directory / "data",
             "offsets.topic.replication.factor": 1,
             "group.initial.rebalance.delay.ms": 0,
-            "cairn.data.shards": os.environ.get("CAIRN_DATA_SHARDS", 1),
+            "cairn.data.shards": os.environ.get("CAIRN_DATA_SHARDS", 3),
         }
         self.settings.update({key.replace("_", "."): value for key, value in overrides.items()})
         self.process = None

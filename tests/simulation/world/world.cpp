@@ -50,7 +50,9 @@ std::size_t Process::timer_count() const {
   return count;
 }
 
-World::World(std::uint64_t seed) : random_(seed), fabric_(random_.fork()) { newest = this; }
+World::World(std::uint64_t seed) : seed_(seed), random_(seed), fabric_(random_.fork()) {
+  newest = this;
+}
 World::~World() {
   processes_.clear();
   newest = nullptr;

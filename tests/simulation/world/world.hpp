@@ -85,6 +85,7 @@ class World {
   explicit World(std::uint64_t seed);
   ~World();
 
+  std::uint64_t seed() const { return seed_; }
   Random& random() { return random_; }
   Instant now() const { return now_; }
   SimFabric& fabric() { return fabric_; }
@@ -121,6 +122,7 @@ class World {
   bool step();
   bool advance(Instant limit);
 
+  std::uint64_t seed_;
   Random random_;
   Instant now_{std::chrono::hours(1)};
   std::uint64_t trace_hash_ = 0xcbf29ce484222325;
