@@ -184,8 +184,9 @@ Task<StartResult> Node::Parts::start_http() {
 void Node::Parts::start_accepting() {
   acceptors = std::make_unique<Acceptors>(data.seams.shard, data.seams.network,
                                           data.broker->effective_config(), seams.memory_bytes,
-                                          &descriptors);
+                                          &descriptors, shards.size());
   acceptors->limit_rates(*data.broker->image());
+  acceptors->reserve_for_brokers(*data.broker->image());
   data.broker->request_memory = &acceptors->memory();
   for (ControlSide::Socket& socket : bound.for_clients) {
     // Rules and certificates may have been renewed since the port was bound.
