@@ -3,6 +3,7 @@
 """SIGTERM in the middle of traffic: what cairnd has stored it has acknowledged, so that nobody sends it
 again; and a command that is stopped delivers what it has taken."""
 import fcntl
+import os
 import pathlib
 import signal
 import struct
@@ -71,6 +72,7 @@ def a_stopped_command_delivers_what_it_has(node):
         give_line(process, f"first {insisting}")
         wait_until(lambda: f"first {insisting}" in stored(), 20, "the first line")
         node.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)  # other threads serve until one has taken the signal
         try:
             give_line(process, f"last {insisting}")
             process.terminate()
