@@ -28,7 +28,7 @@ constexpr std::array<LevelName, 5> level_names = {{{"DEBUG", Level::debug},
                                                    {"TRACE", Level::trace},
                                                    {"WARN", Level::warn}}};
 
-std::unexpected<config::ConfigError> refuse(ErrorCode code, std::string message) {
+std::unexpected<config::ConfigError> refuse_level(ErrorCode code, std::string message) {
   return std::unexpected(config::ConfigError{code, std::move(message)});
 }
 
@@ -36,31 +36,33 @@ std::unexpected<config::ConfigError> refuse(ErrorCode code, std::string message)
 std::expected<Level, config::ConfigError> level_of(const Request::AlterableConfig& entry) {
   const auto operation = AlterOperation(entry.config_operation);
   if (operation == AlterOperation::append || operation == AlterOperation::subtract) {
-    return refuse(ErrorCode::invalid_request,
-                  fmt::format("{} operation is not allowed for the BROKER_LOGGER resource",
-                              operation == AlterOperation::append ? "APPEND" : "SUBTRACT"));
+    return refuse_level(ErrorCode::invalid_request,
+                        fmt::format("{} operation is not allowed for the BROKER_LOGGER resource",
+                                    operation == AlterOperation::append ? "APPEND" : "SUBTRACT"));
   }
   if (entry.name != root) {
-    return refuse(ErrorCode::invalid_config, fmt::format("Logger {} does not exist!", entry.name));
+    return refuse_level(ErrorCode::invalid_config,
+                        fmt::format("Logger {} does not exist!", entry.name));
   }
   if (operation == AlterOperation::remove) {
-    return refuse(ErrorCode::invalid_request,
-                  "Removing the log level of the root logger is not allowed");
+    return refuse_level(ErrorCode::invalid_request,
+                        "Removing the log level of the root logger is not allowed");
   }
   if (!entry.value) {
-    return refuse(ErrorCode::invalid_request, "Null value not supported for : root");
+    return refuse_level(ErrorCode::invalid_request, "Null value not supported for : root");
   }
   const auto* named = std::ranges::find(level_names, *entry.value, &LevelName::name);
   if (named != level_names.end()) return named->level;
-  return refuse(ErrorCode::invalid_config,
-                fmt::format("Cannot set the log level of root to {} as it is not a supported log "
-                            "level. Valid log levels are DEBUG, ERROR, INFO, TRACE, WARN",
-                            *entry.value));
+  return refuse_level(
+      ErrorCode::invalid_config,
+      fmt::format("Cannot set the log level of root to {} as it is not a supported log "
+                  "level. Valid log levels are DEBUG, ERROR, INFO, TRACE, WARN",
+                  *entry.value));
 }
 
 Validation alter(BrokerId self, const Resource& resource, bool validate_only) {
   if (auto why = why_not_this_node(self, resource.resource_name)) {
-    return refuse(ErrorCode::invalid_request, *std::move(why));
+    return refuse_level(ErrorCode::invalid_request, *std::move(why));
   }
   std::optional<Level> wanted;
   for (const auto& entry : resource.configs) {
