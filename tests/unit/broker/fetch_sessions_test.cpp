@@ -256,6 +256,7 @@ TEST_F(TwoShardsTest, serves_a_topic_that_was_unknown_when_the_session_began) {
   ASSERT_NE(request.session_id, 0);
   request.topics.clear();
   ASSERT_EQ(node.append("orders"), 0);
+  run_for(100ms);  // until it is committed
   for (int i = 0; i < 2; ++i) {
     ++request.session_epoch;
     const FetchResponse response = fetch(request);
