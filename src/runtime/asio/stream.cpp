@@ -188,7 +188,9 @@ void TcpStream::interrupt_read() {
 
 Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
   Remaining remaining(parts);
-  while (const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_)) {
+  for (;;) {
+    const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_);
+    if (stopped_by == 0) co_return Result<>{};
     if (stopped_by != EAGAIN) co_return broken();
     if (co_await cancelled()) co_return stopped();
     boost::system::error_code error;
@@ -196,7 +198,6 @@ Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
     // interrupt_read() aborts this wait too; the next attempt to write tells whether it may go on.
     if (error && error != boost::asio::error::operation_aborted) co_return broken();
   }
-  co_return Result<>{};
 }
 
 void TcpStream::close_after(BytesView farewell) {
