@@ -24,6 +24,11 @@ DRIVER = "build/release/bin/cairn_bench"
 COMMAND = "build/release/bin/cairn"
 COLD_MEMORY = 0.35  # CPU-s/GB of a plain append
 SCALE = "## The log at scale\n"  # the last section, which scale.py writes
+FLUSHING = """\
+Unless a row says "flushed", both servers run with `flush.messages` at Kafka's default and do not flush before they acknowledge.
+That is **not Cairn's default**, which flushes. With defaults on both sides, acks=all and 16 KiB batches, one node of Cairn reaches
+0.86 times Kafka's throughput on one partition and 0.56 times on twelve.
+"""
 
 
 def arguments(output, pairs=5):
@@ -240,6 +245,7 @@ def document(options, lines, standing):
         "TLS and logins: [BENCHMARKS_SECURITY.md](BENCHMARKS_SECURITY.md); the floors of the machine:",
         "[BENCHMARKS_FLOORS.md](BENCHMARKS_FLOORS.md).",
         "",
+        FLUSHING,
         *head(options),
         *work_table("one node, replication factor 1", lines),
         "",
