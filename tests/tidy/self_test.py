@@ -78,7 +78,7 @@ class Rules(unittest.TestCase):
 
     def test_dead_headers_and_private_headers(self):
         self.assertIn("nothing includes", self.findings(include__cairn__log__a_hpp=HEADER))
-        self.assertIn("own folder", self.findings(src__log__a_cpp=SOURCE + '#include "elsewhere.hpp"\n'))
+        self.assertIn("own module", self.findings(src__log__a_cpp=SOURCE + '#include "elsewhere.hpp"\n'))
 
     def test_headers_include_what_they_take_from_others(self):
         ids = HEADER + "#include <vector>\n"

@@ -258,7 +258,7 @@ Keys keys_of(std::map<std::string, std::string, std::less<>> values) {
 
 TEST(OAuthSettings, of_a_listener_need_keys_issuer_and_audience_CVE_2026_110985_CVE_2026_110952) {
   std::map<std::string, std::string, std::less<>> values;
-  const auto trouble = [&] {
+  const auto trouble = [&]() -> std::string {
     const auto rules = read_oauth_rules(keys_of(values), {});
     return rules ? "" : rules.error().message();
   };
