@@ -96,7 +96,6 @@ struct TcpStream::Detached : DetachedSocket {
   int descriptor = -1;
   Tcp protocol = Tcp::v4();
   Endpoint peer, local;
-  ReadAhead ahead;
 };
 
 TcpStream::TcpStream(Socket socket) : socket_(std::move(socket)) {
@@ -114,7 +113,6 @@ TcpStream::TcpStream(Context& context, DetachedSocket& detached) : socket_(conte
   auto& from = dynamic_cast<Detached&>(detached);
   peer_ = std::move(from.peer);
   local_ = std::move(from.local);
-  ahead_ = from.ahead;
   boost::system::error_code error;  // the first read or write reports it
   socket_.assign(from.protocol, from.descriptor, error);
   if (!error) from.descriptor = -1;
@@ -127,57 +125,36 @@ std::unique_ptr<DetachedSocket> TcpStream::depart() {
   detached->descriptor = socket_.release(ignored);
   detached->peer = peer_;
   detached->local = local_;
-  detached->ahead = ahead_;
-  ahead_.begin = ahead_.end;
   return detached;
 }
 
+/// async_read_some would read when it is called, a whole turn before the connection is served. A
+/// pipelining client's requests would then come in smaller groups, each with a write of its own.
 Task<Result<std::size_t>> TcpStream::read_some(MutableBytes into) {
   if (co_await cancelled()) co_return stopped();
-  if (!ahead_.empty()) co_return take_read_ahead(into);
-  co_return co_await receive(into);
+  for (;;) {
+    if (!readable_) {
+      CO_TRY(co_await wait_readable());
+    }
+    readable_ = false;
+    const ssize_t size = ::recv(socket_.native_handle(), into.data(), into.size(), 0);
+    if (size >= 0) co_return static_cast<std::size_t>(size);
+    if (errno != EAGAIN && errno != EINTR) co_return broken();
+  }
 }
 
 Task<Result<>> TcpStream::wait_readable() {
   if (co_await cancelled()) co_return stopped();
-  if (!ahead_.empty()) co_return Result<>{};
-  CO_TRY(const std::size_t size, co_await receive(ahead_.bytes));
-  ahead_.begin = 0;
-  ahead_.end = size;
-  co_return Result<>{};
-}
-
-/// REQUIRES: the task is not cancelled.
-Task<Result<std::size_t>> TcpStream::receive(MutableBytes into) {
+  if (readable_) co_return Result<>{};
   interrupted_ = false;
-  while (input_ == Input::open) {
-    boost::system::error_code error;
-    const std::size_t size =
-        co_await socket_.async_read_some(boost::asio::buffer(into.data(), into.size()),
-                                         boost::asio::redirect_error(use_task, error));
-    if (!socket_.is_open()) break;
-    if (!error) co_return size;
-    if (error != boost::asio::error::operation_aborted) {
-      input_ = error == boost::asio::error::eof ? Input::ended : Input::failed;
-    } else if (co_await cancelled()) {
-      co_return stopped();
-    } else if (interrupted_) {
-      co_return fail(ErrorCode::network_exception, Cause::interrupted);
-    }
-  }
-  if (input_ == Input::ended) co_return std::size_t{0};
-  co_return broken();
-}
-
-std::size_t TcpStream::take_read_ahead(MutableBytes into) {
-  const std::size_t size = std::min(into.size(), ahead_.end - ahead_.begin);
-  std::copy_n(ahead_.bytes.data() + ahead_.begin, size, into.data());
-  ahead_.begin += size;
-  if (ahead_.end < ahead_.bytes.size() || size == into.size()) return size;
-  // A full buffer means that more has probably arrived. Reading it now saves a turn of the loop.
-  const ssize_t more = ::recv(socket_.native_handle(), into.data() + size, into.size() - size, 0);
-  if (more < 0 && errno != EAGAIN && errno != EINTR) input_ = Input::failed;
-  return size + static_cast<std::size_t>(std::max<ssize_t>(more, 0));
+  boost::system::error_code error;
+  co_await socket_.async_wait(Socket::wait_read, boost::asio::redirect_error(use_task, error));
+  if (co_await cancelled()) co_return stopped();
+  if (!socket_.is_open()) co_return broken();
+  if (interrupted_) co_return fail(ErrorCode::network_exception, Cause::interrupted);
+  if (error) co_return broken();
+  readable_ = true;
+  co_return Result<>{};
 }
 
 void TcpStream::interrupt_read() {
@@ -207,8 +184,7 @@ void TcpStream::close_after(BytesView farewell) {
 }
 
 void TcpStream::close() {
-  input_ = Input::failed;
-  ahead_.begin = ahead_.end;
+  readable_ = false;
   boost::system::error_code ignored;
   socket_.shutdown(Socket::shutdown_both, ignored);
   socket_.close(ignored);

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A TCP connection on an Asio socket. Writes go straight to the socket with one gathered call and
-// wait only when the kernel takes no more. Owner: whoever connected or accepted it.
+// A TCP connection on an Asio socket. Reads wait through Asio and then take all that has arrived.
+// Writes go straight to the socket with one gathered call, and wait only when the kernel takes no
+// more. Owner: whoever connected or accepted it.
 #pragma once
-
-#include <array>
 
 #include <boost/asio/ip/tcp.hpp>
 
@@ -39,27 +38,12 @@ class TcpStream : public Stream {
  private:
   struct Detached;
 
-  /// wait_readable() reads into this buffer: Asio's async_wait would cost an epoll_ctl each time.
-  struct ReadAhead {
-    std::array<std::byte, 1024> bytes;
-    std::size_t begin = 0, end = 0;
-
-    bool empty() const { return begin == end; }
-  };
-
-  /// Asio reports the end of the input only once, and a later read would wait for ever.
-  enum class Input : unsigned char { open, ended, failed };
-
-  Task<Result<std::size_t>> receive(MutableBytes into);
-  std::size_t take_read_ahead(MutableBytes into);
-
   Socket socket_;
   Endpoint peer_;
   Endpoint local_;
   std::uint64_t sent_ = 0;
-  Input input_ = Input::open;
+  bool readable_ = false;  // a wait has ended, and no read has followed
   bool interrupted_ = false;
-  ReadAhead ahead_;
 };
 
 }  // namespace cairn::runtime::asio

@@ -118,7 +118,7 @@ Task<> moved_after_wait(testing::Seams& s) {
   pair.stream = s.network.receive(pair.stream->depart());
   EXPECT_EQ(co_await pair.read(4000), text.substr(3));
 }
-TYPED_TEST(Sockets, bytes_that_were_read_ahead_move_with_the_connection) {
+TYPED_TEST(Sockets, unread_bytes_move_with_the_connection) {
   TypeParam::run(moved_after_wait);
 }
 
