@@ -15,15 +15,15 @@ runtime::Task<bool> RequestMemory::wait_for_room(runtime::Clock& clock) {
   co_return true;
 }
 
-/// Memory that another shard gives back wakes nobody here, so one waiter polls for all. That shard
-/// could take it again first every time, so a waiter that runs out of patience reserves the next.
+/// Memory that another shard releases wakes no task here, so one waiter polls for all. That shard
+/// could take it again first every time, so after a timeout the waiter reserves the next release.
 runtime::Task<> RequestMemory::watch_budget(runtime::Clock& clock) {
-  constexpr std::chrono::milliseconds interval(2), patience(20);
+  constexpr std::chrono::milliseconds interval(2), timeout(20);
   watching_ = true;
-  const Instant patient_until = clock.now() + patience;
+  const Instant deadline = clock.now() + timeout;
   while (!has_room()) {
-    const RequestMemory* nobody = nullptr;
-    if (clock.now() >= patient_until) budget_->reserved_for.compare_exchange_strong(nobody, this);
+    const RequestMemory* unreserved = nullptr;
+    if (clock.now() >= deadline) budget_->reserved_for.compare_exchange_strong(unreserved, this);
     co_await room_.wait_until(clock, clock.now() + interval);
     if (co_await runtime::cancelled()) break;
   }

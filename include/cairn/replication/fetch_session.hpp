@@ -2,7 +2,7 @@
 // The partitions of an incremental fetch session (KIP-227) that one data shard owns. What a fetcher
 // asked for is remembered, so that a request names only changes and a response only partitions with
 // something new. A request looks at those that are due, and costs nothing for the others: a
-// partition rests once there is nothing to tell of it, and whoever moves its log makes it due
+// partition rests once there is nothing to report for it, and a change to its log makes it due
 // again. Invariant: what rests is watched, and was answered as it stands. The session's ID and
 // epoch belong to the node (broker/fetch_session_cache.hpp). Owner: the shard's Broker, and the
 // request that is served.

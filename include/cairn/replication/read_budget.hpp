@@ -23,7 +23,7 @@ struct ReadRank {
 /// A partition that has bytes to read.
 struct ReadOffer {
   ReadRank rank;
-  std::size_t source = 0;       // who offers it
+  std::size_t source = 0;       // the ReadSource that offers it
   std::size_t index = 0;        // how the source finds it
   std::uint64_t available = 0;  // an estimate that is never too low
   std::size_t limit = 0;        // the request's limit for the partition

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A limit on how many tasks of all shards do one kind of work at a time. Permits are granted in the
 // order of the requests, so a busy shard cannot starve another. The count lives on one shard, its
-// home, and the others call there. Owner: an actor on that shard; it outlives those who take.
+// home, and the others call there. Owner: an actor on that shard; it outlives the tasks.
 #pragma once
 
 #include <cairn/runtime/event.hpp>

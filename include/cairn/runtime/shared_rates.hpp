@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rates that several shards count against. SharedRate is a RateLimiter that any thread may use; it
-// counts the amount owed, so a change of the rate needs no agreement with those who take.
+// counts the amount owed, so a change of the rate needs no coordination between threads.
 // NamedRates finds them by name. Owner: the node, or the actor that gives the names.
 #pragma once
 

@@ -42,7 +42,7 @@ struct End {
 
 using Request = std::variant<InitProducerId, AddPartitions, Verify, End>;
 
-/// To InitProducerId and End: who may begin the next transaction.
+/// The reply to InitProducerId and End: the producer ID and epoch of the next transaction.
 struct Granted {
   ErrorCode error = ErrorCode::none;
   Producer producer{};

@@ -3,8 +3,8 @@
 // that finds it used up reads no large request, and no second one, until some is returned. A
 // request larger than all that is left may still take it below zero, so that one large request
 // cannot wait for ever. Answers have a budget of the same size, from when they are read until they
-// are sent: while it runs short, fetches are answered with less, so that slow readers keep nobody
-// from asking, and who takes nothing at all is cut off sooner. Each shard has a RequestMemory, and
+// are sent: while it runs short, fetches are answered with less, so that slow readers block no
+// requests, and a client that reads nothing is disconnected sooner. Each shard has a RequestMemory;
 // all those of a node count against one Budget. Owner: the broker; it outlives the connections.
 #pragma once
 

@@ -25,7 +25,7 @@
 
 namespace cairn::broker {
 
-/// Wakes the one task that waits for it. A ring while nobody waits is lost.
+/// Wakes the one task that waits for it. A ring is lost if no task is waiting.
 class Doorbell {
  public:
   void ring() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A TCP connection on an Asio socket. Reads wait through Asio and then take all that has arrived.
 // Writes go straight to the socket with one gathered call, and wait only when the kernel takes no
-// more. Owner: whoever connected or accepted it.
+// more. Owner: the caller of connect or accept.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>

@@ -14,7 +14,7 @@
 
 namespace cairn::broker {
 
-/// What all parts know of the request. Nobody changes it while they exist.
+/// What all parts know of the request. It is constant while they exist.
 struct FetchCall {
   const RequestContext& context;
   const protocol::FetchRequest& request;
