@@ -425,7 +425,7 @@ def main():
     with contextlib.ExitStack() as stack:
         for shards in SHARD_COUNTS:
             NODES[shards] = stack.enter_context(cairn(
-                cairn_data_shards=shards, log_flush_interval_messages=2**63 - 1, quota_window_num=2,
+                cairn_data_shards=shards, quota_window_num=2,
                 auto_create_topics_enable="false", offsets_topic_num_partitions=16, transaction_state_log_num_partitions=16))
         try:
             run_checks(only_the_first_batch_may_exceed_max_bytes, a_backlog_in_one_partition_gets_all_of_max_bytes,
