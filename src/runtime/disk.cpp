@@ -15,6 +15,11 @@ Task<> Disk::compute(std::function<void()> function) {
   co_return;
 }
 
+Task<Result<>> File::write_durably(std::uint64_t offset, BytesView bytes) {
+  CO_TRY(co_await write_at(offset, {&bytes, 1}));
+  co_return co_await sync();
+}
+
 Task<Result<Bytes>> read_file(Disk& disk, std::string path) {
   CO_TRY(auto file, co_await disk.open(std::move(path), OpenMode::read));
   CO_TRY(const std::uint64_t size, co_await file->size());

@@ -281,16 +281,22 @@ int close(int descriptor) {
   return REAL(close)(descriptor);
 }
 
-ssize_t pwritev(int descriptor, const iovec* parts, int count, off_t offset) {
+ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t offset, int flags) {
   Shim& here = shim();
   const OpenFile file = here.file(descriptor);
-  if (!file.ours) return REAL(pwritev)(descriptor, parts, count, offset);
+  if (!file.ours) return REAL(pwritev2)(descriptor, parts, count, offset, flags);
   if (here.fails(op_write, file.path)) return -1;
   const std::vector<iovec> now = here.cut(parts, count, here.control->short_ppm);
   std::uint64_t length = 0;
   for (const iovec& part : now) length += part.iov_len;
   note_change(Kind::write, file, descriptor, static_cast<std::uint64_t>(offset), length);
-  return REAL(pwritev)(descriptor, now.data(), count, offset);
+  const ssize_t written = REAL(pwritev2)(descriptor, now.data(), count, offset, flags & ~RWF_DSYNC);
+  const bool syncs = written >= 0 && (flags & RWF_DSYNC) != 0;
+  return syncs && sync_file(descriptor, REAL(fdatasync)) != 0 ? -1 : written;
+}
+
+ssize_t pwritev(int descriptor, const iovec* parts, int count, off_t offset) {
+  return pwritev2(descriptor, parts, count, offset, 0);
 }
 
 ssize_t preadv2(int descriptor, const iovec* parts, int count, off_t offset, int flags) {

@@ -56,6 +56,10 @@ class File {
   virtual Task<Result<>> sync() = 0;
   /// The same for who is in no hurry: others go first, and nothing of the file stays cached.
   virtual Task<Result<>> sync_behind() { return sync(); }
+  /// A write and its sync in one step, past the page cache where the file system allows it.
+  /// REQUIRES: the file is written in no other way, and the address and size of `bytes` and
+  /// `offset` are multiples of 4096.
+  virtual Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes);
   virtual Task<Result<>> truncate(std::uint64_t size) = 0;
   virtual Task<Result<std::uint64_t>> size() = 0;
   /// Reserves space for [from, from + length) without changing the size. A device or file system

@@ -42,7 +42,8 @@ Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int fla
 }
 
 /// One gathered write a turn of the loop, continued where the system stopped.
-int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView> parts) {
+int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView> parts,
+                int flags = 0) {
   std::array<iovec, IOV_MAX> batch;
   std::size_t next = 0;  // the first part not written whole
   std::size_t skip = 0;  // bytes of it that are written
@@ -52,8 +53,8 @@ int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView>
       const BytesView part = parts[next + i].subspan(i == 0 ? skip : 0);
       batch[i] = {const_cast<std::byte*>(part.data()), part.size()};
     }
-    ssize_t n =
-        ::pwritev(descriptor, batch.data(), static_cast<int>(count), static_cast<off_t>(offset));
+    ssize_t n = ::pwritev2(descriptor, batch.data(), static_cast<int>(count),
+                           static_cast<off_t>(offset), flags);
     if (n < 0) {
       if (errno == EINTR) continue;
       return errno;
@@ -218,6 +219,26 @@ Task<Result<>> SystemFile::sync_behind() {
   const int error = co_await run_on_pool(context_, pool_, JobKind::bulk, call);
   --flushing_;
   co_return checked("fdatasync", error);
+}
+
+/// On the pool. A file system may refuse O_DIRECT when it is set, or at the first write.
+int SystemFile::write_through(std::uint64_t offset, BytesView bytes) {
+  if (direct_ == Direct::untried) {
+    direct_ = ::fcntl(descriptor_, F_SETFL, O_DIRECT) == 0 ? Direct::on : Direct::off;
+  }
+  if (direct_ == Direct::on) {
+    const int error = write_fully(descriptor_, offset, {&bytes, 1}, RWF_DSYNC);
+    if (error != EINVAL && error != EOPNOTSUPP) return error;
+    ::fcntl(descriptor_, F_SETFL, 0);
+    direct_ = Direct::off;
+  }
+  const int error = write_fully(descriptor_, offset, {&bytes, 1});
+  return error != 0 ? error : flush();
+}
+
+Task<Result<>> SystemFile::write_durably(std::uint64_t offset, BytesView bytes) {
+  auto call = [this, offset, bytes] { return write_through(offset, bytes); };
+  co_return checked("write", co_await run_on_pool(context_, pool_, JobKind::commit, call));
 }
 
 Task<Result<>> SystemFile::truncate(std::uint64_t size) {

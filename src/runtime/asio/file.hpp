@@ -39,12 +39,14 @@ class SystemFile : public File {
   Task<Result<>> write_at(std::uint64_t offset, std::span<const BytesView> parts) override;
   Task<Result<>> sync() override;
   Task<Result<>> sync_behind() override;
+  Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes) override;
   Task<Result<>> truncate(std::uint64_t size) override;
   Task<Result<std::uint64_t>> size() override;
   Task<Result<>> allocate(std::uint64_t from, std::uint64_t length) override;
 
  private:
   int flush();
+  int write_through(std::uint64_t offset, BytesView bytes);
   Result<> checked(const char* operation, int error) const;
   Task<Done> read_cached(std::uint64_t offset, MutableBytes into);
   Done read_between_flushes(std::uint64_t offset, MutableBytes into, bool past_cache);
@@ -54,6 +56,7 @@ class SystemFile : public File {
   std::string path_;
   int descriptor_;
   int flushing_ = 0;  // flushes that run
+  enum class Direct : unsigned char { untried, on, off } direct_ = Direct::untried;
   FarBehind behind_;
 };
 

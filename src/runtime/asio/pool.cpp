@@ -10,9 +10,10 @@ Pool::~Pool() = default;
 
 Pool::State::State(int flushes, int bulk_reads)
     : prompt_{.most = flushes + bulk_reads + 1},
+      commits_{.most = flushes},
       flushes_{.most = flushes},
       bulk_{.most = bulk_reads} {
-  const int threads = prompt_.most + compute_.most;
+  const int threads = prompt_.most + commits_.most + compute_.most;
   threads_.reserve(static_cast<std::size_t>(threads));
   // Signals are for the main thread.
   sigset_t all;
@@ -46,6 +47,8 @@ Pool::State::Line& Pool::State::line_of(JobKind kind) {
   switch (kind) {
     case JobKind::prompt:
       return prompt_;
+    case JobKind::commit:
+      return commits_;
     case JobKind::flush:
       return flushes_;
     case JobKind::bulk:
@@ -58,7 +61,7 @@ Pool::State::Line& Pool::State::line_of(JobKind kind) {
 
 /// Whoever may start and matters most.
 Pool::State::Line* Pool::State::next_line() {
-  for (Line* line : {&prompt_, &flushes_, &bulk_, &compute_}) {
+  for (Line* line : {&prompt_, &commits_, &flushes_, &bulk_, &compute_}) {
     if (line->may_start() && !(line == &bulk_ && bulk_is_held())) return line;
   }
   return nullptr;
@@ -66,18 +69,18 @@ Pool::State::Line* Pool::State::next_line() {
 
 bool Pool::State::bulk_is_held() const {
   if (stopping_ || !flushes_often()) return false;
-  return bulk_.running > 0 || (flushes_.running > 0 && Clock::now() < bulk_since_ + patience);
+  return bulk_.running > 0 || (is_flushing() && Clock::now() < bulk_since_ + patience);
 }
 
 void Pool::State::let_flushes_pass() {
   std::unique_lock lock(mutex_);
   if (!flushes_often()) return;
   ++reads_without_flush_;
-  flushed_.wait_for(lock, patience, [this] { return stopping_ || flushes_.running == 0; });
+  flushed_.wait_for(lock, patience, [this] { return stopping_ || !is_flushing(); });
 }
 
 void Pool::State::note_start(const Line& line) {
-  if (&line == &flushes_) reads_without_flush_ = 0;
+  if (&line == &flushes_ || &line == &commits_) reads_without_flush_ = 0;
   if (&line != &bulk_) return;
   bulk_since_ = Clock::now();
   if (flushes_often()) ++reads_without_flush_;
@@ -108,7 +111,7 @@ void Pool::State::work() {
     if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
     lock.lock();
     --line->running;
-    if (line == &flushes_ && flushes_.running == 0) flushed_.notify_all();
+    if ((line == &flushes_ || line == &commits_) && !is_flushing()) flushed_.notify_all();
   }
 }
 

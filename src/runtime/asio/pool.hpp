@@ -21,7 +21,7 @@
 
 namespace cairn::runtime::asio {
 
-enum class JobKind { prompt, flush, bulk, compute };
+enum class JobKind { prompt, commit, flush, bulk, compute };
 
 struct Job {
   virtual void run() = 0;
@@ -58,6 +58,7 @@ class Pool::State {
   };
 
   void work();
+  bool is_flushing() const { return commits_.running + flushes_.running > 0; }
   bool bulk_is_held() const;
   void note_start(const Line& line);
   Line& line_of(JobKind kind);
@@ -67,6 +68,7 @@ class Pool::State {
   std::condition_variable arrived_;
   std::condition_variable flushed_;  // none runs
   Line prompt_;
+  Line commits_;  // journal writes, which must not queue behind flushes of whole segments
   Line flushes_;
   Line bulk_;
   Line compute_{.most = 1};

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// The bytes of a write-ahead journal (docs/STORAGE.md, storage format 2). Integers are big-endian.
+//
+//   file    two copies of the header, 4096 bytes each; then extents of equal size
+//   header  "CAIRNJNL", version:4, block size:4, extent size:4, salt:8, first live record:8, CRC:4
+//   extent  records, each padded to whole blocks; then zeros, or records of an earlier use
+//   record  CRC:4, length:4, salt:8, sequence number:8, entries
+//   entry   topic ID:16, partition:4, segment:8, position:8, size and CRC of the batch before:8,
+//           size of the batches:4, length of the topic's name:1, the name, the batches
+//
+// The random salt keeps record data in an old extent from passing for a record. Pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <cairn/base/bytes.hpp>
+#include <cairn/base/ids.hpp>
+#include <cairn/base/result.hpp>
+
+namespace cairn::log {
+
+inline constexpr std::string_view journal_prefix = "cairn-journal-";  // and the shard's number
+inline constexpr std::size_t journal_header_slot = 4096;
+inline constexpr std::size_t journal_extents_start = 2 * journal_header_slot;
+inline constexpr std::size_t journal_record_header = 24;
+
+struct JournalHeader {
+  std::uint32_t block_bytes = 0;
+  std::uint32_t extent_bytes = 0;
+  std::uint64_t salt = 0;
+  std::uint64_t first_live = 0;  // records before it are in flushed segments, and never replayed
+};
+
+/// Fills the front of a zeroed slot.
+void encode_journal_header(const JournalHeader& header, MutableBytes slot);
+/// Fails with corrupt_message, or with unsupported_version for a later format.
+Result<JournalHeader> decode_journal_header(BytesView slot);
+
+/// The batch that ends where an entry begins. It shows that the segment is still the same.
+struct BatchAnchor {
+  std::uint32_t size = 0;  // 0: there is none, or it is unknown
+  std::uint32_t crc = 0;
+};
+
+/// Where the batches of one append belong.
+struct JournalEntry {
+  TopicId topic_id;
+  std::string_view topic;
+  PartitionIndex partition;
+  Offset segment;
+  std::uint64_t position = 0;
+  BatchAnchor previous = {};
+  std::uint32_t size = 0;
+
+  std::size_t header_size() const;
+};
+
+/// REQUIRES: `into` has header_size() bytes.
+void encode_journal_entry(const JournalEntry& entry, MutableBytes into);
+/// Writes the header of `record`, whose entries are in place.
+void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t sequence);
+
+struct JournalRecord {
+  struct Append {
+    JournalEntry entry;
+    BytesView batches;
+  };
+
+  std::uint64_t sequence = 0;
+  std::size_t length = 0;       // without padding
+  std::vector<Append> appends;  // views of the decoded bytes
+};
+
+/// The sequence number of the record at the front of `bytes`, without checking the rest of it.
+std::optional<std::uint64_t> peek_journal_sequence(BytesView bytes, std::uint64_t salt);
+/// Empty unless a whole record with a valid checksum is at the front of `bytes`.
+std::optional<JournalRecord> decode_journal_record(BytesView bytes, std::uint64_t salt);
+
+}  // namespace cairn::log
