@@ -254,10 +254,10 @@ Task<Result<>> Partition::wait_committed(Offset last, Epoch epoch, Instant deadl
 /// flush.messages and flush.ms; a segment that was rolled is flushed in any case, so that recovery
 /// has little to scan. What else a follower must flush, its fetcher does.
 void Partition::schedule_flush() {
-  if (tasks_.stopping() || log_->flushed() >= log_->log_end()) return;
+  if (tasks_.stopping() || log_->durable() >= log_->log_end()) return;
   const log::FlushLimits& limits = log_->options().flush;
   const bool fetcher_flushes = !leader_ && flush_counts();
-  if (!fetcher_flushes && log::should_flush(limits, log_->log_end(), log_->flushed(), 0)) {
+  if (!fetcher_flushes && log::should_flush(limits, log_->log_end(), log_->durable(), 0)) {
     return start_flush(storage::FlushExtent::all);
   }
   if (log_->flush_of_old_segments_due()) start_flush(storage::FlushExtent::rolled);
@@ -278,16 +278,17 @@ Task<> Partition::flush_after(Duration delay) {
   const auto self = shared_from_this();
   const bool due = co_await shard_.clock().sleep_for(delay);
   flush_timer_running_ = false;
-  if (due && log_->flushed() < log_->log_end()) start_flush(storage::FlushExtent::all);
+  if (due && log_->durable() < log_->log_end()) start_flush(storage::FlushExtent::all);
 }
 
 /// One task flushes for all that was appended meanwhile, and ends when nothing is left to flush.
 Task<> Partition::flush_until_done(storage::FlushExtent extent) {
   const auto self = shared_from_this();
   const auto acks_wait = [this] { return leader_ && flush_counts(); };
-  while (log_->flushed() < log_->log_end()) {
+  while (log_->durable() < log_->log_end()) {
     if (acks_wait()) extent = storage::FlushExtent::all;
-    const auto flushed = co_await log_->flush(extent);
+    const bool all = extent == storage::FlushExtent::all;
+    const auto flushed = co_await (all ? log_->commit() : log_->flush(extent));
     if (!flushed) {
       // On a full disk what goes with the batches finds no room: later it may, and nobody else
       // asks.
@@ -306,7 +307,7 @@ Task<> Partition::flush_until_done(storage::FlushExtent extent) {
 void Partition::advance_high_watermark() {
   if (!leader_) return;
   const bool flushed_counts = log_->options().flush_before_ack() && !MUTANT("L9");
-  const Offset own_end = flushed_counts ? log_->flushed() : log_->log_end();
+  const Offset own_end = flushed_counts ? log_->durable() : log_->log_end();
   const Offset before = log_->high_watermark();
   Offset now;
   if (replication_ != nullptr && leader_->has_followers()) {

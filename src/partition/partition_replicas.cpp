@@ -129,7 +129,7 @@ Task<> Partition::end_following() {
 replication::FollowerLog Partition::follower_log() const {
   return {.log_start = log_->log_start(),
           .log_end = log_->log_end(),
-          .flushed = log_->flushed(),
+          .flushed = log_->durable(),
           .high_watermark = log_->high_watermark(),
           .epochs = log_->epochs()};
 }
@@ -238,7 +238,7 @@ Task<Result<>> Partition::flush_as_follower(Epoch epoch) {
   CO_TRY(check_follower(epoch));
   const auto self = shared_from_this();
   const FollowerWork work(*this);
-  co_return co_await log_->flush();
+  co_return co_await log_->commit();
 }
 
 }  // namespace cairn::partition

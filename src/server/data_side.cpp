@@ -11,14 +11,17 @@ using runtime::Task;
 
 namespace {
 
-storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config,
-                                              ShardShare share) {
+storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config, ShardShare share,
+                                              storage::JournalOptions journal) {
+  journal.max_bytes =
+      std::stoull(config::value_of(config, "cairn.journal.max.bytes").value_or("0"));
   return {.paths = config.log.dirs,
           .metadata_path = config.metadata_log.dir,
           .config = config.log,
           .file_delete_delay = config.topic_defaults.file_delete_delay,
           .cleaner = storage::cleaner_options(config.cleaner),
-          .share = share};
+          .share = share,
+          .journal = journal};
 }
 
 }  // namespace
@@ -28,7 +31,7 @@ DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
     : seams(seams),
       config(config),
       environment(seams.disk, seams.shard.clock(), seams.shard.random().fork(), limits),
-      directories(environment, seams.shard, directories_of(config, share)),
+      directories(environment, seams.shard, directories_of(config, share, seams.journal)),
       to_brokers(seams.shard, seams.network),
       throttles(std::make_shared<partition::ReplicationThrottles>()),
       partitions(seams.shard, directories, config),

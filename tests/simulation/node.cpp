@@ -4,6 +4,8 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/server/node.hpp>
 
+#include "small_journal.hpp"
+
 namespace cairn::simulation {
 
 /// One life of the node, from start to its end or to the loss of its process.
@@ -63,7 +65,8 @@ void SimNode::start() {
   const std::string name = host_.contains('.') ? "" : host_;
   std::vector<server::DataSeams> data;
   for (int i = 0; i < data_shards_; ++i) {
-    data.push_back({process.shard(i), process.disk(i), process.network(i)});
+    data.push_back(
+        {process.shard(i), process.disk(i), process.network(i), small_journal(16 << 10)});
   }
   life->node = std::make_unique<server::Node>(
       server::Seams{.data = std::move(data),

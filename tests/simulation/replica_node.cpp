@@ -6,6 +6,7 @@
 #include <cairn/metadata/features.hpp>
 
 #include "replica_cluster.hpp"
+#include "small_journal.hpp"
 
 namespace cairn::simulation {
 
@@ -37,7 +38,10 @@ ReplicaNode::Life::Life(ReplicaNode& node, world::Process& process)
       channel(node),
       environment(process.disk(), process.clock(), process.shard().random().fork()),
       directories(environment, process.shard(),
-                  {.paths = {"/data"}, .metadata_path = "/data", .config = config.log}),
+                  {.paths = {"/data"},
+                   .metadata_path = "/data",
+                   .config = config.log,
+                   .journal = small_journal(8 << 10)}),
       partitions(process.shard(), directories, config),
       groups(process.shard(), config),
       markers(process.shard(), partitions, groups),
@@ -76,7 +80,7 @@ void ReplicaNode::remember_ends() {
   if (table == nullptr) return;
   last_ends.clear();
   table->for_each([this](const std::shared_ptr<partition::Partition>& one) {
-    last_ends[one->id()] = {one->log().log_end(), one->log().flushed(),
+    last_ends[one->id()] = {one->log().log_end(), one->log().durable(),
                             one->log().generation() > 0};
   });
 }

@@ -60,7 +60,7 @@ void ReplicaProbe::look_at(const ProbedNode& node) {
 Offset ReplicaProbe::flushed_by(BrokerId node, const Partition& replica) {
   const storage::PartitionLog& log = replica.log();
   Offset& known = flushed_[{node, replica.key()}];
-  known = std::min(std::max(known, log.flushed()), log.log_end());
+  known = std::min(std::max(known, log.durable()), log.log_end());
   return known;
 }
 

@@ -5,6 +5,8 @@
 #include <cairn/log/names.hpp>
 #include <cairn/log/offset_map.hpp>
 
+#include "small_journal.hpp"
+
 namespace cairn::simulation {
 
 using storage::LogDirectories;
@@ -43,6 +45,7 @@ void StorageHost::begin() {
     options.cleaner.dedupe_buffer_size =
         static_cast<std::size_t>(options_.cleaner_keys) * log::OffsetMap::slot_size;
   }
+  if (options_.journal) options.journal = small_journal(2 << 10);
   options.config = {};
   options.config.recovery_threads_per_dir = 2;
   options.config.producer_id_expiration = std::chrono::hours(24);

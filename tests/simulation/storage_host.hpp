@@ -27,6 +27,7 @@ struct HostOptions {
   int cleaner_keys = 0;  // that fit the cleaner's map; 0: all
   std::uint64_t reserved_space = 0;
   std::uint64_t scanned_whole = 4096;  // small, so that recovery begins in the middle of segments
+  bool journal = false;
 };
 
 class StorageHost {

@@ -48,15 +48,15 @@ runtime::Task<> append_batch(RoundPointer round, LogPointer log, std::uint64_t i
   --round->running;
 }
 
-runtime::Task<> flush_log(RoundPointer round, LogPointer log) {
+runtime::Task<> flush_log(RoundPointer round, LogPointer log, FlushBy by) {
   const bool healthy = log->healthy();
   const Offset target = log->log_end();
-  const bool behind = log->flushed() < target;
-  const auto flushed = co_await log->flush();
+  const bool behind = log->durable() < target;
+  const auto flushed = co_await (by == FlushBy::commit ? log->commit() : log->flush());
   if (flushed) {
     if (behind) succeeded(*round, healthy, "a flush");
     // A truncation beside it, also one that failed, may have left less.
-    if (log->flushed() >= target) round->asked.flushed = std::max(round->asked.flushed, target);
+    if (log->durable() >= target) round->asked.flushed = std::max(round->asked.flushed, target);
   } else {
     note(*round, *log, flushed.error());
   }
@@ -146,7 +146,7 @@ runtime::Task<> read_some(RoundPointer round, LogPointer log, Offset from) {
 runtime::Task<Result<Content>> read_all_of(LogPointer log, std::size_t piece) {
   Content content{.start = log->log_start(),
                   .end = log->log_end(),
-                  .flushed = log->flushed(),
+                  .flushed = log->durable(),
                   .bytes = log->size()};
   Offset offset = content.start;
   while (offset < content.end) {

@@ -34,7 +34,8 @@ using RoundPointer = std::shared_ptr<Round>;
 
 runtime::Task<> append_batch(RoundPointer round, LogPointer log, std::uint64_t id,
                              record::Origin origin);
-runtime::Task<> flush_log(RoundPointer round, LogPointer log);
+enum class FlushBy : std::uint8_t { commit, segments };
+runtime::Task<> flush_log(RoundPointer round, LogPointer log, FlushBy by = FlushBy::commit);
 runtime::Task<> roll_log(RoundPointer round, LogPointer log);
 runtime::Task<> truncate_log(RoundPointer round, LogPointer log, Offset to);
 runtime::Task<> advance_start(RoundPointer round, LogPointer log, Offset to,

@@ -14,11 +14,19 @@ StoragePlan draw_storage_plan(Random& random) {
   plan.cleaner_keys = random.chance(0.3) ? static_cast<int>(random.between(2, 7)) : 0;
   for (bool* kind : {&plan.kills, &plan.crashes, &plan.stops, &plan.errors, &plan.full, &plan.low,
                      &plan.damage, &plan.truncations, &plan.deletions, &plan.unreserved,
-                     &plan.compaction, &plan.transactions}) {
+                     &plan.compaction, &plan.transactions, &plan.journal}) {
     *kind = random.chance(0.6);
   }
   if (!plan.kills && !plan.stops) plan.crashes = true;
   return plan;
+}
+
+HostOptions draw_host_options(Random& random, const StoragePlan& plan) {
+  return {.directories = plan.directories,
+          .cleaner_keys = plan.cleaner_keys,
+          .reserved_space = plan.low ? reserve : 0,
+          .scanned_whole = random.chance(0.5) ? 2'000u : 1u << 20,
+          .journal = plan.journal};
 }
 
 std::string words_of(const StoragePlan& plan) {
@@ -34,7 +42,8 @@ std::string words_of(const StoragePlan& plan) {
                                  {plan.truncations, " truncations"},
                                  {plan.deletions, " deletions"},
                                  {plan.compaction, " compaction"},
-                                 {plan.transactions, " transactions"}}) {
+                                 {plan.transactions, " transactions"},
+                                 {plan.journal, " journal"}}) {
     if (on) text += name;
   }
   return text;
@@ -50,6 +59,7 @@ storage::LogOptions draw_log_options(Random& random, const StoragePlan& plan) {
     options.retention.retention_bytes = 20'000;
   }
   options.rules.segment_bytes = static_cast<std::size_t>(options.roll.segment_bytes);
+  options.flush.flush_messages = 1;
   options.file_delete_delay = std::chrono::milliseconds(300);
   if (plan.compaction && random.chance(0.7)) {
     options.cleaning.compact = options.rules.compacted = true;

@@ -8,6 +8,8 @@
 #include <cairn/base/random.hpp>
 #include <cairn/storage/log_options.hpp>
 
+#include "storage_host.hpp"
+
 namespace cairn::simulation {
 
 struct StoragePlan {
@@ -18,8 +20,12 @@ struct StoragePlan {
   bool damage = false, truncations = false, deletions = false, unreserved = false;
   bool compaction = false;  // of some logs
   bool transactions = false;
+  bool journal = false;
 };
 
+inline constexpr std::uint64_t reserve = 24'000;  // that clients leave free where space is low
+
+HostOptions draw_host_options(Random& random, const StoragePlan& plan);
 StoragePlan draw_storage_plan(Random& random);
 std::string words_of(const StoragePlan& plan);
 storage::LogOptions draw_log_options(Random& random, const StoragePlan& plan);

@@ -17,7 +17,6 @@ namespace {
 using namespace std::chrono_literals;
 using storage::LogKey;
 
-constexpr std::uint64_t reserve = 24'000;
 constexpr int tight_rounds = 40;   // with little space
 constexpr int clients_first = 10;  // of them are left when internal topics write
 
@@ -28,10 +27,7 @@ class StorageRun {
         world_(options.seed),
         random_(world_.random().fork()),
         plan_(draw_storage_plan(random_)),
-        host_(world_, {.directories = plan_.directories,
-                       .cleaner_keys = plan_.cleaner_keys,
-                       .reserved_space = plan_.low ? reserve : 0,
-                       .scanned_whole = random_.chance(0.5) ? 2'000u : 1u << 20}) {
+        host_(world_, draw_host_options(random_, plan_)) {
     attempts_.reserve(std::size_t{1} << 16);
     for (int i = 0; i < plan_.logs; ++i) add_log(i);
   }
@@ -200,7 +196,7 @@ class StorageRun {
       case 7:
       case 8:
         note("flush");
-        return launch(asked, flush_log(asked, log));
+        return launch(asked, flush_log(asked, log, FlushBy(random_.chance(0.1))));
       case 9:
         if (low_space_ && low_space_rounds_ > clients_first) break;
         return ask_append(asked, hosted, log, record::Origin::coordinator);
@@ -279,17 +275,18 @@ class StorageRun {
 
   void move_high_watermark(Hosted& hosted, const LogPointer& log) {
     if (random_.chance(0.3)) return;
-    log->set_high_watermark(std::max(log->flushed(), log->high_watermark()));
+    log->set_high_watermark(std::max(log->durable(), log->high_watermark()));
     hosted.model.set_high_watermark(log->high_watermark());
   }
 
-  /// Delete and create anew under the same name; perhaps the node dies at it.
+  /// Delete and create anew under the same name, perhaps with the same ID; or the node dies at it.
   void recreate() {
     const LogKey old = pick();
     const int number = logs_.at(old).number;
     host_.logs().erase(old);
     logs_.erase(old);
-    const LogKey fresh = add_log(number);
+    const bool dies = plan_.crashes && random_.chance(0.4);
+    const LogKey fresh = add_log(number, !dies && random_.chance(0.5) ? old.topic : TopicId());
     const HostedLog& log = host_.logs().at(fresh);
     note(fmt::format("recreate {}", log.partition));
     auto done = std::make_shared<bool>(false);
@@ -301,7 +298,7 @@ class StorageRun {
       *done = removed && made;
     };
     spawn(work(host_.directories(), old, fresh, log, done));
-    if (plan_.crashes && random_.chance(0.4)) {
+    if (dies) {
       world_.run_for(std::chrono::microseconds(random_.below(8'000)));
       return restart(Ending::crashed);
     }
@@ -449,8 +446,8 @@ class StorageRun {
 
   // ---- small things ----
 
-  LogKey add_log(int number) {
-    const LogKey key{Uuid::random(random_), PartitionIndex(number)};
+  LogKey add_log(int number, TopicId topic = {}) {
+    const LogKey key{topic.is_zero() ? Uuid::random(random_) : topic, PartitionIndex(number)};
     storage::LogOptions options = draw_log_options(random_, plan_);
     host_.logs().emplace(key, HostedLog{{"topic", key.partition}, key.topic, std::move(options)});
     logs_.emplace(key, Hosted{.model = LogModel(attempts_), .number = number});

@@ -21,6 +21,7 @@
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/processes.hpp>
 #include <cairn/runtime/shard.hpp>
+#include <cairn/storage/journal_options.hpp>
 
 namespace cairn::controller {
 class Controller;
@@ -36,6 +37,7 @@ struct DataSeams {
   runtime::Shard& shard;
   runtime::Disk& disk;
   runtime::Network& network;
+  storage::JournalOptions journal = {};  // the configuration sets max_bytes
 };
 
 struct Seams {

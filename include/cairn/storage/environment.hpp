@@ -52,6 +52,8 @@ class DelayedDeletes {
   std::multimap<Instant, std::string> due_;
 };
 
+class Journal;
+
 /// Whether a log directory may still be used, and its bounds. The first I/O or flush error takes it
 /// offline for good: every log in it answers KAFKA_STORAGE_ERROR from then on.
 class DirectoryHealth {
@@ -73,6 +75,7 @@ class DirectoryHealth {
   /// Looks whether the directory is still there before anything new is made below it; takes it
   /// offline if not. Empty: it is not looked at.
   std::function<runtime::Task<bool>()> check_in_place;
+  Journal* journal = nullptr;  // of this shard in the directory; null: there is none
 
   /// How much clients' records, and what can wait, may still take of the disk: what is free above
   /// the reserve. Asked at allocations only.

@@ -17,6 +17,7 @@
 #include <cairn/base/shard_share.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/storage/cleaner.hpp>
+#include <cairn/storage/journal_options.hpp>
 #include <cairn/storage/partition_log.hpp>
 
 namespace cairn::storage {
@@ -40,6 +41,7 @@ struct LogDirectoriesOptions {
   std::size_t opened_at_start = 1'000;  // logs of a clean stop; of more, none is waited for
   std::size_t flushed_at_stop = 1'000;  // one by one; where there are more, all at once
   ShardShare share = {};                // of the logs: the others are other shards'
+  JournalOptions journal = {};
 };
 
 struct LogKey {

@@ -22,6 +22,12 @@ struct DurableNames {
   bool partition_metadata = false;
 };
 
+/// A log's end before its file system is flushed.
+struct FlushMark {
+  Position end;
+  bool needs_only_batches = false;
+};
+
 struct LogState {
   LogFiles files;
   std::optional<TopicId> topic_id;

@@ -50,6 +50,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// On return all that was in the log at the call survives a crash. Calls at the same time share
   /// flushes.
   runtime::Task<Result<>> flush(FlushExtent extent = FlushExtent::all);
+  /// The same up to durable(), through the journal where that suffices.
+  runtime::Task<Result<>> commit();
   /// A new leader's epoch begins at the log end. Saved no later than anything written in it.
   runtime::Task<Result<>> assign_epoch(Epoch epoch);
   /// Drops everything at and above `offset` (cut at the batch that holds it).
@@ -102,6 +104,14 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// A log without files will make them in `to`. False: it has some, and stays.
   runtime::Task<Result<bool>> relocate(DirectoryHealth& to);
 
+  // --- for the journal (log_journal.cpp) ---
+
+  void allow_journal() { journal().allowed = true; }
+  /// Taken before the file system is flushed, and handed back afterwards.
+  FlushMark flush_mark() const;
+  void note_flushed_to(const FlushMark& mark);
+  runtime::Task<Result<>> flush_batches_to(Offset end);
+
   // --- readers ---
 
   /// offset_out_of_range outside [log start, log end]; at or above the bound it reads nothing.
@@ -142,6 +152,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   bool start_is_named() const;  // by the first segment's file, also after a power loss
   Offset log_end() const { return log_end_; }
   Offset flushed() const { return recovery_point_.flushed(); }
+  Offset durable() const { return recovery_point_.durable(); }
   bool unsettled() const;  // close() has something to write or to flush
   Offset recovery_point() const { return recovery_point_.value(); }
   /// A checkpoint that says so is about to be written.
@@ -190,6 +201,9 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   void admit(PendingAppend& append, Run& run);
   Result<> check_admission(PendingAppend& append, const Run& run) const;
   runtime::Task<> write_run(Run& run);
+  void journal_run(const Run& run);
+  bool needs_only_batches() const;
+  runtime::Task<Result<>> release_journal(std::uint64_t record);
   runtime::Task<> undo_run(Run& run, Error error);
   runtime::Task<Result<>> make_files();
   runtime::Task<Result<>> roll_active(Offset base);
@@ -206,7 +220,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   runtime::Task<Result<>> truncate_segments(Offset offset);
   runtime::Task<Result<>> restart_at(Offset offset);
   void set_log_start(Offset offset);
-  std::unexpected<Error> failed_read(const Error& error);
+  JournalUse& journal() { return recovery_point_.journal; }
   Segment& active() const { return files_.active(); }
 
   Environment& environment_;

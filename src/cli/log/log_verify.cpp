@@ -6,6 +6,7 @@
 
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/raft/quorum_state.hpp>
+#include <cairn/storage/journal_replay.hpp>
 #include <cairn/storage/verify.hpp>
 
 #include "core/output.hpp"
@@ -79,6 +80,25 @@ Task<> check_quorum_state(runtime::Disk& disk, std::string directory,
   if (!state) found.findings.push_back({file, Severity::damage, state.error().why});
 }
 
+/// Of the log directory that `path` is, or lies in.
+Task<Result<std::vector<storage::ReplayedJournal>>> journals_of(runtime::Disk& disk, PathKind kind,
+                                                                std::string path, bool replay) {
+  if (kind == PathKind::partition) path = runtime::parent_directory(path);
+  CO_TRY(const runtime::FileStatus marker,
+         co_await disk.stat(path + "/" + std::string(log::file_names::clean_shutdown)));
+  const auto acting = marker.exists ? storage::ReplayMode::discard : storage::ReplayMode::apply;
+  co_return co_await storage::replay_journals(disk, std::move(path),
+                                              replay ? acting : storage::ReplayMode::inspect);
+}
+
+Finding finding_of(const storage::ReplayedJournal& journal) {
+  if (!journal.damage.empty()) return {journal.file, Severity::damage, journal.damage};
+  return {journal.file, Severity::note,
+          fmt::format("the journal has {} batches that their segments lack; start cairnd or run "
+                      "`cairn log repair` before another program uses the directory",
+                      journal.missing)};
+}
+
 int cannot_read(const std::string& path, const Error& error) {
   fmt::print(stderr, "cairn: {} cannot be read: {}\n", path, error.why);
   return 2;
@@ -96,6 +116,12 @@ Task<int> verify(Session& session, Globals globals, CheckArguments arguments) {
     const auto lock = co_await lock_for(session.disk, *kind, path);
     if (!lock && runtime::is_locked(lock.error())) co_return in_use(path, lock.error());
     Printer out;
+    const auto journals = co_await journals_of(session.disk, *kind, path, /*replay=*/false);
+    if (!journals) co_return cannot_read(path, journals.error());
+    for (const auto& journal : *journals) {
+      print_finding(globals, finding_of(journal), out.buffer());
+      if (!journal.damage.empty()) code = 1;
+    }
     bool damaged = false;
     if (*kind == PathKind::partition) {
       const auto found = co_await storage::verify_partition(environment, path);
@@ -117,8 +143,8 @@ Task<int> verify(Session& session, Globals globals, CheckArguments arguments) {
   co_return code;
 }
 
-Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, PathKind kind,
-                                          std::string path, storage::RepairOptions options) {
+Task<Result<storage::Repairs>> repair_logs(storage::Environment& environment, PathKind kind,
+                                           std::string path, storage::RepairOptions options) {
   if (kind == PathKind::partition) {
     CO_TRY(auto found, co_await storage::verify_partition(environment, path));
     co_return co_await storage::repair_partition(environment, std::move(found), options);
@@ -126,6 +152,22 @@ Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, Pat
   CO_TRY(auto found, co_await storage::verify_log_directory(environment, path));
   co_await check_quorum_state(environment.disk, path, found);
   co_return co_await storage::repair_log_directory(environment, path, std::move(found), options);
+}
+
+/// The journal comes first: what it restores must not be taken for damage.
+Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, PathKind kind,
+                                          std::string path, storage::RepairOptions options) {
+  const bool acts = options.mode == storage::RepairMode::act;
+  CO_TRY(const auto journals, co_await journals_of(environment.disk, kind, path, acts));
+  CO_TRY(storage::Repairs repairs, co_await repair_logs(environment, kind, path, options));
+  for (const auto& journal : journals) {
+    const std::string end =
+        journal.damage.empty() ? "removed" : "kept as .damaged, because " + journal.damage;
+    repairs.lines.insert(repairs.lines.begin(),
+                         fmt::format("{}: {} batches restored from the journal; {}", journal.file,
+                                     journal.missing, end));
+  }
+  co_return repairs;
 }
 
 Task<int> repair(Session& session, Globals globals, CheckArguments arguments) {

@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/names.hpp>
+#include <cairn/storage/journal_replay.hpp>
 
 namespace cairn::storage {
 
@@ -129,6 +130,8 @@ runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
     const Result<bool> clean = co_await take_clean_marker();
     if (clean) {
       was_clean_ = *clean;
+      const Result<> replayed = co_await replay_journal(*clean);
+      if (!replayed) health_.fail(replayed.error(), "replay of the journal");
     } else {
       health_.fail(clean.error(), "clean marker");
     }
@@ -136,6 +139,37 @@ runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
   co_return DirectoryStanding{.id = meta_ ? meta_->directory_id : std::nullopt,
                               .online = online(),
                               .clean = was_clean_.value_or(false)};
+}
+
+/// A clean stop removes its journals. One that lies beside the marker is older than that stop.
+runtime::Task<Result<>> DirectoryRoot::replay_journal(bool clean) {
+  const ReplayMode mode = clean ? ReplayMode::discard : ReplayMode::apply;
+  CO_TRY(const auto journals,
+         co_await replay_journals(environment_.disk, path(), mode, lock_.get()));
+  for (const ReplayedJournal& one : journals) {
+    if (clean) {
+      logging::warn("removed a journal that is older than the last clean stop: file={}", one.file);
+    } else if (!one.damage.empty()) {
+      logging::error("the journal is corrupt, and acknowledged records may be missing: file={}: {}",
+                     one.file, one.damage);
+    } else {
+      logging::info("replayed the journal: file={} batches={} restored={}", one.file, one.batches,
+                    one.missing);
+    }
+  }
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> DirectoryRoot::sync_all() {
+  const auto turn = co_await sync_turn_.begin();
+  if (synced_) synced_ = co_await lock_->sync_all();
+  co_return synced_;
+}
+
+runtime::Task<Result<bool>> DirectoryRoot::try_sync_all() {
+  if (!can_sync_all()) co_return false;
+  CO_TRY(co_await sync_all());
+  co_return true;
 }
 
 runtime::Task<Result<bool>> DirectoryRoot::take_clean_marker() {

@@ -50,7 +50,7 @@ class DirectoryRoot {
 
   /// What the marker says; nothing if there is none.
   runtime::Task<Result<std::optional<BrokerEpoch>>> read_clean_marker() const;
-  /// The first call takes the clean marker; what it said holds for all later ones.
+  /// The first call takes the clean marker and replays the journals. Its answer holds for all.
   runtime::Task<DirectoryStanding> standing();
   runtime::Task<Result<>> write_clean_marker(BrokerEpoch broker_epoch);
 
@@ -61,13 +61,16 @@ class DirectoryRoot {
 
   /// Of all files below it, at once, where the system can.
   bool can_sync_all() const { return lock_->can_sync_all(); }
-  runtime::Task<Result<>> sync_all() { return lock_->sync_all(); }
+  runtime::Task<Result<>> sync_all();
+  /// The same; false where the system cannot.
+  runtime::Task<Result<bool>> try_sync_all();
   void unlock() { lock_.reset(); }
 
  private:
   std::string file(std::string_view name) const { return path() + "/" + std::string(name); }
   runtime::Task<> read_identity();
   runtime::Task<> keep_name();
+  runtime::Task<Result<>> replay_journal(bool clean);
   /// Deletes the marker. False: there was none.
   runtime::Task<Result<bool>> take_clean_marker();
   /// For good, if there is one.
@@ -80,7 +83,8 @@ class DirectoryRoot {
   std::unique_ptr<runtime::DirectoryLock> lock_;
   std::optional<MetaProperties> meta_;
   bool empty_ = true;  // when it was locked: nothing of anyone's in it
-  runtime::Turn marker_turn_;
+  runtime::Turn marker_turn_, sync_turn_;
+  Result<> synced_;  // the first failure of sync_all(): the kernel reports it only once
   std::optional<bool> was_clean_;  // once the marker was taken
   runtime::Turn checkpoint_turn_;  // their temporary files have fixed names
   std::array<std::uint64_t, log::checkpoints.size()> written_{};  // checksum and size of each

@@ -14,6 +14,14 @@
 #include "log_directory.hpp"
 
 namespace cairn::storage {
+namespace {
+
+runtime::Task<Result<bool>> try_sync_all(runtime::Shard& here, runtime::Shard& first,
+                                         DirectoryRoot& root) {
+  return runtime::call_on(here, first, [&root] { return root.try_sync_all(); });
+}
+
+}  // namespace
 
 LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
                                LogDirectoriesOptions options)
@@ -47,12 +55,11 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
     directory->health.save_clean_points = [this, at = directory.get()] {
       return write_checkpoint_of(*at, Checkpoint::clean_point);
     };
+    directory->add_journal(shard, options_.journal, [this, index = directory->index] {
+      return try_sync_all(shard_, sharers_.front()->shard_, (*sharers_.front()->roots_)[index]);
+    });
     directory->health.check_in_place = [at = directory.get()] { return at->check_in_place(); };
-    shard.metrics().observe(
-        "cairn_log_directory_full", "1 while produce is refused for want of space.",
-        {{"dir", directory->path}},
-        [at = directory.get()] { return at->health.refuses_clients() ? 1.0 : 0.0; },
-        MetricKind::greatest);
+    directory->expose(shard.metrics());
   }
 }
 
@@ -150,6 +157,7 @@ Result<std::shared_ptr<PartitionLog>> LogDirectories::create(LogKey key, TopicPa
                   .topic_id = key.topic,
                   .options = std::move(options)};
   auto log = PartitionLog::unwritten(environment_, directory->health, std::move(request));
+  log->allow_journal();
   ++directory->log_count;
   logs_[key] = log;
   const bool known_place = directory->id == wanted;
@@ -245,18 +253,7 @@ bool LogDirectories::metadata_directory_online() const {
 runtime::Task<std::vector<DirectoryReport>> LogDirectories::describe() {
   std::vector<DirectoryReport> reports;
   for (const auto& directory : directories_) {
-    DirectoryReport report;
-    report.path = directory->path;
-    report.online = directory->health.online();
-    report.cordoned = directory->cordoned;
-    report.id = directory->id.value_or(DirectoryId());
-    if (report.online) {
-      const auto space = co_await environment_.disk.free_space(directory->path);
-      if (space) {
-        report.total_bytes = space->total;
-        report.usable_bytes = space->free;
-      }
-    }
+    DirectoryReport report = co_await directory->report();
     for (const auto& [key, log] : logs_) {
       if (&log->health() == &directory->health) report.logs.push_back(log);
     }

@@ -94,6 +94,10 @@ runtime::Task<LogDirectories::Closed> LogDirectories::close() {
   tasks_.cancel();
   co_await tasks_.join();
   co_await stop_recovery();
+  for (const auto& directory : directories_) {
+    // While a journal is left, no clean marker may say that it need not be replayed.
+    if (directory->journal && !co_await directory->journal->close()) directory->loaded = false;
+  }
   std::vector<std::pair<LogDirectory*, Error>> unsound;
   for (const auto& directory : directories_) {
     if (!directory->health.online()) continue;

@@ -30,6 +30,40 @@ runtime::Task<bool> LogDirectory::check_in_place() {
   co_return false;
 }
 
+runtime::Task<DirectoryReport> LogDirectory::report() const {
+  DirectoryReport report;
+  report.path = path;
+  report.online = health.online();
+  report.cordoned = cordoned;
+  report.id = id.value_or(DirectoryId());
+  if (!report.online) co_return report;
+  if (const auto space = co_await environment_.disk.free_space(path)) {
+    report.total_bytes = space->total;
+    report.usable_bytes = space->free;
+  }
+  co_return report;
+}
+
+/// Each shard has a journal of its own, so that an append takes no lock. The journal's size limits
+/// only how often segments are flushed, so equal shares are enough.
+void LogDirectory::add_journal(runtime::Shard& shard, JournalOptions options,
+                               Journal::SyncAll sync_all) {
+  if (options.max_bytes == 0) return;
+  options.max_bytes /= static_cast<std::uint64_t>(share_.shards);
+  std::string name = file(fmt::format("{}{}", log::journal_prefix, share_.index));
+  health.journal = &journal.emplace(environment_, shard.context(), health, std::move(name), options,
+                                    std::move(sync_all));
+}
+
+void LogDirectory::expose(Metrics& metrics) const {
+  metrics.observe(
+      "cairn_log_directory_full", "1 while produce is refused for want of space.", {{"dir", path}},
+      [this] { return health.refuses_clients() ? 1.0 : 0.0; }, MetricKind::greatest);
+  metrics.observe("cairn_journal_bytes", "Size of the write-ahead journal's files.",
+                  {{"dir", path}},
+                  [this] { return journal ? static_cast<double>(journal->size()) : 0.0; });
+}
+
 runtime::Task<> LogDirectory::read_listed() {
   constexpr std::size_t in_a_turn = 100;
   auto entries = co_await environment_.disk.list(path);

@@ -16,6 +16,8 @@
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_directories.hpp>
 
+#include "journal/journal.hpp"
+
 namespace cairn::storage {
 
 /// The logs of an unclean stop, while they recover. Shared with the metrics that show it.
@@ -56,6 +58,10 @@ class LogDirectory {
   /// False, and offline from then on, once nothing of what was here is found at its path. A file
   /// that is missing alone proves no such thing.
   runtime::Task<bool> check_in_place();
+  /// Without its logs.
+  runtime::Task<DirectoryReport> report() const;
+  void add_journal(runtime::Shard& shard, JournalOptions options, Journal::SyncAll sync_all);
+  void expose(Metrics& metrics) const;
 
   const std::string path;
   const std::size_t index;
@@ -70,6 +76,7 @@ class LogDirectory {
   std::shared_ptr<DirectoryRecovery> recovery = std::make_shared<DirectoryRecovery>();
   /// num.recovery.threads.per.data.dir. All shards use those of the first.
   std::optional<runtime::Permits> recovery_threads;
+  std::optional<Journal> journal;  // of this shard; empty if it is switched off
 
  private:
   /// Leaves it empty if the checkpoint is missing or void.

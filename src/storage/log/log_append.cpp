@@ -376,11 +376,13 @@ runtime::Task<> PartitionLog::write_run(Run& run) {
   }
   settlement_ = Settlement::behind;
   spill_due_ = true;
+  journal_run(run);
   std::uint64_t position = segment.size;
   for (const BytesView part : run.parts) {
     record::BatchIterator batches(part);
     while (const auto batch = batches.next()) {
       segment.note_batch(*batch, position, options().index_interval_bytes);
+      journal().last_batch = {static_cast<std::uint32_t>(batch->size()), batch->crc()};
       position += batch->size();
     }
   }

@@ -3,6 +3,7 @@
 // copy in another log directory that of all.
 #include <algorithm>
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
 
 #include "segment.hpp"
@@ -23,6 +24,8 @@ runtime::Task<Result<LogFiles::Producers>> PartitionLog::keep_producers_at(Offse
 runtime::Task<Result<>> PartitionLog::replace_segments(LogFiles::Segments group,
                                                        std::shared_ptr<Segment> cleaned,
                                                        Condition unchanged, Step rename) {
+  // Before the writer's turn, so that appends go on: these segments get no further records.
+  CO_TRY(co_await release_journal(MUTANT("J10") ? 0 : journal().last_record_of_rolled));
   const auto turn = co_await writer_.begin();
   CO_TRY(unchanged());
   const LogFiles::Segments& segments = files_.segments();
@@ -45,6 +48,7 @@ runtime::Task<Result<>> PartitionLog::replace_segments(LogFiles::Segments group,
 
 runtime::Task<Result<>> PartitionLog::while_standing_still(Step step) {
   const auto turn = co_await writer_.begin();
+  CO_TRY(co_await release_journal(MUTANT("J11") ? 0 : journal().last_record));
   while (flushing_) {
     if (!co_await flush_ended_.wait()) break;
   }
@@ -68,7 +72,7 @@ runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& origina
 void PartitionLog::adopt(PartitionLog& copy, std::string directory) {
   files_.adopt(copy.files_, std::move(directory));
   health_ = copy.health_;
-  recovery_point_.set_flushed(log_end_);
+  recovery_point_.restart_at(log_end_);
   note_checkpointed(copy.recovery_point_.checkpointed());  // a cut below it must lower it first
   durable_ = {.directory = true, .partition_metadata = true};
   epochs_.note_saved();

@@ -81,6 +81,19 @@ Cut cut_batches(BytesView bytes, Offset base, Offset end, Offset from, Offset bo
   return cut;
 }
 
+/// Repeats `read` while the log's segments change under it.
+template <class Read>
+std::invoke_result_t<Read, LogReader&> until_unchanged(PartitionLog& log, Read read) {
+  for (;;) {
+    CO_TRY(log.usable());
+    LogReader reader(log);
+    auto found = co_await read(reader);
+    if (found) co_return found;
+    if (!LogReader::look_again(found.error())) co_return reader.failed(found.error());
+    co_await reader.await_change();
+  }
+}
+
 }  // namespace
 
 /// Where a walk for `offset` may begin: at the batch that holds it, or a little before.
@@ -253,7 +266,7 @@ runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
         break;
       }
       if (!done) {
-        co_return log_.failed_read(done.error());
+        co_return failed(done.error());
       }
       if (*done) break;
       const std::size_t next = files_.index_of(offset) + 1;
@@ -291,9 +304,9 @@ bool PartitionLog::in_older_segment(Offset offset, ReadBound bound) const {
 
 /// A broken disk ends the log; a file that retention has just renamed does not, nor one that cannot
 /// be opened for now.
-std::unexpected<Error> PartitionLog::failed_read(const Error& error) {
+std::unexpected<Error> LogReader::failed(const Error& error) {
   const bool passes = runtime::is_not_found(error) || runtime::is_no_descriptor(error);
-  if (error.code == ErrorCode::kafka_storage_error && !passes) return poison(error, "read");
+  if (error.code == ErrorCode::kafka_storage_error && !passes) return log_.poison(error, "read");
   return std::unexpected(error);
 }
 
@@ -356,25 +369,12 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::at_max_timestamp()
 
 runtime::Task<Result<std::optional<TimestampHit>>> PartitionLog::offset_for_timestamp(
     std::int64_t timestamp, ReadBound bound) {
-  for (;;) {
-    CO_TRY(usable());
-    LogReader reader(*this);
-    auto hit = co_await reader.first_at(timestamp, bound_of(bound));
-    if (hit) co_return hit;
-    if (!LogReader::look_again(hit.error())) co_return failed_read(hit.error());
-    co_await reader.await_change();
-  }
+  return until_unchanged(
+      *this, [=, this](LogReader& reader) { return reader.first_at(timestamp, bound_of(bound)); });
 }
 
 runtime::Task<Result<std::optional<TimestampHit>>> PartitionLog::offset_of_max_timestamp() {
-  for (;;) {
-    CO_TRY(usable());
-    LogReader reader(*this);
-    auto hit = co_await reader.at_max_timestamp();
-    if (hit) co_return hit;
-    if (!LogReader::look_again(hit.error())) co_return failed_read(hit.error());
-    co_await reader.await_change();
-  }
+  return until_unchanged(*this, [](LogReader& reader) { return reader.at_max_timestamp(); });
 }
 
 // ---- aborted transactions ----
@@ -404,14 +404,8 @@ runtime::Task<Result<std::vector<log::AbortedTransaction>>> LogReader::aborted(O
 
 runtime::Task<Result<std::vector<log::AbortedTransaction>>> PartitionLog::aborted_transactions(
     Offset from, Offset upper_bound) {
-  for (;;) {
-    CO_TRY(usable());
-    LogReader reader(*this);
-    auto all = co_await reader.aborted(from, upper_bound);
-    if (all) co_return all;
-    if (!LogReader::look_again(all.error())) co_return failed_read(all.error());
-    co_await reader.await_change();
-  }
+  return until_unchanged(*this,
+                         [=](LogReader& reader) { return reader.aborted(from, upper_bound); });
 }
 
 }  // namespace cairn::storage

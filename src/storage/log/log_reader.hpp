@@ -29,6 +29,7 @@ class LogReader {
   }
   /// Returns when the change that is under way has ended.
   runtime::Task<> await_change();
+  std::unexpected<Error> failed(const Error& error);
 
  private:
   /// What a read of one segment works on.

@@ -20,6 +20,7 @@ runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
     if (epochs_.drop_unused(log_end_)) settlement_ = Settlement::behind;
     co_return Result<>();
   }
+  CO_TRY(co_await release_journal(MUTANT("J9") ? 0 : journal().last_record));
   ++generation_;
   const Offset start = log_start_;
   const std::optional<Offset> clean_point = files_.clean_point();
@@ -38,6 +39,7 @@ runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
 runtime::Task<Result<>> PartitionLog::truncate_fully_and_start_at(Offset offset) {
   const auto turn = co_await writer_.begin();
   CO_TRY(usable());
+  CO_TRY(co_await release_journal(MUTANT("J9") ? 0 : journal().last_record));
   ++generation_;
   const Offset start = log_start_;
   const std::optional<Offset> clean_point = files_.clean_point();
@@ -89,7 +91,7 @@ runtime::Task<Result<>> PartitionLog::truncate_segments(Offset offset) {
   CO_TRY(const Offset end, co_await files_.cut_from(offset));
   log_end_ = end;
   if (!MUTANT("L10")) ++generation_;  // a flush that began meanwhile saw the old end
-  recovery_point_.set_flushed(std::min(flushed(), end));
+  recovery_point_.cut_to(end);
   high_watermark_ = std::min(high_watermark_, end);
   if (log_start_ > end) log_start_ = end;
   epochs_.cut_from(end);
@@ -122,7 +124,7 @@ runtime::Task<Result<>> PartitionLog::restart_at(Offset offset) {
   producers_.clear(offset);
   producers_.on_log_start(offset);
   log_start_ = log_end_ = high_watermark_ = offset;
-  recovery_point_.set_flushed(offset);
+  recovery_point_.restart_at(offset);
   if (!MUTANT("L10")) ++generation_;
   CO_TRY(co_await files_.clear(std::move(gone)));
   CO_TRY(co_await make_cut_durable());
@@ -131,6 +133,40 @@ runtime::Task<Result<>> PartitionLog::restart_at(Offset offset) {
 }
 
 // ---- from the start ----
+
+namespace {
+
+runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
+  constexpr std::int64_t unread = INT64_MAX;
+  std::vector<log::SegmentAge> ages;
+  for (const auto& segment : log.files().segments()) {
+    ages.push_back({.base_offset = segment->base_offset,
+                    .size = static_cast<std::int64_t>(segment->size),
+                    .largest_timestamp = segment->size > 0 ? unread : no_timestamp});
+  }
+  const auto judge = [&] {
+    return log::segments_to_delete(ages, log.log_start(), log.log_end(), log.high_watermark(),
+                                   log.options().retention, log.environment().now_ms(),
+                                   log.options().deletes_by_policy);
+  };
+  log::Retention retention = judge();
+  // After a start the ages lie on the disk, and appends wait for them: as in Kafka, none is read
+  // behind the first segment that stays.
+  const bool by_age = log.options().retention.retention_ms >= 0 && log.options().deletes_by_policy;
+  for (std::size_t next = retention.segments;
+       by_age && next < ages.size() && ages[next].largest_timestamp == unread;
+       next = retention.segments) {
+    const std::int64_t kept_from =
+        log.environment().now_ms() - log.options().retention.retention_ms;
+    CO_TRY(const std::int64_t timestamp, co_await log.files().segments()[next]->age_timestamp(
+                                             log.files().directory(), kept_from));
+    ages[next].largest_timestamp = std::min(timestamp, unread - 1);
+    retention = judge();
+  }
+  co_return retention;
+}
+
+}  // namespace
 
 runtime::Task<Result<>> PartitionLog::advance_log_start(Offset offset) {
   const auto turn = co_await writer_.begin();
@@ -152,30 +188,7 @@ runtime::Task<Result<std::size_t>> PartitionLog::delete_old_segments() {
 
 /// REQUIRES: the writer's turn.
 runtime::Task<Result<std::size_t>> PartitionLog::retire_segments() {
-  constexpr std::int64_t unread = INT64_MAX;
-  std::vector<log::SegmentAge> ages;
-  for (const auto& segment : files_.segments()) {
-    ages.push_back({.base_offset = segment->base_offset,
-                    .size = static_cast<std::int64_t>(segment->size),
-                    .largest_timestamp = segment->size > 0 ? unread : no_timestamp});
-  }
-  const auto judge = [&] {
-    return log::segments_to_delete(ages, log_start_, log_end_, high_watermark_, options().retention,
-                                   environment_.now_ms(), options().deletes_by_policy);
-  };
-  log::Retention retention = judge();
-  // After a start the ages lie on the disk, and appends wait for them: as in Kafka, none is read
-  // behind the first segment that stays.
-  const bool by_age = options().retention.retention_ms >= 0 && options().deletes_by_policy;
-  for (std::size_t next = retention.segments;
-       by_age && next < ages.size() && ages[next].largest_timestamp == unread;
-       next = retention.segments) {
-    const std::int64_t kept_from = environment_.now_ms() - options().retention.retention_ms;
-    CO_TRY(const std::int64_t timestamp,
-           co_await files_.segments()[next]->age_timestamp(files_.directory(), kept_from));
-    ages[next].largest_timestamp = std::min(timestamp, unread - 1);
-    retention = judge();
-  }
+  CO_TRY(log::Retention retention, co_await due_for_retention(*this));
   if (retention.roll_active) {
     const Result<> rolled = co_await roll_active(log_end_);
     if (!rolled) {
@@ -192,6 +205,10 @@ runtime::Task<Result<>> PartitionLog::delete_oldest(std::size_t count,
                                                     log::RetentionReason reason) {
   if (count == 0) co_return Result<>();
   const Offset start = files_.segments()[count]->base_offset;
+  // A crash may bring a segment back, and a torn one would end the log before its successors.
+  if (flushed() < start && durable() > flushed()) {
+    CO_TRY(co_await flush_batches_to(start));
+  }
   // Producers outlive their batches (KIP-360), but in no older snapshot: that may call a
   // transaction open whose marker goes now. On a full disk they go with their batches.
   CO_TRY(auto producers, co_await files_.producers_at(start));

@@ -20,6 +20,26 @@ std::shared_ptr<Segment> unwritten_segment(Environment& environment) {
   return shared;
 }
 
+runtime::Task<Result<>> make_partition_directory(runtime::Disk& disk, const LogFiles& files,
+                                                 std::optional<TopicId> topic_id) {
+  CO_TRY(co_await disk.create_directory(files.directory()));
+  // Only what an attempt without space has left may stand there.
+  CO_TRY(const auto entries, co_await disk.list(files.directory()));
+  for (const runtime::DirectoryEntry& entry : entries) {
+    CO_TRY(const runtime::FileStatus status, co_await disk.stat(files.path(entry.name)));
+    if (entry.name == log::file_names::partition_metadata || status.size == 0) continue;
+    logging::error("{} holds {}, and should not exist", files.directory(), entry.name);
+    co_return fail(ErrorCode::kafka_storage_error, "the directory of a new partition is not empty");
+  }
+  if (topic_id) {
+    std::string name = files.path(log::file_names::partition_metadata);
+    Bytes content = log::encode_partition_metadata(*topic_id);
+    CO_TRY(co_await runtime::write_file(disk, std::move(name), std::move(content),
+                                        Durability::written));
+  }
+  co_return Result<>();
+}
+
 }  // namespace
 
 std::shared_ptr<PartitionLog> PartitionLog::unwritten(Environment& environment,
@@ -42,25 +62,10 @@ std::string PartitionLog::directory() const {
 /// Directory, partition.metadata and the first segment; the first flush makes them durable. Tried
 /// again after want of space. REQUIRES: the writer's turn.
 runtime::Task<Result<>> PartitionLog::make_files() {
-  runtime::Disk& disk = environment_.disk;
   files_.set_directory(directory());
   // A log directory that was removed would be made anew, on another disk perhaps.
   if (health_->check_in_place && !co_await health_->check_in_place()) co_return usable();
-  CO_TRY(co_await disk.create_directory(files_.directory()));
-  // Only what an attempt without space has left may stand there.
-  CO_TRY(const auto entries, co_await disk.list(files_.directory()));
-  for (const runtime::DirectoryEntry& entry : entries) {
-    CO_TRY(const runtime::FileStatus status, co_await disk.stat(files_.path(entry.name)));
-    if (entry.name == log::file_names::partition_metadata || status.size == 0) continue;
-    logging::error("{} holds {}, and should not exist", files_.directory(), entry.name);
-    co_return fail(ErrorCode::kafka_storage_error, "the directory of a new partition is not empty");
-  }
-  if (topic_id_) {
-    std::string name = files_.path(log::file_names::partition_metadata);
-    Bytes content = log::encode_partition_metadata(*topic_id_);
-    CO_TRY(co_await runtime::write_file(disk, std::move(name), std::move(content),
-                                        Durability::written));
-  }
+  CO_TRY(co_await make_partition_directory(environment_.disk, files_, topic_id_));
   const std::shared_ptr<Segment> first = files_.fresh_segment(Offset(0));
   CO_TRY(co_await first->file(files_.directory(), runtime::OpenMode::create));
   files_.begin_with(first);

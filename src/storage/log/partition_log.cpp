@@ -39,7 +39,9 @@ PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health,
       recovery_point_(state.recovery_point),
       high_watermark_(state.start),
       settlement_(state.settlement),
-      durable_(state.durable) {}
+      durable_(state.durable) {
+  journal().unjournaled_end = log_end_;
+}
 
 PartitionLog::~PartitionLog() = default;
 
@@ -210,7 +212,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
   for (const auto& segment : dirty) segment->entry_synced = true;
   if (generation != generation_) co_return Result<>();
   recovery_point_.set_flushed(std::max(flushed(), end.offset));
-  files_.positions().flushed = end;
+  if (end.offset >= journal().committed) files_.positions().flushed = end;
   co_return Result<>();
 }
 
@@ -328,6 +330,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
     co_return poison(made.error(), "roll");
   }
   old->rolled = true;
+  journal().last_record_of_rolled = journal().last_record;
   if (!last_chance && flushed() >= base) {  // a flush beside this took it for the active one
     if (const auto kept = co_await old->sync_indexes(files_.directory()); !kept) {
       co_return poison(kept.error(), "roll");
@@ -438,6 +441,9 @@ runtime::Task<Result<>> PartitionLog::close() {
 runtime::Task<> PartitionLog::abandon() {
   closed_ = true;  // what is queued is refused from here on
   const auto turn = co_await writer_.begin();
+  // A namesake with the same topic ID may follow, and must not get these batches.
+  const Result<> released = co_await release_journal(MUTANT("J8") ? 0 : journal().last_record);
+  if (!released) health_->fail(released.error(), "journal");
   const auto no_flush = co_await flush_turn_.begin();
   files_.close();
 }

@@ -20,7 +20,7 @@ log.cleaner.io.buffer.size log.cleaner.io.max.bytes.per.second log.cleaner.threa
 max.connection.creation.rate max.connections max.connections.per.ip
 max.incremental.fetch.session.cache.slots num.recovery.threads.per.data.dir producer_byte_rate
 queued.max.request.bytes quota.window.num replica.alter.log.dirs.io.max.bytes.per.second
-request_percentage socket.listen.backlog.size
+request_percentage socket.listen.backlog.size cairn.journal.max.bytes
 )";
 
 /// For the whole request or response, however many shards work on it.

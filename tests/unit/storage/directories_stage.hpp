@@ -40,6 +40,7 @@ class Directories {
         .paths = paths_, .metadata_path = metadata_path, .config = log_config()};
     options.opened_at_start = opened_at_start;
     options.flushed_at_stop = flushed_at_stop;
+    options.journal = journal;
     directories_ = std::make_unique<LogDirectories>(stage.environment(), stage.process().shard(),
                                                     std::move(options));
   }
@@ -100,6 +101,7 @@ class Directories {
   std::string metadata_path = "/a";
   std::size_t opened_at_start = 1'000;
   std::size_t flushed_at_stop = 1'000;
+  JournalOptions journal;
   KnownLogs known = [](const TopicPartition&, const TopicId& id) -> std::optional<KnownLog> {
     if (id != key.topic) return std::nullopt;
     return KnownLog{};

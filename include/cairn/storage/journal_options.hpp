@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// The sizes of a write-ahead journal (ADR 0011). The defaults are production's; the simulator uses
+// small ones. A value.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace cairn::storage {
+
+struct JournalOptions {
+  std::uint64_t max_bytes = 0;  // of all shards' journals in one log directory; 0: no journal
+  std::uint32_t extent_bytes = std::uint32_t{4} << 20;  // the file grows and is reused in these
+  std::uint32_t block_bytes = 4096;  // a record never shares a block with an earlier one
+  /// A larger append flushes its segment: writing it twice would cost more than it saves.
+  std::size_t largest_append = std::size_t{512} << 10;
+  /// A node that writes hardly anything does without a journal.
+  int appends_before_creation = 32;
+  /// A checkpoint starts once the journal holds both of these, so that its flushes are large.
+  std::uint64_t checkpoint_bytes = std::uint64_t{32} << 20;
+  std::uint64_t checkpoint_bytes_per_log = std::uint64_t{512} << 10;
+  /// More logs than this are flushed with one syncfs, where that reports errors.
+  std::size_t logs_flushed_singly = 64;
+};
+
+}  // namespace cairn::storage

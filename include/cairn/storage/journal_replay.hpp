@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Applies the write-ahead journals of a log directory to its segments, before any log is opened.
+// It only fills in what a crash has taken: a batch is written where the batch before it is the
+// expected one, and never over another valid batch. So it can be repeated, and it does not harm a
+// directory that Kafka has changed since. Used by a start and by `cairn log`.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <cairn/runtime/disk.hpp>
+
+namespace cairn::storage {
+
+enum class ReplayMode : std::uint8_t {
+  inspect,  // changes nothing
+  apply,    // then flushes the segments and removes the journals
+  discard,  // removes the journals: another program has stopped cleanly since they were written
+};
+
+struct ReplayedJournal {
+  std::string file;
+  std::uint64_t batches = 0;
+  std::uint64_t missing = 0;  // of these, the batches that their segments lacked
+  std::string damage = {};    // empty: none. An applied journal with damage is kept as .damaged
+};
+
+/// `lock`, if given, may be used to flush many segments at once. REQUIRES: nobody uses the
+/// directory. After a failure every journal that is still needed is still there.
+runtime::Task<Result<std::vector<ReplayedJournal>>> replay_journals(
+    runtime::Disk& disk, std::string directory, ReplayMode mode,
+    runtime::DirectoryLock* lock = nullptr);
+
+}  // namespace cairn::storage

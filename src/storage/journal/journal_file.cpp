@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "journal_file.hpp"
+
+#include "aligned_buffer.hpp"
+
+namespace cairn::storage {
+
+runtime::Task<Result<std::shared_ptr<JournalFile>>> JournalFile::create(Environment& environment,
+                                                                        std::string path,
+                                                                        log::JournalHeader header) {
+  runtime::Disk& disk = environment.disk;
+  const std::string unfinished = path + ".tmp";
+  CO_TRY(auto opened, co_await disk.open(unfinished, runtime::OpenMode::create));
+  auto file = std::make_shared<JournalFile>(std::move(opened), header);
+  CO_TRY(co_await file->set_first_live(header.first_live));
+  CO_TRY(co_await file->set_first_live(header.first_live));
+  CO_TRY(co_await disk.rename(unfinished, path));
+  CO_TRY(co_await disk.sync_directory(runtime::parent_directory(path)));
+  co_return file;
+}
+
+/// In pieces, so that a record waits for one piece at most.
+runtime::Task<Result<std::uint64_t>> JournalFile::add_extent() {
+  constexpr std::size_t largest_piece = std::size_t{512} << 10;
+  AlignedBuffer zeros;
+  zeros.extend_with_zeros(std::min<std::size_t>(largest_piece, header_.extent_bytes));
+  for (std::uint64_t done = 0; done < header_.extent_bytes; done += zeros.size()) {
+    CO_TRY(co_await write(size_ + done, zeros.bytes()));
+  }
+  co_return std::exchange(size_, size_ + header_.extent_bytes);
+}
+
+runtime::Task<Result<>> JournalFile::write(std::uint64_t offset, BytesView blocks) {
+  const auto turn = co_await writing_.begin();
+  if (!broken_) co_return broken_;
+  const Result<> written = co_await file_->write_durably(offset, blocks);
+  if (!written && !runtime::is_no_space(written.error())) broken_ = written;
+  co_return written;
+}
+
+runtime::Task<Result<>> JournalFile::set_first_live(std::uint64_t record) {
+  header_.first_live = record;
+  AlignedBuffer slot;
+  log::encode_journal_header(header_, slot.extend_with_zeros(log::journal_header_slot));
+  CO_TRY(co_await write(headers_written_ % 2 * log::journal_header_slot, slot.bytes()));
+  ++headers_written_;
+  co_return Result<>();
+}
+
+}  // namespace cairn::storage
