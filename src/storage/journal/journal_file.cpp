@@ -13,7 +13,6 @@ runtime::Task<Result<std::shared_ptr<JournalFile>>> JournalFile::create(Environm
   CO_TRY(auto opened, co_await disk.open(unfinished, runtime::OpenMode::create));
   auto file = std::make_shared<JournalFile>(std::move(opened), header);
   CO_TRY(co_await file->set_first_live(header.first_live));
-  CO_TRY(co_await file->set_first_live(header.first_live));
   CO_TRY(co_await disk.rename(unfinished, path));
   CO_TRY(co_await disk.sync_directory(runtime::parent_directory(path)));
   co_return file;
@@ -42,9 +41,8 @@ runtime::Task<Result<>> JournalFile::set_first_live(std::uint64_t record) {
   header_.first_live = record;
   AlignedBuffer slot;
   log::encode_journal_header(header_, slot.extend_with_zeros(log::journal_header_slot));
-  CO_TRY(co_await write(headers_written_ % 2 * log::journal_header_slot, slot.bytes()));
-  ++headers_written_;
-  co_return Result<>();
+  CO_TRY(co_await write(0, slot.bytes()));
+  co_return co_await write(log::journal_header_slot, slot.bytes());
 }
 
 }  // namespace cairn::storage

@@ -29,14 +29,14 @@ class JournalFile {
   /// Returns the offset of the new extent.
   runtime::Task<Result<std::uint64_t>> add_extent();
   runtime::Task<Result<>> write(std::uint64_t offset, BytesView blocks);
-  /// Overwrites the older copy of the header, so a torn write leaves the other.
+  /// Writes both copies of the header in turn. A torn write leaves the other copy valid, and a copy
+  /// that is corrupted later does not bring released records back.
   runtime::Task<Result<>> set_first_live(std::uint64_t record);
 
  private:
   std::unique_ptr<runtime::File> file_;
   log::JournalHeader header_;
   std::uint64_t size_ = log::journal_extents_start;
-  std::uint64_t headers_written_ = 0;
   Result<> broken_;  // after a failure no write succeeds, as its error may belong to another
   runtime::Turn writing_;
 };

@@ -134,6 +134,22 @@ TEST_F(JournalTest, a_replay_does_not_undo_a_truncation) {
   EXPECT_EQ(log(0)->log_end(), Offset(1));
 }
 
+TEST_F(JournalTest, a_corrupt_header_does_not_bring_truncated_records_back) {
+  for (const std::size_t copy : {std::size_t{0}, log::journal_header_slot}) {
+    commit(0);  // after a start, a log's first append does not ask for a journal
+    warm_up(1);
+    const Offset end = log(0)->log_end();
+    commit(0);
+    ASSERT_TRUE(node.stage.run(log(0)->truncate_to(end)));
+    node.kill();
+    Bytes journal = *machine().content(journal_file);
+    journal[copy] ^= std::byte{1};
+    machine().damage(journal_file, journal);
+    ASSERT_TRUE(node.start());
+    EXPECT_EQ(log(0)->log_end(), end);
+  }
+}
+
 TEST_F(JournalTest, a_replica_that_is_removed_and_assigned_again_starts_empty) {
   warm_up(2);
   commit(1);
