@@ -4,8 +4,8 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
-#include <new>
 
 #include <cairn/base/bytes.hpp>
 
@@ -17,9 +17,11 @@ class AlignedBuffer {
   MutableBytes extend(std::size_t more) {
     if (size_ + more > capacity_) {
       capacity_ = std::max(2 * capacity_, size_ + more);
-      Memory larger(static_cast<std::byte*>(::operator new(capacity_, alignment)));
-      std::copy_n(memory_.get(), size_, larger.get());
+      auto larger = std::make_unique_for_overwrite<std::byte[]>(capacity_ + alignment);
+      std::byte* const begin = aligned(larger.get());
+      std::copy_n(begin_, size_, begin);
       memory_ = std::move(larger);
+      begin_ = begin;
     }
     size_ += more;
     return bytes().last(more);
@@ -31,17 +33,20 @@ class AlignedBuffer {
   }
   void clear() { size_ = 0; }
 
-  MutableBytes bytes() const { return {memory_.get(), size_}; }
+  MutableBytes bytes() const { return {begin_, size_}; }
   std::size_t size() const { return size_; }
 
  private:
-  static constexpr std::align_val_t alignment{4096};
-  struct Free {
-    void operator()(std::byte* memory) const { ::operator delete(memory, alignment); }
-  };
-  using Memory = std::unique_ptr<std::byte, Free>;
+  static constexpr std::size_t alignment = 4096;
 
-  Memory memory_;
+  /// By hand: malloc does not reuse a freed aligned block for the next one, and the heap would
+  /// grow.
+  static std::byte* aligned(std::byte* at) {
+    return at + (alignment - reinterpret_cast<std::uintptr_t>(at) % alignment) % alignment;
+  }
+
+  std::unique_ptr<std::byte[]> memory_;
+  std::byte* begin_ = nullptr;  // within memory_
   std::size_t size_ = 0, capacity_ = 0;
 };
 

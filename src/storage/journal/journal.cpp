@@ -99,7 +99,7 @@ runtime::Task<> Journal::write_records() {
     }
     written_.set();
     record.buffer.clear();
-    if (spare_.size() < 2) spare_.push_back(std::move(record.buffer));
+    if (spare_.size() < most_pending_records) spare_.push_back(std::move(record.buffer));
   }
   writing_ = false;
 }
