@@ -13,7 +13,7 @@ struct JournalOptions {
   std::uint32_t extent_bytes = std::uint32_t{4} << 20;  // the file grows and is reused in these
   std::uint32_t block_bytes = 4096;  // a record never shares a block with an earlier one
   /// A larger append flushes its segment: writing it twice would cost more than it saves.
-  std::size_t largest_append = std::size_t{512} << 10;
+  std::size_t largest_append = std::size_t{256} << 10;
   /// A node that writes hardly anything does without a journal.
   int appends_before_creation = 32;
   /// A checkpoint starts once the journal holds both of these, so that its flushes are large.
