@@ -29,7 +29,7 @@ constexpr std::array all_mutants{
     Mutant{"I6-duplicate", RunKind::node, "a batch that was sent again is recognised"},
     Mutant{"I6-recall", RunKind::node, "a start looks for earlier batches in the log's tail"},
     Mutant{"I6-refused", RunKind::other, "what follows a refused batch is refused with it"},
-    Mutant{"J1", RunKind::storage, "a torn journal record is not replayed"},
+    Mutant{"J1", RunKind::storage, "a corrupt journal record is not replayed"},
     Mutant{"J2", RunKind::storage, "a journal write that failed makes nothing durable"},
     Mutant{"J3", RunKind::storage,
            "segments are flushed before the journal releases their records"},

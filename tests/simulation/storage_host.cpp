@@ -2,6 +2,8 @@
 #include "storage_host.hpp"
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/log.hpp>
+#include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/log/offset_map.hpp>
 
@@ -45,7 +47,7 @@ void StorageHost::begin() {
     options.cleaner.dedupe_buffer_size =
         static_cast<std::size_t>(options_.cleaner_keys) * log::OffsetMap::slot_size;
   }
-  if (options_.journal) options.journal = small_journal(2 << 10);
+  if (options_.journal_extent > 0) options.journal = small_journal(options_.journal_extent);
   options.config = {};
   options.config.recovery_threads_per_dir = 2;
   options.config.producer_id_expiration = std::chrono::hours(24);
@@ -160,6 +162,45 @@ std::string StorageHost::damage(Random& random) {
       content.resize(path.ends_with("index") ? 0 : content.size() / 2);
       machine().damage(path, std::move(content));
       return path + " is cut";
+  }
+}
+
+std::string StorageHost::corrupt_a_journal(Random& random) {
+  for (const std::string& path : machine().files_below("/d")) {
+    Bytes content = *machine().content(path);
+    if (!path.contains(log::journal_prefix) || content.empty()) continue;
+    std::size_t at = random.below(content.size());
+    while (at + 1 < content.size() && content[at] == std::byte{0}) ++at;  // not in unused space
+    content[at] ^= std::byte{4};
+    machine().damage(path, std::move(content));
+    return fmt::format("{} is corrupt at {}", path, at);
+  }
+  return "no journal to corrupt";
+}
+
+std::string StorageHost::fail_some(Random& random) {
+  static constexpr std::string_view kinds[] = {"write",  "sync", "allocate", "truncate",
+                                               "rename", "read", "open",     "any"};
+  const std::string_view kind = kinds[random.below(std::size(kinds))];
+  const double likely = random.chance(0.5) ? 1.0 : 0.2;
+  machine().faults().fails = [&random, kind, likely](std::string_view operation,
+                                                     const std::string&) {
+    return (kind == "any" || kind == operation) && random.chance(likely);
+  };
+  return fmt::format("errors of {}", kind);
+}
+
+std::string StorageHost::fail_journal() {
+  machine().faults().fails = [](std::string_view, const std::string& path) {
+    return path.contains(log::journal_prefix);
+  };
+  return "errors of the journal";
+}
+
+void StorageHost::list_files() {
+  if (!logging::enabled(logging::Level::debug)) return;
+  for (const std::string& path : machine().files_below("/d")) {
+    logging::debug("{} {}", path, machine().content(path)->size());
   }
 }
 

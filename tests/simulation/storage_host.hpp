@@ -27,7 +27,7 @@ struct HostOptions {
   int cleaner_keys = 0;  // that fit the cleaner's map; 0: all
   std::uint64_t reserved_space = 0;
   std::uint64_t scanned_whole = 4096;  // small, so that recovery begins in the middle of segments
-  bool journal = false;
+  std::uint32_t journal_extent = 0;    // bytes; 0: no journal
 };
 
 class StorageHost {
@@ -49,6 +49,13 @@ class StorageHost {
   /// At rest: one file of a partition or of a directory is lost or spoilt, of those that recovery
   /// makes anew. What happened, in words.
   std::string damage(Random& random);
+  /// At rest: flips a bit in a journal, if there is one. What happened, in words.
+  std::string corrupt_a_journal(Random& random);
+  /// Until the machine's faults are reset: one kind of operation fails, or all on journals do.
+  std::string fail_some(Random& random);
+  std::string fail_journal();
+  /// With --log: what lies on the disk.
+  void list_files();
 
   std::map<storage::LogKey, HostedLog>& logs() { return known_; }
   storage::LogDirectories& directories();

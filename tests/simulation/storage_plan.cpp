@@ -26,7 +26,7 @@ HostOptions draw_host_options(Random& random, const StoragePlan& plan) {
           .cleaner_keys = plan.cleaner_keys,
           .reserved_space = plan.low ? reserve : 0,
           .scanned_whole = random.chance(0.5) ? 2'000u : 1u << 20,
-          .journal = plan.journal};
+          .journal_extent = plan.journal ? 2048u << 2 * random.below(3) : 0};
 }
 
 std::string words_of(const StoragePlan& plan) {

@@ -59,8 +59,13 @@ class StorageRun {
 
   void round() {
     if (random_.chance(0.1)) world_.run_for(std::chrono::milliseconds(random_.below(6'000)));
-    if (plan_.deletions && random_.chance(0.01)) return recreate();
-    const LogKey key = pick();
+    if (plan_.deletions && random_.chance(0.01)) return recreate_some();
+    const bool after_cleaning = std::exchange(cleaned_, false);
+    const bool crashes = after_cleaning && plan_.journal && plan_.crashes && random_.chance(0.3);
+    round_on(pick(), crashes ? Ending::crashed : draw_ending());
+  }
+
+  void round_on(LogKey key, Ending ending) {
     LogPointer log = host_.log(key);
     if (!log) return fail_with("a log is missing");
     auto asked = std::make_shared<Round>(attempts_);
@@ -70,7 +75,6 @@ class StorageRun {
       ask(asked, logs_.at(key), log);
       if (random_.chance(0.4)) world_.run_for(std::chrono::microseconds(random_.below(1'500)));
     }
-    const Ending ending = draw_ending();
     if (ending == Ending::settled || ending == Ending::stopped) {
       if (!world_.run_until([&] { return asked->running == 0; }, 1min)) {
         return fail_with("I29: an operation never ended");
@@ -82,11 +86,12 @@ class StorageRun {
   }
 
   void finish(LogKey key, const RoundPointer& asked, LogPointer log, Ending ending) {
-    host_.machine().faults().fails = nullptr;
+    const bool had_errors = std::exchange(host_.machine().faults().fails, nullptr) != nullptr;
     if (!low_space_) host_.machine().faults().space.reset();
     if (!asked->wrong.empty()) return fail_with(asked->wrong);
     pending_[key] = asked->asked;
     const bool lives = ending == Ending::settled || ending == Ending::stopped;
+    if (lives && had_errors) world_.run_for(20ms);  // a journal write may still report its error
     // What a refusal leaves on the disk shows after a death.
     if (lives && asked->undone && plan_.kills && random_.chance(0.2)) ending = Ending::killed;
     if (lives && (asked->io_failed || host_.broken())) {
@@ -147,24 +152,16 @@ class StorageRun {
     faults.reserves = low_space_ || !plan_.unreserved;
     if (plan_.full && !low_space_ && random_.chance(0.05)) {
       faults.space = host_.machine().used() + random_.below(3'000);
-      ++faults_;
-      note("full");
+      note_fault("full");
     }
-    if (plan_.errors && random_.chance(0.02)) draw_error();
+    if (plan_.errors && random_.chance(0.02)) note_fault(host_.fail_some(random_));
+    if (plan_.errors && plan_.journal && random_.chance(0.02)) note_fault(host_.fail_journal());
     asked.spacious = !faults.space.has_value();
   }
 
-  void draw_error() {
-    static constexpr std::string_view kinds[] = {"write",  "sync", "allocate", "truncate",
-                                                 "rename", "read", "open",     "any"};
-    const std::string_view kind = kinds[random_.below(std::size(kinds))];
-    const double likely = random_.chance(0.5) ? 1.0 : 0.2;
-    host_.machine().faults().fails = [this, kind, likely](std::string_view operation,
-                                                          const std::string&) {
-      return (kind == "any" || kind == operation) && random_.chance(likely);
-    };
+  void note_fault(std::string what) {
     ++faults_;
-    note(fmt::format("errors of {}", kind));
+    note(std::move(what));
   }
 
   // ---- operations ----
@@ -218,6 +215,7 @@ class StorageRun {
 
   void ask_cleaning(const RoundPointer& asked) {
     note("clean");
+    cleaned_ = true;
     for (auto& [key, hosted] : logs_) {
       if (!host_.logs().at(key).options.cleaning.compact) continue;
       const LogPointer log = host_.log(key);
@@ -279,14 +277,23 @@ class StorageRun {
     hosted.model.set_high_watermark(log->high_watermark());
   }
 
+  /// The journal names a young log's batches by positions that its namesake uses again.
+  void recreate_some() {
+    const LogKey young = recreate(pick(), 0.5);
+    if (!plan_.journal || !plan_.crashes || random_.chance(0.3)) return;
+    if (wrong_.empty()) round_on(young, Ending::settled);
+    if (!wrong_.empty()) return;
+    const LogKey namesake = recreate(young, 1.0);
+    if (wrong_.empty()) round_on(namesake, Ending::crashed);
+  }
+
   /// Delete and create anew under the same name, perhaps with the same ID; or the node dies at it.
-  void recreate() {
-    const LogKey old = pick();
+  LogKey recreate(LogKey old, double same_id) {
     const int number = logs_.at(old).number;
     host_.logs().erase(old);
     logs_.erase(old);
     const bool dies = plan_.crashes && random_.chance(0.4);
-    const LogKey fresh = add_log(number, !dies && random_.chance(0.5) ? old.topic : TopicId());
+    const LogKey fresh = add_log(number, !dies && random_.chance(same_id) ? old.topic : TopicId());
     const HostedLog& log = host_.logs().at(fresh);
     note(fmt::format("recreate {}", log.partition));
     auto done = std::make_shared<bool>(false);
@@ -300,22 +307,23 @@ class StorageRun {
     spawn(work(host_.directories(), old, fresh, log, done));
     if (dies) {
       world_.run_for(std::chrono::microseconds(random_.below(8'000)));
-      return restart(Ending::crashed);
+      restart(Ending::crashed);
+      return fresh;
     }
     low_space_ = false;
     host_.machine().faults().space.reset();
     world_.run_until([&] { return *done || host_.broken(); }, 1min);
     if (!*done) fail_with("a deletion or a creation failed");
+    return fresh;
   }
 
   // ---- lives ----
 
   void restart(Ending ending) {
-    ++faults_;
-    note(ending == Ending::stopped ? "stop" : ending == Ending::killed ? "kill" : "crash");
+    note_fault(ending == Ending::stopped ? "stop" : ending == Ending::killed ? "kill" : "crash");
     host_.machine().faults() = {};
     low_space_ = false;
-    list_files();
+    host_.list_files();
     const bool dropped = host_.machine().has_dropped();
     if (ending == Ending::stopped) {
       if (!host_.stop(plan_.crashes ? 1ms * random_.below(60) : 1h)) ending = Ending::crashed;
@@ -325,8 +333,10 @@ class StorageRun {
     } else {
       host_.crash();
     }
-    list_files();
+    host_.list_files();
     if (plan_.damage && random_.chance(0.5)) damage_a_file();
+    // Without a power loss or a failed flush the segments hold all that a journal record does.
+    if (!plan_.crashes && !plan_.errors) note(host_.corrupt_a_journal(random_));
     ending = die_while_loading(ending);
     revive();
     if (!wrong_.empty()) return;
@@ -355,11 +365,10 @@ class StorageRun {
   Ending die_while_loading(Ending ending) {
     for (int i = 0; i < 3 && random_.chance(0.25); ++i) {
       host_.begin();
-      if (plan_.errors && random_.chance(0.3)) draw_error();
+      if (plan_.errors && random_.chance(0.3)) note_fault(host_.fail_some(random_));
       world_.run_for(std::chrono::microseconds(random_.below(40'000)));
       host_.machine().faults() = {};
-      note("dies while it loads");
-      ++faults_;
+      note_fault("dies while it loads");
       const bool power = plan_.crashes && random_.chance(0.6);
       const bool dropped = host_.machine().has_dropped();
       power ? host_.crash() : host_.kill();
@@ -368,14 +377,6 @@ class StorageRun {
       }
     }
     return ending;
-  }
-
-  /// With --log: what lies on the disk.
-  void list_files() {
-    if (!logging::enabled(logging::Level::debug)) return;
-    for (const std::string& path : host_.machine().files_below("/d")) {
-      logging::debug("{} {}", path, host_.machine().content(path)->size());
-    }
   }
 
   void revive() {
@@ -483,6 +484,7 @@ class StorageRun {
   std::map<LogKey, Hosted> logs_;
   std::map<LogKey, Asked> pending_;  // of the round that ended now
   std::vector<std::string> recent_;
+  bool cleaned_ = false;  // in the previous round
   bool low_space_ = false;
   int low_space_rounds_ = 0;
   int internal_appends_ = 0;

@@ -26,7 +26,7 @@ GUARDS = {
         "ProducerState.a_retried_batch_gets_the_offset_it_has", "2 (node)"),
     "I6-recall": Guard("a start looks for earlier batches in the log's tail", "log", "ProducerRecall.*", "34 (node)"),
     "I6-refused": Guard("what follows a refused batch is refused with it", "log", "RefusedBatches.*"),
-    "J1": Guard("a torn journal record is not replayed", "storage",
+    "J1": Guard("a corrupt journal record is not replayed", "storage",
         "JournalTest.a_corrupt_record*"),
     "J2": Guard("a journal write that failed makes nothing durable", "storage",
         "JournalTest.a_failed_write*"),
