@@ -15,6 +15,12 @@ std::size_t OutgoingFrame::size() const {
 }
 
 void OutgoingFrame::append_chunks(std::vector<BytesView>& to) const {
+  std::vector<FileChunk> files;
+  append_chunks(to, files);
+  ASSERT(files.empty(), "only a server's connection sends records from a file");
+}
+
+void OutgoingFrame::append_chunks(std::vector<BytesView>& to, std::vector<FileChunk>& files) const {
   std::size_t from = 0;
   const auto append_own = [&](std::size_t end) {
     if (end > from) to.push_back(BytesView(bytes).subspan(from, end - from));
@@ -22,7 +28,11 @@ void OutgoingFrame::append_chunks(std::vector<BytesView>& to) const {
   };
   for (const Splice& splice : splices) {
     append_own(splice.at);
-    to.push_back(splice.records.view());
+    if (const FileBytes* file = splice.records.file()) {
+      files.push_back({to.size(), file});
+    } else {
+      to.push_back(splice.records.view());
+    }
   }
   append_own(bytes.size());
 }
@@ -116,7 +126,9 @@ void Writer::write(const std::optional<Bytes>& bytes, Lengths lengths, Null null
 
 void Writer::write(const Records& records, Lengths lengths) {
   write_sized_length(records.size(), lengths);
-  if (records.size() <= splice_limit_) return write_bytes(records.view());
+  if (records.size() <= splice_limit_ && records.file() == nullptr) {
+    return write_bytes(records.view());
+  }
   if (splices_.empty()) splices_.reserve(16);
   splices_.push_back({used_, records});
   spliced_ += records.size();

@@ -32,7 +32,10 @@ std::vector<std::unique_ptr<DataSide>> make_shards(const Seams& seams,
   for (int i = 0; i < count; ++i) {
     shards.push_back(std::make_unique<DataSide>(seams.data[static_cast<std::size_t>(i)], config,
                                                 limits, ShardShare{.index = i, .shards = count}));
-    shards.back()->environment.return_memory = seams.return_memory;
+    storage::Environment& environment = shards.back()->environment;
+    environment.return_memory = seams.return_memory;
+    environment.limits.smallest_zero_copy =
+        shards.back()->seams.smallest_zero_copy.value_or(limits.smallest_zero_copy);
   }
   for (const auto& each : shards) each->share_with(shards);
   return shards;

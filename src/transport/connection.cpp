@@ -2,6 +2,8 @@
 #include <cairn/base/log.hpp>
 #include <cairn/transport/connection.hpp>
 
+#include "file_writes.hpp"
+
 namespace cairn::transport {
 
 using runtime::Task;
@@ -153,6 +155,7 @@ Task<bool> Connection::serve_frames() {
     exchange.request = **std::move(next);
     exchange.request.received = last_read_;
     exchange.request.answer = &exchange.answer;
+    exchange.request.sends_files = stream_->sends_files();
     exchange.request_bytes = bytes;
     replies_.push_back(std::move(owned));
     pipelined_bytes_ += bytes;
@@ -255,16 +258,18 @@ void Connection::begin_writing() {
 Task<> Connection::write_replies() {
   std::vector<std::unique_ptr<Exchange>> leaving;
   std::vector<BytesView> parts;
+  std::vector<protocol::OutgoingFrame::FileChunk> files;
   while (!closed_ && !replies_.empty() && replies_.front()->reply) {
     leaving.clear();
     leaving.reserve(replies_.size());
     parts.clear();
+    files.clear();
     parts.reserve(replies_.size());
     bool last = false;
     std::size_t bytes = 0;
     while (!last && leaving.size() < replies_.size() && replies_[leaving.size()]->reply) {
       std::unique_ptr<Exchange>& exchange = replies_[leaving.size()];
-      if (exchange->reply->frame) exchange->reply->frame->append_chunks(parts);
+      if (exchange->reply->frame) exchange->reply->frame->append_chunks(parts, files);
       last = exchange->reply->close;
       bytes += exchange->reply_bytes;
       leaving.push_back(std::move(exchange));
@@ -272,7 +277,12 @@ Task<> Connection::write_replies() {
     replies_.erase(replies_.begin(),
                    replies_.begin() + static_cast<std::ptrdiff_t>(leaving.size()));
     const Instant begun = write_moved_ = shard_.clock().now();
-    const Result<> written = parts.empty() ? Result<>{} : co_await stream_->write(parts);
+    Result<> written;
+    if (!files.empty()) {
+      written = co_await write_with_files(shard_.context(), *stream_, parts, files);
+    } else if (!parts.empty()) {
+      written = co_await stream_->write(parts);
+    }
     pipelined_bytes_ -= bytes;
     last_active_ = shard_.clock().now();
     for (const auto& exchange : leaving) {

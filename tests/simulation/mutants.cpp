@@ -123,6 +123,9 @@ constexpr std::array all_mutants{
     Mutant{"T8", RunKind::transactions, "a partition takes no transaction that is not confirmed"},
     Mutant{"T9", RunKind::transactions, "offsets of an aborted transaction do not count"},
     Mutant{"T10", RunKind::other, "a coordinator that writes nothing makes sure that it leads"},
+    Mutant{"Z1", RunKind::other, "a truncation does not reach pages that a socket refers to"},
+    Mutant{"Z2", RunKind::other, "a rolled segment that was modified is checksummed again"},
+    Mutant{"Z3", RunKind::other, "bytes that left the page cache are checksummed again"},
 };
 
 std::string clean_once(std::uint64_t seed) {

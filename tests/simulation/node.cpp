@@ -65,8 +65,11 @@ void SimNode::start() {
   const std::string name = host_.contains('.') ? "" : host_;
   std::vector<server::DataSeams> data;
   for (int i = 0; i < data_shards_; ++i) {
-    data.push_back(
-        {process.shard(i), process.disk(i), process.network(i), small_journal(16 << 10)});
+    data.push_back({.shard = process.shard(i),
+                    .disk = process.disk(i),
+                    .network = process.network(i),
+                    .journal = small_journal(16 << 10),
+                    .smallest_zero_copy = 256});
   }
   life->node = std::make_unique<server::Node>(
       server::Seams{.data = std::move(data),

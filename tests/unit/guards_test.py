@@ -166,6 +166,12 @@ GUARDS = {
     "T9": Guard("offsets of an aborted transaction do not count", "group",
         "TransactionalOffsets.are_gone_when_it_aborts", "1 (transactions)"),
     "T10": Guard("a coordinator that writes nothing makes sure that it leads", "quorum", "Deposed.*_T10"),
+    "Z1": Guard("a truncation does not reach pages that a socket refers to", "storage",
+        "ZeroCopyTest.*bytes_in_flight"),
+    "Z2": Guard("a rolled segment that was modified is checksummed again", "storage",
+        "ZeroCopyTest.a_rolled*"),
+    "Z3": Guard("bytes that left the page cache are checksummed again", "storage",
+        "ZeroCopyTest.bytes_that_left*"),
 }
 
 

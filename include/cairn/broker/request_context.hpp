@@ -73,6 +73,7 @@ struct RequestResources {
   ConnectionState* kept = nullptr;             // null: a part of a request
   QuotaUsage* charge = nullptr;                // null: no quota counts for it
   bool over_quota = false;                     // a fetch is answered at once, without records
+  bool sends_files = false;                    // a fetch may leave its records in their files
 };
 
 struct RequestContext {

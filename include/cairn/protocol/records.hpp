@@ -8,7 +8,9 @@
 #include <memory>
 #include <utility>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/bytes.hpp>
+#include <cairn/base/file_bytes.hpp>
 
 namespace cairn::protocol {
 
@@ -25,18 +27,34 @@ class Records {
     return Records(view, std::move(shared));
   }
 
-  BytesView view() const { return bytes_; }
-  std::size_t size() const { return bytes_.size(); }
-  bool empty() const { return bytes_.empty(); }
+  /// Records of a fetch response that the server sends without reading them.
+  static Records in_file(std::shared_ptr<const FileBytes> bytes) {
+    Records records;
+    records.file_ = bytes.get();
+    records.owner_ = std::move(bytes);
+    return records;
+  }
+
+  /// Null unless the records were made by in_file().
+  const FileBytes* file() const { return file_; }
+  BytesView view() const {
+    ASSERT(file_ == nullptr, "records in a file have no view");
+    return bytes_;
+  }
+  std::size_t size() const { return file_ != nullptr ? file_->size() : bytes_.size(); }
+  bool empty() const { return size() == 0; }
   /// Null when the bytes are someone else's.
   const std::shared_ptr<const void>& owner() const { return owner_; }
 
   /// Equal bytes are equal records, whoever owns them.
-  bool operator==(const Records& other) const { return std::ranges::equal(bytes_, other.bytes_); }
+  bool operator==(const Records& other) const {
+    return file_ == other.file_ && std::ranges::equal(bytes_, other.bytes_);
+  }
 
  private:
   BytesView bytes_;
   std::shared_ptr<const void> owner_;
+  const FileBytes* file_ = nullptr;  // kept alive by owner_
 };
 
 }  // namespace cairn::protocol

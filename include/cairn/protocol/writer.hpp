@@ -29,12 +29,19 @@ struct OutgoingFrame {
     Records records;
   };
 
+  struct FileChunk {
+    std::size_t after;  // chunks that go before it
+    const FileBytes* bytes;
+  };
+
   Bytes bytes;
   std::vector<Splice> splices;
 
   std::size_t size() const;
   /// Appends the pieces in order, for a gathered write. They point into this frame.
   void append_chunks(std::vector<BytesView>& to) const;
+  /// The same for a frame that may hold Records::in_file().
+  void append_chunks(std::vector<BytesView>& to, std::vector<FileChunk>& files) const;
   std::vector<BytesView> chunks() const;
   Bytes contiguous() &&;
 };

@@ -17,6 +17,7 @@
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
+#include <cairn/runtime/file_region.hpp>
 #include <cairn/runtime/task.hpp>
 
 namespace cairn::runtime {
@@ -65,6 +66,15 @@ class File {
   /// Reserves space for [from, from + length) without changing the size. A device or file system
   /// that cannot do so succeeds; a full one fails with is_no_space.
   virtual Task<Result<>> allocate(std::uint64_t from, std::uint64_t length) = 0;
+
+  /// Whether the page cache holds all of the range. Starts no read.
+  virtual bool is_cached(std::uint64_t /*offset*/, std::size_t /*size*/) { return false; }
+  /// When any process last changed the file; the epoch if that is unknown.
+  virtual WallTime modified() { return {}; }
+  /// Null if no further file can be held open for regions now.
+  virtual std::shared_ptr<const FileRegion> region(std::uint64_t /*offset*/, std::size_t /*size*/) {
+    return nullptr;
+  }
 };
 
 enum class OpenMode {

@@ -14,6 +14,7 @@
 
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/result.hpp>
+#include <cairn/runtime/file_region.hpp>
 #include <cairn/runtime/task.hpp>
 
 namespace cairn::runtime {
@@ -52,6 +53,15 @@ class Stream {
   virtual void interrupt_read() = 0;
   /// Writes all parts in order, or fails. Any number of parts.
   virtual Task<Result<>> write(std::span<const BytesView> parts) = 0;
+  /// Whether write_cached() is cheaper than a read and a write.
+  virtual bool sends_files() const { return false; }
+  /// Writes `before`, then `region` up to its first byte that is not in the page cache. Returns how
+  /// much of the region was written.
+  virtual Task<Result<std::size_t>> write_cached(std::span<const BytesView> before,
+                                                 const FileRegion& /*region*/) {
+    CO_TRY(co_await write(before));
+    co_return std::size_t{0};
+  }
   /// Bytes that writes have passed on so far, the one under way included.
   virtual std::uint64_t sent() const = 0;
   virtual void close() = 0;

@@ -37,7 +37,8 @@ struct DataSeams {
   runtime::Shard& shard;
   runtime::Disk& disk;
   runtime::Network& network;
-  storage::JournalOptions journal = {};  // the configuration sets max_bytes
+  storage::JournalOptions journal = {};                // the configuration sets max_bytes
+  std::optional<std::size_t> smallest_zero_copy = {};  // see storage::EnvironmentLimits
 };
 
 struct Seams {

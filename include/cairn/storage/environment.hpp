@@ -31,6 +31,8 @@ struct EnvironmentLimits {
   /// point, so that it can begin in their middle.
   std::uint64_t scanned_whole = std::uint64_t{64} << 20;
   int flushes_per_directory = 2;  // at the same time
+  /// Smaller reads are copied: that costs less than the system calls around sendfile.
+  std::size_t smallest_zero_copy = std::size_t{128} << 10;
 };
 
 /// Files and directories to remove later (file.delete.delay.ms), in order of time.
@@ -53,6 +55,7 @@ class DelayedDeletes {
 };
 
 class Journal;
+class PartitionLog;
 
 /// Whether a log directory may still be used, and its bounds. The first I/O or flush error takes it
 /// offline for good: every log in it answers KAFKA_STORAGE_ERROR from then on.

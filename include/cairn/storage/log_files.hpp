@@ -41,6 +41,8 @@ class LogFiles {
   const Segments& segments() const { return segments_; }
   Segment& active() const { return *segments_.back(); }
   Offset first_base() const;
+  std::vector<Offset> bases() const;
+  std::uint64_t size() const;  // bytes of all segments
   /// Of the segment that holds the offset; the first one for an offset below it.
   std::size_t index_of(Offset offset) const;
   PositionCache& positions() const { return positions_; }

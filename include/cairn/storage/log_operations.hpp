@@ -73,6 +73,7 @@ struct LogRead {
   std::size_t max_bytes = std::size_t{1} << 20;
   ReadBound bound = ReadBound::high_watermark;
   FirstBatch first_batch = FirstBatch::always;  // even if it is larger than max_bytes
+  bool may_stay_in_file = false;                // the caller accepts protocol::Records::in_file()
 };
 
 struct LogSlice {

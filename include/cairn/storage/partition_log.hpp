@@ -165,10 +165,10 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
 
   const log::EpochCache& epochs() const { return epochs_.epochs(); }
   const log::ProducerState& producers() const { return producers_; }
-  std::uint64_t size() const;      // bytes of all segments
+  std::uint64_t size() const { return files_.size(); }
   std::uint64_t headroom() const;  // allocated behind the log's end
   std::size_t segment_count() const { return files_.segments().size(); }
-  std::vector<Offset> segment_bases() const;
+  std::vector<Offset> segment_bases() const { return files_.bases(); }
   /// Segments behind the active one wait for a flush (after a roll, without flush before ack).
   bool flush_of_old_segments_due() const;
   /// Changes with every truncation: what was read or decided before it may no longer be so.

@@ -28,6 +28,7 @@ struct Frame {
   Instant received{};                  // its last byte; set by the connection
   AnswerMemory* answer = nullptr;      // what its answer holds; likewise
   std::function<void()> on_release{};  // likewise
+  bool sends_files = false;            // the response may hold Records::in_file(); likewise
 
   /// Gives its memory back before its answer is ready: for a request that waits long for others.
   void release() {

@@ -159,6 +159,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   RequestContext context = context_of(*header);
   context.answer_before = answered_;
   context.lent.answer = request.answer;
+  context.lent.sends_files = request.sends_files;
   context.lent.release = [&request] { request.release(); };
   KeptOnShard& kept = kept_.on[static_cast<std::size_t>(service_->broker().share.index)];
   context.lent.gather = &kept_.gather;

@@ -6,30 +6,17 @@
 #include <string>
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
+#include "system_region.hpp"
+
 namespace cairn::runtime::asio {
-namespace {
-
-/// Looks without reading: a read that must not wait makes the kernel fetch what it does not find.
-bool is_cached(int descriptor, std::uint64_t offset) {
-  const auto at = static_cast<off_t>(offset / page * page);
-  void* const mapped = ::mmap(nullptr, page, PROT_READ, MAP_SHARED, descriptor, at);
-  if (mapped == MAP_FAILED) return false;
-  unsigned char resident = 0;
-  ::mincore(mapped, page, &resident);
-  ::munmap(mapped, page);
-  return (resident & 1) != 0;
-}
-
-}  // namespace
 
 bool FarBehind::goes_on(int descriptor, std::uint64_t offset, std::size_t size) {
   for (std::uint64_t& place : places_) {
     if (place == 0 || offset > place || place - offset > size) continue;
     place = 0;
-    return !is_cached(descriptor, offset);
+    return !is_in_page_cache(descriptor, offset, 1);
   }
   return false;
 }

@@ -21,26 +21,6 @@ constexpr std::size_t first_look = std::size_t{64} << 10;  // into the cache
 constexpr std::size_t largest_piece = std::size_t{512} << 10;
 constexpr std::size_t between_flushes = std::size_t{64} << 10;
 
-/// Reads until `into` is full, the file ends, or (RWF_NOWAIT) the page cache has no more.
-Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int flags) {
-  Done done;
-  while (done.bytes < into.size()) {
-    const iovec part{into.data() + done.bytes, into.size() - done.bytes};
-    const ssize_t n =
-        ::preadv2(descriptor, &part, 1, static_cast<off_t>(offset + done.bytes), flags);
-    if (n == 0) break;
-    if (n > 0) {
-      done.bytes += static_cast<std::size_t>(n);
-    } else if (errno == EOPNOTSUPP && flags != 0) {
-      flags = 0;  // a file system without RWF_NOWAIT is one in memory, or none to hurry
-    } else if (errno != EINTR) {
-      done.error = errno;
-      break;
-    }
-  }
-  return done;
-}
-
 /// One gathered write a turn of the loop, continued where the system stopped.
 int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView> parts,
                 int flags = 0) {
@@ -72,6 +52,25 @@ int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView>
 }
 
 }  // namespace
+
+Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int flags) {
+  Done done;
+  while (done.bytes < into.size()) {
+    const iovec part{into.data() + done.bytes, into.size() - done.bytes};
+    const ssize_t n =
+        ::preadv2(descriptor, &part, 1, static_cast<off_t>(offset + done.bytes), flags);
+    if (n == 0) break;
+    if (n > 0) {
+      done.bytes += static_cast<std::size_t>(n);
+    } else if (errno == EOPNOTSUPP && flags != 0) {
+      flags = 0;  // a file system without RWF_NOWAIT is one in memory, or none to hurry
+    } else if (errno != EINTR) {
+      done.error = errno;
+      break;
+    }
+  }
+  return done;
+}
 
 std::unexpected<Error> disk_fault(const char* operation, const std::string& path, int error) {
   if (error == ENOENT || error == ENOTDIR) {
@@ -269,6 +268,24 @@ Task<Result<>> SystemFile::allocate(std::uint64_t from, std::uint64_t length) {
   const int error =
       flushing_ > 0 ? co_await run_on_pool(context_, pool_, JobKind::prompt, reserve) : reserve();
   co_return checked("fallocate", error);
+}
+
+bool SystemFile::is_cached(std::uint64_t offset, std::size_t size) {
+  return is_in_page_cache(descriptor_, offset, size);
+}
+
+WallTime SystemFile::modified() {
+  struct stat status{};
+  if (::fstat(descriptor_, &status) != 0) return {};
+  const auto since_epoch = std::chrono::seconds(status.st_mtim.tv_sec) +
+                           std::chrono::nanoseconds(status.st_mtim.tv_nsec);
+  return WallTime(std::chrono::duration_cast<WallTime::duration>(since_epoch));
+}
+
+std::shared_ptr<const FileRegion> SystemFile::region(std::uint64_t offset, std::size_t size) {
+  std::shared_ptr<RegionDescriptor> shared = of_regions_.lock();
+  if (!shared) of_regions_ = shared = RegionDescriptor::duplicate(descriptor_, pool_, path_);
+  return shared ? std::make_shared<SystemRegion>(std::move(shared), offset, size) : nullptr;
 }
 
 }  // namespace cairn::runtime::asio

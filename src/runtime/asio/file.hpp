@@ -10,6 +10,7 @@
 
 #include "far_behind.hpp"
 #include "pool.hpp"
+#include "system_region.hpp"
 
 namespace cairn::runtime::asio {
 
@@ -29,6 +30,9 @@ struct Done {
   int error = 0;
 };
 
+/// Reads until `into` is full, the file ends, or (RWF_NOWAIT) the page cache has no more.
+Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int flags);
+
 class SystemFile : public File {
  public:
   SystemFile(Context& context, Pool::State& pool, std::string path, int descriptor);
@@ -43,6 +47,9 @@ class SystemFile : public File {
   Task<Result<>> truncate(std::uint64_t size) override;
   Task<Result<std::uint64_t>> size() override;
   Task<Result<>> allocate(std::uint64_t from, std::uint64_t length) override;
+  bool is_cached(std::uint64_t offset, std::size_t size) override;
+  WallTime modified() override;
+  std::shared_ptr<const FileRegion> region(std::uint64_t offset, std::size_t size) override;
 
  private:
   int flush();
@@ -58,6 +65,7 @@ class SystemFile : public File {
   int flushing_ = 0;  // flushes that run
   enum class Direct : unsigned char { untried, on, off } direct_ = Direct::untried;
   FarBehind behind_;
+  std::weak_ptr<RegionDescriptor> of_regions_;
 };
 
 }  // namespace cairn::runtime::asio

@@ -9,14 +9,18 @@
 #include <boost/asio/redirect_error.hpp>
 #include <fcntl.h>
 #include <limits.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include "system_region.hpp"
 
 namespace cairn::runtime::asio {
 namespace {
 
 constexpr std::size_t gather_limit = std::min(IOV_MAX, 256);
+constexpr std::size_t largest_sendfile = std::size_t{1} << 20;  // other tasks run in between
 
 std::unexpected<Error> broken() {
   return fail(ErrorCode::network_exception, "the connection was closed or reset");
@@ -57,15 +61,17 @@ class Remaining {
 
 /// Writes what the socket takes at once, and counts it. 0 if that was everything, else the errno
 /// that ended it. Not inlined: the array would lie in the frame of each task that writes.
-[[gnu::noinline]] int write_at_once(int socket, Remaining& remaining, std::uint64_t& sent) {
+[[gnu::noinline]] int write_at_once(int socket, Remaining& remaining, std::uint64_t& sent,
+                                    int flags = 0) {
+  flags |= MSG_NOSIGNAL;
   std::array<iovec, gather_limit> batch;
   while (!remaining.empty()) {
     msghdr message{};
     message.msg_iov = batch.data();
     message.msg_iovlen = remaining.gather(batch);
     const ssize_t n = message.msg_iovlen == 1
-                          ? ::send(socket, batch[0].iov_base, batch[0].iov_len, MSG_NOSIGNAL)
-                          : ::sendmsg(socket, &message, MSG_NOSIGNAL);
+                          ? ::send(socket, batch[0].iov_base, batch[0].iov_len, flags)
+                          : ::sendmsg(socket, &message, flags);
     if (n >= 0) {
       remaining.advance(static_cast<std::size_t>(n));
       sent += static_cast<std::uint64_t>(n);
@@ -163,18 +169,51 @@ void TcpStream::interrupt_read() {
   socket_.cancel(ignored);
 }
 
-Task<Result<>> TcpStream::write(std::span<const BytesView> parts) {
+Task<Result<>> TcpStream::write(std::span<const BytesView> parts) { return send(parts, 0); }
+
+Task<Result<>> TcpStream::send(std::span<const BytesView> parts, int flags) {
   Remaining remaining(parts);
   for (;;) {
-    const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_);
+    const int stopped_by = write_at_once(socket_.native_handle(), remaining, sent_, flags);
     if (stopped_by == 0) co_return Result<>{};
     if (stopped_by != EAGAIN) co_return broken();
-    if (co_await cancelled()) co_return stopped();
-    boost::system::error_code error;
-    co_await socket_.async_wait(Socket::wait_write, boost::asio::redirect_error(use_task, error));
-    // interrupt_read() aborts this wait too; the next attempt to write tells whether it may go on.
-    if (error && error != boost::asio::error::operation_aborted) co_return broken();
+    CO_TRY(co_await wait_writable());
   }
+}
+
+Task<Result<>> TcpStream::wait_writable() {
+  if (co_await cancelled()) co_return stopped();
+  boost::system::error_code error;
+  co_await socket_.async_wait(Socket::wait_write, boost::asio::redirect_error(use_task, error));
+  // interrupt_read() aborts this wait too; the next attempt to write tells whether it may go on.
+  if (error && error != boost::asio::error::operation_aborted) co_return broken();
+  co_return Result<>{};
+}
+
+/// sendfile would wait for the disk on this thread, so the page cache is checked before each call.
+/// It has no MSG_NOSIGNAL: prepare_process() ignores SIGPIPE.
+Task<Result<std::size_t>> TcpStream::write_cached(std::span<const BytesView> before,
+                                                  const FileRegion& region) {
+  CO_TRY(co_await send(before, MSG_MORE));
+  const auto* file = dynamic_cast<const SystemRegion*>(&region);
+  std::size_t done = 0;
+  while (file != nullptr && done < file->size()) {
+    const std::size_t piece = std::min(file->size() - done, largest_sendfile);
+    if (!is_in_page_cache(file->descriptor(), file->offset() + done, piece)) break;
+    auto from = static_cast<off_t>(file->offset() + done);
+    const ssize_t n = ::sendfile(socket_.native_handle(), file->descriptor(), &from, piece);
+    // After any other error the caller's read or write finds out which side has failed.
+    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) break;
+    const auto taken = static_cast<std::size_t>(std::max<ssize_t>(n, 0));
+    done += taken;
+    sent_ += taken;
+    if (taken < piece) {
+      CO_TRY(co_await wait_writable());
+    } else if (done < file->size()) {
+      co_await let_others();
+    }
+  }
+  co_return done;
 }
 
 void TcpStream::close_after(BytesView farewell) {

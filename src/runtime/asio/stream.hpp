@@ -29,6 +29,9 @@ class TcpStream : public Stream {
   Task<Result<>> wait_readable() override;
   void interrupt_read() override;
   Task<Result<>> write(std::span<const BytesView> parts) override;
+  bool sends_files() const override { return true; }
+  Task<Result<std::size_t>> write_cached(std::span<const BytesView> before,
+                                         const FileRegion& region) override;
   std::uint64_t sent() const override { return sent_; }
   void close() override;
   void close_after(BytesView farewell) override;
@@ -37,6 +40,9 @@ class TcpStream : public Stream {
 
  private:
   struct Detached;
+
+  Task<Result<>> send(std::span<const BytesView> parts, int flags);
+  Task<Result<>> wait_writable();
 
   Socket socket_;
   Endpoint peer_;

@@ -52,6 +52,19 @@ std::shared_ptr<Segment> LogFiles::take_last() {
   return last;
 }
 
+std::vector<Offset> LogFiles::bases() const {
+  std::vector<Offset> bases;
+  bases.reserve(segments_.size());
+  for (const auto& segment : segments_) bases.push_back(segment->base_offset);
+  return bases;
+}
+
+std::uint64_t LogFiles::size() const {
+  std::uint64_t bytes = 0;
+  for (const auto& segment : segments_) bytes += segment->size;
+  return bytes;
+}
+
 LogFiles::Segments LogFiles::take_first(std::size_t count) {
   const auto end = segments_.begin() + static_cast<std::ptrdiff_t>(count);
   Segments first(segments_.begin(), end);

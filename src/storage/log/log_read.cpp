@@ -140,7 +140,8 @@ runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset b
     span.exact = true;
   } else if (bound == mark.offset) {
     span.exact = mark.segment >= base;
-    if (mark.segment == base) span.to = mark.at;
+    span.ends_at_bound = mark.segment == base;
+    if (span.ends_at_bound) span.to = mark.at;
   } else {
     span.exact = base != active.base_offset && bound >= active.base_offset;
   }
@@ -149,6 +150,7 @@ runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset b
 
 /// Nothing behind damage is served: who reads there is told, and the log says where it is.
 std::unexpected<Error> LogReader::damaged(Segment& segment, std::uint64_t position, Offset offset) {
+  segment.zero_copy.verified.forget_below(segment.size);
   if (std::exchange(segment.damage_reported, position) != position) {
     logging::error("damaged, not served: file={} position={} reading offset {}",
                    segment.path(files_.directory(), log::FileKind::segment), position, offset);
@@ -173,6 +175,10 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
   if (!file) {
     CO_TRY(file, co_await span.segment->file(files_.directory()));
   }
+  if (may_leave_in_file(request, span, *file)) {
+    CO_TRY(const bool done, co_await leave_in_file(request, span, *file, slice));
+    if (done) co_return true;
+  }
   const Offset bound = span.exact ? Offset(INT64_MAX) : span.bound;
   std::uint64_t from = span.from;
   std::size_t wanted = std::max(request.max_bytes, record::batch_header_size);
@@ -188,11 +194,15 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
         Offset(load_big_endian<std::int64_t>(bytes.data())) > *span.indexed) {
       co_return fail(ErrorCode::corrupt_message, "the index is wrong");
     }
-    const Cut cut =
-        cut_batches(bytes, span.segment->base_offset, span.end, request.offset, bound,
-                    span.segment->rolled || from < span.segment->unproven ? Scrutiny::checksums
-                                                                          : Scrutiny::framing);
+    const bool is_fresh =
+        !span.segment->rolled && span.segment->zero_copy.verified.was_written_here(from);
+    const Cut cut = cut_batches(bytes, span.segment->base_offset, span.end, request.offset, bound,
+                                is_fresh ? Scrutiny::framing : Scrutiny::checksums);
     if (cut.length > 0) {
+      if (!is_fresh) {
+        span.segment->zero_copy.verified.note_checksummed(from + cut.skip,
+                                                          from + cut.skip + cut.length);
+      }
       const bool too_large = cut.length > request.max_bytes;
       if (too_large && request.first_batch == FirstBatch::if_it_fits) {
         slice.first_batch_left_out = true;

@@ -37,9 +37,10 @@ class LogReader {
     std::shared_ptr<Segment> segment;
     std::uint64_t from = 0;
     std::uint64_t to = 0;
-    Offset end;          // no offset of the segment lies at or above it
-    Offset bound;        // batches at or above it are cut off
-    bool exact = false;  // `to` is the bound's position: nothing is to be cut off
+    Offset end;                  // no offset of the segment lies at or above it
+    Offset bound;                // batches at or above it are cut off
+    bool exact = false;          // `to` is the bound's position: nothing is to be cut off
+    bool ends_at_bound = false;  // and that lies before the end of the segment
     /// Where the index said to begin: the batch there begins at or below this offset, or the index
     /// is wrong.
     std::optional<Offset> indexed = {};
@@ -51,6 +52,13 @@ class LogReader {
   runtime::Task<Result<>> find_position(Span& span, Offset offset);
   runtime::Task<Result<>> distrust_index(std::shared_ptr<Segment> segment);
   runtime::Task<Result<Span>> locate(Offset offset, Offset bound, ReadBound kind);
+  // log_read_in_file.cpp
+  struct Walk;
+  bool may_leave_in_file(const LogRead& request, const Span& span, runtime::File& file);
+  runtime::Task<Result<bool>> leave_in_file(const LogRead& request, const Span& span,
+                                            runtime::File& file, LogSlice& slice);
+  runtime::Task<Result<bool>> find_end(const Span& span, std::uint64_t limit, Walk& walk);
+
   runtime::Task<Result<bool>> read_span(const LogRead& request, const Span& span, LogSlice& slice);
   runtime::Task<Result<std::optional<TimestampHit>>> search(std::shared_ptr<Segment> segment,
                                                             std::int64_t timestamp, Offset bound);

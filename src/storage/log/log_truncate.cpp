@@ -5,12 +5,28 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/storage/partition_log.hpp>
 
 #include "segment.hpp"
 
 namespace cairn::storage {
 
 // ---- from the end ----
+
+namespace {
+
+struct Truncating {
+  explicit Truncating(std::shared_ptr<Segment> which) : segment(std::move(which)) {
+    segment->zero_copy.is_being_truncated = true;
+  }
+  ~Truncating() { segment->zero_copy.is_being_truncated = false; }
+  Truncating(const Truncating&) = delete;
+  Truncating& operator=(const Truncating&) = delete;
+
+  const std::shared_ptr<Segment> segment;
+};
+
+}  // namespace
 
 runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
   const auto turn = co_await writer_.begin();
@@ -21,10 +37,15 @@ runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
     co_return Result<>();
   }
   CO_TRY(co_await release_journal(MUTANT("J9") ? 0 : journal().last_record));
+  const Truncating truncating(files_.segments()[files_.index_of(offset)]);
+  const auto detached =
+      co_await truncating.segment->detach_from_sockets(files_.directory(), offset);
+  if (!detached && runtime::is_no_space(detached.error())) co_return detached;
+  if (!detached) co_return poison(detached.error(), "truncate");
   ++generation_;
   const Offset start = log_start_;
   const std::optional<Offset> clean_point = files_.clean_point();
-  const Offset base = files_.segments()[files_.index_of(offset)]->base_offset;
+  const Offset base = truncating.segment->base_offset;
   RecoveryPoint::Cut while_cut(recovery_point_, std::min(base, offset));
   CO_TRY(co_await lower_recovery_point(offset, while_cut));
   // At its very start the first segment stays, emptied: without any, a crash would forget where the

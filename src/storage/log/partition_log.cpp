@@ -114,22 +114,10 @@ void PartitionLog::set_log_start(Offset offset) {
   settlement_ = Settlement::behind;
 }
 
-std::uint64_t PartitionLog::size() const {
-  std::uint64_t bytes = 0;
-  for (const auto& segment : files_.segments()) bytes += segment->size;
-  return bytes;
-}
-
 bool PartitionLog::start_is_named() const {
   if (log_start_ == Offset(0)) return true;
   // Retention drops segments before their files.
   return !writer_.is_taken() && log_start_ <= files_.first_base();
-}
-
-std::vector<Offset> PartitionLog::segment_bases() const {
-  std::vector<Offset> bases;
-  for (const auto& segment : files_.segments()) bases.push_back(segment->base_offset);
-  return bases;
 }
 
 bool PartitionLog::flush_of_old_segments_due() const { return flushed() < active().base_offset; }
@@ -330,6 +318,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
     co_return poison(made.error(), "roll");
   }
   old->rolled = true;
+  if (const auto file = old->open_file()) old->zero_copy.version = file->modified();
   journal().last_record_of_rolled = journal().last_record;
   if (!last_chance && flushed() >= base) {  // a flush beside this took it for the active one
     if (const auto kept = co_await old->sync_indexes(files_.directory()); !kept) {

@@ -23,12 +23,16 @@ std::unexpected<Error> replaced() {
 
 runtime::Task<Result<std::shared_ptr<runtime::File>>> Segment::file(const std::string& directory,
                                                                     runtime::OpenMode mode) {
-  if (auto open = open_file()) co_return open;
-  std::string name = path(directory, FileKind::segment);
-  auto opened =
-      co_await environment_.open_files.open(slot_, environment_.disk, std::move(name), mode);
-  if (gone()) co_return replaced();
-  co_return opened;
+  for (;;) {
+    if (auto open = open_file()) co_return open;
+    const std::uint32_t replacements = zero_copy.replacements;
+    std::string name = path(directory, FileKind::segment);
+    auto opened =
+        co_await environment_.open_files.open(slot_, environment_.disk, std::move(name), mode);
+    if (gone()) co_return replaced();
+    if (replacements == zero_copy.replacements) co_return opened;
+    close_file();  // it may be the file from before the copy
+  }
 }
 
 runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::indexes(
@@ -214,6 +218,20 @@ void Segment::note_batch(const record::BatchView& batch, std::uint64_t position,
   bytes_since_index += static_cast<std::uint32_t>(batch.size());
 }
 
+record::BatchView Segment::note_appended(std::span<const BytesView> parts, std::uint32_t interval) {
+  std::optional<record::BatchView> last;
+  for (const BytesView part : parts) {
+    record::BatchIterator batches(part);
+    while (const auto batch = batches.next()) {
+      note_batch(*batch, size, interval);
+      size += batch->size();
+      last = batch;
+    }
+  }
+  ASSERT(last.has_value(), "an append has a batch");
+  return *last;
+}
+
 void Segment::note_aborted(const log::AbortedTransaction& transaction) {
   indexes_->aborted.push_back(transaction);
   indexes_synced = false;
@@ -233,6 +251,7 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
   CO_TRY(co_await log_file->sync());
   size = to;
   allocated = to;
+  if (!zero_copy.verified.was_written_here(0)) zero_copy.verified.forget_below(to);
   indexes_->offsets.truncate_to(end);
   indexes_->offsets.truncate_to_position(static_cast<std::uint32_t>(to));
   indexes_->times.truncate_to(end);
@@ -282,6 +301,40 @@ runtime::Task<Result<>> Segment::raise_max_timestamp(const std::string& director
     CO_TRY(more, co_await walk.fill());
   }
   co_return Result<>();
+}
+
+runtime::Task<Result<>> Segment::detach_from_sockets(const std::string& directory, Offset offset) {
+  if (offset < base_offset || offset >= zero_copy.sent_to || MUTANT("Z1")) co_return Result<>();
+  const std::string copy = directory + "/" + std::string(unfinished_copy);
+  const Result<> copied = co_await copy_to(directory, copy);
+  if (!copied) {
+    (void)co_await environment_.disk.remove(copy);
+    co_return copied;
+  }
+  CO_TRY(co_await environment_.disk.rename(copy, path(directory, FileKind::segment)));
+  ++zero_copy.replacements;
+  close_file();
+  allocated = size;
+  zero_copy.sent_to = no_offset;
+  zero_copy.verified.forget_below(size);
+  co_return co_await environment_.disk.sync_directory(directory);
+}
+
+runtime::Task<Result<>> Segment::copy_to(const std::string& directory, std::string target) {
+  constexpr std::size_t piece = std::size_t{1} << 20;
+  CO_TRY(const auto from, co_await file(directory));
+  CO_TRY(const auto to,
+         co_await environment_.disk.open(std::move(target), runtime::OpenMode::create));
+  CO_TRY(co_await to->truncate(0));
+  const BufferPool::Lent buffer = environment_.buffers->lend(piece);
+  for (std::uint64_t at = 0; at < size; at += piece) {
+    const MutableBytes into = buffer.bytes.first(std::min<std::uint64_t>(piece, size - at));
+    CO_TRY(const std::size_t got, co_await from->read_once(at, into));
+    const BytesView parts[] = {into.first(got)};
+    CO_TRY(co_await to->write_at(at, parts));
+    co_await runtime::let_others();
+  }
+  co_return co_await to->sync();
 }
 
 runtime::Task<Result<>> Segment::trim(const std::string& directory) {

@@ -18,6 +18,8 @@
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/log_operations.hpp>
 
+#include "zero_copy_state.hpp"
+
 namespace cairn::storage {
 
 /// What space is given in, and given back: that many bytes and what is missing to a whole block.
@@ -25,6 +27,9 @@ constexpr std::uint64_t whole_blocks(std::uint64_t bytes) {
   constexpr std::uint64_t block = 4096;
   return (bytes + block - 1) / block * block;
 }
+
+/// The name of a segment's copy until it is complete. A start removes it.
+inline constexpr std::string_view unfinished_copy = "segment-copy.tmp";
 
 struct SegmentIndexes {
   explicit SegmentIndexes(Offset base) : offsets(base), times(base) {}
@@ -86,11 +91,16 @@ class Segment {
   /// Takes a batch that now lies at `position`, as Kafka's LogSegment.append: an index entry is due
   /// when more than `interval` bytes were written since the last. REQUIRES: has_indexes().
   void note_batch(const record::BatchView& batch, std::uint64_t position, std::uint32_t interval);
+  /// Takes the batches that were written behind `size`, which grows. Returns the last of them.
+  record::BatchView note_appended(std::span<const BytesView> parts, std::uint32_t interval);
   void note_aborted(const log::AbortedTransaction& transaction);
   /// The time index's final entry, at roll and close. REQUIRES: has_indexes().
   void finish_time_index();
   /// Cuts file and indexes; the largest timestamp is found anew. REQUIRES: has_indexes().
   runtime::Task<Result<>> truncate(const std::string& directory, std::uint64_t to, Offset end);
+  /// Before a truncation at `offset`: if sockets may refer to pages from there on, replaces the
+  /// file by a copy. A failure for lack of space changes nothing. REQUIRES: the writer's turn.
+  runtime::Task<Result<>> detach_from_sockets(const std::string& directory, Offset offset);
   /// Frees space that was allocated and not used.
   runtime::Task<Result<>> trim(const std::string& directory);
 
@@ -131,7 +141,7 @@ class Segment {
   /// Ends that were cut off, and how many a sync has made durable: until they agree a power loss
   /// may bring one back.
   std::uint32_t cuts = 0, cuts_synced = 0;
-  std::uint64_t unproven = 0;  // bytes of an earlier life that no scan has checked
+  ZeroCopyState zero_copy;
 
  private:
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> read_indexes(std::string directory);
@@ -141,6 +151,7 @@ class Segment {
   runtime::Task<Result<>> look_behind_time_index(const std::string& directory);
   runtime::Task<Result<std::uint64_t>> last_indexed_position(std::string directory);
   runtime::Task<Result<>> raise_max_timestamp(const std::string& directory, std::uint64_t from);
+  runtime::Task<Result<>> copy_to(const std::string& directory, std::string target);
   runtime::Task<Result<>> spill_aborted(const std::string& directory);
   runtime::Task<Result<>> spill_one(std::string path, std::uint64_t offset, Bytes more,
                                     Durability durability);

@@ -234,13 +234,14 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       segment->created_ms = to_timestamp(status.modified);
       segment->jitter_ms = log::roll_jitter(request_.options->roll, environment_.random());
       segment->entry_synced = request_.clean_shutdown;
-      segment->unproven = status.size;
+      segment->zero_copy.verified.forget_below(status.size);
       segment->rolled = true;
       segment->has_transaction_index = has_file(file->offset, FileKind::transaction_index);
       files_.add(std::move(segment));
     }
   }
   report_missing(orphans);
+  if (names_.contains(unfinished_copy)) orphans.emplace_back(unfinished_copy);
   for (const std::string& name : orphans) {
     CO_TRY(co_await environment_.disk.remove(files_.path(name)));
   }

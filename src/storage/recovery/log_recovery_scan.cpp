@@ -178,7 +178,7 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
     CO_TRY(co_await restore_times(segment, start.position));
   }
   segment->indexes_synced = false;
-  segment->unproven = start.position;
+  segment->zero_copy.verified.forget_below(start.position);
   log::SegmentScan scan(segment->base_offset, next_offset_, epoch_);
   if (request_.loss != nullptr) scan.allow_no_gaps();
   CO_TRY(auto file, co_await segment->file(files_.directory()));

@@ -36,6 +36,23 @@ Task<> pass_time(runtime::Clock& clock, Random& random, Duration longest) {
   co_await waiter.suspend(Cancellation::ignored);
 }
 
+/// Like a socket, it sees later changes to the file.
+class SimRegion : public runtime::FileRegion {
+ public:
+  SimRegion(std::shared_ptr<Inode> inode, std::uint64_t offset, std::size_t size)
+      : FileRegion(size), inode_(std::move(inode)), offset_(offset) {}
+
+  Task<Result<Bytes>> read(runtime::Context&) const override {
+    const BytesView all = inode_->cached;
+    const BytesView rest = all.subspan(std::min<std::uint64_t>(offset_, all.size()));
+    co_return to_bytes(rest.first(std::min(size(), rest.size())));
+  }
+
+ private:
+  std::shared_ptr<Inode> inode_;
+  std::uint64_t offset_;
+};
+
 }  // namespace
 
 class SimFile : public runtime::File {
@@ -114,6 +131,13 @@ class SimFile : public runtime::File {
     }
     inode_->allocated = std::max(inode_->allocated, from + length);
     co_return Result<>{};
+  }
+
+  bool is_cached(std::uint64_t, std::size_t) override { return !machine_.fails("cached", path_); }
+  WallTime modified() override { return inode_->modified; }
+  std::shared_ptr<const runtime::FileRegion> region(std::uint64_t offset,
+                                                    std::size_t size) override {
+    return std::make_shared<SimRegion>(inode_, offset, size);
   }
 
  private:

@@ -106,6 +106,7 @@ class SimStream : public runtime::Stream {
     co_return Result<>{};
   }
 
+  bool sends_files() const override { return true; }
   std::uint64_t sent() const override { return sent_; }
 
   void close() override {

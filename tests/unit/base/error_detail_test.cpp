@@ -14,7 +14,8 @@ TEST(ErrorDetail, message_is_the_literal_without_a_detail) {
 TEST(ErrorDetail, outlives_its_source_and_the_error_it_was_copied_from) {
   Error copy;
   for (int i = 0; i < 1000; ++i) {
-    const auto first = fail(ErrorCode::network_exception, "TLS failed", "peer " + std::to_string(i));
+    const auto first =
+        fail(ErrorCode::network_exception, "TLS failed", "peer " + std::to_string(i));
     copy = fail(ErrorCode::request_timed_out, first.error()).error();
   }
   EXPECT_EQ(copy.code, ErrorCode::request_timed_out);

@@ -118,9 +118,7 @@ Task<> moved_after_wait(testing::Seams& s) {
   pair.stream = s.network.receive(pair.stream->depart());
   EXPECT_EQ(co_await pair.read(4000), text.substr(3));
 }
-TYPED_TEST(Sockets, unread_bytes_move_with_the_connection) {
-  TypeParam::run(moved_after_wait);
-}
+TYPED_TEST(Sockets, unread_bytes_move_with_the_connection) { TypeParam::run(moved_after_wait); }
 
 Task<> write_much(Stream& stream, std::optional<bool>& written) {
   const Bytes mebibyte(1 << 20);
