@@ -63,6 +63,7 @@ class Disk : public runtime::Disk {
   Task<Result<std::unique_ptr<DirectoryLock>>> lock(std::string path) override;
   Task<Result<Space>> free_space(std::string path) override;
   Task<> compute(std::function<void()> function) override;
+  Task<> prefetch(std::vector<std::string> paths, bool (*wanted)(std::string_view)) override;
 
  private:
   Context& context_;

@@ -148,6 +148,12 @@ class Disk {
   /// For what computes long on what came from a file: runs it where reads wait for the disk, beside
   /// the shard. It must touch nothing that others use meanwhile. The simulator runs it at once.
   virtual Task<> compute(std::function<void()> function);
+  /// A hint: the small files at these paths, or in these directories, will be read soon. The disk
+  /// gets many reads at once instead of one after another. `wanted` chooses by a file's name.
+  virtual Task<> prefetch(std::vector<std::string> /*paths*/,
+                          bool (* /*wanted*/)(std::string_view)) {
+    co_return;
+  }
 };
 
 /// written: it survives the process, and a crash only where all of the file system is flushed

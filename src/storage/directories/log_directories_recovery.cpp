@@ -16,6 +16,31 @@ namespace {
 
 constexpr auto report_interval = std::chrono::seconds(10);
 
+/// Looks some way into the queue, so that the other threads have logs to open meanwhile.
+template <class Recovering>
+runtime::Task<> prefetch_queued(runtime::Disk& disk, LogDirectory& directory,
+                                const std::map<LogKey, Recovering>& recovering) {
+  const std::deque<LogKey>& queue = directory.recovery->queue;
+  if (queue.size() < 2 * logs_prefetched_together) co_return;
+  const auto ahead = recovering.find(queue[logs_prefetched_together]);
+  if (ahead == recovering.end() || ahead->second->prefetched) co_return;
+  std::vector<std::string> paths;
+  for (std::size_t i = 0; i < 2 * logs_prefetched_together; ++i) {
+    const auto at = recovering.find(queue[i]);
+    if (at == recovering.end() || std::exchange(at->second->prefetched, true)) continue;
+    paths.push_back(at->second->found.path);
+  }
+  bool (*wanted)(std::string_view) = [](std::string_view name) {
+    return name != log::file_names::partition_metadata;
+  };
+  if (directory.clean) {  // then small logs are opened without their indexes
+    wanted = [](std::string_view name) {
+      return name != log::file_names::partition_metadata && !name.ends_with("index");
+    };
+  }
+  co_await disk.prefetch(std::move(paths), wanted);
+}
+
 }  // namespace
 
 void LogDirectories::start_recovery(LogDirectory& directory, std::vector<Found> found) {
@@ -67,6 +92,7 @@ void LogDirectories::expose_recovery(LogDirectory& directory) {
 runtime::Task<> LogDirectories::recover_logs(LogDirectory& directory, std::size_t thread) {
   runtime::Permits& threads = *sharers_.front()->directories_[directory.index]->recovery_threads;
   while (!directory.recovery->queue.empty() && !stopping_) {
+    co_await prefetch_queued(environment_.disk, directory, recovering_);
     if (!co_await threads.take(shard_)) co_return;
     co_await recover_next(directory, thread);
     co_await threads.give_back(shard_);

@@ -30,6 +30,7 @@ struct LogDirectories::Recovering {
   std::shared_ptr<RecoveryProgress> progress = std::make_shared<RecoveryProgress>();
   std::optional<std::size_t> thread = {};
   bool prioritized = false;  // a request waits for it
+  bool prefetched = false;
   /// The same partition in other directories: a crash came between the two renames of a move. They
   /// are opened one after another, and none is ready before it is clear which one counts.
   std::vector<FoundCopy> other_copies = {};

@@ -71,10 +71,21 @@ runtime::Task<> LogDirectory::read_listed() {
     health.fail(entries.error(), "cannot be listed");
     co_return;
   }
-  for (runtime::DirectoryEntry& entry : *entries) {
-    if (!entry.is_directory) continue;
+  std::erase_if(*entries, [this](const runtime::DirectoryEntry& entry) {
     const auto name = log::parse_directory_name(entry.name);
-    if (name ? !share_.owns(name->partition) : !share_.is_first()) continue;
+    return !entry.is_directory || (name ? !share_.owns(name->partition) : !share_.is_first());
+  });
+  for (runtime::DirectoryEntry& entry : *entries) {
+    const std::size_t done = listed.size();
+    if (done % logs_prefetched_together == 0 &&
+        entries->size() >= done + logs_prefetched_together) {
+      std::vector<std::string> next;
+      for (const auto& one : std::span(*entries).subspan(done, logs_prefetched_together)) {
+        next.push_back(file(one.name) + "/partition.metadata");
+      }
+      co_await environment_.disk.prefetch(std::move(next), [](std::string_view) { return false; });
+    }
+    const auto name = log::parse_directory_name(entry.name);
     Result<Bytes> content = Bytes();
     // Nobody asks whose it was that is being deleted, nor whose what is none: lost+found is root's.
     if (name && name->state != log::DirectoryState::deleted) {

@@ -20,6 +20,10 @@
 
 namespace cairn::storage {
 
+/// A cold start of very many logs would wait for the disk once for each small file. So the files of
+/// this many logs are requested together.
+inline constexpr std::size_t logs_prefetched_together = 256;
+
 /// The logs of an unclean stop, while they recover. Shared with the metrics that show it.
 struct DirectoryRecovery {
   std::deque<LogKey> queue;
