@@ -78,6 +78,9 @@ class DirectoryHealth {
   /// Looks whether the directory is still there before anything new is made below it; takes it
   /// offline if not. Empty: it is not looked at.
   std::function<runtime::Task<bool>()> check_in_place;
+  /// A log has grown by twice `scanned_whole`: its recovery point should not wait for the next
+  /// periodic checkpoint. May be empty.
+  std::function<void(PartitionLog&)> note_growth;
   Journal* journal = nullptr;  // of this shard in the directory; null: there is none
 
   /// How much clients' records, and what can wait, may still take of the disk: what is free above

@@ -81,6 +81,8 @@ class LogFiles {
   runtime::Task<Result<>> rebuild_aborted(std::shared_ptr<Segment> segment);
   runtime::Task<Result<Producers>> producers_at(Offset at);
   runtime::Task<Result<>> write_snapshot(const log::ProducerState& producers);
+  /// What a recovery needs to begin its scan at the log's present end: indexes and a snapshot.
+  runtime::Task<Result<>> write_scan_start(const log::ProducerState& producers);
   /// `producers`, as of a segment's start, survive a crash: before batches below it are taken away.
   runtime::Task<Result<>> settle_producers(Producers producers, Offset at);
   /// Those in [from, to).

@@ -80,6 +80,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// Housekeeping: index entries go to their files (synced for large segments, so that recovery can
   /// begin in their middle). Idle since the last time: as close() leaves it, without spare memory.
   runtime::Task<Result<>> spill_indexes();
+  /// Writes the indexes and a producer snapshot, so that a recovery can begin near the log's end.
+  runtime::Task<Result<>> shorten_recovery();
   bool spill_due() const;
   std::size_t expire_producers();
   /// The disk has failed under it, or under what is done for it: its directory goes offline.

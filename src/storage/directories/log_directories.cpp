@@ -58,6 +58,9 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
     directory->add_journal(shard, options_.journal, [this, index = directory->index] {
       return try_sync_all(shard_, sharers_.front()->shard_, (*sharers_.front()->roots_)[index]);
     });
+    directory->health.note_growth = [this](PartitionLog& log) {
+      if (!tasks_.stopping()) tasks_.spawn(advance_recovery_point(log.shared_from_this()));
+    };
     directory->health.check_in_place = [at = directory.get()] { return at->check_in_place(); };
     directory->expose(shard.metrics());
   }

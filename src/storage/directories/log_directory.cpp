@@ -121,4 +121,9 @@ std::optional<Offset> LogDirectory::checkpointed(log::Checkpoint kind,
   return at == all.end() ? std::nullopt : std::optional(at->second);
 }
 
+runtime::Task<> advance_recovery_point(std::shared_ptr<PartitionLog> log) {
+  if (!co_await log->shorten_recovery()) co_return;
+  (void)co_await log->health().save_recovery_points();  // a failure is logged there
+}
+
 }  // namespace cairn::storage

@@ -94,4 +94,7 @@ class LogDirectory {
   std::array<Offsets, log::checkpoints.size()> offsets_;
 };
 
+/// Bounds what a recovery reads of a busy log by its size, not by a minute of its throughput.
+runtime::Task<> advance_recovery_point(std::shared_ptr<PartitionLog> log);
+
 }  // namespace cairn::storage

@@ -355,6 +355,17 @@ void PartitionLog::admit(PendingAppend& append, Run& run) {
 
 // ---- the write ----
 
+namespace {
+
+/// A log that does not flush has no recovery point to advance.
+void report_growth(PartitionLog& log, std::uint64_t from, std::uint64_t to) {
+  const std::uint64_t step = 2 * log.environment().limits.scanned_whole;
+  if (from / step == to / step || !log.options().flush_before_ack()) return;
+  if (log.health().note_growth) log.health().note_growth(log);
+}
+
+}  // namespace
+
 runtime::Task<> PartitionLog::write_run(Run& run) {
   if (run.parts.empty()) co_return;
   Segment& segment = active();
@@ -377,18 +388,13 @@ runtime::Task<> PartitionLog::write_run(Run& run) {
   settlement_ = Settlement::behind;
   spill_due_ = true;
   journal_run(run);
-  std::uint64_t position = segment.size;
-  for (const BytesView part : run.parts) {
-    record::BatchIterator batches(part);
-    while (const auto batch = batches.next()) {
-      segment.note_batch(*batch, position, options().index_interval_bytes);
-      journal().last_batch = {static_cast<std::uint32_t>(batch->size()), batch->crc()};
-      position += batch->size();
-    }
-  }
+  const std::uint64_t size_before = segment.size;
+  const auto last =
+      segment.note_appended({run.parts.data(), run.parts.size()}, options().index_interval_bytes);
+  journal().last_batch = {static_cast<std::uint32_t>(last.size()), last.crc()};
   for (const auto& transaction : run.aborted) segment.note_aborted(transaction);
-  segment.size = position;
   log_end_ = run.next_offset;
+  report_growth(*this, size_before, segment.size);
   run.restart(log_end_);
 }
 

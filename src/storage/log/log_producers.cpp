@@ -113,6 +113,22 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
 
 // ---- the snapshots ----
 
+namespace {
+
+/// A recovery scans a large segment from its last index entry, and needs a snapshot from before
+/// that entry. The last snapshot may lie behind it.
+Offset snapshot_for_scan(std::span<const Offset> snapshots, const Segment& active,
+                         const EnvironmentLimits& limits) {
+  if (active.size < limits.scanned_whole || snapshots.size() < 2) return no_offset;
+  const SegmentIndexes* indexes = active.indexes_in_memory();
+  const auto entry = indexes != nullptr ? indexes->offsets.last() : std::nullopt;
+  const auto earlier = snapshots.first(snapshots.size() - 1);
+  const auto behind = entry ? std::ranges::upper_bound(earlier, entry->offset) : earlier.end();
+  return behind == earlier.begin() ? no_offset : *(behind - 1);
+}
+
+}  // namespace
+
 runtime::Task<> LogFiles::drop_snapshots(Offset from, Offset to) {
   return snapshots_.drop(directory_, from, to);
 }
@@ -122,8 +138,9 @@ runtime::Task<> LogFiles::drop_snapshots(Offset from, Offset to) {
 /// void.
 runtime::Task<> LogFiles::drop_stray_snapshots() {
   const std::vector<Offset> all = snapshots_.offsets();
+  const Offset for_scan = snapshot_for_scan(all, active(), environment_.limits);
   for (const Offset at : all) {
-    if (at == all.back() || segments_[index_of(at)]->base_offset == at) continue;
+    if (at == all.back() || at == for_scan || segments_[index_of(at)]->base_offset == at) continue;
     co_await drop_snapshots(at, at + 1);
   }
 }
@@ -140,6 +157,13 @@ runtime::Task<Result<LogFiles::Producers>> LogFiles::producers_at(Offset at) {
 
 runtime::Task<Result<>> LogFiles::write_snapshot(const log::ProducerState& producers) {
   return snapshots_.write(directory_, producers.entries(), producers.end_offset());
+}
+
+runtime::Task<Result<>> LogFiles::write_scan_start(const log::ProducerState& producers) {
+  CO_TRY(co_await active().spill(directory_, Durability::synced));
+  CO_TRY(co_await write_snapshot(producers));
+  co_await drop_stray_snapshots();
+  co_return Result<>();
 }
 
 runtime::Task<Result<>> LogFiles::settle_producers(Producers producers, Offset at) {

@@ -363,6 +363,13 @@ runtime::Task<Result<>> PartitionLog::spill_indexes() {
   co_return done;
 }
 
+runtime::Task<Result<>> PartitionLog::shorten_recovery() {
+  const auto turn = co_await writer_.begin();
+  CO_TRY(usable());
+  const Result<> done = co_await files_.write_scan_start(producers_);
+  co_return done || runtime::is_no_space(done.error()) ? done : poison(done.error(), "index");
+}
+
 /// Writes what a start after a clean stop looks for. REQUIRES: the writer's turn, and all flushed,
 /// or about to be: a crash in between leaves what any recovery knows.
 runtime::Task<Result<>> PartitionLog::settle(Durability durability) {

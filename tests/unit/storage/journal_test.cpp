@@ -284,4 +284,23 @@ TEST_F(JournalOfTwoDirectories, a_log_that_returns_does_not_get_its_old_records)
   EXPECT_EQ(log(0)->log_end(), Offset(1));
 }
 
+TEST_F(JournalTest, a_recovery_reads_only_the_end_of_a_busy_log) {
+  node.stage.environment().limits.scanned_whole = 100'000;
+  for (int i = 0; i < 3'000; ++i) {
+    append(0, 'v', 1'500);
+    ASSERT_TRUE(node.stage.run(log(0)->commit()));
+  }
+  node.kill();
+  node.stage.environment().limits.scanned_whole = 100'000;
+  Bytes segment = *machine().content(segment_of(0));
+  std::fill_n(segment.begin(), segment.size() - 2'500'000, std::byte{0xff});
+  machine().damage(segment_of(0), segment);
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(log(0)->log_end(), Offset(3'000));
+  node.stop();
+  const auto is_snapshot = [](const std::string& path) { return path.ends_with(".snapshot"); };
+  EXPECT_EQ(std::ranges::count_if(machine().files_below("/a/topic-0"), is_snapshot), 2)
+      << "the next recovery needs a snapshot from before the last index entry";
+}
+
 }  // namespace cairn::storage::journal_test
