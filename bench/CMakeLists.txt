@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# cairn_floor measures the machine, cairn_bench loads a server; scripts/bench runs both and writes
-# docs/BENCHMARKS*.md. Only release figures mean anything.
+# cairn_floor measures the disk, cairn_bench loads a server; scripts/bench runs both and writes
+# docs/BENCHMARKS.md. Only release figures mean anything.
 function(cairn_bench_program name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cpp
     ${CMAKE_CURRENT_SOURCE_DIR}/common/*.cpp)

@@ -20,45 +20,6 @@ void set_no_delay(int socket) {
   setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
 }
 
-sockaddr_in loopback(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return address;
-}
-
-}  // namespace
-
-void give_up(const std::string& what) {
-  std::fprintf(stderr, "%s: %s\n", what.c_str(), errno == 0 ? "no more known" : strerror(errno));
-  std::exit(1);
-}
-
-Descriptor listen_on_loopback() {
-  Descriptor listener(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const sockaddr_in address = loopback(0);
-  const auto* const at = reinterpret_cast<const sockaddr*>(&address);
-  if (bind(listener.number(), at, sizeof address) != 0 || listen(listener.number(), 128) != 0) {
-    give_up("listen");
-  }
-  return listener;
-}
-
-std::uint16_t port_of(const Descriptor& listener) {
-  sockaddr_in address{};
-  socklen_t size = sizeof address;
-  getsockname(listener.number(), reinterpret_cast<sockaddr*>(&address), &size);
-  return ntohs(address.sin_port);
-}
-
-Descriptor accept_one(const Descriptor& listener) {
-  Descriptor peer(accept4(listener.number(), nullptr, nullptr, SOCK_CLOEXEC));
-  if (peer.number() < 0) give_up("accept");
-  set_no_delay(peer.number());
-  return peer;
-}
-
 Descriptor try_connect(const std::string& host, std::uint16_t port) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
@@ -73,6 +34,13 @@ Descriptor try_connect(const std::string& host, std::uint16_t port) {
   freeaddrinfo(found);
   if (connected.number() >= 0) set_no_delay(connected.number());
   return connected;
+}
+
+}  // namespace
+
+void give_up(const std::string& what) {
+  std::fprintf(stderr, "%s: %s\n", what.c_str(), errno == 0 ? "no more known" : strerror(errno));
+  std::exit(1);
 }
 
 Descriptor connect_to(const std::string& host, std::uint16_t port) {

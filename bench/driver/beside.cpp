@@ -166,18 +166,14 @@ void measure_beside(const Options& options) {
     cold_seconds += static_cast<double>(now_ns() - began) / 1e9;
     cold_gigabytes += static_cast<double>(readers.stop()) / 1e9;
   }
-  const auto microseconds = [](const Samples& samples, double fraction) {
-    return static_cast<double>(samples.percentile(fraction)) / 1000;
-  };
-  Row(row_name(options, "beside"))
-      .number("alone_p50_us", microseconds(alone, 0.5))
-      .number("alone_p99_us", microseconds(alone, 0.99))
-      .number("beside_p50_us", microseconds(beside, 0.5))
-      .number("beside_p99_us", microseconds(beside, 0.99))
-      .number("p99_ratio", microseconds(beside, 0.99) / microseconds(alone, 0.99))
+  Row("beside")
+      .number("alone_p50_us", alone.percentile_us(0.5))
+      .number("alone_p99_us", alone.percentile_us(0.99))
+      .number("beside_p50_us", beside.percentile_us(0.5))
+      .number("beside_p99_us", beside.percentile_us(0.99))
+      .number("p99_ratio", beside.percentile_us(0.99) / alone.percentile_us(0.99))
       .number("cold_mb_per_s", cold_gigabytes * 1000 / cold_seconds)
       .number("server_cpu_s", watch.server())
-      .number("others_cpu_s", watch.others())
       .print();
 }
 

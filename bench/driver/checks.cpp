@@ -65,8 +65,7 @@ void measure_checks(const Options& options) {
     }
     checks += static_cast<std::int64_t>(asked.size());
   }
-  Row(row_name(options, "checks"))
-      .count("resources", static_cast<std::int64_t>(options.resources))
+  Row("checks")
       .number("ns_per_check", static_cast<double>(now - began) / static_cast<double>(checks))
       .number("allowed", static_cast<double>(allowed) / static_cast<double>(checks))
       .print();

@@ -70,12 +70,6 @@ void Cluster::create_topic(const std::string& name, std::int32_t partitions, con
   give_up("topic " + name + " does not go away");
 }
 
-void Cluster::request_topic(const std::string& name, std::int32_t partitions,
-                            const Configs& configs) {
-  const ErrorCode code = request(*this, name, partitions, configs, {});
-  if (code != ErrorCode::none) give_up("create topic: " + to_string(code));
-}
-
 /// Metadata names a leader before that broker has heard of it: ask the leader itself.
 bool Cluster::leads_all(const std::string& name, std::int32_t partitions) {
   protocol::ListOffsetsRequest offsets;

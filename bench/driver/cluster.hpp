@@ -65,16 +65,15 @@ class Cluster {
   /// all its partitions have a leader. One of that name that exists already is deleted first.
   void create_topic(const std::string& name, std::int32_t partitions, const Configs& configs,
                     const Replicas& replicas = {});
-  /// Creates topics of so many partitions each in one request a topic, without waiting for leaders.
-  void request_topic(const std::string& name, std::int32_t partitions, const Configs& configs);
-  void wait_for_leaders(const std::string& name, std::int32_t partitions);
-  void delete_topic(const std::string& name);
+  /// Whether the topic exists with this many partitions, each with a leader.
+  bool has_leaders(const std::string& name, std::int32_t partitions);
   ProducerIdentity init_producer_id();
 
  private:
   Bytes exchange(const Bytes& frame);
   bool leads_all(const std::string& name, std::int32_t partitions);
-  bool has_leaders(const std::string& name, std::int32_t partitions);
+  void wait_for_leaders(const std::string& name, std::int32_t partitions);
+  void delete_topic(const std::string& name);
 
   HostPort address_;
   Descriptor socket_;

@@ -54,10 +54,9 @@ void measure_connect(const Options& options) {
   runtime::asio::run_until_done(
       [&](runtime::Shard& shard) { return connect_side_by_side(shard, pool, options, times); });
   const auto count = static_cast<double>(times.count());
-  Row(row_name(options, "connect"))
+  Row("connect")
       .number("connections_per_s", count * 1e9 / static_cast<double>(now_ns() - began))
       .number("server_us_per_connection", watch.server() * 1e6 / count)
-      .number("others_cpu_s", watch.others())
       .latency(times)
       .print();
 }

@@ -20,11 +20,14 @@ class CatchUpLane : public Lane {
     const FetchAnswer answer = parse_fetch_answer(response);
     received_ += answer.records.size();
     frame_.set_offset(answer.next_offset < 0 ? 0 : answer.next_offset);
+    reached_end_ = reached_end_ || answer.next_offset < 0;
   }
+  bool reached_end() const { return reached_end_; }
 
  private:
   FetchFrame frame_;
   std::uint64_t& received_;
+  bool reached_end_ = false;
 };
 
 }  // namespace
@@ -42,18 +45,19 @@ void measure_fetch(const Options& options) {
     // One request at a time: where the next one begins is known from the answer.
     pump.add(Channel::to(cluster.address(), options.tls), 1, *lanes.back());
   }
-  pump.run([&] { return received >= options.bytes / 2; });  // what was cold is cached by then
+  // The first pass brings the topic into the page cache.
+  pump.run([&] { return std::ranges::all_of(lanes, &CatchUpLane::reached_end); });
   received = 0;
   const CpuWatch watch(options.pids);
   const std::int64_t began = now_ns();
-  pump.run([&] { return received >= options.bytes; });
+  const std::int64_t until = began + static_cast<std::int64_t>(options.seconds * 1e9);
+  pump.run([&] { return received >= options.bytes || now_ns() >= until; });
   const double seconds = static_cast<double>(now_ns() - began) / 1e9;
   const double gigabytes = static_cast<double>(received) / 1e9;
-  Row(row_name(options, "fetch"))
+  Row("fetch")
       .number("server_cpu_s_per_gb", watch.server() / gigabytes)
       .number("mb_per_s", gigabytes * 1000 / seconds)
       .number("client_cpu_s_per_gb", watch.own() / gigabytes)
-      .number("others_cpu_s", watch.others())
       .print();
 }
 

@@ -15,10 +15,8 @@ constexpr std::size_t open_window = 10000;  // the schedule must never wait for 
 /// Sends one batch each period. The intended time, in ns, stands at the head of the first value.
 class ScheduledLane : public Lane {
  public:
-  ScheduledLane(const Options& options, double batches_per_second, bool timed)
-      : period_(static_cast<std::int64_t>(1e9 / batches_per_second)),
-        due_(now_ns() + 10'000'000),
-        timed_(timed) {
+  explicit ScheduledLane(const Options& options)
+      : period_(static_cast<std::int64_t>(1e9 / options.rate)), due_(now_ns() + 10'000'000) {
     for (std::int32_t i = 0; i < options.partitions; ++i) {
       const BuiltBatch batch = build_batch(options.shape, static_cast<std::uint64_t>(i));
       frames_.emplace_back(options.topic, i, options.acks, batch);
@@ -30,12 +28,9 @@ class ScheduledLane : public Lane {
     if (now < due_) return nullptr;
     const std::size_t which = at_++ % frames_.size();
     ProduceFrame& frame = frames_[which];
-    if (timed_) {
-      store_big_endian(frame.batch().data() + value_at_[which], due_);
-      record::stamp_crc(frame.batch());
-    }
+    store_big_endian(frame.batch().data() + value_at_[which], due_);
+    record::stamp_crc(frame.batch());
     due_ += period_;
-    sent_bytes_ += frame.value_bytes();
     sent_records_ += static_cast<std::uint64_t>(frame.records());
     return &frame.bytes();
   }
@@ -46,11 +41,9 @@ class ScheduledLane : public Lane {
   }
   std::optional<std::int64_t> wake_at() const override { return due_; }
 
-  std::uint64_t sent_bytes() const { return sent_bytes_; }
   std::uint64_t sent_records() const { return sent_records_; }
   const Samples& acknowledged() const { return acknowledged_; }
   void reset() {
-    sent_bytes_ = 0;
     sent_records_ = 0;
     acknowledged_ = {};
   }
@@ -67,9 +60,7 @@ class ScheduledLane : public Lane {
   std::vector<std::size_t> value_at_;
   std::int64_t period_;
   std::int64_t due_;
-  bool timed_;
   std::size_t at_ = 0;
-  std::uint64_t sent_bytes_ = 0;
   std::uint64_t sent_records_ = 0;
   Samples acknowledged_;
 };
@@ -100,7 +91,7 @@ class FollowingLane : public Lane {
   Samples& ages_;
 };
 
-/// One producer on a schedule and, for each partition, so many consumers.
+/// One producer on a schedule and, for each partition, one consumer.
 struct OpenLoop {
   Samples ages;
   std::unique_ptr<ScheduledLane> producer;
@@ -108,17 +99,13 @@ struct OpenLoop {
   Pump pump;
 };
 
-void set_up(OpenLoop& loop, Cluster& cluster, const Options& options, double batches_per_second,
-            std::size_t consumers) {
+void set_up(OpenLoop& loop, Cluster& cluster, const Options& options) {
   const auto connect = [&] { return connect_to(cluster.address().host, cluster.address().port); };
-  loop.producer = std::make_unique<ScheduledLane>(options, batches_per_second, true);
+  loop.producer = std::make_unique<ScheduledLane>(options);
   loop.pump.add(connect(), open_window, *loop.producer);
-  for (std::size_t i = 0; i < consumers; ++i) {
-    for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
-      loop.consumers.push_back(
-          std::make_unique<FollowingLane>(options.topic, partition, loop.ages));
-      loop.pump.add(connect(), 1, *loop.consumers.back());
-    }
+  for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
+    loop.consumers.push_back(std::make_unique<FollowingLane>(options.topic, partition, loop.ages));
+    loop.pump.add(connect(), 1, *loop.consumers.back());
   }
 }
 
@@ -130,7 +117,7 @@ void measure_latency(const Options& options) {
   Options one = options;
   one.shape.batch_bytes = 1;  // a record a batch: linger is 0
   OpenLoop loop;
-  set_up(loop, cluster, one, options.rate, 1);
+  set_up(loop, cluster, one);
   loop.pump.run_for(options.warm_up_seconds, false);
   loop.ages = {};
   loop.producer->reset();
@@ -138,33 +125,11 @@ void measure_latency(const Options& options) {
   loop.pump.run_for(options.seconds, false);
   const auto records = static_cast<double>(loop.producer->sent_records());
   const auto& acks = loop.producer->acknowledged();
-  Row(row_name(options, "latency"))
+  Row("latency")
       .number("server_us_per_record", watch.server() * 1e6 / records)
       .number("records_per_s", records / options.seconds)
-      .number("ack_p50_us", static_cast<double>(acks.percentile(0.5)) / 1000)
-      .number("ack_p99_us", static_cast<double>(acks.percentile(0.99)) / 1000)
-      .number("others_cpu_s", watch.others())
-      .latency(loop.ages)
-      .print();
-}
-
-void measure_tail(const Options& options) {
-  Cluster cluster(options.bootstrap);
-  cluster.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
-  const BuiltBatch sample = build_batch(options.shape, 0);
-  const double batches_per_second = options.rate * 1e6 / static_cast<double>(sample.value_bytes);
-  OpenLoop loop;
-  set_up(loop, cluster, options, batches_per_second, options.consumers);
-  loop.pump.run_for(options.warm_up_seconds, false);
-  loop.ages = {};
-  loop.producer->reset();
-  const CpuWatch watch(options.pids);
-  loop.pump.run_for(options.seconds, false);
-  const double gigabytes = static_cast<double>(loop.producer->sent_bytes()) / 1e9;
-  Row(row_name(options, "tail"))
-      .number("server_cpu_s_per_gb_in", watch.server() / gigabytes)
-      .number("mb_per_s_in", gigabytes * 1000 / options.seconds)
-      .number("others_cpu_s", watch.others())
+      .number("ack_p50_us", acks.percentile_us(0.5))
+      .number("ack_p99_us", acks.percentile_us(0.99))
       .latency(loop.ages)
       .print();
 }

@@ -9,11 +9,10 @@
 namespace cairn::bench {
 
 CpuWatch::CpuWatch(std::span<const pid_t> pids)
-    : pids_(pids), server_(process_cpu(pids)), own_(own_cpu()), busy_(busy_cpu()) {}
+    : pids_(pids), server_(process_cpu(pids)), own_(own_cpu()) {}
 
 double CpuWatch::server() const { return process_cpu(pids_) - server_; }
 double CpuWatch::own() const { return own_cpu() - own_; }
-double CpuWatch::others() const { return busy_cpu() - busy_ - server() - own(); }
 
 Cluster::Configs configs_of(const Options& options) { return keys_and_values(options.configs); }
 
@@ -27,10 +26,6 @@ Cluster::Configs keys_and_values(const std::vector<std::string>& pairs) {
   return configs;
 }
 
-std::string row_name(const Options& options, const char* measurement) {
-  return options.name.empty() ? measurement : options.name;
-}
-
 namespace {
 
 struct Measurement {
@@ -40,19 +35,16 @@ struct Measurement {
 };
 
 constexpr Measurement measurements[] = {
-    {"produce", "closed loop until --bytes of values are acknowledged", measure_produce},
-    {"acks", "closed loop for --seconds, one request in flight a connection", measure_acks},
-    {"fetch", "reads --topic again and again until --bytes arrived", measure_fetch},
-    {"tail", "--rate MB a second in, --consumers that follow", measure_tail},
+    {"produce", "closed loop until --bytes of values are sent or --seconds have passed",
+     measure_produce},
+    {"fetch", "reads --topic repeatedly until --bytes arrived or --seconds have passed",
+     measure_fetch},
     {"latency", "open loop of --rate records a second, end to end", measure_latency},
     {"beside", "open loop alone, and beside --consumers that read --cold-topic from the disk",
      measure_beside},
     {"transactions",
      "one after another by each of --connections producers; before, the same records without",
      measure_transactions},
-    {"start", "from exec of the command after -- to the first acknowledged record", measure_start},
-    {"memory", "resident memory, and what --connections idle connections add", measure_memory},
-    {"create", "1,000 partitions in 100 topics and in one", measure_create},
     {"connect", "new connections for --seconds, with the TLS and login of --property",
      measure_connect},
     {"checks", "of permissions, with rules for --resources; needs no server", measure_checks},
@@ -60,13 +52,11 @@ constexpr Measurement measurements[] = {
 
 void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--bootstrap", options.bootstrap, "host:port of the server");
-  app.add_option("--second", options.second,
-                 "host:port that gets every other connection of produce");
   app.add_option("--tls", options.tls, "host:port with TLS, for the load of produce and fetch");
   app.add_option("--property", options.properties, "key=value of the client of connect");
-  app.add_option("--name", options.name, "name of the row");
-  app.add_option("--pid", options.pids, "processes whose CPU and memory are measured");
+  app.add_option("--pid", options.pids, "processes whose CPU time is measured");
   app.add_option("--topic", options.topic);
+  app.add_flag("--keep-topic", options.keep_topic, "produce appends to the topic if it exists");
   app.add_option("--partitions", options.partitions);
   app.add_flag("--own-partition", options.own_partition, "each connection writes to one alone");
   app.add_option("--config", options.configs, "key=value of the topic");
@@ -89,7 +79,7 @@ void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--transaction-ms", options.transaction_ms,
                  "as many records as go into this time");
   app.add_option("--resources", options.resources, "that have rules");
-  app.add_option("--warm-in", options.warm_in, "a file of 256 MiB is written and removed there");
+  app.add_option("--directory", options.data_directory, "the server's log.dirs, for beside");
   app.add_option("--warm-bytes", options.warm_bytes,
                  "memory touched for each replica, and freed as the run writes");
 }
@@ -103,24 +93,18 @@ int main(int count, char** words) {
   Options options;
   std::string codec = "none";
   std::string chosen;
-  std::vector<std::string> known = {"probe"};
-  std::string help = "probe (is memory warm?)";
+  std::vector<std::string> known;
+  std::string help;
   for (const Measurement& each : measurements) {
     known.emplace_back(each.name);
-    help += std::string("; ") + each.name + ": " + each.help;
+    help += std::string(each.name) + ": " + each.help + "\n";
   }
   app.add_option("measurement", chosen, help)->required()->check(CLI::IsMember(known));
   add_options(app, options, codec);
-  app.add_option("--directory", options.data_directory,
-                 "where probe writes, or the server's log.dirs");
-  app.add_option("command", options.command, "after --: the server's command, for start");
   CLI11_PARSE(app, count, words);
   const auto parsed = cairn::record::parse_codec(codec);
   if (!parsed) give_up("unknown codec " + codec);
   options.shape.codec = *parsed;
-  if (chosen == "probe") {
-    Row("probe").number("cpu_s_per_gb", append_probe(options.data_directory)).print();
-  }
   for (const Measurement& each : measurements) {
     if (chosen == each.name) each.run(options);
   }

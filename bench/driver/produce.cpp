@@ -9,6 +9,7 @@ namespace cairn::bench {
 namespace {
 
 constexpr std::uint64_t different_batches = 4;  // a partition's frames differ, for honest codecs
+constexpr std::uint64_t batches_per_round = 7;  // shared by the partitions
 
 /// What all lanes of a measurement have in common.
 struct Progress {
@@ -82,11 +83,14 @@ std::vector<ProduceFrame> frames_for(const Options& options, const BatchShape& s
   const bool many = shape.batch_bytes * partitions > (std::size_t{64} << 20);
   for (std::uint64_t round = 0; round < (options.idempotent || many ? 1 : different_batches);
        ++round) {
+    std::vector<BuiltBatch> batches;
+    for (std::uint64_t i = 0; i < std::min(partitions, batches_per_round); ++i) {
+      batches.push_back(build_batch(shape, index * 1000 + round * 100 + i));
+    }
     for (std::uint64_t i = 0; i < partitions; ++i) {
       const std::uint64_t place = options.own_partition ? index : i + index * 3;
       const auto partition = static_cast<std::int32_t>(place % partitions);
-      const BuiltBatch batch = build_batch(shape, index * 1000 + round * 100 + i % 7);
-      frames.emplace_back(options.topic, partition, options.acks, batch);
+      frames.emplace_back(options.topic, partition, options.acks, batches[i % batches.size()]);
     }
   }
   return frames;
@@ -97,38 +101,32 @@ struct Lanes {
   Pump pump;
 };
 
-/// Makes the topic on each server, and gives them the connections in turn.
-void connect_lanes(Lanes& lanes, const Options& options, std::size_t window, Progress& progress) {
-  std::vector<Cluster> servers;
-  servers.emplace_back(options.bootstrap);
-  if (!options.second.empty()) servers.emplace_back(options.second);
-  for (Cluster& server : servers) {
+void connect_lanes(Lanes& lanes, const Options& options, Progress& progress) {
+  Cluster server(options.bootstrap);
+  if (!options.keep_topic || !server.has_leaders(options.topic, options.partitions)) {
     server.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
   }
   for (std::size_t i = 0; i < options.connections; ++i) {
-    Cluster& server = servers[i % servers.size()];
     BatchShape shape = options.shape;
     if (options.idempotent) shape.producer = server.init_producer_id();
     lanes.lanes.push_back(std::make_unique<ProduceLane>(
         frames_for(options, shape, i), options.idempotent, options.acks != 0, progress));
-    lanes.pump.add(Channel::to(server.address(), options.tls), window, *lanes.lanes.back());
+    lanes.pump.add(Channel::to(server.address(), options.tls), options.in_flight,
+                   *lanes.lanes.back());
   }
 }
 
-void report(const Options& options, const char* measurement, const Progress& progress,
-            const CpuWatch& watch, double seconds) {
+void report(const Progress& progress, const CpuWatch& watch, double seconds) {
   const double gigabytes = static_cast<double>(progress.values_acknowledged) / 1e9;
   const auto requests = static_cast<double>(progress.requests);
-  Row(row_name(options, measurement))
+  Row("produce")
       .number("server_cpu_s_per_gb", watch.server() / gigabytes)
       .number("server_us_per_request", watch.server() * 1e6 / requests)
       .number("server_us_per_record", watch.server() * 1e6 / static_cast<double>(progress.records))
       .number("mb_per_s", gigabytes * 1000 / seconds)
       .number("requests_per_s", requests / seconds)
       .number("client_cpu_s_per_gb", watch.own() / gigabytes)
-      .number("others_cpu_s", watch.others())
       .number("wire_to_values", static_cast<double>(progress.wire_bytes) / gigabytes / 1e9)
-      .count("server_kib", process_memory_kib(options.pids))
       .latency(progress.latency)
       .print();
 }
@@ -138,33 +136,20 @@ void report(const Options& options, const char* measurement, const Progress& pro
 void measure_produce(const Options& options) {
   Progress progress;
   Lanes lanes;
-  connect_lanes(lanes, options, options.in_flight, progress);
+  connect_lanes(lanes, options, progress);
   lanes.pump.run_for(options.warm_up_seconds);
 
-  if (!options.warm_in.empty()) append_probe(options.warm_in);
   const std::size_t copies = std::max<std::size_t>(options.replicas.size(), 1);
   WarmMemory warm(options.warm_bytes * copies);
   progress = {};
   const CpuWatch watch(options.pids);
   const std::int64_t began = now_ns();
+  const std::int64_t until = began + static_cast<std::int64_t>(options.seconds * 1e9);
   lanes.pump.run([&] {
     warm.follow(progress.wire_bytes * copies);
-    return progress.values_sent >= options.bytes;
+    return progress.values_sent >= options.bytes || now_ns() >= until;
   });
-  report(options, "produce", progress, watch, static_cast<double>(now_ns() - began) / 1e9);
-}
-
-void measure_acks(const Options& options) {
-  Progress progress;
-  Lanes lanes;
-  connect_lanes(lanes, options, 1, progress);
-  lanes.pump.run_for(options.warm_up_seconds);
-
-  progress = {};
-  const CpuWatch watch(options.pids);
-  const std::int64_t began = now_ns();
-  lanes.pump.run_for(options.seconds);
-  report(options, "acks", progress, watch, static_cast<double>(now_ns() - began) / 1e9);
+  report(progress, watch, static_cast<double>(now_ns() - began) / 1e9);
 }
 
 }  // namespace cairn::bench

@@ -40,13 +40,16 @@ class WritingLoop {
 
   runtime::Task<> run(std::int64_t from, std::int64_t until, Work& work) {
     std::int64_t last_end = 0;
-    while (now_ns() < until) {
+    bool failed = false;
+    // A pause, or the wait for a new coordinator, is measured even if it lasts beyond `until`.
+    while (now_ns() < until || failed || work.times.count() == 0) {
       const std::int64_t began = now_ns();
       const std::uint64_t before = producer_.statistics().records;
       std::int64_t delivered = 0;
       const Result<> written = co_await write(began, delivered);
       const std::int64_t now = now_ns();
-      if (!written) {
+      failed = !written;
+      if (failed) {
         co_await mend(written.error());
         continue;
       }
@@ -153,7 +156,6 @@ Work measured(const Options& options, Kind kind) {
   Work work;
   runtime::asio::run_until_done(
       [&](runtime::Shard& shard) { return write_side_by_side(shard, options, kind, work); });
-  if (work.times.count() == 0) give_up("nothing was written in time");
   return work;
 }
 
@@ -166,16 +168,13 @@ void measure_transactions(const Options& options) {
   const CpuWatch watch(options.pids);
   const Work work = measured(options, Kind::transactional);
   const double server_cpu = watch.server();
-  const double others_cpu = watch.others();
   // A machine slows down as its page cache fills: so the rate without is taken on both sides.
   const Work plain_after = options.transaction_ms > 0 ? measured(options, Kind::plain) : plain;
   const auto count = static_cast<double>(work.times.count());
   const auto rate = [](const Work& of) { return static_cast<double>(of.records) / of.seconds; };
   const double plain_rate = (rate(plain) + rate(plain_after)) / 2;
-  const auto median = [](const Samples& of) {
-    return static_cast<double>(of.percentile(0.5)) / 1000;
-  };
-  Row(row_name(options, "transactions"))
+  const auto median = [](const Samples& of) { return of.percentile_us(0.5); };
+  Row("transactions")
       .number("transactions_per_s", count / work.seconds)
       .number("records_per_s", rate(work))
       .number("plain_records_per_s", plain_rate)
@@ -187,7 +186,6 @@ void measure_transactions(const Options& options) {
       .number("longest_pause_ms", static_cast<double>(work.longest_pause_ns) / 1e6)
       .number("server_us_per_transaction",
               server_cpu * 1e6 / static_cast<double>(work.with_warm_up))
-      .number("others_cpu_s", others_cpu)
       .latency(work.times)
       .print();
 }
