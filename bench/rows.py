@@ -1,76 +1,87 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rows of docs/BENCHMARKS.md: what is measured, in which unit, and what is to be reached."""
+"""The types that describe the benchmark page: a section has tables, a table has rows, a row has metrics."""
 
-from dataclasses import dataclass, field
+import enum
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass
 
-from servers import NEVER
+from servers import Server
 
-LAZY = ["--config", f"flush.messages={NEVER}"]
-FLUSHED = ["--config", "flush.messages=1"]
-IN_SYNC = ["--config", "min.insync.replicas=2", "--acks", "-1", "--replicas", "1", "--replicas", "2", "--replicas", "3"]
+Sample = dict[str, float]  # the result of one run against one server
 
 
-@dataclass
+@dataclass(frozen=True)
+class Context:
+    """What a workload needs to know about the invocation."""
+    kafka: str | None  # the command of --with-kafka
+    quick: bool
+
+    def size(self, full: int) -> int:
+        """A number of bytes, records or partitions."""
+        return max(1, full // 10) if self.quick else full
+
+    def seconds(self, full: float) -> float:
+        return full / 3 if self.quick else full
+
+
+Run = Callable[[], Sample]
+# Entering prepares one server and gives the function that measures it once. Leaving removes what was written.
+Workload = Callable[[Context, Server], AbstractContextManager[Run]]
+
+
+class Setup(enum.Enum):
+    """The servers of a row, in the order of measurement. Rows share a set-up unless its name begins with FRESH."""
+    ONE_NODE = enum.auto()
+    THREE_NODES = enum.auto()
+    TLS = enum.auto()
+    SHARDS = enum.auto()
+    FRESH_NODE = enum.auto()
+    FRESH_THREE_NODES = enum.auto()
+
+
+@dataclass(frozen=True)
+class Metric:
+    key: str  # in a Sample
+    label: str  # with the unit
+    scale: float = 1
+    compared: bool = True  # has a ratio
+
+
+@dataclass(frozen=True)
 class Row:
-    name: str
-    arguments: list          # of cairn_bench
-    metric: str              # the figure compared; lower is better unless `more_is_better`
-    unit: str
-    goal: float              # ratio to Kafka
-    more_is_better: bool = False
-    also: list = field(default_factory=list)  # further figures to print: (key, unit)
-    bound: str = ""          # what is to be reached where it is not that ratio alone
+    key: str  # in the saved results
+    title: str
+    settings: str
+    setup: Setup
+    workload: Workload
+    metrics: list[Metric]
+    warm_up_runs: int = 1  # of Kafka, discarded
+    restarts: bool = False  # stops nodes, so it follows the other rows of its set-up, and no run is repeated
+    cairn_only: bool = False
 
 
-# The goal of a row where a large ratio to Kafka would lie beyond the floor of the machine.
-NEAR_THE_FLOOR = "[90 % of the floor](BENCHMARKS_FLOORS.md)"
+@dataclass(frozen=True)
+class Panel:
+    """One metric of some rows, as pairs of bars."""
+    title: str
+    metric: Metric
+    bars: dict[str, str]  # row key by axis label
 
 
-def bulk(name, goal, *more, bound=""):
-    return Row(name, ["produce", "--bytes", "2000000000", "--warm-bytes", "3000000000", *LAZY, *more],
-               "server_cpu_s_per_gb", "CPU-s/GB", goal, also=[("mb_per_s", "MB/s")], bound=bound)
+@dataclass(frozen=True)
+class Chart:
+    name: str  # of the file
+    description: str
+    panels: list[list[Panel]]
 
 
-ROWS = [
-    bulk("bulk produce, 1 KiB records in 128 KiB batches, 12 partitions, acks=1, one connection", 6, bound=NEAR_THE_FLOOR),
-    bulk("the same, four connections", 6, "--connections", "4", bound=NEAR_THE_FLOOR),
-    bulk("the same in lz4 (per GB of values)", 10, "--codec", "lz4"),
-    bulk("the same in zstd (per GB of values)", 10, "--codec", "zstd"),
-    bulk("the same in 1 MiB batches", 4, "--batch-bytes", "1048576", bound=NEAR_THE_FLOOR),
-    Row("8 KiB batches of 100 B records, 6 partitions",
-        ["produce", "--bytes", "400000000", "--warm-bytes", "600000000", "--batch-bytes", "8192",
-         "--record-bytes", "100", "--partitions", "6", "--in-flight", "5", *LAZY],
-        "server_us_per_request", "µs CPU a batch", 7),
-    Row("one idempotent record a request, 10 connections × 100 partitions",
-        ["produce", "--bytes", "100000000", "--batch-bytes", "1", "--record-bytes", "1000",
-         "--partitions", "100", "--connections", "10", "--in-flight", "5", "--idempotent", *LAZY],
-        "server_us_per_request", "µs CPU a request", 5, also=[("requests_per_s", "requests/s")]),
-    Row("cached catch-up fetch, 1 MiB",
-        ["fetch", "--topic", "filled", "--bytes", "4000000000"],
-        "server_cpu_s_per_gb", "CPU-s/GB", 2, also=[("mb_per_s", "MB/s")], bound=NEAR_THE_FLOOR),
-    Row("50 MB/s with three tailing consumers: CPU",
-        ["tail", "--rate", "50", "--consumers", "3", "--partitions", "1", "--batch-bytes", "16384",
-         "--seconds", "15", *LAZY],
-        "server_cpu_s_per_gb_in", "CPU-s per GB in", 6, bound="6x; p99 5 ms",
-        also=[("p99_us", "µs p99 end to end")]),
-    Row("1,000 msg/s open loop, linger 0, acks=1: CPU",
-        ["latency", "--rate", "1000", "--partitions", "1", "--record-bytes", "100", "--seconds", "15",
-         *LAZY],
-        "server_us_per_record", "µs CPU a message", 8, bound=f"{NEAR_THE_FLOOR}; p50 0.3, p99 1.5, p99.9 5 ms",
-        also=[("p50_us", "µs p50"), ("p99_us", "p99"), ("p999_us", "p99.9 end to end")]),
-    Row("acks=all and flushed before the ack, 50 producers",
-        ["acks", "--connections", "50", "--acks", "-1", "--batch-bytes", "1", "--record-bytes", "1000",
-         "--partitions", "1", "--seconds", "8", *FLUSHED],
-        "requests_per_s", "acks/s", 10, more_is_better=True, also=[("p99_us", "µs p99")]),
-    Row("cold readers beside producers: 500 msg/s open loop, acks=all and flushed, without and with "
-        "three consumers that read from the disk",
-        ["beside", "--rate", "500", "--consumers", "3", "--partitions", "4", "--acks", "-1",
-         "--record-bytes", "1000", "--seconds", "8", "--directory", "{data}", *FLUSHED],
-        "beside_p99_us", "µs p99 with", 1, bound="1.5x of without",
-        also=[("alone_p99_us", "µs p99 without"), ("p99_ratio", "x"),
-              ("cold_mb_per_s", "MB/s read")]),
-    Row("1,000 partitions in 100 topics, a request each",
-        ["create"], "topics_100_seconds", "s", 10, bound="0.4 s; 0.05 s; led once acknowledged; 2 KiB",
-        also=[("topic_1_acknowledged_seconds", "s for one topic, acknowledged"),
-              ("topic_1_led_seconds", "s until led"), ("kib_per_partition", "KiB a partition")]),
-]
+@dataclass(frozen=True)
+class Section:
+    name: str  # of --section and of the page's markers
+    tables: dict[str, list[Row]]  # by the heading of the first column
+    pairs: int = 3
+    chart: Chart | None = None
+
+    def rows(self) -> list[Row]:
+        return [row for rows in self.tables.values() for row in rows]

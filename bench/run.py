@@ -1,300 +1,128 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs Cairn and Kafka in turn (A B B A) and writes docs/BENCHMARKS.md; with --only it prints rows.
-
-Every half is one run of cairn_bench against one server while the other idles. A half in which anyone
-else used more than a twentieth of the machine is repeated, and marked if it never gets quiet.
-"""
+"""Measures Cairn beside Apache Kafka, and writes docs/BENCHMARKS.md and its charts. Without a selection it measures every row."""
 
 import argparse
-import json
+import contextlib
+import importlib.util
 import os
-import platform
+import pathlib
+import resource
+import shutil
 import signal
-import statistics
-import subprocess
 import sys
-import tempfile
-import time
 
-from rows import LAZY, ROWS, Row
-from servers import Cairn, Kafka, end, remove
-from watch import MOST_OTHERS
+import machine
+import page
+from measure import measure_rows
+from results import Results
+from rows import Context, Row, Section, Setup
+from sections import defaults, durability, failover, shards, startup, tls, transactions
 
-DRIVER = "build/release/bin/cairn_bench"
-COMMAND = "build/release/bin/cairn"
-COLD_MEMORY = 0.35  # CPU-s/GB of a plain append
-SCALE = "## The log at scale\n"  # the last section, which scale.py writes
-FLUSHING = """\
-Unless a row says "flushed", both servers run with `flush.messages` at Kafka's default and do not flush before they acknowledge.
-That is **not Cairn's default**, which flushes. With defaults on both sides, acks=all and 16 KiB batches, one node of Cairn reaches
-0.86 times Kafka's throughput on one partition and 0.56 times on twelve.
-"""
-
-
-def arguments(output, pairs=5):
-    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__.splitlines()[0])
-    parser.add_argument("--with-kafka", default=os.environ.get("CAIRN_BENCH_KAFKA"), metavar="COMMAND")
-    parser.add_argument("--pairs", type=int, default=pairs)
-    parser.add_argument("--only", help="rows whose name holds this text; run.py only prints them")
-    parser.add_argument("--quick", action="store_true", help="a tenth of the bytes, short warm-up")
-    parser.add_argument("--rough", action="store_true", help="do not repeat halves on a busy machine")
-    parser.add_argument("--output", default=output)
-    return parser.parse_args()
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+PAGE = ROOT / "docs/BENCHMARKS.md"
+SECTIONS = [module.SECTION for module in (defaults, durability, failover, startup, transactions, tls, shards)]
+ALIASES = {"--scale": "startup", "--transactions": "transactions", "--security": "tls", "--cores": "shards"}
+KAFKA_HELP = """COMMAND (default: $CAIRN_BENCH_KAFKA) runs Kafka. `COMMAND start DIR N` formats and starts N nodes, keeps the logs of node i
+in DIR/i and writes the process ids to DIR/pids. Node i listens on KAFKA_PORT + 2(i-1) and its controller on the next port.
+KAFKA_EXTRA_PROPERTIES holds further settings. `COMMAND java CLASS...` runs a class with Kafka's class path."""
 
 
-def call(command):
-    done = subprocess.run(command, capture_output=True, text=True)
-    if done.returncode != 0:
-        print(f"    failed: {done.stderr.strip()}", file=sys.stderr)
-        return []
-    return [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="scripts/bench", description=__doc__, epilog=KAFKA_HELP, allow_abbrev=False)
+    add, names = parser.add_argument, [section.name for section in SECTIONS]
+    add("--with-kafka", default=os.environ.get("CAIRN_BENCH_KAFKA"), metavar="COMMAND", help="measure Kafka too; see below")
+    add("--section", action="append", choices=names, metavar="NAME", help=f"{', '.join(names)}; may be repeated")
+    for flag, name in ALIASES.items():
+        add(flag, dest="section", action="append_const", const=name, help=f"the same as --section {name}")
+    add("--three", action="store_true", help="only the rows with three nodes")
+    add("--only", action="append", metavar="TEXT", help="only the row with this key, or else the rows whose key or title contains TEXT")
+    add("--pairs", type=int, metavar="N", help="pairs per row (default: 5 for defaults, 2 for failover, otherwise 3)")
+    add("--quick", action="store_true", help="check the programs: small loads, no warm-up, results and page in build/bench/quick")
+    add("--rough", action="store_true", help="do not repeat a disturbed run")
+    add("--output", type=pathlib.Path, metavar="FILE", help="write this page; a missing one starts as a copy of docs/BENCHMARKS.md")
+    add("--list", action="store_true", help="print the selected rows and exit")
+    add("--redraw", action="store_true", help="write the page and the charts from the saved results, without measuring")
+    add("--floors", action="store_true", help="print the machine's description and flush latency, and exit")
+    options = parser.parse_args()
+    if options.pairs is not None and options.pairs < 1:
+        parser.error("--pairs must be at least 1")
+    return options
 
 
-def call_once_served(command):
-    """A broker that has just started may not be unfenced yet."""
-    for _ in range(100):
-        if rows := call(command):
-            return rows
-        time.sleep(0.1)
+def select(options: argparse.Namespace) -> list[tuple[Section, Row]]:
+    everything = [(section, row) for section in SECTIONS for row in section.rows()]
+    keys = {row.key for _, row in everything}
+
+    def matches(row: Row, text: str) -> bool:
+        return row.key == text if text in keys else text.lower() in f"{row.key} {row.title}".lower()
+    return [(section, row) for section, row in everything
+            if (not options.section or section.name in options.section)
+            and (not options.three or row.setup in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES))
+            and (not options.only or any(matches(row, text) for text in options.only))]
+
+
+def publish(section: Section, results: Results, output: pathlib.Path) -> list[str]:
+    """Writes the section if all its rows have a result, so that no published row is lost. Returns the keys of the others."""
+    missing = [row.key for row in section.rows() if row.key not in results.rows]
+    if missing:
+        return missing
+    if not output.exists():
+        output.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(PAGE, output)
+    page.replace_region(output, "machine", results.machine)
+    page.replace_region(output, section.name, page.section_text(section, results.rows))
+    if section.chart:
+        import charts  # --help and --list work without matplotlib
+        charts.draw(section.chart, results.rows, output.parent / page.CHARTS)
     return []
 
 
-def shortened(words, options):
-    if not options.quick:
-        return words
-    words = list(words)
-    for key, part in (("--bytes", 10), ("--warm-bytes", 10), ("--seconds", 3)):
-        if key in words:
-            at = words.index(key) + 1
-            words[at] = str(max(1, int(words[at]) // part))
-    return words
+def measure(selected: list[tuple[Section, Row]], options: argparse.Namespace, results: Results, output: pathlib.Path) -> list[str]:
+    """Saves and publishes after every row. Returns the keys of the rows that failed; their earlier results are kept."""
+    most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    os.environ["OPENSSL_CONF"] = os.devnull  # a machine's openssl.cnf may prefer a slower key exchange
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # unwinds, which stops the servers
+    results.machine = machine.describe()
+    section_of = {row.key: section for section, row in selected}
+    plan = [(row, options.pairs or section.pairs) for section, row in selected]
+    failed = []
+    with contextlib.closing(measure_rows(plan, Context(options.with_kafka, options.quick), 1 if options.rough else 2)) as measured:
+        for row, result in measured:
+            if result is None:
+                failed.append(row.key)
+                continue
+            results.rows[row.key] = result
+            results.save()
+            print(page.table("Workload", [row], results.rows), end="\n\n", flush=True)
+            publish(section_of[row.key], results, output)
+    return failed
 
 
-class Bench:
-    def __init__(self, options, root, servers):
-        self.options = options
-        self.root = root
-        self.servers = servers
-        self.runs = 0
-        self.idle = {}
-
-    def start(self):
-        for server in self.servers:
-            server.start()
-            time.sleep(2)
-            self.delete_at_once(server)
-            self.idle[server.label] = call([
-                DRIVER, "memory", "--connections", "1000", "--bootstrap", server.bootstrap,
-                "--pid", *map(str, server.pids())])
-
-    @staticmethod
-    def delete_at_once(server):
-        """Space and memory of what one half wrote serve the next; Kafka waits as its brokers are told."""
-        call([COMMAND, "-b", server.bootstrap, "config", "set", "broker", "default", "log.segment.delete.delay.ms=100"])
-
-    def half(self, row, server):
-        """One measurement of one server; None if it failed. `noisy` tells a disturbed one."""
-        words = [word.format_map(server.places) for word in shortened(row.arguments, self.options)]
-        for _ in range(1 if self.options.rough else 4):
-            self.runs += 1
-            topic = [] if "--topic" in words else ["--topic", f"bench-{self.runs}"]
-            cold = self.is_cold()
-            began = time.monotonic()
-            rows = call([DRIVER, *words, *topic, "--bootstrap", server.bootstrap,
-                         "--pid", *map(str, server.pids())])
-            seconds = time.monotonic() - began
-            if topic:
-                call([COMMAND, "-b", server.bootstrap, "topic", "delete", "--if-exists", topic[1]])
-            if not rows:
-                return None
-            result = rows[0]
-            allowed = MOST_OTHERS * seconds * os.cpu_count()
-            result["noisy"] = cold or result.get("others_cpu_s", 0) > allowed
-            if not result["noisy"]:
-                break
-        return result
-
-    def warm(self, server, seconds):
-        row = Row("warm-up", ["acks", "--seconds", "6", "--connections", "4", *LAZY], "", "", 0)
-        until = time.monotonic() + seconds
-        while time.monotonic() < until:
-            self.half(row, server)
-
-    def is_cold(self):
-        probe = call([DRIVER, "probe", "--directory", self.root])
-        return bool(probe) and probe[0]["cpu_s_per_gb"] > COLD_MEMORY
-
-    def measure(self, row):
-        """For each server its results, in pairs: A B B A."""
-        results = {server.label: [] for server in self.servers}
-        for pair in range(self.options.pairs):
-            order = self.servers if pair % 2 == 0 else self.servers[::-1]
-            for server in order:
-                results[server.label].append(self.half(row, server))
-        return results
-
-    def fill(self):
-        for server in self.servers:
-            for topic, partitions in (("filled", "1"), ("cold", "3")):
-                words = ["produce", "--topic", topic, "--bytes", "1000000000",
-                         "--partitions", partitions, *LAZY]
-                call([DRIVER, *shortened(words, self.options), "--bootstrap", server.bootstrap])
-
-    def standing(self):
-        """Start, restart after a crash, memory: each server in a state of its own."""
-        lines = []
-        for server in self.servers:
-            server.stop()
-            restart = self.start_times(server, "filled", 3)
-            server.start()
-            words = ["produce", "--topic", "crashed", "--bytes", "1000000000", "--warm-up", "0",
-                     "--partitions", "1", *LAZY]
-            call_once_served([DRIVER, *shortened(words, self.options), "--bootstrap", server.bootstrap])
-            loaded = call([DRIVER, "memory", "--connections", "0", "--bootstrap", server.bootstrap,
-                           "--pid", *map(str, server.pids())])
-            server.stop(signal.SIGKILL)
-            crashed = self.start_times(server, "crashed", 1)
-            lines.append((server.label, restart, crashed, self.idle[server.label], loaded))
-        return lines
-
-    def start_times(self, server, topic, times):
-        """Until the topic takes a record, which it does not before it is recovered."""
-        found = []
-        for _ in range(times):
-            rows = call([DRIVER, "start", "--topic", topic, "--bootstrap", server.bootstrap,
-                         "--", *server.command])
-            found += [row["seconds"] for row in rows]
-        return found
-
-
-def figure(value):
-    return f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
-
-
-def spread(values):
-    return figure(statistics.median(values)) if values else "failed"
-
-
-def good(results, key):
-    return [r[key] for r in results if r is not None and key in r]
-
-
-def ratios(row, results):
-    pairs = zip(results["cairn"], results.get("kafka", []))
-    both = [(a[row.metric], b[row.metric]) for a, b in pairs if a and b and a[row.metric] > 0]
-    return sorted((a / b if row.more_is_better else b / a) for a, b in both)
-
-
-def table_line(row, results):
-    cells = [row.name]
-    for label in ("kafka", "cairn"):
-        values = good(results.get(label, []), row.metric)
-        text = f"{spread(values)} {row.unit}" if values else "—"
-        for key, unit in row.also:
-            extra = good(results.get(label, []), key)
-            text += f"; {spread(extra)} {unit}" if extra else ""
-        if any(r and r["noisy"] for r in results.get(label, [])):
-            text += " (~)"
-        cells.append(text)
-    found = ratios(row, results)
-    cells.append(f"{found[0]:.1f} / **{statistics.median(found):.1f}** / {found[-1]:.1f}" if found else "—")
-    cells.append(row.bound or f"{row.goal}x")
-    return "| " + " | ".join(cells) + " |"
-
-
-def standing_table(lines):
-    text = ["| | restart to first ack | after kill -9 | memory idle | loaded | per idle connection |",
-            "|---|---|---|---|---|---|"]
-    for label, restart, crashed, memory, loaded in lines:
-        idle = f"{memory[0]['server_kib'] / 1024:.0f} MiB" if memory else "—"
-        full = f"{loaded[0]['server_kib'] / 1024:.0f} MiB" if loaded else "—"
-        each = f"{memory[0]['kib_per_connection']:.1f} KiB" if memory else "—"
-        text.append(f"| {label} | {spread(restart)} s | {spread(crashed)} s | {idle} | {full} | {each} |")
-    return [*text, "| goal | 0.05 s | 1 s | 10 MiB | 32 MiB | 4 KiB |"]
-
-
-def run_line(options):
-    """What this run was."""
-    return [
-        "Written by `scripts/bench`; how it measures is in its programs (bench/) and in the head of each.",
-        f"This run: {time.strftime('%Y-%m-%d')}, {os.cpu_count()} cores, Linux {platform.release()}, "
-        f"{options.pairs} pair{'s' if options.pairs > 1 else ''} a row"
-        f"{', quick (a tenth of the bytes)' if options.quick else ''}."]
-
-
-def head(options):
-    return [
-        *run_line(options),
-        "CPU is that of the server process; figures are medians. (~): somebody else used the machine, or",
-        "its memory was cold, during at least one half: the ratio is rough. Ratios are per pair.",
-        ""]
-
-
-def work_table(what, lines):
-    return [f"| Work ({what}) | Apache Kafka 4.4.0 | Cairn | ratio min / median / max | goal |",
-            "|---|---|---|---|---|",
-            *lines]
-
-
-def document(options, lines, standing):
-    return "\n".join([
-        "# Benchmarks",
-        "",
-        "One node. Three of them: [BENCHMARKS_CLUSTER.md](BENCHMARKS_CLUSTER.md); transactions:",
-        "[BENCHMARKS_TRANSACTIONS.md](BENCHMARKS_TRANSACTIONS.md); data shards: [BENCHMARKS_CORES.md](BENCHMARKS_CORES.md);",
-        "TLS and logins: [BENCHMARKS_SECURITY.md](BENCHMARKS_SECURITY.md); the floors of the machine:",
-        "[BENCHMARKS_FLOORS.md](BENCHMARKS_FLOORS.md).",
-        "",
-        FLUSHING,
-        *head(options),
-        *work_table("one node, replication factor 1", lines),
-        "",
-        "## Start and memory",
-        "",
-        *standing_table(standing),
-        ""])
-
-
-def parts(path):
-    """The document without what scale.py wrote, and that."""
-    if not os.path.exists(path):
-        return "", ""
-    with open(path) as file:
-        own, title, scale = file.read().partition(SCALE)
-    return own.rstrip("\n") + "\n\n", title + scale
-
-
-def main():
-    options = arguments("docs/BENCHMARKS.md")
-    root = tempfile.mkdtemp(prefix="cairn-bench-")
-    servers = [Cairn(root)] + ([Kafka(root, options.with_kafka)] if options.with_kafka else [])
-    bench = Bench(options, root, servers)
-    rows = [row for row in ROWS if not options.only or options.only in row.name]
-    try:
-        bench.start()
-        bench.fill()
-        if options.with_kafka and not options.quick:
-            bench.warm(bench.servers[1], 60)
-        lines = []
-        for row in rows:
-            print(row.name, file=sys.stderr)
-            lines.append(table_line(row, bench.measure(row)))
-            print(lines[-1], file=sys.stderr)
-        standing = bench.standing() if not options.only or options.only in "start and memory" else []
-        if options.only:
-            if lines:
-                print(*work_table("one node", lines), sep="\n")
-            if standing:
-                print(*standing_table(standing), sep="\n")
-            return
-        _, scale = parts(options.output)
-        with open(options.output, "w") as file:
-            file.write(document(options, lines, standing) + ("\n" + scale if scale else ""))
-    finally:
-        for server in bench.servers:
-            end(server)
-        remove(root)
+def main() -> int:
+    options = parse_options()
+    if options.floors:
+        print(machine.describe())
+        return 0
+    selected = select(options)
+    if not selected:
+        raise SystemExit("no row matches; --list prints the rows")
+    if options.list:
+        print("\n".join(f"{section.name:13}{row.key:28}{row.title}" for section, row in selected))
+        return 0
+    if not importlib.util.find_spec("matplotlib"):
+        raise SystemExit("the charts need matplotlib: run scripts/install-packages --with-charts, and use /usr/bin/python3")
+    directory = ROOT / ("build/bench/quick" if options.quick else "build/bench")
+    output = options.output or (directory / PAGE.name if options.quick else PAGE)
+    results = Results(directory / "results.json")
+    failed = [] if options.redraw else measure(selected, options, results, output)
+    for section in {section.name: section for section, _ in selected}.values():
+        missing = publish(section, results, output)
+        print(f"{section.name}: " + (f"not written, no results for {', '.join(missing)}" if missing else f"written to {output}"))
+    if failed:
+        print(f"failed; measure again with {' '.join(f'--only {key}' for key in failed)}", file=sys.stderr)
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

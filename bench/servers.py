@@ -1,112 +1,156 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The two servers a benchmark compares, behind one face: start, address, pid, command, stop."""
+"""Starts and stops Cairn and Kafka, with one node or several. Neither gets a flush setting."""
 
+import ctypes
 import os
 import pathlib
-import shutil
+import random
 import signal
 import socket
 import subprocess
-import sys
 import time
+from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
-from cairn_process import free_port  # noqa: E402
+import watch
+from protocol import Client, free_port, until
 
-NEVER = "9223372036854775807"  # Kafka's default of flush.messages
+PROGRAMS = pathlib.Path(__file__).resolve().parents[1] / "build/release/bin"
+SET_CHILD_SUBREAPER = 36
+CAIRN, KAFKA = "Cairn", "Kafka"
+
+Settings = dict[str, str]
 
 
-def wait_for_port(port, seconds=60):
-    for _ in range(seconds * 50):
+def free_port_range(count: int) -> list[int]:
+    """Consecutive ports, below the ephemeral ones and above those of free_port()."""
+    while True:
+        first = random.randrange(20000, 31000)
         try:
-            socket.create_connection(("127.0.0.1", port), 1).close()
-            return
+            for port in range(first, first + count):
+                with socket.socket() as probe:
+                    probe.bind(("127.0.0.1", port))
         except OSError:
-            time.sleep(0.02)
-    raise SystemExit(f"nothing listens on port {port}")
+            continue
+        return list(range(first, first + count))
 
 
 class Server:
-    def pids(self):
-        return [self.pid]
+    """Nodes that are both broker and controller, numbered from 1. Each is a child of this process."""
+
+    def __init__(self, label: str, directory: pathlib.Path, ports: list[int]) -> None:
+        self.label, self.directory, self.ports = label, directory, ports  # two ports per node
+        self.nodes = list(range(1, len(ports) // 2 + 1))
+        self.settings: Settings = {}  # read at the first start
+        self.listeners: dict[str, str] = {}  # further addresses of node 1, by security protocol
+        self.running: dict[int, int] = {}  # process ids, by node
+        directory.mkdir(parents=True)
+
+    def command(self, node: int) -> list[str]:
+        raise NotImplementedError
+
+    def address(self, node: int = 1) -> str:
+        return f"127.0.0.1:{self.ports[2 * node - 2]}"
+
+    def controller_address(self, node: int) -> str:
+        return f"127.0.0.1:{self.ports[2 * node - 1]}"
+
+    def base_listeners(self, node: int = 1) -> str:
+        return f"PLAINTEXT://{self.address(node)},CONTROLLER://{self.controller_address(node)}"
+
+    def log_directory(self, node: int = 1) -> pathlib.Path:
+        return self.directory / str(node)
+
+    def pids(self) -> list[int]:
+        return list(self.running.values())
+
+    def start(self, *nodes: int) -> None:
+        """Starts the given nodes, or all, and waits until they accept connections."""
+        for node in nodes or self.nodes:
+            command, log = self.command(node), str(self.directory / f"{node}.log")
+            output = [(os.POSIX_SPAWN_OPEN, 1, log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644), (os.POSIX_SPAWN_DUP2, 1, 2)]
+            self.running[node] = os.posix_spawnp(command[0], command, os.environ, file_actions=output)
+        for node in nodes or self.nodes:
+            until(lambda: Client(self.address(node)), f"node {node} of {self.label} to listen")
+
+    def stop(self, *nodes: int, how: signal.Signals = signal.SIGTERM) -> None:
+        """Signals the given nodes, or all, and waits until they have exited."""
+        pids = [self.running.pop(node) for node in nodes or list(self.running)]
+        for pid in pids:
+            os.kill(pid, how)
+        for pid in pids:
+            os.waitpid(pid, 0)
+
+    def admin(self, *words: str, stdin: str = "") -> None:
+        subprocess.run([PROGRAMS / "cairn", "-b", self.address(), *words], input=stdin, text=True, check=True, stdout=subprocess.DEVNULL)
+
+    def delete_topic(self, topic: str) -> None:
+        """Returns when the files are removed, so that their removal does not run during the next measurement."""
+        self.admin("topic", "delete", "--if-exists", topic)
+        until(lambda: not any(self.directory.glob(f"*/{topic}-*")), f"{self.label} to delete {topic}")
+
+    def segments(self, topic: str = "*") -> Iterator[pathlib.Path]:
+        return self.directory.glob(f"*/{topic}-*/*.log")
+
+    def settle(self) -> None:
+        """Waits, at most 4 s, until the nodes together use less than a quarter of a core."""
+        for _ in range(20):
+            before = watch.cpu_seconds(self.pids())
+            time.sleep(0.2)
+            if watch.cpu_seconds(self.pids()) - before < 0.05:
+                return
 
 
 class Cairn(Server):
-    def __init__(self, root, shards=0):
-        self.label = f"cairn-{shards}" if shards else "cairn"
-        self.directory = os.path.join(root, self.label)
-        self.data = os.path.join(self.directory, "data")
-        os.makedirs(self.directory, exist_ok=True)
-        self.port, controller = free_port(), free_port()
-        self.bootstrap = f"127.0.0.1:{self.port}"
-        self.listeners = f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{controller}"
-        self.places = {"data": self.data}  # what rows name in braces
-        self.command = ["build/release/bin/cairnd"]
-        self.configure({"log.dirs": self.data, "listeners": self.listeners, "cairn.http.listener": "",
-                        "log.flush.interval.messages": NEVER, "cairn.data.shards": str(shards)})
-        self.process = None
+    def __init__(self, directory: pathlib.Path, nodes: int = 1, label: str = CAIRN) -> None:
+        super().__init__(label, directory, [free_port() for _ in range(2 * nodes)])
 
-    def configure(self, settings: dict[str, str]) -> None:
-        for key, value in settings.items():
-            self.command += ["--override", f"{key}={value}"]
-
-    def start(self):
-        with open(os.path.join(self.directory, "log"), "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
-        wait_for_port(self.port)
-        self.pid = self.process.pid
-
-    def stop(self, how=signal.SIGTERM):
-        self.process.send_signal(how)
-        self.process.wait()
+    def command(self, node: int) -> list[str]:
+        """The rebalance delay and the replication settings are those that the Kafka command gives to Kafka."""
+        settings = {"log.dirs": str(self.log_directory(node)), "listeners": self.base_listeners(node), "cairn.http.listener": "",
+                    "group.initial.rebalance.delay.ms": "0"}
+        if len(self.nodes) > 1:
+            voters = ",".join(f"{voter}@{self.controller_address(voter)}" for voter in self.nodes)
+            settings |= {"process.roles": "broker,controller", "node.id": str(node), "controller.quorum.voters": voters,
+                         "default.replication.factor": "3", "min.insync.replicas": "2"}
+        overrides = [word for key, value in (settings | self.settings).items() for word in ("--override", f"{key}={value}")]
+        return [str(PROGRAMS / "cairnd"), *overrides]
 
 
 class Kafka(Server):
-    label = "kafka"
+    """The command of --with-kafka formats the nodes and starts them once. Restarts repeat their command lines."""
 
-    def __init__(self, root, tool):
+    def __init__(self, directory: pathlib.Path, tool: str, nodes: int = 1) -> None:
+        super().__init__(KAFKA, directory, free_port_range(2 * nodes))
         self.tool = tool
-        self.directory = os.path.join(root, "kafka")
-        self.data = os.path.join(self.directory, "1")
-        self.port = free_port()
-        self.bootstrap = f"127.0.0.1:{self.port}"
-        self.environment = dict(os.environ, KAFKA_PORT=str(self.port),
-                                KAFKA_HEAP_OPTS="-Xms1G -Xmx1G")
-        self.listeners = f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{self.port + 1}"
-        self.places = {"data": self.data}
-        self.command = None
+        self.commands: dict[int, list[str]] = {}
 
-    def configure(self, settings: dict[str, str]) -> None:
-        self.environment["KAFKA_EXTRA_PROPERTIES"] = "".join(f"{key}={value}\n" for key, value in settings.items())
+    def command(self, node: int) -> list[str]:
+        return self.commands[node]
 
-    def start(self):
-        subprocess.run([self.tool, "start", self.directory], env=self.environment, check=True,
-                       stdout=subprocess.DEVNULL)
-        wait_for_port(self.port)
-        with open(os.path.join(self.directory, "pids")) as pids:
-            self.pid = int(pids.read().split()[0])
-        with open(f"/proc/{self.pid}/cmdline", "rb") as words:
-            self.command = words.read().decode().rstrip("\0").split("\0")
+    def start(self, *nodes: int) -> None:
+        if self.commands:
+            super().start(*nodes)
+            return
+        ctypes.CDLL(None).prctl(SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # adopts the JVMs when the command exits
+        properties = "".join(f"{key}={value}\n" for key, value in self.settings.items())
+        environment = os.environ | {"KAFKA_PORT": str(self.ports[0]), "KAFKA_EXTRA_PROPERTIES": properties}
+        pids = self.directory / "pids"
+        try:
+            subprocess.run([self.tool, "start", self.directory, str(len(self.nodes))], env=environment, check=True,
+                           stdout=subprocess.DEVNULL)
+        finally:
+            self.running = dict(zip(self.nodes, map(int, pids.read_text().split() if pids.exists() else [])))
+        for node, pid in self.running.items():
+            self.commands[node] = pathlib.Path(f"/proc/{pid}/cmdline").read_text().rstrip("\0").split("\0")
 
-    def stop(self, how=signal.SIGTERM):
-        os.kill(self.pid, how)
-        while True:
-            try:
-                with open(f"/proc/{self.pid}/stat") as stat:
-                    if stat.read().rsplit(")", 1)[1].split()[0] == "Z":
-                        return
-            except FileNotFoundError:
-                return
-            time.sleep(0.05)
+    def version(self) -> str:
+        jars = (os.path.basename(os.path.realpath(link)) for link in pathlib.Path(f"/proc/{self.running[1]}/fd").iterdir())
+        return next((jar.removeprefix("kafka-clients-").removesuffix(".jar") for jar in jars if jar.startswith("kafka-clients-")), "")
 
 
-def end(server):
-    """Whatever its state."""
-    try:
-        server.stop(signal.SIGKILL)
-    except (AttributeError, ProcessLookupError):
-        pass
-
-
-def remove(root):
-    shutil.rmtree(root, ignore_errors=True)
+def evict(path: pathlib.Path | str, keep_bytes: int = 0) -> None:
+    """Drops a flushed file from the page cache, except for its last `keep_bytes`."""
+    with open(path, "rb", buffering=0) as file:
+        length = os.fstat(file.fileno()).st_size - keep_bytes
+        if length > 0:
+            os.posix_fadvise(file.fileno(), 0, length if keep_bytes else 0, os.POSIX_FADV_DONTNEED)

@@ -1,65 +1,49 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a server process holds, and who used the machine while it was measured."""
+"""Reads CPU time and memory from /proc: of a server, and of the processes that disturb a measurement."""
 
 import os
+import pathlib
 import time
 
-MOST_OTHERS = 0.05  # of the machine
+CORES = len(os.sched_getaffinity(0))
 TICKS = os.sysconf("SC_CLK_TCK")
+MOST_FOREIGN = 0.05  # share of the machine
+KERNEL_THREAD = 0x00200000  # PF_KTHREAD
+PARENT, FLAGS, USER, SYSTEM = 1, 6, 11, 12  # indexes into stat_fields()
 
 
-def processor_seconds(pid):
-    """Of a process with all its threads; 0 once it has ended."""
+def stat_fields(pid: int | str) -> list[str]:
+    """The fields of /proc/PID/stat after the command name; none if the process has exited."""
     try:
-        with open(f"/proc/{pid}/stat") as stat:
-            fields = stat.read().rsplit(")", 1)[1].split()
-    except FileNotFoundError:
-        return 0
-    return 0 if fields[0] == "Z" else (int(fields[11]) + int(fields[12])) / TICKS
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    except (FileNotFoundError, ProcessLookupError):
+        return []
 
 
-def busy_seconds():
-    """Of all processors since the machine started."""
-    with open("/proc/stat") as stat:
-        user, nice, system, _, _, interrupts, soft = map(int, stat.readline().split()[1:8])
-    return (user + nice + system + interrupts + soft) / TICKS
+def cpu_seconds(pids: list[int]) -> float:
+    return sum(int(fields[USER]) + int(fields[SYSTEM]) for fields in map(stat_fields, pids) if fields) / TICKS
 
 
-def descriptors(server):
-    return len(os.listdir(f"/proc/{server.pid}/fd"))
+def resident_kib(pid: int) -> int:
+    lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith("VmRSS:"))
 
 
-def resident_kib(server):
-    """Once it has settled."""
-    last = 0
-    for _ in range(20):
-        with open(f"/proc/{server.pid}/status") as status:
-            now = next(int(line.split()[1]) for line in status if line.startswith("VmRSS:"))
-        if abs(now - last) < 64:
-            break
-        last = now
-        time.sleep(0.5)
-    return now
+def foreign_cpu_seconds() -> float:
+    """Busy time of the machine, without this process, its children and the kernel threads that do their I/O."""
+    user, nice, system = map(int, pathlib.Path("/proc/stat").read_text().split()[1:4])
+    processes = [fields for name in os.listdir("/proc") if name.isdigit() and (fields := stat_fields(name))]
+    own = sum(int(fields[USER]) + int(fields[SYSTEM]) for fields in processes
+              if int(fields[PARENT]) == os.getpid() or int(fields[FLAGS]) & KERNEL_THREAD)
+    return (user + nice + system - own) / TICKS - sum(os.times()[:4])
 
 
-class Watch:
-    """Since it was made. The server may start meanwhile, not end."""
+class Disturbance:
+    """Watches the foreign processes from its construction on."""
 
-    def __init__(self, server):
-        self.of = server
-        self.began, self.served, self.others = time.monotonic(), processor_seconds(server.pid), self.all_others()
+    def __init__(self) -> None:
+        self.began, self.foreign = time.monotonic(), foreign_cpu_seconds()
 
-    def seconds(self):
-        return time.monotonic() - self.began
-
-    def server(self):
-        """Processor seconds."""
-        return processor_seconds(self.of.pid) - self.served
-
-    def all_others(self):
-        return busy_seconds() - sum(os.times()[:4]) - processor_seconds(self.of.pid)
-
-    def marked(self, figures):
-        """With the sign that run.py uses if somebody else was busy."""
-        noisy = self.all_others() - self.others > MOST_OTHERS * self.seconds() * os.cpu_count()
-        return figures + (" (~)" if noisy else "")
+    def happened(self) -> bool:
+        seconds = max(time.monotonic() - self.began, 1)  # /proc counts in ticks of 10 ms
+        return foreign_cpu_seconds() - self.foreign > MOST_FOREIGN * seconds * (os.cpu_count() or 1)

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Workloads that run Kafka's own kafka-producer-perf-test and kafka-consumer-perf-test against either server."""
+
+import contextlib
+import os
+import re
+import subprocess
+import time
+from collections.abc import Iterator
+
+import driver
+import watch
+from protocol import create_topic, until, write_to_each
+from rows import Context, Metric, Run, Sample, Workload
+from servers import Server
+
+PRODUCED, CONSUMED = 250_000, 1_000_000  # records of 1 KiB
+METRICS = [Metric("records_per_s", "records/s"), Metric("server_us_per_record", "server CPU per record, µs"),
+           Metric("server_cores", "server CPU, % of a core", 100, compared=False),
+           Metric("client_cores", "client CPU, % of a core", 100, compared=False)]
+
+
+def run_tool(context: Context, server: Server, name: str, arguments: str, records: int) -> tuple[str, Sample]:
+    """Returns the tool's output, and the CPU use of both sides from the start of the JVM to its exit."""
+    command = [str(context.kafka), "java", f"org.apache.kafka.tools.{name}", "--bootstrap-server", server.address(),
+               "--num-records", str(records), *arguments.split()]
+    began, server_before, client_before = time.monotonic(), watch.cpu_seconds(server.pids()), sum(os.times()[2:4])
+    output = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=180).stdout
+    seconds, server_cpu = time.monotonic() - began, watch.cpu_seconds(server.pids()) - server_before
+    return output, {"server_us_per_record": 1e6 * server_cpu / records, "server_cores": server_cpu / seconds,
+                    "client_cores": (sum(os.times()[2:4]) - client_before) / seconds}
+
+
+def producer(partitions: int) -> Workload:
+    def workload(context: Context, server: Server) -> contextlib.nullcontext[Run]:
+        def run() -> Sample:
+            records = context.size(PRODUCED)
+            with driver.temporary_topic(server) as topic:
+                create_topic(server.address(), topic, partitions)
+                until(lambda: write_to_each(server.address(), topic, partitions), f"the leaders of {topic}")
+                arguments = f"--topic {topic} --record-size 1024 --throughput -1"
+                output, sample = run_tool(context, server, "ProducerPerformance", arguments, records)
+            summary = re.search(rf"^{records} records sent, ([\d.]+) records/sec.*99th", output, re.MULTILINE)
+            if not summary:
+                raise RuntimeError(f"kafka-producer-perf-test did not send all records: {output}")
+            return sample | {"records_per_s": float(summary[1])}
+        return contextlib.nullcontext(run if context.kafka else dict)
+    return workload
+
+
+@contextlib.contextmanager
+def consumer(context: Context, server: Server) -> Iterator[Run]:
+    if not context.kafka:
+        yield dict
+        return
+    records = context.size(CONSUMED)
+    with driver.temporary_topic(server) as topic:
+        driver.fill(server, topic, 1024 * records, partitions=12)
+
+        def run() -> Sample:
+            driver.drive(server, f"fetch --topic {topic} --connections 12 --bytes 1")  # into the page cache
+            output, sample = run_tool(context, server, "ConsumerPerformance", f"--topic {topic} --group {next(driver.TOPICS)}", records)
+            names, values = (line.split(", ") for line in output.splitlines() if line.count(", ") >= 9)
+            summary = dict(zip(names, values))
+            if int(summary["data.consumed.in.nMsg"]) < records:
+                raise RuntimeError(f"kafka-consumer-perf-test did not receive all records: {output}")
+            return sample | {"records_per_s": float(summary["fetch.nMsg.sec"])}
+        yield run
