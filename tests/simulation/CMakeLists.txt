@@ -40,6 +40,8 @@ cairn_simulation(replicas ${simulate} 300 --kind replicas --seconds 15 --twice 5
 cairn_simulation(silence ${simulate} 300 --kind silence --seconds 15 --twice 50)
 cairn_simulation(node ${simulate} 100 --twice 20)
 cairn_simulation(storage ${simulate} 1000 --kind storage)
+# 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
+cairn_simulation(storage_races ${simulate} 8 --first 4461 --kind storage)
 foreach(kind cluster transactions quorum replicas silence node storage)
   cairn_simulation(${kind}_sanitized $<TARGET_FILE:cairn_simulate> --kind ${kind} --seeds 8 --seconds 15 --twice 0)
 endforeach()

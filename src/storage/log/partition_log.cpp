@@ -126,6 +126,17 @@ std::size_t PartitionLog::expire_producers() { return producers_.expire(environm
 
 // ---- flush ----
 
+namespace {
+
+/// Then a flush counts for nothing: what it flushed may be cut off, and the truncation's own sync
+/// may be the only one that is told of a failure.
+bool is_being_truncated(const LogFiles::Segments& segments) {
+  return std::ranges::any_of(segments,
+                             [](const auto& one) { return one->zero_copy.is_being_truncated; });
+}
+
+}  // namespace
+
 runtime::Task<Result<>> PartitionLog::flush(FlushExtent extent) {
   const Offset target = extent == FlushExtent::all ? log_end_ : active().base_offset;
   const std::uint64_t generation = generation_;
@@ -183,7 +194,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
   if (!result && runtime::is_no_descriptor(result.error())) co_return result;  // nothing was tried
   // A failure counts whatever was cut meanwhile: what stayed may be lost with it.
   if (!result && !MUTANT("L31")) co_return poison(result.error(), "flush");
-  if (generation != generation_) co_return Result<>();  // cut meanwhile: what was flushed is gone
+  if (generation != generation_ || !healthy() || is_being_truncated(dirty)) co_return Result<>();
   CO_TRY(co_await make_durable(directory_changed));
   // Indexes of what was rolled go with it, also of what was rolled while this waited: from here to
   // the new flushed() nothing waits any more. roll_active() sees to those that it rolls later.
@@ -288,7 +299,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   // bring back what was cut off here, beside what follows, where no start scans it.
   const bool taken = options().cleaning.compact || base > log_end_;
   const bool hole = taken && flushed() < base && !MUTANT("L33-roll");
-  const bool longer = flushed() >= base && old->cuts != old->cuts_synced;
+  const bool longer = (flushed() >= base || flushing_) && old->cuts != old->cuts_synced;
   if (hole || longer) {
     CO_TRY(co_await sync_apart(old));
   }
