@@ -26,8 +26,8 @@ struct ReplayedJournal {
   std::string damage = {};    // empty: none. An applied journal with damage is kept as .damaged
 };
 
-/// `lock`, if given, may be used to flush many segments at once. REQUIRES: nobody uses the
-/// directory. After a failure every journal that is still needed is still there.
+/// `lock`, if given, may be used to flush many segments at once. REQUIRES: no log of the directory
+/// is open. After a failure every journal that is still needed is still there.
 runtime::Task<Result<std::vector<ReplayedJournal>>> replay_journals(
     runtime::Disk& disk, std::string directory, ReplayMode mode,
     runtime::DirectoryLock* lock = nullptr);
