@@ -15,7 +15,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   mutants.cpp quorum_cluster.cpp quorum_run.cpp cluster_run.cpp cluster_plan.cpp cluster_nemesis.cpp
   cluster_moves.cpp silence_run.cpp replica_probe.cpp replica_run.cpp replica_cluster.cpp replica_node.cpp
   transaction_run.cpp transaction_client.cpp transaction_workload.cpp transaction_checkers.cpp
-  ../unit/storage/cleaning_model.cpp)
+  ../unit/storage/cleaning_model.cpp journal_check.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -48,7 +48,7 @@ endforeach()
 
 # Guards whose absence is found within seconds; the whole table: scripts/simulate --mutants all.
 cairn_simulation(mutants ${simulate} --most 100 --mutants
-  L10,L27,L27-end,L28,L28-rename,L29,L31,L32,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
+  J1,J3,J5,J6,J7,J9,J10,L10,L27,L27-end,L28,L28-rename,L29,L31,L32,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
 
 # Chosen scenarios of whole quorums, each with what must come of it.
 cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.cpp quorum_identity_test.cpp

@@ -27,6 +27,7 @@ std::string LogModel::judge(const Asked& asked, Content content, Ending ending,
   if (wrong.empty()) wrong = judge_start(asked, content, ending, retention);
   if (wrong.empty()) wrong = judge_appends(asked, content, ending);
   if (wrong.empty()) wrong = judge_batches(asked, content, ending);
+  if (wrong.empty()) wrong = judge_cleaned(asked, content);
   if (!wrong.empty()) return wrong;
   believe(asked, content, ending);
   wrong = judge_producers(content);
@@ -166,6 +167,17 @@ std::string LogModel::judge_batches(const Asked& asked, const Content& content,
     if (kept || arrived || (dead && is_loose(batch.id, asked, ending))) continue;
     return fmt::format("I2: batch {} stands at {} and must not (refused, cut off, or another's)",
                        batch.id, batch.base);
+  }
+  return "";
+}
+
+/// I26: a batch that the cleaner removed does not return, for example by a journal replay.
+std::string LogModel::judge_cleaned(const Asked& asked, const Content& content) const {
+  const Offset known = std::min(end(), cut_of(asked));
+  for (const Found& batch : content.batches) {
+    if (batch.base < start_ || batch.base >= known || ids_[place(batch.base)] != batch.id) continue;
+    if (std::ranges::binary_search(batches_, batch.base, {}, &Found::base)) continue;
+    return fmt::format("I26: batch {} at {} was cleaned and has returned", batch.id, batch.base);
   }
   return "";
 }

@@ -125,6 +125,7 @@ class LogModel {
   std::string judge_shape(const Content& content) const;
   std::string judge_appends(const Asked& asked, const Content& content, Ending ending) const;
   std::string judge_batches(const Asked& asked, const Content& content, Ending ending) const;
+  std::string judge_cleaned(const Asked& asked, const Content& content) const;
   std::string judge_producers(const Content& content) const;
   bool is_loose(std::uint64_t id, const Asked& asked, Ending ending) const;
   bool was_asked(std::uint64_t id, const Asked& asked) const;

@@ -6,6 +6,7 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 
+#include "journal_check.hpp"
 #include "storage_batches.hpp"
 #include "storage_host.hpp"
 #include "storage_operations.hpp"
@@ -70,8 +71,7 @@ class StorageRun {
     if (!log) return fail_with("a log is missing");
     auto asked = std::make_shared<Round>(attempts_);
     draw_faults(*asked);
-    const int count = static_cast<int>(random_.between(1, 6));
-    for (int i = 0; i < count; ++i) {
+    for (auto left = random_.between(1, 6); left > 0; --left) {
       ask(asked, logs_.at(key), log);
       if (random_.chance(0.4)) world_.run_for(std::chrono::microseconds(random_.below(1'500)));
     }
@@ -108,6 +108,7 @@ class StorageRun {
       wrong_.clear();  // an error of the round that a move met only now
       return restart(Ending::killed);
     }
+    if (cleaned_ && !host_.broken()) fail_with(find_stale_journal_record(host_.machine()));
     pending_.clear();
     if (random_.chance(0.3)) host_.learn_places();
     const LogPointer now = host_.log(key);

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// The journal's invariant, checked on a simulated disk without simulated I/O: a live record agrees
+// with the segment that it names. A replay of any other record could restore removed batches.
+#pragma once
+
+#include <string>
+
+#include "world/world.hpp"
+
+namespace cairn::simulation {
+
+/// Describes the first live record that differs from its segment; empty if there is none.
+/// REQUIRES: no operation on a log is running, and no disk operation has failed since the start.
+std::string find_stale_journal_record(const world::SimMachine& machine);
+
+}  // namespace cairn::simulation
