@@ -128,8 +128,8 @@ std::size_t PartitionLog::expire_producers() { return producers_.expire(environm
 
 namespace {
 
-/// Then a flush counts for nothing: what it flushed may be cut off, and the truncation's own sync
-/// may be the only one that is told of a failure.
+/// A flush beside a truncation does not count: the flushed bytes may be removed, and the kernel may
+/// report a write error only to the truncation's own sync.
 bool is_being_truncated(const LogFiles::Segments& segments) {
   return std::ranges::any_of(segments,
                              [](const auto& one) { return one->zero_copy.is_being_truncated; });
