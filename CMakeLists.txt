@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Modules stand in the order of docs/ARCHITECTURE.md: each links only modules above it.
 cmake_minimum_required(VERSION 3.25)
+include(cmake/choose_compiler.cmake)
 project(cairn VERSION 0.1.0 LANGUAGES CXX)
 
 option(CAIRN_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})

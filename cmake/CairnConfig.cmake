@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # find_package(Cairn) gives Cairn::client, the native client with all that it needs.
-include(${CMAKE_CURRENT_LIST_DIR}/need_clang.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/check_compiler.cmake)
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
-find_dependency(Boost 1.81)
+find_dependency(Boost 1.81 CONFIG)
 find_dependency(fmt)
 find_dependency(spdlog)
 find_dependency(yaml-cpp)

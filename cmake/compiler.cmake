@@ -1,15 +1,32 @@
 # SPDX-License-Identifier: Apache-2.0
 # The compiler, its flags for each build type, ccache and the linker.
-include(cmake/need_clang.cmake)
+include(CheckLinkerFlag)
+include(cmake/check_compiler.cmake)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
-add_compile_options(-fno-omit-frame-pointer "SHELL:-Xclang -fno-pch-timestamp")
+add_compile_options(-fno-omit-frame-pointer)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+  set(CAIRN_LOW_THRESHOLD -mllvm -inline-threshold=10)
+  set(CAIRN_MEDIUM_THRESHOLD "-mllvm -inline-threshold=50")
+  set(CAIRN_UNUSED_FLAGS_AT_LINK -Wno-unused-command-line-argument)
+else()
+  add_compile_options(-fpch-preprocess)  # ccache needs it to cache files that use a precompiled header
+  set(CAIRN_LOW_THRESHOLD -fno-inline-functions)
+endif()
 if(PROJECT_IS_TOP_LEVEL)
-  add_compile_options(-Wall -Wextra -Werror)
+  add_compile_options(-Wall -Wextra)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # Designated initializers omit fields on purpose, and a coroutine's frame may hold a lambda.
+    add_compile_options(-Wno-missing-field-initializers -Wno-subobject-linkage)
+  endif()
+  if(CAIRN_TESTS)  # a new warning of a newer compiler must not stop a user's release build
+    add_compile_options(-Werror)
+  endif()
 endif()
 # Whoever includes our headers needs the same: they decide what Asio's objects look like.
 set(CAIRN_DEFINITIONS BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
@@ -28,24 +45,31 @@ if(CAIRN_MUTANTS)
   list(APPEND CAIRN_DEFINITIONS CAIRN_MUTANTS)
 endif()
 add_compile_definitions(${CAIRN_DEFINITIONS})
-add_link_options(-fuse-ld=lld-19)
+check_linker_flag(CXX -fuse-ld=lld CAIRN_HAS_LLD)
+if(CAIRN_HAS_LLD)
+  add_link_options(-fuse-ld=lld)
+endif()
 
 # Less inlining, and no check of what AddressSanitizer finds as well: 40 % less time to compile.
-set(CMAKE_CXX_FLAGS_DEV "-O1 -gline-tables-only -mllvm -inline-threshold=50 \
+set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 ${CAIRN_MEDIUM_THRESHOLD} \
 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-sanitize=null,object-size,vptr")
-set(CMAKE_EXE_LINKER_FLAGS_DEV "-fsanitize=address,undefined -Wno-unused-command-line-argument")
-set(CMAKE_CXX_FLAGS_THREADS "-O1 -gline-tables-only -fsanitize=thread")
-set(CMAKE_EXE_LINKER_FLAGS_THREADS "-fsanitize=thread -Wno-unused-command-line-argument")
+set(CMAKE_EXE_LINKER_FLAGS_DEV "-fsanitize=address,undefined ${CAIRN_UNUSED_FLAGS_AT_LINK}")
+set(CMAKE_CXX_FLAGS_THREADS "-O1 -g1 -fsanitize=thread")
+set(CMAKE_EXE_LINKER_FLAGS_THREADS "-fsanitize=thread ${CAIRN_UNUSED_FLAGS_AT_LINK}")
+set(CMAKE_CXX_FLAGS_TEST "-O1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -march=x86-64-v2 -mtune=generic")
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
   set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 endif()
 if(PROJECT_IS_TOP_LEVEL)  # templates make many functions alike, and each program needs a part of the modules
-  set(CMAKE_EXE_LINKER_FLAGS_RELEASE "-Wl,--gc-sections,--icf=safe")
+  set(CMAKE_EXE_LINKER_FLAGS_RELEASE "-Wl,--gc-sections")
+  if(CAIRN_HAS_LLD)
+    string(APPEND CMAKE_EXE_LINKER_FLAGS_RELEASE ",--icf=safe")
+  endif()
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -ffunction-sections -fdata-sections")
 endif()
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
-  message(FATAL_ERROR "Choose a preset: cmake --preset dev, or cmake --preset release")
+  message(FATAL_ERROR "Choose a preset: cmake --preset test, or cmake --preset release")
 endif()
 
 find_program(CCACHE ccache)

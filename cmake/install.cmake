@@ -28,7 +28,7 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/generated/cairn/protocol DESTINATION inc
 
 write_basic_package_version_file(CairnConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 install(EXPORT CairnTargets NAMESPACE Cairn:: DESTINATION lib/cmake/Cairn)
-install(FILES cmake/CairnConfig.cmake cmake/need_clang.cmake
+install(FILES cmake/CairnConfig.cmake cmake/check_compiler.cmake cmake/compiler_versions.cmake
   ${CMAKE_CURRENT_BINARY_DIR}/CairnConfigVersion.cmake DESTINATION lib/cmake/Cairn)
 install(DIRECTORY examples DESTINATION share/doc/cairn)
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# Libraries of others, all from Debian's packages (scripts/install-packages).
+# Third-party libraries. scripts/install-packages installs or lists them.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)  # whoever takes Cairn in as a part links them, too
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(yaml-cpp REQUIRED)

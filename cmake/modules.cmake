@@ -6,13 +6,18 @@
 file(WRITE ${PROJECT_BINARY_DIR}/pch.cpp "")
 add_library(cairn_pch_pure OBJECT ${PROJECT_BINARY_DIR}/pch.cpp)
 target_include_directories(cairn_pch_pure PUBLIC ${PROJECT_SOURCE_DIR}/include)
+target_link_libraries(cairn_pch_pure PRIVATE fmt::fmt)
 target_precompile_headers(cairn_pch_pure PRIVATE ${PROJECT_SOURCE_DIR}/cmake/pch_pure.hpp)
 add_library(cairn_pch_asio OBJECT ${PROJECT_BINARY_DIR}/pch.cpp)
 target_include_directories(cairn_pch_asio PUBLIC ${PROJECT_SOURCE_DIR}/include)
+target_link_libraries(cairn_pch_asio PRIVATE fmt::fmt Boost::headers Threads::Threads)
 target_precompile_headers(cairn_pch_asio PRIVATE ${PROJECT_SOURCE_DIR}/cmake/pch_asio.hpp)
 
 # Modules that read what strangers send: built so that libFuzzer sees which branches it reached.
 set(CAIRN_FUZZED protocol record log config security)
+if(CAIRN_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set(CAIRN_FUZZERS ON)
+endif()
 
 # A clean build shall not take long. Modules that each record passes through are compiled as well as can be. The
 # others hardly inline: coroutines and codecs are thousands of functions. Those at the edge are optimised less, too.
@@ -20,9 +25,11 @@ set(CAIRN_HOT base protocol record log runtime runtime/asio storage transport pa
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # what each transaction passes through
   list(APPEND CAIRN_HOT machine transaction coordinator replication client)
 endif()
+if(CMAKE_BUILD_TYPE STREQUAL "Test")  # the contributor's build: compile time counts most
+  set(CAIRN_HOT base record log)
+endif()
 set(CAIRN_EDGE config http server cli)
-set(CAIRN_LOW_THRESHOLD -inline-threshold=10)
-set(CAIRN_LESS_INLINING "SHELL:-mllvm ${CAIRN_LOW_THRESHOLD}")
+string(JOIN " " CAIRN_LESS_INLINING SHELL: ${CAIRN_LOW_THRESHOLD})
 set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
 
 function(cairn_module path)
@@ -47,7 +54,7 @@ function(cairn_module path)
     if(path IN_LIST CAIRN_EDGE)
       target_compile_options(${name} PRIVATE ${CAIRN_LESS_OPTIMISED})
     endif()
-    if(CAIRN_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Dev" AND path IN_LIST CAIRN_FUZZED)
+    if(CAIRN_FUZZERS AND path IN_LIST CAIRN_FUZZED)
       target_compile_options(${name} PRIVATE
         -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp)
     endif()

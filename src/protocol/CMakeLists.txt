@@ -49,7 +49,7 @@ add_custom_target(cairn_protocol_sources DEPENDS ${headers} ${generated}/PROTOCO
 cairn_module(protocol LINK cairn_base)
 # The hot codecs share a unity source with Reader and Writer, whose functions they inline.
 target_sources(cairn_protocol PRIVATE ${hot_codecs} ${codecs})
-set_source_files_properties(${codecs} PROPERTIES COMPILE_OPTIONS "-mllvm;${CAIRN_LOW_THRESHOLD}")
+set_source_files_properties(${codecs} PROPERTIES COMPILE_OPTIONS "${CAIRN_LOW_THRESHOLD}")
 target_include_directories(cairn_protocol PUBLIC $<BUILD_INTERFACE:${generated}>)
 add_dependencies(cairn_protocol cairn_protocol_sources)
 
