@@ -10,17 +10,18 @@ namespace cairn::broker {
 Result<std::uint64_t> NodeFetchSession::advance(std::int32_t epoch, const FetchSessionTerms& asked,
                                                 Instant now) {
   if (is_closed() || asked.permission != terms.permission) {
-    return fail(ErrorCode::fetch_session_id_not_found, "no such fetch session");
+    return fail(ErrorCode::fetch_session_id_not_found, "fetch session not found");
   }
   // Epochs count from 1 to the largest int32, and then from 1 again.
   constexpr std::uint64_t epochs = std::numeric_limits<std::int32_t>::max();
   std::uint64_t before = requests_;
   const bool is_next = std::cmp_equal(epoch, (before - 1) % epochs + 1);
   if (is_next && asked.uses_topic_ids != terms.uses_topic_ids) {
-    return fail(ErrorCode::fetch_session_topic_id_error, "the session names topics another way");
+    return fail(ErrorCode::fetch_session_topic_id_error,
+                "the fetch session cannot switch between topic IDs and names");
   }
   if (!is_next || !requests_.compare_exchange_strong(before, before + 1)) {
-    return fail(ErrorCode::invalid_fetch_session_epoch, "not the session's next epoch");
+    return fail(ErrorCode::invalid_fetch_session_epoch, "unexpected fetch session epoch");
   }
   last_used_.store(now, std::memory_order_relaxed);
   return before + 1;

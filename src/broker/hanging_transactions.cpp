@@ -45,7 +45,7 @@ template <class Request>
 Task<Result<typename Request::Response>> ask(Broker& broker, const metadata::Broker& whom,
                                              Request request) {
   const auto peer = broker.other_coordinators.peer(whom);
-  if (peer == nullptr) co_return fail(ErrorCode::network_exception, "it has no address");
+  if (peer == nullptr) co_return fail(ErrorCode::network_exception, "coordinator address unknown");
   co_return co_await peer->call_by(std::move(request), std::nullopt, broker.now() + answer_time);
 }
 
@@ -61,7 +61,7 @@ Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Br
   } else {
     CO_TRY(listed, co_await ask(broker, whom, std::move(listing)));
   }
-  if (listed.error_code != ErrorCode::none) co_return fail(listed.error_code, "it loads");
+  if (listed.error_code != ErrorCode::none) co_return fail(listed.error_code, "listing failed");
   std::vector<Statement> statements;
   for (const auto& one : listed.transaction_states) {
     protocol::DescribeTransactionsResponse::TransactionState told;
@@ -74,9 +74,9 @@ Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Br
       if (described.transaction_states.empty()) co_return fail(ErrorCode::unknown_server_error);
       told = std::move(described.transaction_states.front());
     }
-    if (told.error_code != ErrorCode::none) co_return fail(told.error_code, "it has moved");
+    if (told.error_code != ErrorCode::none) co_return fail(told.error_code, "lookup failed");
     const auto state = transaction::state_named(told.transaction_state);
-    if (!state) co_return fail(ErrorCode::unknown_server_error, "it is in an unknown state");
+    if (!state) co_return fail(ErrorCode::unknown_server_error, "unknown transaction state");
     statements.push_back(
         {.state = *state,
          .producer = {ProducerId(told.producer_id), ProducerEpoch(told.producer_epoch)},
@@ -89,11 +89,12 @@ Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Br
 
 HangingTransactions::HangingTransactions(Metrics& metrics)
     : ended_(metrics.counter("cairn_hanging_transactions_ended_total",
-                             "Transactions that no coordinator would have ended, and that a "
-                             "partition's leader ended so that its readers go on.")) {
+                             "Hanging transactions that a partition leader committed or aborted to "
+                             "unblock read_committed consumers.")) {
   metrics.observe("kafka_server_replicamanager_partitionswithlatetransactionscount",
-                  "Transactions open in partitions led here for longer than any may be.", {},
-                  [this] { return static_cast<double>(late_); });
+                  "Transactions open for longer than the maximum transaction timeout in partitions "
+                  "led by this broker.",
+                  {}, [this] { return static_cast<double>(late_); });
 }
 
 Task<> HangingTransactions::watch(Broker& broker) {
@@ -151,10 +152,9 @@ Task<> HangingTransactions::end(Broker& broker, Late late) {
   const auto errors =
       co_await broker.markers.write(marker, std::move(to), broker.now() + answer_time);
   const bool commits = *outcome == machine::Outcome::commit;
-  logging::warn(
-      "a hanging transaction is {} partition={} producer={} epoch={} first_offset={} error={}",
-      commits ? "committed" : "aborted", open.partition, producer.id, producer.epoch,
-      open.first_offset, to_string(errors.front()));
+  logging::warn("hanging transaction {} partition={} producer={} epoch={} first_offset={} error={}",
+                commits ? "committed" : "aborted", open.partition, producer.id, producer.epoch,
+                open.first_offset, to_string(errors.front()));
   if (errors.front() == ErrorCode::none) ended_.add();
 }
 

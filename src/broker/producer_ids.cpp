@@ -27,7 +27,8 @@ runtime::Task<Result<ProducerId>> ProducerIds::next(Broker& broker) {
     if (!block) co_return fail(ErrorCode::coordinator_load_in_progress, block.error());
     if (block->error_code == ErrorCode::not_controller ||
         block->error_code == ErrorCode::stale_broker_epoch) {
-      co_return fail(ErrorCode::coordinator_load_in_progress, "no controller gives ids now");
+      co_return fail(ErrorCode::coordinator_load_in_progress,
+                     "no controller is available to allocate producer IDs");
     }
     if (block->error_code != ErrorCode::none) co_return fail(block->error_code);
     next_ = block->producer_id_start;

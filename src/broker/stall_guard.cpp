@@ -39,8 +39,10 @@ void StallGuard::look() {
   const Instant now = shard_.clock().now();
   const Duration slept = now - std::exchange(*seen_, now) - between_turns;
   if (slept < shortest_sleep || learning_ || MUTANT("L41")) return;
-  logging::warn("nothing moved here for {} ms: records wait until this broker knows who leads now",
-                std::chrono::duration_cast<std::chrono::milliseconds>(slept).count());
+  logging::warn(
+      "broker stalled for {} ms: requests for records wait until it has confirmed the current "
+      "partition leaders",
+      std::chrono::duration_cast<std::chrono::milliseconds>(slept).count());
   learning_ = true;
   begins_.set();
 }

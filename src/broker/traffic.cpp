@@ -11,7 +11,7 @@ Traffic::Traffic(Metrics& metrics)
       bytes_out(metrics.counter("kafka_server_brokertopicmetrics_bytesout_total",
                                 "Bytes of batches sent to consumers.")),
       bytes_rejected(metrics.counter("kafka_server_brokertopicmetrics_bytesrejected_total",
-                                     "Bytes of batches refused because they were too large.")),
+                                     "Bytes of batches rejected because they were too large.")),
       replication_bytes_out(
           metrics.counter("kafka_server_brokertopicmetrics_replicationbytesout_total",
                           "Bytes of batches sent to followers.")),
@@ -21,9 +21,9 @@ Traffic::Traffic(Metrics& metrics)
                                      "Fetch requests.")),
       failed_produce_requests(
           metrics.counter("kafka_server_brokertopicmetrics_failedproducerequests_total",
-                          "Partitions of produce requests that were refused.")),
+                          "Partitions that failed in produce requests.")),
       failed_fetch_requests(
           metrics.counter("kafka_server_brokertopicmetrics_failedfetchrequests_total",
-                          "Partitions of fetch requests that were refused.")) {}
+                          "Partitions that failed in fetch requests.")) {}
 
 }  // namespace cairn::broker

@@ -88,7 +88,7 @@ runtime::Task<Result<Offset>> replay_all(CoordinatorLog& log, Replay& replay,
     } else if (part->records.view().empty()) {
       next = end;  // the cleaner has left nothing of the last batches
     } else {
-      co_return fail(ErrorCode::corrupt_message, "the log does not go on");
+      co_return fail(ErrorCode::corrupt_message, "cannot read the next batch of the log");
     }
   }
   co_return next;
@@ -102,12 +102,12 @@ runtime::Task<Result<Offset>> load(CoordinatorLog& log, Replay& replay, const Ac
   const Result<Offset> end = co_await replay_all(log, replay, options);
   if (co_await runtime::cancelled()) co_return end;
   if (!end) {
-    logging::error("a coordinator cannot load and will try again partition={} error={} reason={}",
+    logging::error("coordinator failed to load, will retry partition={} error={} reason={}",
                    options.partition, to_string(end.error().code), end.error().why);
     co_return end;
   }
   const auto level = replay.records() > 0 ? logging::Level::info : logging::Level::debug;
-  logging::log(level, "a coordinator is loaded partition={} epoch={} records={} us={}",
+  logging::log(level, "coordinator loaded partition={} epoch={} records={} us={}",
                options.partition, options.epoch, replay.records(),
                (clock.now() - began) / std::chrono::microseconds(1));
   co_return end;

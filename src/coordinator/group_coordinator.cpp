@@ -51,7 +51,7 @@ GroupCoordinator::GroupCoordinator(runtime::Shard& shard, const config::ServerCo
       config_(config),
       completed_rebalances_(shard.metrics().counter(
           "kafka_server_group_coordinator_metrics_group_completed_rebalance_count",
-          "Rebalances of groups coordinated here that ended with an assignment.")),
+          "Completed rebalances of groups coordinated by this broker.")),
       actors_(shard, offsets_topic, actor_options(config)),
       tasks_(shard.context()) {}
 
@@ -124,7 +124,7 @@ runtime::Task<> GroupCoordinator::forget_totals() {
 
 std::string GroupCoordinator::load_failure() const {
   const std::string why = actors_.load_failure();
-  return why.empty() ? why : "the groups of " + why;
+  return why.empty() ? why : "the groups in " + why;
 }
 
 void GroupCoordinator::expose(Metrics& metrics) {
@@ -132,9 +132,8 @@ void GroupCoordinator::expose(Metrics& metrics) {
   const auto count = [&](const char* state, auto is_in_state) {
     metrics.observe(
         "kafka_server_group_coordinator_metrics_num_partitions",
-        "Partitions of __consumer_offsets led here whose groups are loading, active (served) or "
-        "failed: those cannot be loaded, the log says why, and it is tried again at least every "
-        "minute.",
+        "Partitions of __consumer_offsets led by this broker, by state: loading, active or failed. "
+        "Failed loads are logged and retried at least once a minute.",
         {{"state", state}}, [this, is_in_state] {
           return static_cast<double>(std::ranges::count_if(
               actors_.all(), [&](const auto& led) { return is_in_state(*led.second.actor); }));
@@ -157,20 +156,21 @@ void GroupCoordinator::expose(Metrics& metrics) {
     };
   };
   using enum group::GroupState;
-  observe("kafka_coordinator_group_groupmetadatamanager_numgroups", "Groups coordinated here.",
-          [](const Totals& t) { return t.groups; });
-  observe("kafka_coordinator_group_groupmetadatamanager_numoffsets", "Committed offsets held.",
+  observe("kafka_coordinator_group_groupmetadatamanager_numgroups",
+          "Groups coordinated by this broker.", [](const Totals& t) { return t.groups; });
+  observe("kafka_coordinator_group_groupmetadatamanager_numoffsets", "Committed offsets stored.",
           [](const Totals& t) { return t.offsets; });
   observe("kafka_coordinator_group_groupmetadatamanager_numgroupsempty", "Groups without members.",
           in(empty));
   observe("kafka_coordinator_group_groupmetadatamanager_numgroupspreparingrebalance",
-          "Groups gathering members.", in(preparing_rebalance));
+          "Groups waiting for members to join (PreparingRebalance).", in(preparing_rebalance));
   observe("kafka_coordinator_group_groupmetadatamanager_numgroupscompletingrebalance",
-          "Groups awaiting their leader's assignment.", in(completing_rebalance));
+          "Groups waiting for the leader's assignment (CompletingRebalance).",
+          in(completing_rebalance));
   observe("kafka_coordinator_group_groupmetadatamanager_numgroupsstable",
           "Groups whose members have their assignments.", in(stable));
   observe("kafka_coordinator_group_groupmetadatamanager_numforeignrecords",
-          "Records of kinds of group that are kept but not served.",
+          "Records of unsupported group types, which are retained but not used.",
           [](const Totals& t) { return t.foreign_records; });
 }
 

@@ -105,9 +105,10 @@ Task<> MarkerSender::deliver(const machine::Marker& marker, Delivery& delivery) 
     (is_done(errors[i]) ? delivery.done : delivery.left).push_back(delivery.partitions[i]);
     if (errors[i] != ErrorCode::transaction_coordinator_fenced) continue;
     // Another broker coordinated since, and perhaps does now: the next image tells.
-    logging::warn("a marker is refused partition={} producer={} epoch={} coordinator_epoch={}: {}",
-                  delivery.partitions[i], marker.producer.id, marker.producer.epoch,
-                  marker.coordinator_epoch, to_string(errors[i]));
+    logging::warn(
+        "transaction marker rejected partition={} producer={} epoch={} coordinator_epoch={}: {}",
+        delivery.partitions[i], marker.producer.id, marker.producer.epoch, marker.coordinator_epoch,
+        to_string(errors[i]));
   }
 }
 

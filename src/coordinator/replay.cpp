@@ -28,7 +28,7 @@ Result<> Replay::feed(BytesView batches, Offset from) {
     const auto take = [&](const record::RecordView& record) {
       if (!applied || record.offset < from) return;
       if (!record.key) {
-        logging::warn("a coordinator passes over a record without a key offset={}", record.offset);
+        logging::warn("coordinator skipped a record without a key offset={}", record.offset);
         return;
       }
       ++records_;

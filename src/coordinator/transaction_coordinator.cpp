@@ -156,7 +156,8 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
     }
     if (auto* one = std::get_if<End>(&request)) one->fresh = fresh;
   }
-  co_return fail(ErrorCode::concurrent_transactions, "others change the transaction all the time");
+  co_return fail(ErrorCode::concurrent_transactions,
+                 "too many concurrent changes to the transaction");
 }
 
 Task<Granted> TransactionCoordinator::take_over(std::string transactional_id,
@@ -225,14 +226,14 @@ protocol::ListTransactionsResponse TransactionCoordinator::list(
 
 std::string TransactionCoordinator::load_failure() const {
   const std::string why = actors_.load_failure();
-  return why.empty() ? why : "the transactions of " + why;
+  return why.empty() ? why : "the transactions in " + why;
 }
 
 void TransactionCoordinator::expose(Metrics& metrics) {
   actors_.expose_load_times(metrics, "kafka_server_transaction_coordinator_metrics");
   metrics.observe("kafka_coordinator_transaction_transactionmarkerchannelmanager_markers_under_way",
-                  "Transactions coordinated here whose end is being written to their partitions.",
-                  {}, [this] { return static_cast<double>(markers_.under_way()); });
+                  "Transactions for which this coordinator is writing commit or abort markers.", {},
+                  [this] { return static_cast<double>(markers_.under_way()); });
 }
 
 }  // namespace cairn::coordinator

@@ -53,12 +53,10 @@ TransactionEnquiries::TransactionEnquiries(runtime::Shard& shard, runtime::Netwo
       brokers_(shard, network, config.node_id, "transactions"),
       times_(shard.metrics().histogram(
           "kafka_server_addpartitionstotxnmanager_verificationtimems",
-          "Questions to coordinators whether partitions are part of a transaction, and how long "
-          "each took.")),
+          "Time to verify with the coordinator that partitions belong to a transaction.")),
       failures_(shard.metrics().counter(
           "kafka_server_addpartitionstotxnmanager_verificationfailurerate_count",
-          "Partitions that a transaction could not be shown to contain: their batches were "
-          "refused.")) {}
+          "Partitions that failed transaction verification. Their batches were rejected.")) {}
 
 Task<std::vector<ErrorCode>> TransactionEnquiries::ask(std::shared_ptr<const metadata::Image> image,
                                                        PartitionVerification enquiry) {

@@ -66,7 +66,7 @@ runtime::Task<Result<>> GroupCoordinator::end_transaction(PartitionIndex partiti
                                                           machine::Marker marker) {
   const auto led = actors_.all().find(partition);
   if (led == actors_.all().end()) {
-    co_return fail(ErrorCode::not_leader_or_follower, "another broker leads");
+    co_return fail(ErrorCode::not_leader_or_follower, "this broker is not the partition leader");
   }
   const auto actor = led->second.actor;
   GroupActor::Input input = [marker](const group::GroupMachine& machine, RequestId id, Now,

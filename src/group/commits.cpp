@@ -35,7 +35,7 @@ Result<> GroupMachine::may_commit(const std::string& id, const Committer& who,
   const Group* const group = find(id);
   if (group) return cairn::group::may_commit(*group, who);
   if (who.generation < 0) return {};
-  return fail(if_unknown, "there is no such group");
+  return fail(if_unknown, "the group does not exist");
 }
 
 /// Writes down an offset that is committed. `common`: what all of the request share.

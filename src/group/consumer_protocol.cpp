@@ -55,7 +55,7 @@ Result<M> decode_versioned(BytesView bytes, std::int16_t at_most = newest) {
   protocol::Reader reader(bytes);
   std::int16_t version = -1;
   reader.read(version);
-  if (reader.ok() && version < 0) reader.fail("a consumer protocol version is negative");
+  if (reader.ok() && version < 0) reader.fail("negative consumer protocol version");
   M message;
   if (reader.ok()) read(reader, message, std::min(version, at_most));
   if (!reader.ok()) return fail(ErrorCode::corrupt_message, reader.why());
@@ -142,7 +142,7 @@ Bytes encode_cooperative_user_data(std::int32_t generation) {
 
 Result<std::int32_t> decode_cooperative_user_data(BytesView bytes) {
   if (bytes.size() < sizeof(std::int32_t)) {
-    return fail(ErrorCode::corrupt_message, "cooperative-sticky user data is cut short");
+    return fail(ErrorCode::corrupt_message, "cooperative-sticky user data is truncated");
   }
   return load_big_endian<std::int32_t>(bytes.data());
 }

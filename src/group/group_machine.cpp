@@ -118,7 +118,7 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
       group.foreign[to_bytes(key)] = foreign->type;
     }
   } else {
-    logging::warn("a record whose key names no group is passed over type={} offset={}",
+    logging::warn("skipped a record whose key has no group ID type={} offset={}",
                   std::get<UnknownRecord>(parsed).type, at.offset);
   }
   return {};

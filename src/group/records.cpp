@@ -24,7 +24,7 @@ constexpr std::int16_t offset_commit_value_version_with_expiry = 1;
 Result<std::string> leading_string(BytesView bytes) {
   TRY(const auto length, take_prefix(bytes));
   if (length < 0 || static_cast<std::size_t>(length) > bytes.size()) {
-    return fail(ErrorCode::corrupt_message, "the group id of a group record is cut short");
+    return fail(ErrorCode::corrupt_message, "the group ID in a group record is truncated");
   }
   return std::string(as_text(bytes.first(static_cast<std::size_t>(length))));
 }

@@ -38,7 +38,7 @@ ProducerEpoch epoch_before_of(const TransactionLogValue& value) {
 
 Result<Transaction> from_value(const TransactionLogValue& value) {
   if (value.transaction_status < 0 || value.transaction_status > last_stored_state) {
-    return fail(ErrorCode::corrupt_message, "a transaction is in a state that has no name");
+    return fail(ErrorCode::corrupt_message, "unknown transaction state");
   }
   Transaction transaction{
       .producer = {ProducerId(value.producer_id), ProducerEpoch(value.producer_epoch)},

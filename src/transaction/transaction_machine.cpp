@@ -36,7 +36,7 @@ Result<> TransactionMachine::apply(BytesView key, std::optional<BytesView> value
                                    machine::Place at) {
   TRY(auto stored, parse_record(key, value));
   if (!stored) {
-    logging::warn("a record of an unknown kind is passed over offset={}", at.offset);
+    logging::warn("transaction coordinator skipped a record of unknown type offset={}", at.offset);
     return {};
   }
   if (!stored->transaction) {
@@ -169,8 +169,8 @@ TransactionMachine::Decision TransactionMachine::expire(Now now) {
     if (live && live->unmarked && live->unmarked->empty()) complete(out, context);
   } else if (may_write && known && known->state == State::ongoing &&
              time_limit(*known, now) <= now.instant) {
-    logging::info("a transaction ran out of time and is aborted transactional_id={} producer={}",
-                  *id, known->producer.id);
+    logging::info("aborting a transaction after its timeout transactional_id={} producer={}", *id,
+                  known->producer.id);
     abort_for(out, context, known->producer.epoch);
   } else if (may_write && live && !live->waiting.empty()) {
     Waiting& next = live->waiting.front();

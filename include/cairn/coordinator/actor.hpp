@@ -76,8 +76,8 @@ class Actor {
   /// COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR.
   Result<> check() const {
     if (state_ == State::active || (state_ == State::loading && MUTANT("L25"))) return {};
-    if (state_ == State::stopped) return fail(why_stopped_, "this broker does not coordinate it");
-    if (load_failure_) return fail(ErrorCode::not_coordinator, "the coordinator cannot load");
+    if (state_ == State::stopped) return fail(why_stopped_, "this broker is not the coordinator");
+    if (load_failure_) return fail(ErrorCode::not_coordinator, "the coordinator failed to load");
     return fail(ErrorCode::coordinator_load_in_progress, "the coordinator is loading");
   }
 
@@ -191,8 +191,8 @@ class Actor {
   }
 
   void refuse(Decision& decision, const Error& error) {
-    logging::warn("a coordinator's append was refused partition={} error={} reason={}",
-                  options_.partition, to_string(error.code), error.why);
+    logging::warn("coordinator append failed partition={} error={} reason={}", options_.partition,
+                  to_string(error.code), error.why);
     Decision repair = machine_.refused(decision, error.code, now());
     std::erase_if(decision.answers, [&](const auto& answer) {
       if (answer.when == When::once_committed) requests_.answer(answer.to, std::unexpected(error));

@@ -82,18 +82,18 @@ class LedActors {
   Result<Led> of(std::string_view id, const metadata::Image* image) const {
     const metadata::Topic* topic = image ? image->topic(topic_) : nullptr;
     if (stopping_ || !topic || topic->partition_count() == 0) {
-      return fail(ErrorCode::not_coordinator, "its internal topic is not here");
+      return fail(ErrorCode::not_coordinator, "the coordinator's internal topic is unavailable");
     }
     const auto found = led_.find(machine::partition_for(id, topic->partition_count()));
     if (found != led_.end()) return found->second;
-    return fail(ErrorCode::not_coordinator, "another broker coordinates it");
+    return fail(ErrorCode::not_coordinator, "another broker is the coordinator");
   }
 
   /// `prefix` is what the names of Kafka's metrics of this coordinator begin with.
   void expose_load_times(Metrics& metrics, const std::string& prefix) const {
     metrics.observe(
         prefix + "_partition_load_time_max",
-        "Ms that the slowest partition coordinated here took to load.", {},
+        "Longest time to load a coordinator partition on this broker, in ms.", {},
         [this] {
           const auto times = load_times();
           return times.empty() ? 0 : std::ranges::max(times);
@@ -101,7 +101,7 @@ class LedActors {
         MetricKind::greatest);
     metrics.observe(
         prefix + "_partition_load_time_avg",
-        "Ms that a partition coordinated here took to load, on average.", {},
+        "Average time to load a coordinator partition on this broker, in ms.", {},
         [this] {
           const auto times = load_times();
           const double sum = std::accumulate(times.begin(), times.end(), 0.0);

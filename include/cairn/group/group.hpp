@@ -18,7 +18,7 @@ class UnservedGroup {
  public:
   bool is_empty() const { return false; }
   Result<> may_commit(const Committer&) const {
-    return fail(ErrorCode::unknown_member_id, "the group's protocol is not served here");
+    return fail(ErrorCode::unknown_member_id, "the group's protocol is not supported");
   }
   bool offsets_may_expire() const { return false; }
   bool offsets_may_be_deleted() const { return false; }

@@ -19,7 +19,7 @@ Bytes prefixed(std::int16_t prefix, const M& message, std::int16_t version) {
 /// Takes the int16 off the front.
 inline Result<std::int16_t> take_prefix(BytesView& bytes) {
   if (bytes.size() < sizeof(std::int16_t)) {
-    return fail(ErrorCode::corrupt_message, "a coordinator's record is cut short");
+    return fail(ErrorCode::corrupt_message, "a coordinator record is truncated");
   }
   const auto prefix = load_big_endian<std::int16_t>(bytes.data());
   bytes = bytes.subspan(sizeof prefix);

@@ -130,7 +130,8 @@ Served encode(const Response& response, std::int16_t version, std::int32_t corre
   write(writer, response, version);
   // A field that this version cannot carry is left out; the rest is worth more than nothing.
   if (!writer.ok()) {
-    logging::warn("answer lacks a field version={} field={}", version, writer.refusal());
+    logging::warn("response omits a field that this version cannot encode version={} field={}",
+                  version, writer.refusal());
   }
   writer.set_length(length);
   Served served{.errors = writer.take_errors()};

@@ -79,9 +79,8 @@ runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names) {
   for (const auto& topic : created.topics) {
     if (topic.error_code == ErrorCode::none) continue;
     if (topic.error_code == ErrorCode::topic_already_exists) continue;
-    logging::warn(
-        "a topic that a client asked for could not be created topic={} error={} reason={}",
-        topic.name, to_string(topic.error_code), topic.error_message.value_or(""));
+    logging::warn("automatic topic creation failed topic={} error={} reason={}", topic.name,
+                  to_string(topic.error_code), topic.error_message.value_or(""));
   }
 }
 

@@ -65,7 +65,8 @@ Duration ClientQuotas::charge(Broker& broker, const Usage& usage) {
     if (i == of_time) wait = std::min<Duration>(wait, broker.config.socket.quota_window_size);
     if (wait <= longest) continue;
     broker.metrics
-        .counter("cairn_throttled_seconds_total", "Time that clients had to wait for their quotas.",
+        .counter("cairn_throttled_seconds_total",
+                 "Time for which clients were throttled by quotas.",
                  {{"quota", std::string(to_string(keys[i]))}})
         .add(to_seconds(wait - longest));
     longest = wait;

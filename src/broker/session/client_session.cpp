@@ -97,7 +97,8 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
   if (login_) {
     const Instant now = service_->broker().now();
     if (login_->is_revoked(*service_->broker().image())) {
-      return log_in({.why = "its user or token was removed", .user = user_of(principal_)});
+      return log_in(
+          {.why = "the user or delegation token was deleted", .user = user_of(principal_)});
     }
     if (!login_->lets_pass(request.bytes, now)) {
       login_->use(service_->login_rules());
@@ -138,12 +139,12 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   if (!header) co_return refuse(nullptr, header.error().why);
 
   const Route* route = find_route(header->request_api_key);
-  if (route == nullptr) co_return refuse(&*header, "the API is not served");
+  if (route == nullptr) co_return refuse(&*header, "unsupported API");
   const protocol::ApiEntry& api = protocol::api_entry(route->key);
-  if (!is_served_here(api)) co_return refuse(&*header, "the API is not served on this listener");
+  if (!is_served_here(api)) co_return refuse(&*header, "the API is not available on this listener");
   if (!api.supported.contains(header->request_api_version)) {
     if (api.key != protocol::ApiKey::api_versions) {
-      co_return refuse(&*header, "the version of the API is not supported");
+      co_return refuse(&*header, "unsupported API version");
     }
     Served refusal = detail::encode(unsupported_api_versions(), 0, header->correlation_id);
     co_return Reply{.frame = std::move(refusal.frame), .close = false};
@@ -181,7 +182,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   const CountedApi counted{api, served->from_follower};
   metrics_->count(counted, context.version, request_bytes, response_bytes, times);
   if (!served->errors.empty()) metrics_->count_errors(api, served->errors);
-  if (served->close) co_return refuse(&*header, "a request without acknowledgement failed");
+  if (served->close) co_return refuse(&*header, "a produce request with acks=0 failed");
   co_return Reply{.frame = std::move(served->frame),
                   .close = false,
                   .pause = served->pause,

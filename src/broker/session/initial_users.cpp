@@ -86,8 +86,9 @@ bool InitialUsers::needs_credential(const std::string& name, Mechanism mechanism
       security::digest_of(mechanism), users_.at(name), known->salt, known->iterations);
   if (configured.stored_key == known->stored_key) return false;
   if (is_from_configuration(known->salt)) return true;
-  logging::info("user {} keeps the {} password that was set in the cluster, not the configured one",
-                name, to_string(mechanism));
+  logging::info(
+      "user {} keeps the {} password stored in the cluster; the configured one is ignored", name,
+      to_string(mechanism));
   return false;
 }
 
@@ -99,7 +100,7 @@ Task<bool> InitialUsers::create() {
   if (why.empty()) why = co_await mark_as_created();
   if (why.empty()) co_return true;
   if (std::exchange(trouble_, why) != why) {
-    logging::warn("creating the users of cairn.scram.initial.users will be retried: {}", why);
+    logging::warn("cannot create the users in cairn.scram.initial.users, will retry: {}", why);
   }
   co_return false;
 }

@@ -13,10 +13,10 @@ ListenerService::ListenerService(Broker& broker, std::string listener_name, List
       login_rules_(std::make_shared<const security::LoginRules>(std::move(login_rules))),
       logins_(broker.metrics.counter(
           "kafka_server_socket_server_metrics_successful_authentication_total",
-          "Logins that succeeded.", {{"listener", listener_name_}})),
+          "Successful authentications.", {{"listener", listener_name_}})),
       refused_logins_(
           broker.metrics.counter("kafka_server_socket_server_metrics_failed_authentication_total",
-                                 "Logins that were refused.", {{"listener", listener_name_}})),
+                                 "Failed authentications.", {{"listener", listener_name_}})),
       metrics_(std::make_unique<RequestMetrics>(broker.metrics)) {}
 
 ListenerService::~ListenerService() = default;

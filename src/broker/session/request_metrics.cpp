@@ -24,30 +24,31 @@ RequestMetrics::OfApi& RequestMetrics::of(const CountedApi& counted) {
   if (!apis_[index]) {
     const Labels labels{{"request", name_of(counted)}};
     apis_[index] = std::make_unique<OfApi>(OfApi{
-        metrics_.histogram("kafka_network_requestmetrics_totaltimems",
-                           "From the request's last byte to its answer.", labels),
-        metrics_.histogram("kafka_network_requestmetrics_requestqueuetimems",
-                           "Of the total time, waiting behind earlier requests of its connection.",
-                           labels),
+        metrics_.histogram(
+            "kafka_network_requestmetrics_totaltimems",
+            "Time from receiving the last byte of a request until its response is ready.", labels),
+        metrics_.histogram(
+            "kafka_network_requestmetrics_requestqueuetimems",
+            "Part of the total time spent queued behind earlier requests on the same connection.",
+            labels),
         metrics_.histogram("kafka_network_requestmetrics_localtimems",
-                           "Of the total time, work done here.", labels),
+                           "Part of the total time spent processing the request locally.", labels),
         metrics_.histogram(
             "kafka_network_requestmetrics_remotetimems",
-            "Of the total time, waiting: a produce for its replicas, a fetch for records, a "
-            "group's request for its members and its log, a forwarded request for the controller.",
+            "Part of the total time spent waiting: for replicas (produce), records (fetch), "
+            "members and log writes (group requests), or the controller (forwarded requests).",
             labels),
-        metrics_.histogram(
-            "kafka_network_requestmetrics_responsequeuetimems",
-            "After the total time, until the answer began to be written: behind earlier answers of "
-            "its connection.",
-            labels),
-        metrics_.histogram("kafka_network_requestmetrics_responsesendtimems",
-                           "Then until the answer's last byte was written: long for a client that "
-                           "takes it slowly.",
+        metrics_.histogram("kafka_network_requestmetrics_responsequeuetimems",
+                           "Time a response is queued behind earlier responses on the same "
+                           "connection. Not part of the total time.",
                            labels),
-        metrics_.histogram("kafka_network_requestmetrics_requestbytes", "Bytes of a request.",
+        metrics_.histogram(
+            "kafka_network_requestmetrics_responsesendtimems",
+            "Time to send a response. High if the client reads slowly. Not part of the total time.",
+            labels),
+        metrics_.histogram("kafka_network_requestmetrics_requestbytes", "Request size in bytes.",
                            labels, MetricUnit::bytes),
-        metrics_.counter("kafka_network_requestmetrics_responsebytes_total", "Bytes of answers.",
+        metrics_.counter("kafka_network_requestmetrics_responsebytes_total", "Response bytes.",
                          labels),
         {}});
   }
@@ -79,11 +80,11 @@ void RequestMetrics::count_errors(const protocol::ApiEntry& api,
   for (const ErrorCode error : errors) {
     Counter*& counter = errors_[{api.key, error}];
     if (counter == nullptr) {
-      counter = &metrics_.counter(
-          "kafka_network_requestmetrics_errors_total",
-          "Error codes in answers but for NONE: the answer's own, and one for each partition "
-          "(topic, group, ...) that failed.",
-          {{"request", std::string(api.name)}, {"error", to_string(error)}});
+      counter =
+          &metrics_.counter("kafka_network_requestmetrics_errors_total",
+                            "Error codes other than NONE in responses: the top-level code, and one "
+                            "for each failed partition, topic, group or other item.",
+                            {{"request", std::string(api.name)}, {"error", to_string(error)}});
     }
     counter->add();
   }
@@ -91,7 +92,7 @@ void RequestMetrics::count_errors(const protocol::ApiEntry& api,
 
 Counter& RequestMetrics::refused() {
   return metrics_.counter("kafka_network_requestmetrics_invalid_requests_total",
-                          "Requests that could not be served; their connections were closed.");
+                          "Invalid or unsupported requests. Their connections were closed.");
 }
 
 void add_all_fetches(std::vector<Sample>& samples) {

@@ -80,8 +80,8 @@ SaslSession::Step SaslSession::take(BytesView frame, std::shared_ptr<const metad
   }
   const bool may_ask = state_ == State::start && key == ApiKey::api_versions;
   if (may_ask && ++requests_before_ <= most_requests_before) return {.then = Then::serve};
-  if (state_ == State::done) return {.then = Then::end, .why = "its login has expired"};
-  return {.then = Then::end, .why = "it sends requests before it has logged in with SASL"};
+  if (state_ == State::done) return {.then = Then::end, .why = "SASL session expired"};
+  return {.then = Then::end, .why = "client sent a request before SASL authentication"};
 }
 
 SaslSession::Step SaslSession::choose_mechanism(const protocol::RequestHeader& header,
@@ -91,7 +91,7 @@ SaslSession::Step SaslSession::choose_mechanism(const protocol::RequestHeader& h
   using protocol::SaslHandshakeRequest;
   const std::int16_t version = header.request_api_version;
   if (!SaslHandshakeRequest::versions.contains(version) || state_ == State::exchange) {
-    return {.then = Then::end, .why = "its SaslHandshake is not expected"};
+    return {.then = Then::end, .why = "unexpected SaslHandshake request"};
   }
   const auto request = protocol::decode<SaslHandshakeRequest>(body, version);
   if (!request) return {.then = Then::end, .why = request.error().why};
@@ -105,11 +105,12 @@ SaslSession::Step SaslSession::choose_mechanism(const protocol::RequestHeader& h
   if (!has_it) {
     return {.then = Then::end_later,
             .frame = std::move(frame),
-            .why = fmt::format("the listener does not have the mechanism {}", request->mechanism)};
+            .why = fmt::format("SASL mechanism {} is not enabled on this listener",
+                               request->mechanism)};
   }
   const bool is_other = !principal_.empty() && mechanism_ != mechanism;
   if (is_other) {
-    return {.then = Then::end_later, .why = "a new login must use the mechanism of the first one"};
+    return {.then = Then::end_later, .why = "re-authentication must use the same SASL mechanism"};
   }
   was_renewed_ = !principal_.empty();
   of_exchange_ = rules_;
@@ -201,7 +202,7 @@ SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& heade
   using protocol::SaslAuthenticateRequest;
   const std::int16_t version = header.request_api_version;
   if (!SaslAuthenticateRequest::versions.contains(version)) {
-    return {.then = Then::end, .why = "the version of its SaslAuthenticate is not supported"};
+    return {.then = Then::end, .why = "unsupported SaslAuthenticate version"};
   }
   const auto request = protocol::decode<SaslAuthenticateRequest>(body, version);
   if (!request) return {.then = Then::end, .why = request.error().why};

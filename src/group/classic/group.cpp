@@ -96,7 +96,7 @@ Result<> ClassicGroup::validate(std::string_view member_id,
     const std::string* current = static_member(*instance_id);
     if (!current) return fail(ErrorCode::unknown_member_id, "no member has this group.instance.id");
     if (*current != member_id) {
-      return fail(ErrorCode::fenced_instance_id, "the group.instance.id is another member's now");
+      return fail(ErrorCode::fenced_instance_id, "another member now uses this group.instance.id");
     }
   }
   if (!find(member_id)) return fail(ErrorCode::unknown_member_id, "the group has no such member");
@@ -261,11 +261,12 @@ Result<> ClassicGroup::may_commit(const Committer& who) const {
   const bool anybody_may = who.in_transaction ? !who.is_member() : who.generation < 0 && is_empty();
   if (anybody_may) return {};
   if (!who.is_member()) {
-    return fail(ErrorCode::unknown_member_id, "the group has members; only they may commit");
+    return fail(ErrorCode::unknown_member_id,
+                "the group is not empty; only its members can commit offsets");
   }
   TRY(validate(who.member_id, who.instance_id));
   if (who.generation != generation_) {
-    return fail(ErrorCode::illegal_generation, "the generation has passed");
+    return fail(ErrorCode::illegal_generation, "the generation is not the current one");
   }
   // In a transaction it may come while the group rebalances: the next owner of the partitions waits
   // for the end of the transaction, and fences its producer (KIP-447).
@@ -294,8 +295,8 @@ std::optional<std::set<std::string, std::less<>>> ClassicGroup::compute_subscrib
     if (!metadata) return std::nullopt;
     auto names = subscribed_topics(*metadata);
     if (!names) {
-      logging::warn("a member's subscription is not of the consumer protocol member={} reason={}",
-                    id, names.error().why);
+      logging::warn("cannot parse a subscription as consumer protocol member={} reason={}", id,
+                    names.error().why);
       return std::nullopt;
     }
     topics.insert(names->begin(), names->end());

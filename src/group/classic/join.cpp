@@ -210,7 +210,7 @@ void ClassicProtocol::replace_static_member(Decision& out, ClassicGroup& group,
   group.await_join(member, joining.id);
   // In completing_rebalance the leader may be assigning to the old id: it must begin again.
   rebalance_or_complete(out, request.group_id, group, joining.now,
-                        joining.why("static member " + *request.group_instance_id + " rejoins"));
+                        joining.why("static member " + *request.group_instance_id + " rejoined"));
 }
 
 /// A static member that comes back takes its assignment up again; only its new id is stored.

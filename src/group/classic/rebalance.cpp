@@ -13,7 +13,7 @@ void ClassicProtocol::loaded(Decision& out, const std::string& id, ClassicGroup&
     arm_session(id, member_id, now, member.session_timeout);
   }
   if (group.members().size() > static_cast<std::size_t>(config_.group_max_size)) {
-    prepare_rebalance(out, id, group, now, "it was loaded and is larger than group.max.size");
+    prepare_rebalance(out, id, group, now, "the loaded group exceeds group.max.size");
   }
 }
 
@@ -35,7 +35,7 @@ void ClassicProtocol::refused(Decision& out, const std::string& id, ClassicGroup
   if (replaced_) {
     put_back_replaced(id, group, now);
   } else if (group.state() == GroupState::completing_rebalance) {
-    prepare_rebalance(out, id, group, now, "its assignment could not be stored");
+    prepare_rebalance(out, id, group, now, "the assignment could not be stored");
   }
 }
 
@@ -60,7 +60,7 @@ void ClassicProtocol::prepare_rebalance(Decision& out, const std::string& id, Cl
   }
   deadlines_.cancel({id, DeadlineKind::sync, ""});
   const bool first = group.state() == GroupState::empty;
-  logging::info("group {} prepares a rebalance state={} generation={} reason={}", id,
+  logging::info("group {} is preparing to rebalance state={} generation={} reason={}", id,
                 to_string(group.state()), group.generation(), why);
   group.transition(GroupState::preparing_rebalance, now.wall);
   if (!first) return complete_join_or_wait(out, id, group, now);
@@ -101,7 +101,7 @@ void ClassicProtocol::complete_join(Decision& out, const std::string& id, Classi
                                     Now now) {
   deadlines_.cancel({id, DeadlineKind::join, ""});
   for (const std::string& absent : group.not_rejoined_dynamic_members()) {
-    logging::info("group {} removes member {}: it did not rejoin within the rebalance timeout", id,
+    logging::info("group {} removed member {}: it did not rejoin within the rebalance timeout", id,
                   absent);
     remove_member(out, id, group, absent);
   }
@@ -111,7 +111,7 @@ void ClassicProtocol::complete_join(Decision& out, const std::string& id, Classi
     return;
   }
   group.begin_generation(now.wall);
-  logging::info("group {} has generation {} with {} members", id, group.generation(),
+  logging::info("group {} started generation {} with {} members", id, group.generation(),
                 group.members().size());
   if (group.state() == GroupState::empty) {
     out.records.push_back(group_metadata_record(id, group.stored()));
@@ -167,7 +167,7 @@ void ClassicProtocol::expire_sync(Decision& out, const std::string& id, ClassicG
   }
   const auto late = group.pending_syncs;
   for (const std::string& member_id : late) {
-    logging::info("group {} removes member {}: it did not ask for its assignment", id, member_id);
+    logging::info("group {} removed member {}: it did not send a SyncGroup request", id, member_id);
     remove_member(out, id, group, member_id);
   }
   prepare_rebalance(out, id, group, now, "members did not sync within the rebalance timeout");
@@ -183,7 +183,7 @@ void ClassicProtocol::expire_session(Decision& out, const std::string& id, Class
   if (!member) return;
   // Whoever waits for us is alive, save a new member: its client may be gone for good.
   if (!member->is_new && (member->awaiting_join || member->awaiting_sync)) return;
-  logging::info("group {} removes member {}: its session expired", id, member_id);
+  logging::info("group {} removed member {}: its session timeout expired", id, member_id);
   remove_member(out, id, group, member_id);
   if (group.state() == GroupState::empty) return;
   rebalance_or_complete(out, id, group, now, "the session of member " + member_id + " expired");

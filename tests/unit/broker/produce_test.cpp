@@ -88,7 +88,7 @@ TEST_F(ProduceTest, counts_and_logs_each_kind_of_refusal) {
   EXPECT_EQ(counted("kafka_server_brokertopicmetrics_failedproducerequests_total"), 3);
   ASSERT_EQ(lines.size(), 3u);
   EXPECT_EQ(lines[0],
-            "a produce is refused partition=orders-0 client=10.1.2.3:4711 client_id=shop "
+            "produce request rejected partition=orders-0 client=10.1.2.3:4711 client_id=shop "
             "error=CORRUPT_MESSAGE reason=\"the record batch does not match its CRC\" count=1");
 }
 

@@ -193,7 +193,7 @@ class Produce {
     const auto count = broker_.refusals.to_log(name, error.code, broker_.now());
     if (!count) return;
     logging::warn(
-        "a produce is refused partition={}-{} client={}:{} client_id={} error={} reason=\"{}\" "
+        "produce request rejected partition={}-{} client={}:{} client_id={} error={} reason=\"{}\" "
         "count={}",
         name, index, context_.caller.host, context_.caller.port, context_.caller.client_id,
         to_string(error.code), error.why, *count);

@@ -114,7 +114,7 @@ runtime::Task<Coordinator> find(Broker& broker, const RequestContext& context, s
       co_return co_await find_leader(broker, context, KeyType(type), std::move(key), deadline);
     case KeyType::share:
       co_return refused(std::move(key), ErrorCode::unsupported_version,
-                        "This broker does not serve share groups yet.");
+                        "This broker does not support share groups.");
   }
   co_return refused(
       std::move(key), ErrorCode::invalid_request,

@@ -17,7 +17,7 @@ runtime::Task<protocol::SaslAuthenticateResponse> handle(Broker&, const RequestC
                                                          protocol::SaslAuthenticateRequest) {
   protocol::SaslAuthenticateResponse response;
   response.error_code = ErrorCode::illegal_sasl_state;
-  response.error_message = "this listener asks for no login";
+  response.error_message = "this listener does not use SASL authentication";
   co_return response;
 }
 

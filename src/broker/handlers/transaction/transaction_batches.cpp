@@ -11,9 +11,9 @@ namespace {
 const char* why_refused(ErrorCode error) {
   switch (error) {
     case ErrorCode::not_enough_replicas:
-      return "the transaction's coordinator cannot be asked now";
+      return "the transaction coordinator is unavailable";
     case ErrorCode::concurrent_transactions:
-      return "the producer's last transaction is being ended";
+      return "the producer's previous transaction is still completing";
     case ErrorCode::invalid_producer_epoch:
       return "the producer has a newer epoch";
     default:
@@ -42,8 +42,8 @@ void TransactionBatches::note(std::size_t place, partition::Partition& partition
   }
   const machine::Producer producer{batch->producer_id(), batch->producer_epoch()};
   if (enquiry_.producer != machine::Producer() && enquiry_.producer != producer) {
-    known_[place] =
-        fail(ErrorCode::invalid_producer_id_mapping, "a request holds batches of one producer");
+    known_[place] = fail(ErrorCode::invalid_producer_id_mapping,
+                         "all transactional batches in a request must have the same producer");
     return;
   }
   enquiry_.producer = producer;
