@@ -45,8 +45,8 @@ Task<> wait_for_next_heartbeat(Core& core, Duration pause) {
 
 std::string why_not_registered(ErrorCode code) {
   if (code != ErrorCode::duplicate_broker_registration) return to_string(code);
-  return "waiting for the session of its previous process to expire (broker.session.timeout.ms); "
-         "this is normal after an unclean stop";
+  return "waiting for the previous process's session to expire (broker.session.timeout.ms); this "
+         "is normal after an unclean shutdown";
 }
 
 }  // namespace
@@ -71,7 +71,7 @@ Task<Result<BrokerEpoch>> Controller::Core::register_own(LocalBroker self) {
   ErrorCode said = ErrorCode::none;
   for (bool first = true;; first = false) {
     if (!first && !co_await shard.clock().sleep_for(retry_interval)) {
-      co_return fail(ErrorCode::request_timed_out, "stopped while the broker registered");
+      co_return fail(ErrorCode::request_timed_out, "stopped during broker registration");
     }
     protocol::BrokerRegistrationRequest request = registration_of(self);
     Result<protocol::BrokerRegistrationResponse> response =
@@ -86,19 +86,19 @@ Task<Result<BrokerEpoch>> Controller::Core::register_own(LocalBroker self) {
       logging::info("registering broker.id={}: {}", config.node_id, why_not_registered(code));
     }
     if (is_final(code)) {
-      co_return fail(code, "the controller refused the broker's registration");
+      co_return fail(code, "the controller rejected the broker registration");
     }
     if (stopping || abandoned || failed.is_set() || now() >= deadline) {
       co_return fail(code, code == ErrorCode::duplicate_broker_registration
-                               ? "another broker lives with this node.id; give each its own"
-                               : "no controller has accepted the broker's registration in time");
+                               ? "another running broker has the same node.id"
+                               : "timed out registering the broker with the controller");
     }
   }
   // Only an image with the registration in it is newer than whatever this broker knew before: an
   // older one may lack partitions of ours, whose logs would be taken for strays.
   while (committed()->offset < Offset(broker.epoch.value())) {
     if (stopping || abandoned || failed.is_set() || !co_await progress.wait()) {
-      co_return fail(ErrorCode::request_timed_out, "stopped while the broker registered");
+      co_return fail(ErrorCode::request_timed_out, "stopped during broker registration");
     }
   }
   publisher.open();
@@ -152,7 +152,7 @@ Task<> Controller::Core::send_heartbeats() {
     } else if (code != broker.last_error && code != ErrorCode::not_controller) {
       // The controller may be stopping at the same time as this broker.
       logging::log(broker.want_shut_down ? logging::Level::debug : logging::Level::warn,
-                   "heartbeat of broker.id={} epoch={}: {}", config.node_id, broker.epoch,
+                   "heartbeat failed broker.id={} epoch={}: {}", config.node_id, broker.epoch,
                    to_string(code));
     }
     broker.last_error = code;
@@ -226,10 +226,10 @@ Task<Result<>> Controller::leave_local() {
       silent_until = core.now() + leave_limit_unanswered;
     }
     if (core.failed.is_set() || core.now() >= silent_until) {
-      co_return fail(ErrorCode::not_controller, "no controller answers");
+      co_return fail(ErrorCode::not_controller, "no controller is responding");
     }
     if (core.now() >= limit) {
-      co_return fail(ErrorCode::request_timed_out, "its leaderships were not all moved");
+      co_return fail(ErrorCode::request_timed_out, "timed out moving partition leadership");
     }
     co_await core.broker.answered.wait_until(core.shard.clock(), std::min(limit, silent_until));
     if (co_await runtime::cancelled()) {

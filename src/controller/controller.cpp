@@ -54,8 +54,8 @@ Task<typename Request::Response> ask_to_grow(Core& core, const Request& request,
   const bool decides = core.active() && !core.stopping;
   if (decides && !co_await core.log.may_grow(bytes)) {
     co_return refuse(request, {ErrorCode::kafka_storage_error,
-                               "the disk of the controller's metadata log is full: nothing can be "
-                               "created before it has room; deletes and changes go on"});
+                               "the controller's metadata log disk is full: free some space to "
+                               "create resources; deletions and changes still work"});
   }
   co_return co_await core.perform(request, std::move(decide));
 }
@@ -178,8 +178,8 @@ Task<protocol::UpdateFeaturesResponse> Controller::update_features(
       decided.decision.records.clear();
       decided.decision.response.error_code = ErrorCode::invalid_update_version;
       decided.decision.response.error_message =
-          "Not every voter has told its directory id yet; all must be running to raise "
-          "kraft.version.";
+          "Not every voter has reported its directory ID yet. All voters must be running to "
+          "upgrade kraft.version.";
     } else if (decided.kraft_version) {
       core_->kraft_upgrade = decided.kraft_version;
     }

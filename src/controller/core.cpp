@@ -66,11 +66,11 @@ runtime::Task<Result<>> Controller::Core::room_in_outbox() {
     if (!co_await progress.wait()) break;
   }
   if (failed.is_set()) {
-    co_return fail(ErrorCode::kafka_storage_error, "the metadata log is broken");
+    co_return fail(ErrorCode::kafka_storage_error, "the metadata log has failed");
   }
   if (stopping || !active()) co_return fail(ErrorCode::not_controller, "not the active controller");
   if (log.waits_for_room()) {  // another voter may lead by now
-    co_return fail(ErrorCode::not_controller, "the metadata log waits for room on its disk");
+    co_return fail(ErrorCode::not_controller, "the metadata log is waiting for free disk space");
   }
   co_return Result<>{};
 }
@@ -87,12 +87,12 @@ runtime::Task<Result<>> Controller::Core::commit_of(MetadataTimeline::Basis basi
   using Fate = MetadataTimeline::Fate;
   while (timeline.fate_of(basis) == Fate::open) {
     if (failed.is_set()) {
-      co_return fail(ErrorCode::kafka_storage_error, "the metadata log is broken");
+      co_return fail(ErrorCode::kafka_storage_error, "the metadata log has failed");
     }
     if (!co_await progress.wait()) co_return fail(ErrorCode::not_controller, "stopping");
   }
   if (timeline.fate_of(basis) == Fate::lost) {
-    co_return fail(ErrorCode::not_controller, "lost the leadership");
+    co_return fail(ErrorCode::not_controller, "lost quorum leadership");
   }
   co_return Result<>{};
 }

@@ -242,7 +242,7 @@ runtime::Task<Result<typename Request::Response>> Controller::Core::call_active(
     co_return fail(ErrorCode::not_controller, "the active controller is not known");
   }
   const std::shared_ptr<transport::Peer> peer = peers.find(*leader, lane);
-  if (peer == nullptr) co_return fail(ErrorCode::not_controller, "no way to the controller");
+  if (peer == nullptr) co_return fail(ErrorCode::not_controller, "controller address unknown");
   co_return co_await peer->call_by(std::move(request), std::nullopt, now() + timeout);
 }
 

@@ -15,10 +15,10 @@ runtime::Task<> Controller::Core::drive() {
     auto done = co_await turn();
     if (!done) {
       if (stopping && runtime::is_no_space(done.error())) {
-        logging::warn("stopping with metadata that found no room on the disk: it is given up");
+        logging::warn("shutting down with a full disk: discarding unwritten metadata");
       } else if (refusal.empty()) {
         logging::error("the metadata log failed: {}", done.error().why);
-        health.fail(done.error(), "the metadata log");
+        health.fail(done.error(), "metadata log");
       }
       failed.set();
       progress.set();

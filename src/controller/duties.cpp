@@ -81,7 +81,7 @@ Task<> Controller::Core::keep_registered() {
                                          heartbeat_timeout());
       if (answer && answer->error_code != ErrorCode::none &&
           answer->error_code != ErrorCode::not_controller) {
-        logging::warn("registering controller.id={}: {}", config.node_id,
+        logging::warn("failed to register controller.id={}: {}", config.node_id,
                       to_string(answer->error_code));
       }
     }

@@ -8,17 +8,15 @@ namespace cairn::controller {
 
 // Kafka's quorum controllers no longer count all elections; the first name is what it was before.
 ElectionMetrics::ElectionMetrics(Metrics& metrics)
-    : all_(metrics.counter(
-          "kafka_controller_controllerstats_leaderelectionrateandtimems_count",
-          "Partitions that got another leader while this node was the active controller (times are "
-          "not measured).")),
+    : all_(metrics.counter("kafka_controller_controllerstats_leaderelectionrateandtimems_count",
+                           "Partition leader changes while this node was the active controller. "
+                           "Durations are not measured.")),
       eligible_(metrics.counter(
           "kafka_controller_controllerstats_electionfromeligibleleaderreplicas_total",
-          "Elected leaders that were not in sync, but eligible replicas (KIP-966).")),
-      unclean_(metrics.counter(
-          "kafka_controller_controllerstats_uncleanleaderelections_total",
-          "Leaders elected out of sync while this controller was active; each may have lost "
-          "records, and the log names it.")) {}
+          "Leaders elected from the eligible leader replicas (KIP-966) instead of the ISR.")),
+      unclean_(metrics.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
+                               "Unclean leader elections while this controller was active. Each "
+                               "may have lost records; the server log names the partition.")) {}
 
 void ElectionMetrics::note(const metadata::Image& before,
                            std::span<const metadata::Record> records) {
@@ -27,7 +25,7 @@ void ElectionMetrics::note(const metadata::Image& before,
     if (from == metadata::ElectedFrom::eligible) eligible_.add();
     if (from != metadata::ElectedFrom::out_of_sync) continue;
     unclean_.add();
-    logging::warn("unclean election: records may be lost partition={}-{} leader={}", topic,
+    logging::warn("unclean leader election: records may be lost partition={}-{} leader={}", topic,
                   partition, leader);
   }
 }

@@ -43,10 +43,10 @@ Task<Result<std::string>> ask_cluster(transport::Peer& peer, Instant deadline) {
   request.endpoint_type = controllers;
   CO_TRY(const auto response, co_await peer.call_by(std::move(request), std::nullopt, deadline));
   if (response.error_code == ErrorCode::mismatched_endpoint_type) {
-    co_return fail(response.error_code, "this is a listener for clients, not for controllers");
+    co_return fail(response.error_code, "this is a broker listener, not a controller listener");
   }
   if (response.error_code != ErrorCode::none) {
-    co_return fail(response.error_code, "the node does not name its cluster");
+    co_return fail(response.error_code, "the node did not report its cluster ID");
   }
   co_return response.cluster_id;
 }
@@ -155,7 +155,7 @@ std::vector<BrokerId> Controller::Core::configured_voters() const {
 
 std::unexpected<Error> Controller::Core::refuse_quorum(std::string why) {
   refusal = std::move(why);
-  return fail(ErrorCode::inconsistent_cluster_id, "this node must not take part in the quorum");
+  return fail(ErrorCode::inconsistent_cluster_id, "this node cannot join the metadata quorum");
 }
 
 Task<Result<>> Controller::Core::confirm_cluster(raft::VoterSet voters) {
@@ -189,7 +189,7 @@ Task<Result<>> Controller::Core::confirm_cluster(raft::VoterSet voters) {
     failures = std::move(answers.failures);
     if (co_await runtime::cancelled()) break;
   }
-  co_return fail(ErrorCode::request_timed_out, "stopped before its cluster had answered");
+  co_return fail(ErrorCode::request_timed_out, "stopped before the controllers responded");
 }
 
 namespace {
@@ -234,7 +234,7 @@ Task<Result<std::string>> Controller::Core::find_cluster() {
     if (const auto* join = std::get_if<raft::JoinCluster>(&step)) {
       if (!wanted.empty() && wanted != join->cluster_id) {
         co_return refuse_quorum(
-            fmt::format("cairn.cluster.id is {}, but the controllers are of cluster {}", wanted,
+            fmt::format("cairn.cluster.id is {}, but the controllers belong to cluster {}", wanted,
                         join->cluster_id));
       }
       if (!join->voters.empty()) {
@@ -249,7 +249,7 @@ Task<Result<std::string>> Controller::Core::find_cluster() {
     report.say("no cluster yet", std::get<raft::WaitForOthers>(step).why, answers.failures, now());
     co_await progress.wait_until(shard.clock(), now() + ask_interval);
   }
-  co_return fail(ErrorCode::request_timed_out, "stopped before there was a cluster");
+  co_return fail(ErrorCode::request_timed_out, "stopped before the cluster was formed");
 }
 
 }  // namespace cairn::controller

@@ -36,7 +36,7 @@ Task<> ask_voter(runtime::Clock& clock, std::shared_ptr<transport::Peer> peer, I
   topic.topic_name = log::metadata_topic_name;
   topic.partitions.emplace_back();
   const auto answer = co_await peer->call_by(std::move(request), std::nullopt, deadline);
-  if (!answer) word.unreachable = clock.now() < deadline ? answer.error().message() : "no answer";
+  if (!answer) word.unreachable = clock.now() < deadline ? answer.error().message() : "no response";
   if (!answer || answer->topics.empty() || answer->topics.front().partitions.empty()) co_return;
   word.leader = BrokerId(answer->topics.front().partitions.front().leader_id);
 }
@@ -57,12 +57,12 @@ std::string why_leaderless(const std::vector<VoterWord>& voters) {
   }
   const std::size_t majority = voters.size() / 2 + 1;
   if (there.size() < majority) {
-    return out + fmt::format("the quorum needs {} of {}", majority, voters.size());
+    return out + fmt::format("the quorum needs {} of {} voters", majority, voters.size());
   }
   if (follower != nullptr) {
     return out + fmt::format("controller {} follows controller {}", follower->id, follower->leader);
   }
-  return out + fmt::format("{} {} yet to elect one", name_controllers(there),
+  return out + fmt::format("{} {} not elected one yet", name_controllers(there),
                            there.size() == 1 ? "has" : "have");
 }
 

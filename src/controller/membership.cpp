@@ -42,20 +42,20 @@ Task<Result<metadata::FeatureRange>> ask_kraft_versions(runtime::Shard& shard,
     }
   }
   co_await peer.stop();
-  if (!ready) co_return fail(ErrorCode::request_timed_out, "the new voter does not answer there");
+  if (!ready) co_return fail(ErrorCode::request_timed_out, "the new voter is not responding");
   co_return range;
 }
 
 template <class Core, class Request>
 Result<> check_request(const Core& core, const Request& request) {
   if (request.cluster_id && *request.cluster_id != core.identity.cluster_id) {
-    return fail(ErrorCode::inconsistent_cluster_id, "this is another cluster");
+    return fail(ErrorCode::inconsistent_cluster_id, "the cluster ID does not match");
   }
   if (!core.active() || core.stopping) {
     return fail(ErrorCode::not_leader_or_follower, "not the active controller");
   }
   if (core.next_voters) {
-    return fail(ErrorCode::request_timed_out, "another change of the voters is under way");
+    return fail(ErrorCode::request_timed_out, "another voter change is in progress");
   }
   return {};
 }
@@ -97,7 +97,7 @@ Task<Result<>> Controller::Core::add_voter(protocol::AddRaftVoterRequest request
   });
   if (voter.key.id < BrokerId(0) || voter.key.directory.is_zero() || at == voter.endpoints.end()) {
     co_return fail(ErrorCode::invalid_request,
-                   "a voter has an id, a directory id and an address for the controller listener");
+                   "a voter needs a node ID, a directory ID and a controller listener address");
   }
   CO_TRY(raft::with_voter(*node, voter, now()));
   CO_TRY(const metadata::FeatureRange range,
@@ -129,14 +129,14 @@ Task<Result<>> Controller::Core::change_voters(raft::VoterSet voters, bool until
     const bool committed = appended && node->voters_offset() < node->high_watermark();
     if (committed || (appended && !until_committed)) co_return Result<>{};
     if (failed.is_set() || stopping || !node->is_leader() || node->epoch() != epoch) {
-      co_return fail(ErrorCode::not_leader_or_follower, "lost the leadership meanwhile");
+      co_return fail(ErrorCode::not_leader_or_follower, "lost quorum leadership during the change");
     }
     if (now() >= deadline) {
-      co_return fail(ErrorCode::request_timed_out, "no majority has confirmed the change yet");
+      co_return fail(ErrorCode::request_timed_out, "timed out waiting for a majority");
     }
     co_await progress.wait_until(shard.clock(), deadline);
     if (co_await runtime::cancelled()) {
-      co_return fail(ErrorCode::broker_not_available, "the controller stops");
+      co_return fail(ErrorCode::broker_not_available, "the controller is shutting down");
     }
   }
 }
@@ -174,7 +174,7 @@ Task<> Controller::Core::ask_for_vote(raft::VoteSeeker& seeker) {
     request.cluster_id = identity.cluster_id;
     request.voter_id = removal->old.id.value();
     request.voter_directory_id = removal->old.directory;
-    note("the vote of this controller's lost disk is given up",
+    note("removing the voter entry for this controller's lost disk",
          co_await call_active(Lane::formation, std::move(request), 2 * timeout));
   } else if (std::holds_alternative<raft::AskForVote>(step)) {
     protocol::AddRaftVoterRequest request;
@@ -187,7 +187,7 @@ Task<> Controller::Core::ask_for_vote(raft::VoteSeeker& seeker) {
       request.listeners.push_back({endpoint.listener, endpoint.host, endpoint.port});
     }
     request.ack_when_committed = false;
-    note("this controller has a vote in the quorum",
+    note("adding this controller to the quorum as a voter",
          co_await call_active(Lane::formation, std::move(request), 2 * timeout));
   }
 }

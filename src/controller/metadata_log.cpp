@@ -83,7 +83,7 @@ runtime::Task<Result<std::vector<MetadataLog::ReadBatch>>> MetadataLog::read(Off
                      batch->leader_epoch(), batch->max_timestamp()});
   }
   if (batches.fault() != record::BatchFault::none && batches.fault() != record::BatchFault::cut) {
-    co_return fail(ErrorCode::corrupt_message, "the metadata log holds a bad batch");
+    co_return fail(ErrorCode::corrupt_message, "the metadata log contains a corrupt batch");
   }
   co_return found;
 }
@@ -138,7 +138,7 @@ runtime::Task<Result<>> MetadataLog::write_snapshot_as(raft::SnapshotId id,
   CO_TRY(co_await environment_.disk.rename(part, target));
   CO_TRY(co_await environment_.disk.sync_directory(directory_));
   remember_snapshot(id);
-  logging::info("metadata snapshot end_offset={} epoch={} bytes={}", id.end_offset, id.epoch,
+  logging::info("wrote metadata snapshot end_offset={} epoch={} bytes={}", id.end_offset, id.epoch,
                 position);
   co_return Result<>{};
 }

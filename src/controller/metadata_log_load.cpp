@@ -71,7 +71,7 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::open(std::optional<NewQuorum>
   }
   CO_TRY(co_await scan_control_records(scan_from, loaded));
   if (loaded.startup.voters.empty()) {
-    if (!refusal_.empty()) co_return fail(ErrorCode::corrupt_message, "nobody says who votes");
+    if (!refusal_.empty()) co_return fail(ErrorCode::corrupt_message, "no voter set found");
     loaded.startup.voters = {{no_offset, std::move(who.voters)}};
   }
   refusal_.clear();
@@ -136,11 +136,12 @@ runtime::Task<Result<std::vector<std::string>>> MetadataLog::load_newest_snapsho
 }
 
 std::string MetadataLog::remedy(const Membership& who) const {
-  return ". Bring it back from a copy, or " +
+  return ". Restore it from a backup, or " +
          (who.voters.is_only(who.self)
-              ? "go on with what is left: " + who.rescue
+              ? "rebuild the metadata from the remaining data: " + who.rescue
               : "empty " + metadata_directory_ +
-                    ": the other nodes fill it again, and this one then has no vote");
+                    ": this node then replicates the metadata from the others and is no longer a "
+                    "voter");
 }
 
 /// Others count on what a voter has flushed: it does not go on without. Whether a controller votes
@@ -175,15 +176,16 @@ runtime::Task<Result<>> MetadataLog::pass_over(std::vector<std::string> damaged,
   const Offset held = snapshots_.empty() ? Offset(0) : snapshots_.back().end_offset;
   if (log_->log_start() > held) {
     const std::string what =
-        damaged.empty() ? directory_ + " lacks a snapshot" : damaged.front() + " is damaged";
-    refusal_ = fmt::format("{}, and the log beside it begins at offset {}{}", what,
+        damaged.empty() ? directory_ + " has no snapshot" : damaged.front() + " is corrupt";
+    refusal_ = fmt::format("{}, and the metadata log starts at offset {}{}", what,
                            log_->log_start(), remedy(who));
     co_return fail(ErrorCode::corrupt_message, "a snapshot is missing");
   }
   for (const std::string& file : damaged) {
     const std::string aside = file + ".damaged";
     CO_TRY(co_await environment_.disk.rename(file, aside));
-    logging::error("a damaged snapshot is set aside, the log makes up for it: file={}", aside);
+    logging::error("renamed a corrupt metadata snapshot; recovering from the metadata log: file={}",
+                   aside);
   }
   co_return Result<>{};
 }
@@ -221,7 +223,7 @@ runtime::Task<Result<>> MetadataLog::load_election(LoadedMetadata& loaded) {
     auto read = metadata::read_snapshot(file, into(loaded.bootstrap));
     if (!read) {  // no harm once the log names the voters
       loaded.bootstrap.clear();
-      refusal_ = fmt::format("{} is damaged. Bring it back from a copy", checkpoint);
+      refusal_ = fmt::format("{} is corrupt. Restore it from a backup", checkpoint);
     } else {
       loaded.startup.kraft_versions = {{no_offset, read->kraft_version.value_or(0)}};
       loaded.startup.voters_from_bootstrap = read->voters.has_value();

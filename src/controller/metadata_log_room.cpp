@@ -30,9 +30,10 @@ runtime::Task<Result<>> MetadataLog::once_there_is_room(
     const Result<> done = co_await write();
     const bool full = !done && runtime::is_no_space(done.error());
     if (full && !waits_for_room_) {
-      logging::warn("the metadata log in {} waits for room on its disk", directory_);
+      logging::warn("the metadata log in {} is waiting for free disk space", directory_);
     } else if (!full && waits_for_room_) {
-      logging::info("the metadata log in {} goes on: its disk has room again", directory_);
+      logging::info("the metadata log in {} resumed writing: disk space is available again",
+                    directory_);
     }
     waits_for_room_ = full;
     if (!full) co_return done;
@@ -103,12 +104,11 @@ void MetadataLog::note_room(Room room) {
   short_ = room == Room::lacking;
   if (short_) {
     logging::warn(
-        "the disk of the metadata log is full: as the active controller this node creates no "
-        "topics "
-        "and partitions; all else goes on in the {} bytes that are set aside in {}",
+        "the metadata log disk is full: as active controller, this node rejects new topics and "
+        "partitions; other changes use the {} bytes reserved in {}",
         log_->headroom(), directory_);
   } else {
-    logging::info("the disk of the metadata log has room again: topics can be created");
+    logging::info("the metadata log disk has free space again: topics can be created");
   }
 }
 

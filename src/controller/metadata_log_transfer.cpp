@@ -58,7 +58,8 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::install(raft::SnapshotId id) 
     CO_TRY(co_await environment_.disk.remove(path(log::snapshot_file_name(older))));
   }
   remember_snapshot(id);
-  logging::info("metadata snapshot of the leader end_offset={} epoch={}", id.end_offset, id.epoch);
+  logging::info("installed metadata snapshot from the leader end_offset={} epoch={}", id.end_offset,
+                id.epoch);
   co_return loaded;
 }
 
@@ -66,14 +67,15 @@ runtime::Task<Result<SnapshotPart>> MetadataLog::read_part(raft::SnapshotId id,
                                                            std::int64_t position,
                                                            std::size_t max_bytes) {
   if (std::ranges::find(snapshots_, id) == snapshots_.end()) {
-    co_return fail(ErrorCode::snapshot_not_found, "no snapshot of this id");
+    co_return fail(ErrorCode::snapshot_not_found, "snapshot not found");
   }
   CO_TRY(
       std::unique_ptr<runtime::File> file,
       co_await environment_.disk.open(path(log::snapshot_file_name(id)), runtime::OpenMode::read));
   CO_TRY(const std::uint64_t size, co_await file->size());
   if (position < 0 || static_cast<std::uint64_t>(position) >= size) {
-    co_return fail(ErrorCode::position_out_of_range, "the snapshot ends before this position");
+    co_return fail(ErrorCode::position_out_of_range,
+                   "the position is beyond the end of the snapshot");
   }
   const auto at = static_cast<std::uint64_t>(position);
   SnapshotPart part{static_cast<std::int64_t>(size),

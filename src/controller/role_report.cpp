@@ -9,15 +9,16 @@ namespace {
 void say(const raft::Node& node) {
   const Epoch epoch = node.epoch();
   if (node.is_leader()) {
-    logging::info("leads the metadata quorum epoch={} end={}", epoch, node.log_end());
+    logging::info("became metadata quorum leader epoch={} end={}", epoch, node.log_end());
   } else if (const auto* follower = std::get_if<raft::Follower>(&node.role())) {
-    logging::info("follows controller {} epoch={} end={}", follower->leader, epoch, node.log_end());
+    logging::info("following controller {} epoch={} end={}", follower->leader, epoch,
+                  node.log_end());
   } else if (std::holds_alternative<raft::Resigned>(node.role())) {
-    logging::info("leads the metadata quorum no longer epoch={} end={}", epoch, node.log_end());
+    logging::info("resigned as metadata quorum leader epoch={} end={}", epoch, node.log_end());
   } else if (std::holds_alternative<raft::Candidate>(node.role())) {
-    logging::info("asks for votes epoch={} end={}", epoch, node.log_end());
+    logging::info("requesting votes epoch={} end={}", epoch, node.log_end());
   } else if (std::holds_alternative<raft::Prospective>(node.role())) {
-    logging::info("hears of no leader, asks whether it would be voted for epoch={} end={}", epoch,
+    logging::info("no contact with a quorum leader, requesting pre-votes epoch={} end={}", epoch,
                   node.log_end());
   }
 }

@@ -26,7 +26,7 @@ void keep_known_hosts(const raft::Voter* own, std::vector<metadata::Endpoint>& e
 
 /// What the metadata has and the configuration does not switch on.
 void warn_of_idle(std::size_t count, std::string_view what, std::string_view key) {
-  if (count > 0) logging::warn("{} {} are not looked at: {} is not set", count, what, key);
+  if (count > 0) logging::warn("{} {} are ignored: {} is not set", count, what, key);
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ runtime::Task<Result<>> Controller::Core::start() {
   auto opened = co_await log.open(std::move(alone), std::move(who));
   if (!log.refusal().empty()) co_return refuse_quorum(log.refusal());
   CO_TRY(LoadedMetadata loaded, std::move(opened));
-  if (stopping) co_return fail(ErrorCode::request_timed_out, "stopped while it started");
+  if (stopping) co_return fail(ErrorCode::request_timed_out, "stopped during startup");
   const raft::VoterSet& voters = loaded.startup.voters.back().second;
   CO_TRY(check_voters(voters));
   CO_TRY(co_await confirm_cluster(voters));
@@ -99,7 +99,7 @@ Result<> Controller::Core::check_strangers() const {
   const auto others = static_cast<std::size_t>(std::ranges::count_if(quorum, is_stranger));
   if (quorum.size() - others > quorum.size() / 2) return {};
   return fail(ErrorCode::inconsistent_cluster_id,
-              "the controllers it is configured with belong to another cluster (see above)");
+              "the configured controllers belong to another cluster (see above)");
 }
 
 /// A log without metadata begins a new cluster, which knows no partition: each that lies here would
@@ -109,9 +109,10 @@ runtime::Task<Result<>> Controller::Core::check_new_cluster() {
   const std::string partition = co_await find_partition();
   if (partition.empty()) co_return Result<>{};
   co_return refuse_quorum(fmt::format(
-      "{}/{} holds no metadata, though {} holds a partition: a start would begin a new cluster "
-      "without it. Bring that directory back, from a copy or from another node of the cluster, or "
-      "make it anew from the partitions: {}. To begin anew, empty all log directories",
+      "{}/{} contains no metadata, but {} contains a partition. Starting would create a new "
+      "cluster without that partition. Restore the metadata directory from a backup or another "
+      "node, or rebuild it from the partitions: {}. To create a new cluster, empty all log "
+      "directories",
       identity.metadata_directory, log::metadata_log_directory, partition, rescue_command()));
 }
 
@@ -216,15 +217,14 @@ Result<> Controller::Core::check_voters(const raft::VoterSet& voters) const {
   if (!config.controller_role || voters.contains({config.node_id, identity.directory})) return {};
   const bool nobody_else = voters.size() == 1 && voters.find(config.node_id) != nullptr;
   if (nobody_else || (config.quorum.standalone && !voters.empty())) {
-    return fail(
-        ErrorCode::invalid_voter_key,
-        "this node and its metadata directory are not a voter of the quorum on disk (was the "
-        "disk replaced, or an id in its meta.properties changed?)");
+    return fail(ErrorCode::invalid_voter_key,
+                "this node ID and metadata directory ID are not in the stored voter set (was the "
+                "disk replaced, or an ID in meta.properties changed?)");
   }
   if (!voters.empty()) {
     logging::warn(
-        "controller {} with directory {} is not a voter of its quorum: it follows, and does not "
-        "vote",
+        "controller {} with directory {} is not a voter: it replicates the metadata log as an "
+        "observer",
         config.node_id, identity.directory.text());
   }
   return {};
@@ -234,8 +234,7 @@ Result<> Controller::Core::check_voters(const raft::VoterSet& voters) const {
 Result<> Controller::Core::check_features() const {
   const metadata::Image& image = *committed();
   if (const std::string names = metadata::unserved_features(image); !names.empty()) {
-    logging::warn("finalized by this cluster, not served by this version, kept as they are: {}",
-                  names);
+    logging::warn("ignoring finalized features that this version does not implement: {}", names);
   }
   if (!config.authorizer.enabled) warn_of_idle(image.acls.size(), "ACLs", "authorizer.class.name");
   if (!config.tokens.enabled) {

@@ -47,7 +47,7 @@ ApiError check(const protocol::CreateAclsRequest::AclCreation& creation) {
                     creation.principal));
   }
   if (creation.host.contains('/') && !AddressRange::parse(creation.host)) {
-    return refuse(fmt::format("Invalid host {}: not a range of addresses", creation.host));
+    return refuse(fmt::format("Invalid host {}: not a valid CIDR range", creation.host));
   }
   return {};
 }

@@ -12,10 +12,10 @@ template <class Change>
 Result<> change_broker(Image& image, std::int32_t id, std::int64_t epoch, Change&& change) {
   const Broker* before = image.broker(BrokerId(id));
   if (before == nullptr) {
-    return fail(ErrorCode::corrupt_message, "a metadata record names an unregistered broker");
+    return fail(ErrorCode::corrupt_message, "a metadata record refers to an unregistered broker");
   }
   if (before->epoch.value() != epoch) {
-    return fail(ErrorCode::corrupt_message, "a metadata record names another broker epoch");
+    return fail(ErrorCode::corrupt_message, "a metadata record has the wrong broker epoch");
   }
   Broker after = *before;
   change(after);
@@ -80,7 +80,8 @@ Result<> apply_to(Image& image, const protocol::RegisterControllerRecord& record
 
 Result<> apply_to(Image& image, const protocol::UnregisterControllerRecord& record) {
   if (!image.controllers.contains(BrokerId(record.controller_id))) {
-    return fail(ErrorCode::corrupt_message, "a metadata record names an unregistered controller");
+    return fail(ErrorCode::corrupt_message,
+                "a metadata record refers to an unregistered controller");
   }
   image.controllers.erase(BrokerId(record.controller_id));
   return {};
@@ -131,7 +132,7 @@ Result<> apply_to(Image& image, const protocol::ClientQuotaRecord& record) {
 
 Result<> apply_to(Image& image, const protocol::ProducerIdsRecord& record) {
   if (record.next_producer_id <= image.next_producer_id) {
-    return fail(ErrorCode::corrupt_message, "a block of producer ids was given out twice");
+    return fail(ErrorCode::corrupt_message, "a block of producer IDs was allocated twice");
   }
   image.next_producer_id = record.next_producer_id;
   return {};

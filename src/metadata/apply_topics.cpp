@@ -68,7 +68,7 @@ template <class Change>
 Result<> change_topic(Image& image, const TopicId& id, Change&& change) {
   std::shared_ptr<const Topic>* topic = image.topics.own(id);
   if (topic == nullptr) {
-    return fail(ErrorCode::corrupt_message, "a metadata record names a topic that does not exist");
+    return fail(ErrorCode::corrupt_message, "a metadata record refers to an unknown topic");
   }
   return change(owned(*topic));
 }
@@ -136,7 +136,7 @@ Result<> apply_to(Image& image, const protocol::ClearElrRecord& record) {
   if (!record.topic_name.empty()) {
     const TopicId* id = image.topic_ids.find(record.topic_name);
     if (id == nullptr) {
-      return fail(ErrorCode::corrupt_message, "a ClearElr record names a missing topic");
+      return fail(ErrorCode::corrupt_message, "a ClearElr record refers to an unknown topic");
     }
     return change_topic(image, TopicId(*id), clear);
   }

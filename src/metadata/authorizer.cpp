@@ -131,20 +131,20 @@ std::string explain(const AclVerdict& verdict, const AclAsker& asker, AclOperati
                   to_string(operation), to_string(type), name, asker.host);
   switch (verdict.by) {
     case By::no_authorizer:
-      return what + ": there is no authorizer (authorizer.class.name)";
+      return what + ": no authorizer is configured (authorizer.class.name)";
     case By::super_user:
-      return what + ": it is one of super.users";
+      return what + ": the principal is in super.users";
     case By::rule:
-      return fmt::format("{}: {} {} of {} from {} on the {} {}:{}", what,
+      return fmt::format("{}: {} {} for {} from {} on the {} {}:{}", what,
                          verdict.allowed ? "ALLOW" : "DENY", to_string(verdict.rule->operation),
                          verdict.rule->principal, verdict.rule->host,
                          verdict.pattern == AclPattern::literal ? "name" : "prefix",
                          to_string(type), verdict.place);
     case By::no_fitting_rule:
-      return what + ": rules for it allow others";
+      return what + ": the resource has ACLs, but none allows this request";
     case By::no_rules:
-      return what + (verdict.allowed ? ": it has no rules (allow.everyone.if.no.acl.found)"
-                                     : ": no rule allows it");
+      return what + (verdict.allowed ? ": the resource has no ACLs (allow.everyone.if.no.acl.found)"
+                                     : ": no ACL allows it");
   }
   return what;
 }

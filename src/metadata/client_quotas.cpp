@@ -59,7 +59,7 @@ ApiError read_entity(const std::vector<AlterClientQuotasRequest::EntityData>& pa
     if (part.entity_name == "")
       return refuse(fmt::format("Empty {} not supported", part.entity_type));
     if (!entity.emplace(part.entity_type, part.entity_name).second) {
-      return refuse(fmt::format("The entity type {} stands twice", part.entity_type));
+      return refuse(fmt::format("Duplicate entity type {}", part.entity_type));
     }
   }
   const auto address = entity.find(of_address);
@@ -116,7 +116,7 @@ ApiError alter(const Image& image, const QuotaEntity& entity,
   std::vector<Record> made;
   for (const auto& change : changes) {
     if (!changed.insert(change.key).second) {
-      return refuse(fmt::format("The quota {} stands twice", change.key));
+      return refuse(fmt::format("Duplicate quota key {}", change.key));
     }
     const auto old = now.find(change.key);
     if (change.remove) {
@@ -192,7 +192,7 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const Image& image,
   for (std::size_t i = 0; i < request.entries.size(); ++i) {
     QuotaEntity entity;
     ApiError wrong = read_entity(request.entries[i].entity, entity);
-    if (wrong.ok() && times[entity] > 1) wrong = refuse("The entity stands twice in the request");
+    if (wrong.ok() && times[entity] > 1) wrong = refuse("Duplicate entity in the request");
     if (wrong.ok()) wrong = alter(image, entity, request.entries[i].ops, decision.records);
     decision.response.entries[i].error_code = wrong.code;
     decision.response.entries[i].error_message = to_message(wrong);

@@ -248,7 +248,7 @@ Decision<Response> alter(const Image& image, const Request& request,
     if (wrong.ok() && resource.type == ResourceType::topic && abandons_remote_log(*before, after)) {
       wrong = error(ErrorCode::invalid_config,
                     "Disabling remote storage makes the remote records unreachable. Set "
-                    "remote.log.delete.on.disable=true in the same request to give them up.");
+                    "remote.log.delete.on.disable=true in the same request to discard them.");
     }
     const bool elr_concerned = supports_elr(image) && changes_min_isr(*before, after);
     if (wrong.ok() && elr_concerned) wrong = check_min_isr(resource, after);

@@ -30,9 +30,9 @@ ApiError check_count(const Topic& topic, std::int32_t count) {
   }
   if (topic.name == "__consumer_offsets") {
     return error(ErrorCode::invalid_partitions,
-                 "The partition of __consumer_offsets that holds a group depends on their number: "
-                 "with more of them groups would lose their committed offsets. To have another "
-                 "number, set offsets.topic.num.partitions before the topic is made.");
+                 "Cannot add partitions to __consumer_offsets: groups would map to different "
+                 "partitions and lose their committed offsets. Set offsets.topic.num.partitions "
+                 "before the topic is created.");
   }
   return {};
 }

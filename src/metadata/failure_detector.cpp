@@ -137,17 +137,17 @@ bool FailureDetector::in_doubt(const Contact& contact, Instant now) const {
 std::string_view FailureDetector::why_lost(const Contact& contact, bool others_missing,
                                            Instant now) const {
   if (contact.ended && (!others_missing || now >= *contact.missed_until)) {
-    return "its process has ended";
+    return "its process has exited";
   }
   if (contact.ended || now < judges_from_) return "";
   if (contact.missed_until && now >= *contact.missed_until && !contact.accepted) {
-    return "neither it nor its address answers";
+    return "it is not responding and its address is unreachable";
   }
   const Duration patience =
       MUTANT("L40-others") ? limit_ : std::max<Duration>(limit_, 3 * contact.others);
   const bool asked = contact.asked_at && now >= *contact.asked_at + least_time_to_answer;
   const bool silent = asked && contact.reached && silence(contact, now) >= patience;
-  return silent ? "it is silent, and its process does not answer" : "";
+  return silent ? "it has stopped sending requests and does not respond to probes" : "";
 }
 
 FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes, Instant now) {

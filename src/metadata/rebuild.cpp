@@ -117,14 +117,14 @@ void add_topic(Image& image, const LostTopic& topic, const RebuildOptions& optio
     made++;
     if (on_disk == nullptr) empty.push_back(index);
   }
-  std::string line = fmt::format("{}: {} partitions are made anew", topic.name, made);
+  std::string line = fmt::format("{}: {} partitions are recreated", topic.name, made);
   if (!empty.empty() && !is_internal(topic.name)) {
-    line += fmt::format(", of them {} without records", fmt::join(empty, ","));
+    line += fmt::format(", with no records in partitions {}", fmt::join(empty, ","));
   }
   if (is_new && !is_internal(topic.name)) {
     line +=
-        "; its settings are lost, so records are kept for ever: set retention.ms or "
-        "cleanup.policy, and delete retention.ms=-1 and retention.bytes=-1";
+        "; the topic configuration is lost, so retention is unlimited: set retention.ms or "
+        "cleanup.policy, and remove retention.ms=-1 and retention.bytes=-1";
   }
   lines.push_back(std::move(line));
 }
@@ -164,8 +164,8 @@ Rebuilt rebuild(const Image& left, std::vector<PartitionOnDisk> found,
     const TopicId* const namesake = image.topic_ids.find(topic.name);
     if (namesake != nullptr && *namesake != topic.id) {
       out.lines.push_back(
-          fmt::format("{}: {} partitions are of another topic of that name, with id {}: a start "
-                      "sets them aside",
+          fmt::format("{}: {} partitions belong to another topic with the same name and ID {}; the "
+                      "next startup renames them as stray",
                       topic.name, topic.partitions.size(), topic.id.text()));
       continue;
     }

@@ -35,7 +35,7 @@ Result<Record> decode_record(BytesView value) {
   const auto type = read_unsigned_varint32(value);
   const auto version = read_unsigned_varint32(value);
   if (!frame || !type || !version) {
-    return fail(ErrorCode::corrupt_message, "a metadata record is cut short");
+    return fail(ErrorCode::corrupt_message, "a metadata record is truncated");
   }
   if (*frame != frame_version) {
     return fail(ErrorCode::unsupported_version, "unknown frame version of a metadata record");

@@ -20,7 +20,7 @@ struct Working {
     using protocol::AbortTransactionRecord, protocol::BeginTransactionRecord,
         protocol::EndTransactionRecord;
     if (std::holds_alternative<BeginTransactionRecord>(record.body)) {
-      if (open) return fail(ErrorCode::corrupt_message, "a metadata transaction inside another");
+      if (open) return fail(ErrorCode::corrupt_message, "nested metadata transaction");
       open = committed;
       return {};
     }

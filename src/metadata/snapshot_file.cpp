@@ -58,7 +58,7 @@ Result<SnapshotRecords> read_snapshot(BytesView file,
   bool has_header = false, has_footer = false;
   record::BatchIterator batches(file, record::BatchIterator::Check::crc);
   while (const auto batch = batches.next()) {
-    if (has_footer) return fail(ErrorCode::corrupt_message, "a snapshot goes on after its footer");
+    if (has_footer) return fail(ErrorCode::corrupt_message, "a snapshot has data after its footer");
     TRY(DecodedBatch decoded, decode_batch(*batch));
     for (const raft::ControlRecord& control : decoded.control) {
       if (const auto* header = std::get_if<raft::SnapshotHeader>(&control)) {

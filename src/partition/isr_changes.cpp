@@ -30,12 +30,12 @@ IsrChanges::IsrChanges(runtime::Shard& shard, ControllerChannel& controller, Ide
       lag_time_max_(lag_time_max),
       shrinks_(shard.metrics().counter(
           "kafka_server_replicamanager_isrshrinks_total",
-          "Times a replica left an ISR led here, because it had not kept up; who is taken out with "
-          "its broker is not counted.")),
+          "Replicas removed from an ISR by this leader because they lagged. Excludes removals "
+          "caused by broker fencing or shutdown.")),
       expands_(shard.metrics().counter("kafka_server_replicamanager_isrexpands_total",
-                                       "Times a replica came back to an ISR led here.")),
+                                       "Replicas added to an ISR by this leader.")),
       failed_(shard.metrics().counter("kafka_server_replicamanager_failedisrupdates_total",
-                                      "Changes of an ISR that the controller refused.")),
+                                      "ISR changes that the controller rejected.")),
       tasks_(shard.context()) {}
 
 // ---- telling the controller ----
@@ -74,7 +74,8 @@ Task<bool> IsrChanges::send_once() {
   if (tasks_.stopping()) co_return true;
   if (!response || response->error_code != ErrorCode::none) {
     const ErrorCode code = response ? response->error_code : response.error().code;
-    logging::warn("the controller did not take {} ISR changes: {}", sent.size(), to_string(code));
+    logging::warn("failed to send {} ISR changes to the controller: {}", sent.size(),
+                  to_string(code));
     co_return false;
   }
   co_return settle(sent, *response);
@@ -116,7 +117,7 @@ bool IsrChanges::settle(const Pending& sent, const AlterPartitionResponse& respo
       const IsrOutcome outcome = of->second.partition->on_isr_answer(of->second.proposal, told);
       if (answer.error_code != ErrorCode::none) {
         failed_.add();
-        logging::info("the controller refused an ISR partition={} error={}",
+        logging::info("the controller rejected an ISR change partition={} error={}",
                       of->second.partition->id(), to_string(answer.error_code));
       }
       if (outcome == IsrOutcome::send_again) {

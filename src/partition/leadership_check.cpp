@@ -27,7 +27,8 @@ Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
     gave_up_ = clock_.now() >= deadline || !co_await clock_.sleep_for(pause);
     pause = std::min(2 * pause, longest_between_looks);
   }
-  co_return fail(ErrorCode::not_leader_or_follower, "another broker may lead by now");
+  co_return fail(ErrorCode::not_leader_or_follower,
+                 "this broker cannot confirm that it is still the leader");
 }
 
 Task<bool> LeadershipCheck::is_confirmed(Partition& partition) {

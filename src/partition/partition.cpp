@@ -137,7 +137,7 @@ void Partition::configure(storage::SharedLogOptions options, std::int32_t min_is
 
 Result<> Partition::check_leader(Epoch current) const {
   TRY(check_replica(current));
-  if (!leader_) return fail(ErrorCode::not_leader_or_follower, "another broker leads");
+  if (!leader_) return fail(ErrorCode::not_leader_or_follower, "this broker is not the leader");
   return {};
 }
 
@@ -150,10 +150,12 @@ Result<> Partition::check_replica(Epoch current) const {
     return fail(ErrorCode::kafka_storage_error, "the partition's log directory is offline");
   }
   if (current != no_epoch && current < leader_epoch_) {
-    return fail(ErrorCode::fenced_leader_epoch, "the leader epoch is older than this leader's");
+    return fail(ErrorCode::fenced_leader_epoch,
+                "the request's leader epoch is older than the broker's");
   }
   if (current != no_epoch && current > leader_epoch_) {
-    return fail(ErrorCode::unknown_leader_epoch, "the leader epoch is newer than known here");
+    return fail(ErrorCode::unknown_leader_epoch,
+                "the request's leader epoch is newer than the broker's");
   }
   return {};
 }
@@ -164,7 +166,7 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   CO_TRY(check_leader());
   const Epoch epoch = leader_epoch_;
   if (append.expected_epoch && *append.expected_epoch != epoch) {
-    co_return fail(ErrorCode::not_leader_or_follower, "the leader epoch has passed");
+    co_return fail(ErrorCode::not_leader_or_follower, "the leader epoch has changed");
   }
   if (append.acks == RequiredAcks::all) {
     CO_TRY(leader_->accepts_acks_all(min_isr_));
@@ -223,7 +225,7 @@ Task<Result<>> Partition::confirm_gap(BytesView batches) {
   if (leader_ && producer &&
       leader_->awaits_missing_batches(producer->id, producer->last_offset(), now)) {
     co_return fail(ErrorCode::not_leader_or_follower,
-                   "the leader is new, and earlier batches of this producer have not come yet");
+                   "the new leader is waiting for this producer's earlier batches");
   }
   LeadershipCheck leadership(shard_.clock());
   co_return co_await leadership.confirm(*this);
@@ -238,7 +240,7 @@ Task<Result<>> Partition::wait_committed(Offset last, Epoch epoch, Instant deadl
     if (is_committed(last)) {
       if (!leader_ || leader_->accepts_acks_all(min_isr_)) co_return Result<>{};
       co_return fail(ErrorCode::not_enough_replicas_after_append,
-                     "appended, and then fewer in-sync replicas than min.insync.replicas");
+                     "appended, but there are fewer in-sync replicas than min.insync.replicas");
     }
     CommitWait wait;
     wait.last = last;
@@ -247,7 +249,7 @@ Task<Result<>> Partition::wait_committed(Offset last, Epoch epoch, Instant deadl
     co_await wait.waiter.suspend();
     if (wait.waiter.why() == runtime::Wake::woken) continue;
     if (is_committed(last)) continue;
-    co_return fail(ErrorCode::request_timed_out, "not committed in time");
+    co_return fail(ErrorCode::request_timed_out, "timed out waiting for replication");
   }
 }
 
@@ -345,7 +347,8 @@ Result<Offset> Partition::latest_offset(ReadBound bound) const {
   TRY(check_leader());
   if (bound != ReadBound::log_end && log_->high_watermark() < leader_->epoch_start() &&
       !MUTANT("L11")) {
-    return fail(ErrorCode::offset_not_available, "the high watermark has not reached this epoch");
+    return fail(ErrorCode::offset_not_available,
+                "the high watermark has not reached the current leader epoch");
   }
   return log_->bound_of(bound);
 }
@@ -354,7 +357,7 @@ Task<Result<Offset>> Partition::delete_records(Offset before) {
   CO_TRY(check_leader());
   const Offset target = before == no_offset ? log_->high_watermark() : before;
   if (target < Offset(0) || target > log_->high_watermark()) {
-    co_return fail(ErrorCode::offset_out_of_range, "the offset lies above the high watermark");
+    co_return fail(ErrorCode::offset_out_of_range, "the offset is above the high watermark");
   }
   CO_TRY(co_await log_->advance_log_start(target));
   watchers_.on_move(Moved::state);
@@ -371,7 +374,8 @@ Task<Result<Offset>> Partition::wait_deleted(Offset before, Instant deadline) {
     }
     if (lowest >= before) co_return lowest;
     if (!co_await low_watermark_moved_.wait_until(shard_.clock(), deadline)) {
-      co_return fail(ErrorCode::request_timed_out, "not every replica has deleted yet");
+      co_return fail(ErrorCode::request_timed_out,
+                     "timed out waiting for all replicas to delete the records");
     }
   }
 }

@@ -32,7 +32,8 @@ Result<> Partition::on_follower_fetch(BrokerId follower, const replication::Foll
   TRY(check_leader());
   if (replication_ != nullptr && fetch.broker_epoch >= BrokerEpoch(0) &&
       fetch.broker_epoch < replication_->epoch_of(follower) && !MUTANT("L6")) {
-    return fail(ErrorCode::not_leader_or_follower, "the follower has been started anew since");
+    return fail(ErrorCode::not_leader_or_follower,
+                "the follower has restarted since it sent this fetch");
   }
   const auto* known = leader_->follower(follower);
   const bool is_late = known != nullptr && fetch.fetch_offset < known->log_end();
@@ -136,7 +137,7 @@ replication::FollowerLog Partition::follower_log() const {
 
 Result<> Partition::check_follower(Epoch epoch) const {
   if (retired_ || leader_ || leader_epoch_ != epoch) {
-    return fail(ErrorCode::not_leader_or_follower, "another leader epoch has begun");
+    return fail(ErrorCode::not_leader_or_follower, "the leader epoch has changed");
   }
   if (!log_->healthy()) {
     return fail(ErrorCode::kafka_storage_error, "the partition's log directory is offline");
@@ -148,7 +149,7 @@ Result<> Partition::check_follower(Epoch epoch) const {
 Result<> Partition::check_may_change(Epoch epoch) const {
   TRY(check_follower(epoch));
   if (appends_ == 0 && at_rest()) return {};
-  return fail(ErrorCode::offset_not_available, "the log is being changed");
+  return fail(ErrorCode::offset_not_available, "the log is being modified");
 }
 
 namespace {
@@ -178,10 +179,10 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
     CO_TRY(check_follower(fetched.epoch));
   }
   if (log_->log_end() != fetched.at) {
-    co_return fail(ErrorCode::offset_not_available, "the log has moved meanwhile");
+    co_return fail(ErrorCode::offset_not_available, "the log end offset changed during the fetch");
   }
   if (records.empty() && !fetched.records.empty()) {
-    co_return fail(ErrorCode::corrupt_message, "nothing of what the leader sent can be taken");
+    co_return fail(ErrorCode::corrupt_message, "the leader's response contains no valid batch");
   }
   if (!records.empty()) {
     CO_TRY(co_await append_fetched(records));

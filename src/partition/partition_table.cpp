@@ -210,7 +210,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
                                    state.directory_of(self));
     local.broken[i] = !log.has_value();
     if (!log) {
-      logging::error("a partition has no log partition={}-{} error={} reason=\"{}\"", topic.name,
+      logging::error("cannot open the log partition={}-{} error={} reason=\"{}\"", topic.name,
                      index, to_string(log.error().code), log.error().why);
       co_return;
     }
@@ -242,8 +242,9 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
       .reassigning = !state.adding_replicas.empty() || !state.removing_replicas.empty()};
   const auto leads = co_await partition->lead(std::move(leadership));
   if (!leads) {
-    logging::error("cannot lead partition={} epoch={} error={} reason=\"{}\"", partition->id(),
-                   state.leader_epoch, to_string(leads.error().code), leads.error().why);
+    logging::error("cannot become leader partition={} epoch={} error={} reason=\"{}\"",
+                   partition->id(), state.leader_epoch, to_string(leads.error().code),
+                   leads.error().why);
     resign(partition);
     co_return;
   }
@@ -267,7 +268,7 @@ Task<> PartitionTable::remove_partition(Topic& topic, const TopicId& id, std::si
   // Without a partition, too: the log recovers, or is ready and adopt_recovered() waits its turn.
   const auto removed = co_await directories_.remove({id, number});
   if (!removed) {
-    logging::warn("a partition that is gone stays on disk partition={}-{} reason=\"{}\"",
+    logging::warn("cannot delete a removed replica from disk partition={}-{} reason=\"{}\"",
                   topic.name, number, removed.error().why);
   }
 }

@@ -217,7 +217,7 @@ Task<> ReplicaFetcher::fetch_once() {
   }
   const ErrorCode error = answer->response.error_code;
   if (!session_.on_response(error, answer->response.session_id, answered)) {
-    logging::info("a fetch session with broker {} begins anew: {}", leader_, to_string(error));
+    logging::info("resetting the fetch session with broker {}: {}", leader_, to_string(error));
     const bool at_once = !asked.full() && (error == ErrorCode::fetch_session_id_not_found ||
                                            error == ErrorCode::invalid_fetch_session_epoch ||
                                            error == ErrorCode::fetch_session_topic_id_error);
@@ -306,8 +306,8 @@ Task<> ReplicaFetcher::take_one(std::shared_ptr<Followed> one, FetchWish asked,
   } else if (std::holds_alternative<AskRange>(step)) {
     co_await settle_range(one);
   } else if (std::holds_alternative<Wait>(step)) {
-    logging::debug("a leader refuses its follower partition={} error={}", one->partition->id(),
-                   to_string(answered.error));
+    logging::debug("the leader rejected a replica fetch partition={} error={}",
+                   one->partition->id(), to_string(answered.error));
     group_.move_to_joining(one);
   }
   const bool unsaved = std::ranges::find(log_starts_moved_, one) != log_starts_moved_.end();
@@ -376,8 +376,8 @@ Task<> ReplicaFetcher::settle_range(std::shared_ptr<Followed> one) {
   if (!start) co_return failed(one, start.error());
   const RangeStep step = one->state.on_range(*start, *end, one->partition->follower_log());
   if (const Cut* cut_to = std::get_if<Cut>(&step)) {
-    logging::warn("the leader's log ends before ours partition={} at={}", one->partition->id(),
-                  cut_to->to);
+    logging::warn("the leader's log is shorter than this replica's, truncating partition={} at={}",
+                  one->partition->id(), cut_to->to);
     co_await cut(one, cut_to->to, no_offset);
   } else if (const RestartAt* restart = std::get_if<RestartAt>(&step)) {
     const Offset at = restart->offset;
@@ -401,7 +401,8 @@ Task<Result<Offset>> ReplicaFetcher::ask_offset(std::shared_ptr<Followed> one,
   const std::int16_t version = list_offsets_version(group_.image_->metadata_version());
   CO_TRY(const auto response, co_await peer_->call(std::move(request), version));
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) {
-    co_return fail(ErrorCode::unknown_server_error, "another partition was answered");
+    co_return fail(ErrorCode::unknown_server_error,
+                   "the response does not match the requested partition");
   }
   const auto& answer = response.topics[0].partitions[0];
   if (answer.error_code != ErrorCode::none) co_return fail(answer.error_code, "refused");
@@ -412,8 +413,8 @@ Task<Result<Offset>> ReplicaFetcher::ask_offset(std::shared_ptr<Followed> one,
 
 void ReplicaFetcher::failed(const std::shared_ptr<Followed>& one, const Error& error) {
   if (one->dropped) return;
-  logging::info("following waits partition={} error={} reason=\"{}\"", one->partition->id(),
-                to_string(error.code), error.message());
+  logging::info("replication failed, will retry partition={} error={} reason=\"{}\"",
+                one->partition->id(), to_string(error.code), error.message());
   one->state.on_failure(group_.shard_.clock().now());
   if (!one->partition->log().healthy()) return group_.fail(one);
   group_.move_to_joining(one);

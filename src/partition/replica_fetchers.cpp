@@ -35,10 +35,12 @@ ReplicaFetchers::ReplicaFetchers(runtime::Shard& shard, runtime::Network& networ
       tasks_(shard.context()) {
   shard_.metrics().observe(
       max_lag_metric,
-      "The most records that a follower here is behind what its leader has committed.",
+      "Maximum lag of a follower replica on this broker behind the leader's high watermark, in "
+      "records.",
       of_all_replicas(), [this] { return static_cast<double>(max_lag()); }, MetricKind::greatest);
   shard_.metrics().observe(
-      failed_metric, "Replicas here that follow no longer, because their log cannot be used.",
+      failed_metric,
+      "Follower replicas on this broker that stopped replicating because their log failed.",
       of_all_replicas(), [this] { return static_cast<double>(failed_.size()); });
 }
 
@@ -173,7 +175,7 @@ void ReplicaFetchers::move_to_joining(const std::shared_ptr<Followed>& one) {
 /// Its log cannot be used any more: nothing is asked until it is followed anew.
 void ReplicaFetchers::fail(const std::shared_ptr<Followed>& one) {
   if (one->dropped) return;
-  logging::error("a replica follows no longer partition={}", one->partition->id());
+  logging::error("replication stopped because the log failed partition={}", one->partition->id());
   forget(one->key);
   failed_.insert(one->key);
 }

@@ -105,7 +105,7 @@ Result<ControlRecord> decode(const record::RecordView& view) {
     case ControlType::commit:
       break;
   }
-  return fail(ErrorCode::unsupported_version, "the metadata log cannot hold this control record");
+  return fail(ErrorCode::unsupported_version, "unsupported control record in the metadata log");
 }
 
 }  // namespace

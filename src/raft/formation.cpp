@@ -27,8 +27,8 @@ std::string name_of(BrokerId id) {
 /// One that starts looks like one that has lost it.
 std::string no_metadata_yet(const std::string& cluster_id) {
   return fmt::format(
-      "no controller that answers has the metadata of cluster {} yet (if none of them is starting "
-      "it is lost: bring a __cluster_metadata-0 of that cluster back)",
+      "no reachable controller has the metadata of cluster {} yet (unless one is still starting, "
+      "the metadata is lost: restore __cluster_metadata-0 from a backup of that cluster)",
       cluster_id);
 }
 
@@ -44,11 +44,11 @@ FormationStep join(const FormationView& view, const std::string& cluster_id) {
     // By its id alone it would vote again as the one whose disk this was.
     if (!contains(ids_of(voters), view.self.id)) return JoinCluster{cluster_id, {}};
     return WaitForOthers{fmt::format(
-        "cluster {} does not know its voters' directories (kraft.version 0), so an empty disk of "
-        "voter {} cannot be told from a lost one: bring its __cluster_metadata-0 and "
-        "meta.properties along. Or, but only while all other voters run and are in sync, write "
-        "cluster.id={} into the meta.properties beside its metadata and start it again: it then "
-        "votes with an empty log, as after kafka-storage format",
+        "cluster {} does not record voter directory IDs (kraft.version 0), so it cannot tell "
+        "whether the empty disk of voter {} is new or has lost data. Restore its "
+        "__cluster_metadata-0 and meta.properties. Alternatively, only while all other voters are "
+        "running and in sync, write cluster.id={} to meta.properties in its metadata directory and "
+        "restart it: it then votes with an empty log, as after kafka-storage format",
         cluster_id, view.self.id, cluster_id)};
   }
   return WaitForOthers{no_metadata_yet(cluster_id)};
@@ -86,15 +86,16 @@ FormationStep form(const FormationView& view) {
   }
   if (!others.empty()) {
     return WaitForOthers{
-        fmt::format("controller.quorum.voters here names {}, but not the same on {}",
+        fmt::format("controller.quorum.voters lists {} on this node, but differs on {}",
                     fmt::join(configured, ", "), fmt::join(others, ", "))};
   }
   if (!misnamed.empty()) {
-    return WaitForOthers{fmt::format("what answers at the address of {} has another node.id",
+    return WaitForOthers{fmt::format("the node at the address of {} has a different node.id",
                                      fmt::join(misnamed, ", "))};
   }
   if (view.self.id != configured.front()) {
-    return WaitForOthers{fmt::format("controller {} is to form the cluster", configured.front())};
+    return WaitForOthers{
+        fmt::format("waiting for controller {} to form the cluster", configured.front())};
   }
   return cluster;
 }
@@ -130,23 +131,23 @@ ReturnStep return_alone(const ReturnView& view) {
     ++heard;
     const std::string& cluster_id = at->second->cluster_id;
     if (cluster_id == view.cluster_id && !knows(at->second->voters, view.self)) {
-      return RefuseToStart{fmt::format(
-          "{} and this node each are of a quorum of cluster {} without the other (was the metadata "
-          "rescued on both?): only one can go on. Empty __cluster_metadata-0 of the one that shall "
-          "follow, here it is in {}",
-          name_of(id), cluster_id, view.directory)};
+      return RefuseToStart{
+          fmt::format("{} and this node are in separate quorums of cluster {} (was the metadata "
+                      "rescued on both?). Only one can continue. Empty __cluster_metadata-0 on the "
+                      "node that should follow the other; on this node it is in {}",
+                      name_of(id), cluster_id, view.directory)};
     }
     if (cluster_id.empty() || cluster_id == view.cluster_id) continue;
     return RefuseToStart{fmt::format(
-        "{} belongs to cluster {}, but the directory {} to cluster {}, of which this node is the "
-        "only voter: configure the directory that belongs here, or empty this one to join {}",
+        "{} belongs to cluster {}, but directory {} belongs to cluster {}, in which this node is "
+        "the only voter: configure the correct directory, or empty this one to join {}",
         name_of(id), cluster_id, view.directory, view.cluster_id, cluster_id)};
   }
   if (heard > view.configured.size() / 2) return TakePart{};
-  return WaitForOthers{fmt::format(
-      "controller.quorum.voters names {}, but in {} this node is the only voter: a majority must "
-      "say that they have no other cluster; cannot reach {}",
-      fmt::join(view.configured, ", "), view.directory, fmt::join(missing, ", "))};
+  return WaitForOthers{
+      fmt::format("controller.quorum.voters lists {}, but in {} this node is the only voter: a "
+                  "majority must confirm that they belong to no other cluster; cannot reach {}",
+                  fmt::join(view.configured, ", "), view.directory, fmt::join(missing, ", "))};
 }
 
 std::string directories_of(const std::vector<ReplicaKey>& voters) {
@@ -171,8 +172,8 @@ ReturnStep return_as_observer(const ReturnView& view) {
     if (report->cluster_id != view.cluster_id) {
       ++strangers;
       elsewhere = RefuseToStart{fmt::format(
-          "{} belongs to cluster {}, but the directory {} to cluster {}: give the controllers back "
-          "their metadata if they have lost it, or empty this directory to join {}",
+          "{} belongs to cluster {}, but directory {} belongs to cluster {}: restore the "
+          "controllers' metadata if it was lost, or empty this directory to join {}",
           name_of(id), report->cluster_id, view.directory, view.cluster_id, report->cluster_id)};
       continue;
     }
@@ -185,17 +186,17 @@ ReturnStep return_as_observer(const ReturnView& view) {
       return TakePart{};
     }
     began_anew = RefuseToStart{fmt::format(
-        "the controllers of cluster {} have lost its metadata and began anew: its voters were {}, "
-        "now they are {}. This node keeps what it has, in {}: give them back their metadata, of "
-        "which __cluster_metadata-0 there is a copy, or remove that copy if their disks were "
-        "replaced one after another while this node was away",
+        "the controllers of cluster {} have lost their metadata and formed a new quorum: the "
+        "voters were {} and are now {}. This node keeps its data in {}. Restore the controllers' "
+        "metadata from __cluster_metadata-0 in that directory, or delete that copy if their disks "
+        "were replaced one at a time while this node was down",
         view.cluster_id, directories_of(known), directories_of(voters), view.directory)};
   }
   if (starts) return WaitForOthers{no_metadata_yet(view.cluster_id)};
   if (began_anew) return *std::move(began_anew);
   // One that serves another cluster now says nothing of those that do not answer yet.
   if (elsewhere && 2 * strangers >= view.reports.size()) return *std::move(elsewhere);
-  return WaitForOthers{fmt::format("no controller of cluster {} answers{}{}", view.cluster_id,
+  return WaitForOthers{fmt::format("no controller of cluster {} is responding{}{}", view.cluster_id,
                                    elsewhere ? "; " : "", elsewhere ? elsewhere->why : "")};
 }
 
@@ -215,18 +216,17 @@ FormationStep decide_formation(const FormationView& view) {
   if (clusters.size() > 1) {
     const auto& first = *clusters.begin();
     const auto& last = *clusters.rbegin();
-    return RefuseToStart{fmt::format(
-        "the controllers this node is configured with belong to different clusters: {} to {}, {} "
-        "to {}",
-        name_of(first.second), first.first, name_of(last.second), last.first)};
+    return RefuseToStart{
+        fmt::format("the configured controllers belong to different clusters: {} to {}, {} to {}",
+                    name_of(first.second), first.first, name_of(last.second), last.first)};
   }
   if (!clusters.empty()) return join(view, clusters.begin()->first);
-  if (!view.controller) return WaitForOthers{"no controller that can be reached has a cluster yet"};
+  if (!view.controller) return WaitForOthers{"no reachable controller belongs to a cluster yet"};
   if (hears_itself_alone(view)) return FormCluster{{view.self}};
   if (!contains(view.configured, view.self.id)) {
     return WaitForOthers{
-        "no controller that can be reached has a cluster yet (a new one is formed where "
-        "controller.quorum.voters names all controllers, or all bootstrap servers are this node)"};
+        "no reachable controller belongs to a cluster yet (to form one, controller.quorum.voters "
+        "must list all controllers, or all bootstrap servers must be this node)"};
   }
   return form(view);
 }

@@ -18,10 +18,10 @@ Result<> may_change(const Node& node) {
   }
   if (node.kraft_version() < 1) {
     return fail(ErrorCode::unsupported_version,
-                "kraft.version is 0: the voters are those of controller.quorum.voters");
+                "kraft.version is 0: the voters are fixed by controller.quorum.voters");
   }
   if (node.voters_offset() >= node.high_watermark() && !MUTANT("L13-change")) {
-    return fail(ErrorCode::request_timed_out, "the last change of the voters is not committed yet");
+    return fail(ErrorCode::request_timed_out, "the previous voter change is not committed yet");
   }
   return {};
 }
@@ -39,14 +39,16 @@ bool keeps_up(const Node& node, const ReplicaKey& key, Instant now) {
 Result<VoterSet> with_voter(const Node& node, Voter voter, Instant now) {
   TRY(may_change(node));
   if (node.voters().find(voter.key.id) != nullptr) {
-    return fail(ErrorCode::duplicate_voter, "a voter has this id already");
+    return fail(ErrorCode::duplicate_voter, "a voter with this ID already exists");
   }
   const std::int16_t level = node.kraft_version();
   if (level < voter.min_kraft_version || level > voter.max_kraft_version) {
-    return fail(ErrorCode::invalid_request, "it does not support the quorum's kraft.version");
+    return fail(ErrorCode::invalid_request,
+                "the controller does not support the quorum's kraft.version");
   }
   if (!keeps_up(node, voter.key, now)) {
-    return fail(ErrorCode::request_timed_out, "it has not caught up with the metadata log yet");
+    return fail(ErrorCode::request_timed_out,
+                "the controller has not caught up with the metadata log yet");
   }
   std::vector<Voter> voters = node.voters().voters();
   voters.push_back(std::move(voter));
@@ -57,9 +59,9 @@ Result<VoterSet> without_voter(const Node& node, const ReplicaKey& voter) {
   TRY(may_change(node));
   std::vector<Voter> voters = node.voters().voters();
   if (std::erase_if(voters, [&](const Voter& known) { return known.key == voter; }) == 0) {
-    return fail(ErrorCode::voter_not_found, "no voter has this id and this directory");
+    return fail(ErrorCode::voter_not_found, "no voter has this node ID and directory ID");
   }
-  if (voters.empty()) return fail(ErrorCode::invalid_request, "it is the only voter");
+  if (voters.empty()) return fail(ErrorCode::invalid_request, "the only voter cannot be removed");
   return VoterSet(std::move(voters));
 }
 

@@ -214,10 +214,9 @@ bool Node::has_lost_its_epoch(const Pending& pending, const LeaderHint& hint) co
 
 void Node::refuse(BrokerId leader, Epoch its_epoch, Offset its_end) {
   output_.refusal = fmt::format(
-      "controller {} has lost metadata that it had: its log parts from this node's at offset {} of "
-      "epoch {}, which cannot be below {} of epoch {}. This node keeps its own, and does not "
-      "follow: give the controllers back their metadata, of which __cluster_metadata-0 here is a "
-      "copy",
+      "controller {} has lost committed metadata: its log diverges from this node's at offset {} "
+      "of epoch {}, but must match up to offset {} of epoch {}. This node keeps its log and stops "
+      "following. Restore the controllers' metadata from this node's __cluster_metadata-0",
       leader, its_end, its_epoch, surely_committed(), last_epoch());
 }
 

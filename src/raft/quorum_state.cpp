@@ -111,7 +111,7 @@ Result<ElectionState> decode_quorum_state(std::string_view text) {
   const auto voted = number(*fields, "votedId");
   const auto version = number(*fields, "data_version");
   if (!leader || !epoch || !voted || !version || *version < 0 || *version > 1 || *epoch < 0) {
-    return fail(ErrorCode::corrupt_message, "quorum-state lacks a field or has a bad value");
+    return fail(ErrorCode::corrupt_message, "quorum-state has a missing or invalid field");
   }
   ElectionState state;
   state.epoch = Epoch(*epoch);
@@ -121,7 +121,7 @@ Result<ElectionState> decode_quorum_state(std::string_view text) {
     if (const auto at = fields->find("votedDirectoryId"); at != fields->end()) {
       const auto directory = Uuid::parse(at->second);
       if (!directory)
-        return fail(ErrorCode::corrupt_message, "quorum-state has a bad directory id");
+        return fail(ErrorCode::corrupt_message, "quorum-state has an invalid directory ID");
       state.voted->directory = *directory;
     }
   }

@@ -150,7 +150,7 @@ protocol::FetchRequest to_wire(const FetchRequest& request, std::int16_t version
 
 Result<FetchRequest> from_wire(const protocol::FetchRequest& wire, std::int16_t version) {
   const bool one = wire.topics.size() == 1 && wire.topics[0].partitions.size() == 1;
-  if (!one) return fail(ErrorCode::invalid_request, "a fetch of the quorum names one partition");
+  if (!one) return fail(ErrorCode::invalid_request, "a fetch must have exactly one partition");
   const auto& topic = wire.topics[0];
   const bool ours =
       version >= 13 ? topic.topic_id == metadata_topic_id : topic.topic == metadata_topic_name;
@@ -189,7 +189,7 @@ protocol::FetchSnapshotRequest to_wire(const FetchSnapshotRequest& request, std:
 
 Result<FetchSnapshotRequest> from_wire(const protocol::FetchSnapshotRequest& wire) {
   const bool one = wire.topics.size() == 1 && wire.topics[0].partitions.size() == 1;
-  if (!one) return fail(ErrorCode::invalid_request, "a fetch of a snapshot names one partition");
+  if (!one) return fail(ErrorCode::invalid_request, "expected exactly one partition");
   const auto& partition = wire.topics[0].partitions[0];
   if (wire.topics[0].name != metadata_topic_name || partition.partition != 0) {
     return fail(ErrorCode::unknown_topic_or_partition, "only the metadata log has snapshots");

@@ -77,7 +77,7 @@ Result<std::vector<FetchedBatch>> batches_in(BytesView records) {
     }
   }
   if (all.fault() != record::BatchFault::none && all.fault() != record::BatchFault::cut) {
-    return fail(ErrorCode::corrupt_message, "a leader sent a bad batch");
+    return fail(ErrorCode::corrupt_message, "the leader sent a corrupt batch");
   }
   return batches;
 }
@@ -151,7 +151,8 @@ Result<FetchResponse> from_wire(const protocol::FetchResponse& wire) {
   response.error = wire.error_code;
   if (response.error != ErrorCode::none) return response;
   if (wire.responses.size() != 1 || wire.responses[0].partitions.size() != 1) {
-    return fail(ErrorCode::invalid_request, "a fetched answer of the quorum has one partition");
+    return fail(ErrorCode::invalid_request,
+                "a quorum fetch response must have exactly one partition");
   }
   const auto& partition = wire.responses[0].partitions[0];
   response.error = partition.error_code;
@@ -205,7 +206,7 @@ Result<FetchSnapshotResponse> from_wire(const protocol::FetchSnapshotResponse& w
   response.error = wire.error_code;
   if (response.error != ErrorCode::none) return response;
   if (wire.topics.size() != 1 || wire.topics[0].partitions.size() != 1) {
-    return fail(ErrorCode::invalid_request, "an answer about a snapshot has one partition");
+    return fail(ErrorCode::invalid_request, "a snapshot response must have exactly one partition");
   }
   const auto& partition = wire.topics[0].partitions[0];
   response.error = partition.error_code;

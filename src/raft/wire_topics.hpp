@@ -20,7 +20,7 @@ template <class Topics>
 auto only_partition(const Topics& topics)
     -> Result<const std::remove_cvref_t<decltype(topics[0].partitions[0])>*> {
   if (topics.size() != 1 || topics[0].partitions.size() != 1) {
-    return fail(ErrorCode::invalid_request, "a message of the quorum names one partition");
+    return fail(ErrorCode::invalid_request, "a quorum message must have exactly one partition");
   }
   const auto& partition = topics[0].partitions[0];
   if (topics[0].topic_name != metadata_topic_name || partition.partition_index != 0) {

@@ -77,10 +77,11 @@ bool LeaderState::update(Leadership leadership, Instant now) {
 Result<> LeaderState::on_fetch(BrokerId follower, const FollowerFetch& fetch) {
   const auto found = followers_.find(follower);
   if (found == followers_.end()) {
-    return fail(ErrorCode::unknown_leader_epoch, "the follower is not a replica here yet");
+    return fail(ErrorCode::unknown_leader_epoch,
+                "the follower is not a known replica of the partition");
   }
   if (fetch.broker_epoch >= BrokerEpoch(0) && fetch.broker_epoch < found->second.broker_epoch()) {
-    return fail(ErrorCode::not_leader_or_follower, "a fetch from before the follower's last start");
+    return fail(ErrorCode::not_leader_or_follower, "the fetch has a stale broker epoch");
   }
   found->second.on_fetch(fetch);
   return {};

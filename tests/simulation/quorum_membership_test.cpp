@@ -79,7 +79,7 @@ TEST(Quorum, static_voters_that_are_configured_later_join_the_one_that_was_alone
   ASSERT_TRUE(scene.cluster.run_until([&] { return scene.cluster.node(1).ended(); }, 30s));
   scene.cluster.kill(1);
   const std::string refusal = scene.cluster.node(1).refusal();
-  EXPECT_NE(refusal.find("the other nodes fill it again"), std::string::npos) << refusal;
+  EXPECT_NE(refusal.find("this node then replicates the metadata"), std::string::npos) << refusal;
 }
 
 runtime::Task<> remove_voter(controller::Controller& controller, int id,

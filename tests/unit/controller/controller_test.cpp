@@ -219,7 +219,7 @@ TEST(MetadataLog, of_a_controller_is_refused_when_damaged_though_no_snapshot_nam
   LogAlone alone(stage);
   MetadataLog& log = alone.log;
   EXPECT_FALSE(stage.run(log.open(std::nullopt, {{BrokerId(3), Uuid{1, 3}}, {}, true})));
-  EXPECT_NE(log.refusal().find("or empty /data: the other nodes fill it again"), std::string::npos)
+  EXPECT_NE(log.refusal().find("or empty /data: this node then replicates"), std::string::npos)
       << log.refusal();
 }
 
@@ -278,7 +278,7 @@ TEST(Controller, names_the_snapshot_that_it_cannot_do_without) {
   ASSERT_EQ(snapshots.size(), 1u);
   flip_a_bit(stage, snapshots[0]);
   EXPECT_FALSE(stage.run(stage.controller().start()));
-  EXPECT_TRUE(stage.controller().refusal().starts_with(snapshots[0] + " is damaged"))
+  EXPECT_TRUE(stage.controller().refusal().starts_with(snapshots[0] + " is corrupt"))
       << stage.controller().refusal();
   EXPECT_TRUE(stage.world().machine("node").content(snapshots[0])) << "it stays where it is";
 }

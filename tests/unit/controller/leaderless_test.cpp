@@ -8,18 +8,18 @@ namespace {
 
 TEST(Leaderless, names_those_that_are_missing_and_how_many_are_needed) {
   EXPECT_EQ(
-      why_leaderless({{BrokerId(1)}, {BrokerId(2), "no answer"}, {BrokerId(3), "no answer"}}),
-      "no leader: controllers 2 and 3 cannot be reached (no answer); the quorum needs 2 of 3");
+      why_leaderless({{BrokerId(1)}, {BrokerId(2), "no response"}, {BrokerId(3), "no response"}}),
+      "no leader: controllers 2 and 3 cannot be reached (no response); the quorum needs 2 of 3 "
+      "voters");
 }
 
 TEST(Leaderless, tells_an_election_from_a_leader_that_only_this_node_cannot_reach) {
+  EXPECT_EQ(why_leaderless({{BrokerId(1)}, {BrokerId(2)}, {BrokerId(3), "no response"}}),
+            "no leader: controller 3 cannot be reached (no response); controllers 1 and 2 have not "
+            "elected one yet");
   EXPECT_EQ(
-      why_leaderless({{BrokerId(1)}, {BrokerId(2)}, {BrokerId(3), "no answer"}}),
-      "no leader: controller 3 cannot be reached (no answer); controllers 1 and 2 have yet to "
-      "elect one");
-  EXPECT_EQ(
-      why_leaderless({{BrokerId(1)}, {BrokerId(2), "", BrokerId(3)}, {BrokerId(3), "no answer"}}),
-      "no leader: controller 3 cannot be reached (no answer); controller 2 follows controller 3");
+      why_leaderless({{BrokerId(1)}, {BrokerId(2), "", BrokerId(3)}, {BrokerId(3), "no response"}}),
+      "no leader: controller 3 cannot be reached (no response); controller 2 follows controller 3");
 }
 
 }  // namespace

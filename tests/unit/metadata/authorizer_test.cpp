@@ -153,7 +153,7 @@ TEST(Authorizer, says_on_what_it_rests) {
   const AclAsker asker{"User:a", "10.0.0.1"};
   const auto verdict = judge(rules.config, rules.image, asker, write, AclResource::topic, "secret");
   EXPECT_EQ(explain(verdict, asker, write, AclResource::topic, "secret"),
-            "User:a may not Write Topic:secret from 10.0.0.1: DENY Write of User:* from * on the "
+            "User:a may not Write Topic:secret from 10.0.0.1: DENY Write for User:* from * on the "
             "prefix Topic:se");
 }
 

@@ -57,7 +57,7 @@ TEST_F(FailureDetection, a_silent_process_is_lost_after_a_second) {
   ASSERT_EQ(lost.size(), 1u);
   EXPECT_GE(lost.at(2), 1s);
   EXPECT_LE(lost.at(2), 1100ms);
-  EXPECT_EQ(why, "it is silent, and its process does not answer");
+  EXPECT_EQ(why, "it has stopped sending requests and does not respond to probes");
   EXPECT_EQ(std::ranges::count(asked, 3), 0) << "who speaks need not be asked";
 }
 
@@ -133,7 +133,7 @@ TEST_F(FailureDetection, a_process_whose_address_refuses_has_ended) {
   now += 1ms;
   look();
   EXPECT_TRUE(lost.contains(2));
-  EXPECT_EQ(why, "its process has ended");
+  EXPECT_EQ(why, "its process has exited");
 }
 
 /// What it led must not go to the next that is gone as well.
@@ -152,7 +152,7 @@ TEST_F(FailureDetection, a_closed_connection_and_a_silent_address_are_enough) {
   detector.miss(BrokerId(2), now, 200ms);
   pass(300ms, {3});
   EXPECT_LE(lost.at(2), 225ms);
-  EXPECT_EQ(why, "neither it nor its address answers");
+  EXPECT_EQ(why, "it is not responding and its address is unreachable");
 }
 
 TEST_F(FailureDetection, a_closed_connection_proves_nothing_of_one_that_comes_back) {

@@ -61,7 +61,7 @@ TEST(Formation, nobody_forms_with_one_that_does_not_answer_as_itself) {
   const FormationStep step = decide_formation(view);
   ASSERT_TRUE(std::holds_alternative<WaitForOthers>(step));
   EXPECT_EQ(std::get<WaitForOthers>(step).why,
-            "what answers at the address of controller 2 has another node.id");
+            "the node at the address of controller 2 has a different node.id");
 }
 
 TEST(Formation, where_somebody_is_formatted_an_empty_node_joins_even_with_the_lowest_id) {
