@@ -25,14 +25,14 @@ Bytes encode_transaction_index(std::span<const AbortedTransaction> entries) {
 Result<std::vector<AbortedTransaction>> decode_transaction_index(BytesView file,
                                                                  Offset base_offset) {
   if (file.size() % AbortedTransaction::encoded_size != 0) {
-    return fail(ErrorCode::corrupt_message, "a transaction index is not whole entries");
+    return fail(ErrorCode::corrupt_message, "the transaction index ends with a partial entry");
   }
   std::vector<AbortedTransaction> entries;
   entries.reserve(file.size() / AbortedTransaction::encoded_size);
   Offset last = no_offset;
   for (; !file.empty(); file = file.subspan(AbortedTransaction::encoded_size)) {
     if (load_big_endian<std::int16_t>(file.data()) != entry_version) {
-      return fail(ErrorCode::corrupt_message, "a transaction index is of an unknown version");
+      return fail(ErrorCode::corrupt_message, "unknown transaction index version");
     }
     const AbortedTransaction entry{
         .producer_id = ProducerId(load_big_endian<std::int64_t>(file.data() + 2)),
@@ -40,7 +40,7 @@ Result<std::vector<AbortedTransaction>> decode_transaction_index(BytesView file,
         .last_offset = Offset(load_big_endian<std::int64_t>(file.data() + 18)),
         .last_stable_offset = Offset(load_big_endian<std::int64_t>(file.data() + 26))};
     if (entry.last_offset < base_offset || entry.last_offset <= last) {
-      return fail(ErrorCode::corrupt_message, "the entries of a transaction index do not rise");
+      return fail(ErrorCode::corrupt_message, "transaction index entries are out of order");
     }
     last = entry.last_offset;
     entries.push_back(entry);

@@ -49,18 +49,18 @@ template <class Entry, class ParseLine>
 Result<std::vector<Entry>> decode_checkpoint(BytesView file, ParseLine parse_line) {
   Words lines(as_text(file));
   if (number<int>(lines.line()) != checkpoint_version) {
-    return void_file("a checkpoint file is of an unknown version");
+    return void_file("unknown checkpoint file version");
   }
   const auto count = number<std::int32_t>(lines.line());
-  if (!count || *count < 0) return void_file("a checkpoint file has no count");
+  if (!count || *count < 0) return void_file("the checkpoint file has no entry count");
   std::vector<Entry> entries;
   while (!lines.at_end()) {
     std::optional<Entry> entry = parse_line(lines.line());
-    if (!entry) return void_file("a checkpoint file has a malformed line");
+    if (!entry) return void_file("the checkpoint file has a malformed line");
     entries.push_back(std::move(*entry));
   }
   if (entries.size() != static_cast<std::size_t>(*count)) {
-    return void_file("a checkpoint file has another number of lines than it declares");
+    return void_file("the checkpoint file's entry count does not match its lines");
   }
   return entries;
 }
@@ -166,7 +166,7 @@ Result<TopicId> decode_partition_metadata(BytesView file) {
   Words lines(as_text(file));
   const auto version = value_of(lines.line(), "version");
   if (!version || number<int>(*version) != 0) {
-    return void_file("partition.metadata is of an unknown version");
+    return void_file("partition.metadata has an unknown version");
   }
   const auto text = value_of(lines.line(), "topic_id");
   if (!text) return void_file("partition.metadata has no topic id");

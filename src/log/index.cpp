@@ -24,7 +24,7 @@ bool is_zero(BytesView bytes) {
 Result<BytesView> without_zero_tail(BytesView file, std::size_t entry_size) {
   const std::size_t whole = file.size() / entry_size * entry_size;
   if (!is_zero(file.subspan(whole))) {
-    return fail(ErrorCode::corrupt_message, "an index file is not whole entries");
+    return fail(ErrorCode::corrupt_message, "the index file ends with a partial entry");
   }
   file = file.first(whole);
   // The very first entry of a file may be all zeros by right: it cannot be told from the tail, and
@@ -51,7 +51,7 @@ Result<OffsetIndex> OffsetIndex::decode(Offset base_offset, BytesView file) {
     const bool rises = index.entries_.empty() || (entry.relative > index.entries_.back().relative &&
                                                   entry.position > index.entries_.back().position);
     if (!rises || entry.relative > largest_relative || entry.position > largest_relative) {
-      return fail(ErrorCode::corrupt_message, "the entries of an offset index do not rise");
+      return fail(ErrorCode::corrupt_message, "offset index entries are out of order");
     }
     index.entries_.push_back(entry);
   }
@@ -115,7 +115,7 @@ Result<TimeIndex> TimeIndex::decode(Offset base_offset, BytesView file) {
         index.entries_.empty() || (entry.timestamp > index.entries_.back().timestamp &&
                                    entry.relative >= index.entries_.back().relative);
     if (!rises || entry.relative > largest_relative) {
-      return fail(ErrorCode::corrupt_message, "the entries of a time index do not rise");
+      return fail(ErrorCode::corrupt_message, "time index entries are out of order");
     }
     index.entries_.push_back(entry);
   }

@@ -67,8 +67,9 @@ Result<JournalHeader> decode_journal_header(BytesView slot) {
   }
   const std::byte* at = slot.data() + journal_magic.size();
   if (take_field<std::uint32_t>(at) != journal_version) {
-    return fail(ErrorCode::unsupported_version,
-                "a later version of Cairn wrote this journal; start that version and stop it");
+    return fail(
+        ErrorCode::unsupported_version,
+        "a newer version of Cairn wrote this journal; start that version and shut it down cleanly");
   }
   JournalHeader header;
   header.block_bytes = take_field<std::uint32_t>(at);
@@ -77,7 +78,7 @@ Result<JournalHeader> decode_journal_header(BytesView slot) {
   header.first_live = take_field<std::uint64_t>(at);
   if (header.block_bytes < journal_record_header || header.extent_bytes < header.block_bytes ||
       header.extent_bytes > largest_extent) {
-    return fail(ErrorCode::corrupt_message, "the journal's header has impossible sizes");
+    return fail(ErrorCode::corrupt_message, "the journal's header has invalid sizes");
   }
   return header;
 }

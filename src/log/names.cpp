@@ -56,7 +56,7 @@ std::optional<FileKind> kind_of(std::string_view suffix) {
 }
 
 std::unexpected<Error> bad_directory() {
-  return fail(ErrorCode::invalid_topic_exception, "the directory's name is no partition's");
+  return fail(ErrorCode::invalid_topic_exception, "not a valid partition directory name");
 }
 
 }  // namespace

@@ -57,7 +57,8 @@ Bytes encode_producer_snapshot(std::span<const ProducerEntry> entries) {
 
 Result<std::vector<ProducerEntry>> decode_producer_snapshot(BytesView file) {
   if (file.size() < entries_at || load_big_endian<std::int16_t>(file.data()) != snapshot_version) {
-    return fail(ErrorCode::corrupt_message, "a producer snapshot is cut or of an unknown version");
+    return fail(ErrorCode::corrupt_message,
+                "the producer snapshot is truncated or has an unknown version");
   }
   if (load_big_endian<std::uint32_t>(file.data() + crc_at) != crc32c(file.subspan(count_at))) {
     return fail(ErrorCode::corrupt_message, "a producer snapshot does not match its CRC");
@@ -65,7 +66,8 @@ Result<std::vector<ProducerEntry>> decode_producer_snapshot(BytesView file) {
   const auto count = load_big_endian<std::int32_t>(file.data() + count_at);
   const BytesView body = file.subspan(entries_at);
   if (count < 0 || body.size() != static_cast<std::size_t>(count) * entry_size) {
-    return fail(ErrorCode::corrupt_message, "a producer snapshot has another length than declared");
+    return fail(ErrorCode::corrupt_message,
+                "the producer snapshot's size does not match its entry count");
   }
   std::vector<ProducerEntry> entries;
   entries.reserve(static_cast<std::size_t>(count));

@@ -55,12 +55,12 @@ Result<> check_marker(const ProducerEntry& entry, const BatchView& batch, record
   const bool ends_own_epoch = epoch == entry.epoch && entry.transaction_first_offset;
   if (epoch < entry.epoch ||
       (rule == record::EpochRule::raised && ends_own_epoch && epoch != last_of_all)) {
-    return fail(ErrorCode::invalid_producer_epoch, "the marker is of an older producer epoch");
+    return fail(ErrorCode::invalid_producer_epoch, "the marker has an old producer epoch");
   }
   TRY(const auto marker, record::parse_marker_batch(batch));
   if (marker.coordinator_epoch < entry.coordinator_epoch) {
     return fail(ErrorCode::transaction_coordinator_fenced,
-                "the marker is of an older transaction coordinator");
+                "the marker has an old coordinator epoch");
   }
   return {};
 }
@@ -151,7 +151,7 @@ Result<std::optional<Duplicate>> ProducerState::check(const BatchView& batch,
     TRY(check_sequence(*entry, batch));
   }
   if (entry && entry->transaction_first_offset && !batch.is_transactional()) {
-    return fail(ErrorCode::invalid_txn_state, "the producer's transaction is open");
+    return fail(ErrorCode::invalid_txn_state, "non-transactional batch during an open transaction");
   }
   return std::nullopt;
 }
@@ -175,7 +175,7 @@ Result<> ProducerState::check_first(const BatchView& batch, const ProducerEntry*
   if (!guarded) return {};
   // An earlier batch of the transaction was refused and will come again.
   if (batch.base_sequence() > guarded->lowest_sequence) {
-    return out_of_order("the transaction begins with an earlier batch");
+    return out_of_order("an earlier batch of the transaction must be retried first");
   }
   const bool begins_anew = guarded->rule == record::EpochRule::raised && entry == nullptr;
   if (begins_anew && batch.base_sequence() != 0) {

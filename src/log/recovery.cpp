@@ -46,17 +46,17 @@ const char* to_string(ScanFault fault) {
     case ScanFault::torn:
       return "the file ends in the middle of a batch";
     case ScanFault::no_batch:
-      return "no batch begins here";
+      return "no valid batch header";
     case ScanFault::checksum:
-      return "the checksum of a batch does not match";
+      return "batch checksum mismatch";
     case ScanFault::zeros:
-      return "zeros where a batch should be";
+      return "zero bytes instead of a batch";
     case ScanFault::offset_gap:
-      return "offsets do not go on";
+      return "offsets are not consecutive";
     case ScanFault::outside:
-      return "an offset outside the segment";
+      return "offset outside the segment's range";
     case ScanFault::epoch_regress:
-      return "an older leader epoch after a newer one";
+      return "the leader epoch decreases";
   }
   return "unknown fault";
 }

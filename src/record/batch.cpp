@@ -92,11 +92,11 @@ const char* to_string(BatchFault fault) {
     case BatchFault::none:
       return "no fault";
     case BatchFault::cut:
-      return "the record batch is cut";
+      return "the record batch is truncated";
     case BatchFault::bad_length:
-      return "the record batch has an impossible length";
+      return "the record batch has an invalid length";
     case BatchFault::bad_magic:
-      return "the record batch has a magic other than 2";
+      return "the record batch has a magic byte other than 2";
     case BatchFault::bad_crc:
       return "the record batch does not match its CRC";
   }

@@ -27,7 +27,7 @@ class Sink {
 };
 
 inline std::unexpected<Error> grew_too_large() {
-  return fail(ErrorCode::message_too_large, "the records decompress to more than is allowed");
+  return fail(ErrorCode::message_too_large, "the decompressed records exceed the size limit");
 }
 
 void compress_gzip(int level, BytesView from, Bytes& to);

@@ -24,7 +24,7 @@ Result<> run(Codec codec, BytesView from, Sink& to) {
     case Codec::none:
       break;
   }
-  return fail(ErrorCode::unsupported_compression_type, "unknown codec");
+  return fail(ErrorCode::unsupported_compression_type, "unknown compression codec");
 }
 
 }  // namespace

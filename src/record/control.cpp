@@ -66,15 +66,15 @@ Result<EndTransactionMarker> parse_marker_batch(const BatchView& batch) {
   const auto record = reader.next();
   TRY(reader.status());
   if (!batch.is_control() || !record) {
-    return fail(ErrorCode::invalid_record, "the batch holds no control record");
+    return fail(ErrorCode::invalid_record, "the batch contains no control record");
   }
   TRY(const ControlType type, parse_control_type(*record));
   if (!ends_transaction(type)) {
-    return fail(ErrorCode::invalid_record, "the control record ends no transaction");
+    return fail(ErrorCode::invalid_record, "the control record is not a transaction marker");
   }
   if (!record->value || record->value->size() < marker_size ||
       load_big_endian<std::int16_t>(record->value->data()) < 0) {
-    return fail(ErrorCode::invalid_record, "the marker of a transaction's end is malformed");
+    return fail(ErrorCode::invalid_record, "the transaction marker is malformed");
   }
   return EndTransactionMarker{
       .type = type, .coordinator_epoch = load_big_endian<std::int32_t>(record->value->data() + 2)};

@@ -25,7 +25,7 @@ void append_value(BatchBuilder& builder, std::int64_t timestamp, ControlType typ
 template <class M>
 Result<M> parse_value(const RecordView& record, ControlType expected) {
   TRY(const ControlType type, parse_control_type(record));
-  if (type != expected) return fail(ErrorCode::invalid_record, "another type of control record");
+  if (type != expected) return fail(ErrorCode::invalid_record, "unexpected control record type");
   if (!record.value || record.value->size() < 2) {
     return fail(ErrorCode::invalid_record, "a control record without a value");
   }

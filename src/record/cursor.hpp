@@ -99,27 +99,27 @@ inline bool headers_are_sound(BytesView bytes, std::int32_t count) {
 /// Reads the next record. A literal that says what is wrong with it, or null.
 [[gnu::always_inline]] inline const char* read_record(Cursor& cursor, RawRecord& record) {
   BytesView body;
-  if (!cursor.varint(record.size)) return "the length of a record is cut or too long";
+  if (!cursor.varint(record.size)) return "a record's length field is truncated or too long";
   if (record.size < 0 || !cursor.take(record.size, body)) {
-    return "a record reaches beyond its batch";
+    return "a record extends beyond its batch";
   }
   Cursor inside(body);
   std::byte attributes;
   if (!inside.byte(attributes) || !inside.varlong(record.timestamp_delta) ||
       !inside.varint(record.offset_delta)) {
-    return "a record is cut in its first fields";
+    return "a record is truncated in its first fields";
   }
-  if (!skip_nullable(inside, record.key_size, record.key)) return "bad size of a record's key";
-  if (!skip_nullable(inside, record.value_size, record.value))
-    return "bad size of a record's value";
+  if (!skip_nullable(inside, record.key_size, record.key)) return "invalid record key size";
+  if (!skip_nullable(inside, record.value_size, record.value)) return "invalid record value size";
   if (!inside.varint(record.header_count) || record.header_count < 0 ||
       static_cast<std::size_t>(record.header_count) > inside.left()) {
-    return "bad number of record headers";
+    return "invalid record header count";
   }
   record.headers = inside.rest();
   if (record.headers.empty()) return nullptr;  // then the count is 0 as well
-  if (record.header_count == 0) return "a record has bytes left over";
-  return headers_are_sound(record.headers, record.header_count) ? nullptr : "bad record headers";
+  if (record.header_count == 0) return "a record has trailing bytes";
+  return headers_are_sound(record.headers, record.header_count) ? nullptr
+                                                                : "invalid record headers";
 }
 
 /// Timestamps of hostile records may overflow; they wrap, as in Java.

@@ -56,7 +56,7 @@ void compress_gzip(int level, BytesView from, Bytes& to) {
 
 Result<> decompress_gzip(BytesView from, Sink& to) {
   Inflater inflater;
-  if (!inflater.ok()) return fail(ErrorCode::unknown_server_error, "no memory for gzip");
+  if (!inflater.ok()) return fail(ErrorCode::unknown_server_error, "out of memory for gzip");
   z_stream& stream = inflater.stream();
   stream.next_in = input(from);
   stream.avail_in = static_cast<uInt>(from.size());

@@ -34,12 +34,12 @@ struct Message {
 };
 
 Result<std::optional<BytesView>> take_nullable(BytesView& from) {
-  if (from.size() < 4) return fail(ErrorCode::corrupt_message, "a message is cut");
+  if (from.size() < 4) return fail(ErrorCode::corrupt_message, "a message is truncated");
   const auto size = load_big_endian<std::int32_t>(from.data());
   from = from.subspan(4);
   if (size < 0) return std::nullopt;
   if (static_cast<std::size_t>(size) > from.size()) {
-    return fail(ErrorCode::corrupt_message, "a field of a message reaches beyond it");
+    return fail(ErrorCode::corrupt_message, "a field extends beyond its message");
   }
   const BytesView taken = from.first(static_cast<std::size_t>(size));
   from = from.subspan(taken.size());
@@ -62,20 +62,20 @@ Result<Message> parse_message(std::int64_t offset, BytesView body) {
                   .magic = load_big_endian<std::int8_t>(body.data()),
                   .attributes = static_cast<std::uint8_t>(body[1])};
   if (message.magic != 0 && message.magic != 1) {
-    return fail(ErrorCode::corrupt_message, "a message set holds magic 0 and 1 only");
+    return fail(ErrorCode::corrupt_message, "a message set must have magic 0 or 1");
   }
   if ((message.attributes & codec_mask) > last_codec) {
-    return fail(ErrorCode::corrupt_message, "unknown codec of a message");
+    return fail(ErrorCode::corrupt_message, "a message has an unknown compression codec");
   }
   body = body.subspan(2);
   if (message.magic == 1) {
-    if (body.size() < 8) return fail(ErrorCode::corrupt_message, "a message is cut");
+    if (body.size() < 8) return fail(ErrorCode::corrupt_message, "a message is truncated");
     message.timestamp = load_big_endian<std::int64_t>(body.data());
     body = body.subspan(8);
   }
   TRY(message.key, take_nullable(body));
   TRY(message.value, take_nullable(body));
-  if (!body.empty()) return fail(ErrorCode::corrupt_message, "a message has bytes left over");
+  if (!body.empty()) return fail(ErrorCode::corrupt_message, "a message has trailing bytes");
   return message;
 }
 
@@ -85,7 +85,7 @@ Result<std::optional<Message>> take_message(BytesView& from) {
   const auto offset = load_big_endian<std::int64_t>(from.data());
   const auto size = load_big_endian<std::int32_t>(from.data() + 8);
   if (size < static_cast<std::int32_t>(smallest_message)) {
-    return fail(ErrorCode::corrupt_message, "a message has an impossible size");
+    return fail(ErrorCode::corrupt_message, "a message has an invalid size");
   }
   if (static_cast<std::size_t>(size) > from.size() - entry_header) return std::nullopt;
   TRY(Message message,
@@ -131,12 +131,14 @@ Result<> append_wrapped(const Message& wrapper, const DecompressionLimit& limit,
     TRY(const auto message, take_message(rest));
     if (!message) break;
     if (message->codec() != Codec::none || message->magic != wrapper.magic) {
-      return fail(ErrorCode::corrupt_message, "a wrapper message holds what it must not");
+      return fail(ErrorCode::corrupt_message,
+                  "an inner message is compressed or has the wrong magic byte");
     }
     inner.push_back(*message);
   }
   if (inner.empty() || !rest.empty()) {
-    return fail(ErrorCode::corrupt_message, "a wrapper message holds no whole messages");
+    return fail(ErrorCode::corrupt_message,
+                "a wrapper message has missing or truncated inner messages");
   }
   // With magic 1 inner offsets count from 0 and the wrapper carries the last one's (KIP-31).
   const bool relative = wrapper.magic == 1;
@@ -196,7 +198,7 @@ bool holds_legacy(BytesView run) {
 
 Result<Bytes> up_convert(BytesView message, ConvertedTo use) {
   TRY(const std::vector<LegacyRecord> records, read_message_set(message));
-  if (records.empty()) return fail(ErrorCode::corrupt_message, "a message is cut");
+  if (records.empty()) return fail(ErrorCode::corrupt_message, "a message is truncated");
   const LegacyRecord& first = records.front();
   BatchOptions options{.base_offset = first.offset};
   if (use == ConvertedTo::store) {
@@ -212,7 +214,7 @@ Result<Bytes> up_convert(BytesView message, ConvertedTo use) {
   Offset next = first.offset;
   for (const LegacyRecord& record : records) {
     if (record.offset < next || record.offset - first.offset >= widest) {
-      return fail(ErrorCode::corrupt_message, "the offsets of a wrapper's messages do not rise");
+      return fail(ErrorCode::corrupt_message, "inner message offsets are out of order or range");
     }
     builder.append_at(record.offset, record.timestamp,
                       record.key ? OptionalBytes(*record.key) : std::nullopt,

@@ -46,7 +46,7 @@ void compress_lz4(int level, BytesView from, Bytes& to) {
 Result<> decompress_lz4(BytesView from, Sink& to) {
   LZ4F_dctx* raw = nullptr;
   if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION))) {
-    return fail(ErrorCode::unknown_server_error, "no memory for lz4");
+    return fail(ErrorCode::unknown_server_error, "out of memory for lz4");
   }
   const std::unique_ptr<LZ4F_dctx, FreeDecompressor> context(raw);
   std::byte spare;

@@ -72,7 +72,7 @@ RecordReader::RecordReader(const BatchView& batch, BytesView view, Bytes owned)
 
 Result<RecordReader> RecordReader::open(const BatchView& batch, const DecompressionLimit& limit) {
   const auto codec = batch.codec();
-  if (!codec) return fail(ErrorCode::unsupported_compression_type, "unknown codec");
+  if (!codec) return fail(ErrorCode::unsupported_compression_type, "unknown compression codec");
   // A batch that the cleaner emptied keeps its codec bits over no bytes at all.
   if (*codec == Codec::none || (batch.payload().empty() && batch.record_count() == 0)) {
     return RecordReader(batch, batch.payload(), {});

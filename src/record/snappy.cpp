@@ -29,7 +29,7 @@ Result<> decompress_block(BytesView block, Sink& to) {
   std::size_t size = 0;
   const bool known = snappy::GetUncompressedLength(text(block), block.size(), &size);
   if (!known || size > block.size() * greatest_growth + 64) {
-    return fail(ErrorCode::corrupt_message, "a snappy block declares an impossible length");
+    return fail(ErrorCode::corrupt_message, "a snappy block declares an invalid length");
   }
   if (size > to.left()) return grew_too_large();
   if (size == 0) return {};
@@ -68,10 +68,10 @@ Result<> decompress_snappy(BytesView from, Sink& to) {
       from = from.subspan(header_size);
       continue;
     }
-    if (from.size() < 4) return fail(ErrorCode::corrupt_message, "a snappy chunk is cut");
+    if (from.size() < 4) return fail(ErrorCode::corrupt_message, "a snappy chunk is truncated");
     const auto size = load_big_endian<std::uint32_t>(from.data());
     from = from.subspan(4);
-    if (size > from.size()) return fail(ErrorCode::corrupt_message, "a snappy chunk is cut");
+    if (size > from.size()) return fail(ErrorCode::corrupt_message, "a snappy chunk is truncated");
     TRY(decompress_block(from.first(size), to));
     from = from.subspan(size);
   }

@@ -38,20 +38,20 @@ Result<std::optional<std::size_t>> whole_batch(BytesView bytes) {
 /// The one batch, if there is exactly one (KIP-98: from version 3 on).
 Result<BatchView> only_batch(BytesView records) {
   TRY(const auto size, whole_batch(records));
-  if (!size) return fail(ErrorCode::invalid_record, "there must be one record batch a partition");
+  if (!size) return fail(ErrorCode::invalid_record, "there must be one record batch per partition");
   if (std::to_integer<int>(records[layout::magic]) != magic_v2) {
-    return fail(ErrorCode::invalid_record, "record batches must be of magic 2");
+    return fail(ErrorCode::invalid_record, "record batches must have magic 2");
   }
   TRY(const auto another, whole_batch(records.subspan(*size)));
   if (another) {
-    return fail(ErrorCode::invalid_record, "there must be exactly one record batch a partition");
+    return fail(ErrorCode::invalid_record, "there must be exactly one record batch per partition");
   }
   return BatchView::parse(records.first(*size));
 }
 
 Result<> check_codec(const BatchView& batch, const ProduceRules& rules) {
   const auto codec = batch.codec();
-  if (!codec) return fail(ErrorCode::unsupported_compression_type, "unknown codec");
+  if (!codec) return fail(ErrorCode::unsupported_compression_type, "unknown compression codec");
   if (*codec == Codec::zstd && rules.produce_version < first_version_with_zstd) {
     return fail(ErrorCode::unsupported_compression_type, "zstd needs Produce version 7 or later");
   }
@@ -146,7 +146,7 @@ class Walk {
         fixed_ ? fixed_timestamp_ : add_wrapping(base_timestamp_, record.timestamp_delta);
     if (timestamp > walked_.max_timestamp) walked_.max_timestamp = timestamp;
     if (compacted_ && record.key_size < 0) {
-      refuse(index, "a compacted topic accepts no record without a key");
+      refuse(index, "a compacted topic requires every record to have a key");
     } else if (!allowed_.holds(timestamp)) {
       walked_.bad_timestamp = true;
       refuse(index, "the timestamp is out of the range that the topic allows");

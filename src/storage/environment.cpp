@@ -42,7 +42,7 @@ runtime::Task<> DelayedDeletes::run() {
 
 void DirectoryHealth::fail(const Error& error, std::string_view what) {
   if (failed_.is_set()) return;
-  logging::error("log directory {} goes offline: {}: {}", path_, what, error.why);
+  logging::error("log directory {} is now offline: {}: {}", path_, what, error.why);
   failed_.set();
 }
 
@@ -68,16 +68,17 @@ void DirectoryHealth::refuse_clients(Instant now) {
   if (refused_at_) return;
   refused_at_ = now;
   logging::warn(
-      "log directory {} is full: produce is refused, free={} bytes, of which {} are kept for the "
-      "cluster's own records; reads, deletes, retention, groups and metadata go on",
+      "log directory {} is full: rejecting produce requests, free={} bytes, of which {} are "
+      "reserved for internal records; fetches, deletions, retention, groups and metadata still "
+      "work",
       path_, space_.free, reserve());
 }
 
 void DirectoryHealth::admit_clients(Instant now) {
   if (!refused_at_ || now - *refused_at_ < least_between_reports) return;
   refused_at_.reset();
-  logging::info("log directory {} has room again: produce is taken, free={} bytes", path_,
-                space_.free);
+  logging::info("log directory {} has free space again: accepting produce requests, free={} bytes",
+                path_, space_.free);
 }
 
 runtime::Task<bool> DirectoryHealth::begin_flush() {

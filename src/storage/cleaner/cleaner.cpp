@@ -63,7 +63,8 @@ Cleaner::Cleaner(Environment& environment, runtime::Shard& shard, CleanerOptions
       own_threads_(shard, options.threads),
       last_run_(std::make_shared<Instant>(environment.clock.now())) {
   metrics_.observe(
-      "kafka_log_logcleanermanager_time_since_last_run_ms", "Ms since the cleaner last ran.", {},
+      "kafka_log_logcleanermanager_time_since_last_run_ms",
+      "Time since the log cleaner last ran, in ms.", {},
       [clock = &environment.clock, last = last_run_] {
         return to_seconds(clock->now() - *last) * 1'000;
       },
@@ -155,12 +156,12 @@ runtime::Task<Cleaner::Candidate> Cleaner::pick() {
     if (range->is_due(policy) && dirtier && !is_left_out(log)) dirtiest = {log, *range};
   }
   metrics_
-      .gauge("kafka_log_logcleanermanager_max_dirty_percent", "Dirty share of the dirtiest log.",
-             {}, MetricKind::greatest)
+      .gauge("kafka_log_logcleanermanager_max_dirty_percent",
+             "Highest dirty ratio of any log, in percent.", {}, MetricKind::greatest)
       .set(100 * largest_ratio);
   metrics_
       .gauge("kafka_log_logcleaner_max_compaction_delay_secs",
-             "How far the most overdue log is beyond max.compaction.lag.ms.", {},
+             "Longest time by which a log exceeds max.compaction.lag.ms, in seconds.", {},
              MetricKind::greatest)
       .set(static_cast<double>(longest_overdue) / 1'000);
   if (dirtiest.log && is_left_out(dirtiest.log)) co_return Candidate();  // another task was quicker
@@ -178,11 +179,11 @@ bool Cleaner::is_left_out(const std::shared_ptr<PartitionLog>& log) const {
 void Cleaner::judge(const std::shared_ptr<PartitionLog>& log, const Error& error) {
   if (is_cleaning_interrupted(error) || !log->healthy()) return;
   if (runtime::is_no_space(error)) {
-    logging::warn("cleaning put off: partition={} cause={}", log->partition(), error.why);
+    logging::warn("log cleaning postponed: partition={} cause={}", log->partition(), error.why);
     set_aside_.push_back({log, environment_.clock.now() + space_retry, false});
     return;
   }
-  logging::error("cannot be cleaned, left alone until the next start: partition={} cause={}",
+  logging::error("log cleaner failed, skipping the partition until restart: partition={} cause={}",
                  log->partition(), error.why);
   set_aside_.push_back({log, Instant::max(), true});
   show_uncleanable();
@@ -195,7 +196,7 @@ void Cleaner::note(const std::shared_ptr<PartitionLog>& log, const CleaningRepor
   const double recopied = static_cast<double>(counts.bytes_kept) /
                           static_cast<double>(std::max<std::uint64_t>(counts.bytes_read, 1));
   logging::info(
-      "cleaned: partition={} from={} to={} segments={}->{} bytes={}->{} records={}->{} ms={}",
+      "log cleaned: partition={} from={} to={} segments={}->{} bytes={}->{} records={}->{} ms={}",
       log->partition(), report.from, report.to, report.segments_before, report.segments_after,
       counts.bytes_read, counts.bytes_kept, counts.records_read, counts.records_kept,
       std::chrono::duration_cast<std::chrono::milliseconds>(report.took).count());
@@ -205,15 +206,17 @@ void Cleaner::note(const std::shared_ptr<PartitionLog>& log, const CleaningRepor
   }
   metrics_
       .gauge("kafka_log_logcleaner_max_buffer_utilization_percent",
-             "How full the cleaner's offset map was at its last run.", {}, MetricKind::greatest)
+             "Utilization of the log cleaner's offset map in its last run, in percent.", {},
+             MetricKind::greatest)
       .set(100 * report.map_utilization);
   metrics_
       .gauge("kafka_log_logcleaner_cleaner_recopy_percent",
-             "Bytes written of the bytes read at the cleaner's last run.", {}, MetricKind::greatest)
+             "Bytes written as a percentage of bytes read in the log cleaner's last run.", {},
+             MetricKind::greatest)
       .set(100 * recopied);
   metrics_
-      .gauge("kafka_log_logcleaner_max_clean_time_secs", "How long the cleaner's last run took.",
-             {}, MetricKind::greatest)
+      .gauge("kafka_log_logcleaner_max_clean_time_secs",
+             "Duration of the log cleaner's last run, in seconds.", {}, MetricKind::greatest)
       .set(to_seconds(report.took));
 }
 
@@ -239,11 +242,11 @@ void Cleaner::show_uncleanable() {
     const Labels labels{{"logDirectory", path}};
     metrics_
         .gauge("kafka_log_logcleanermanager_uncleanable_partitions_count",
-               "Logs that the cleaner set aside after an error.", labels)
+               "Logs that the log cleaner skips because of an error.", labels)
         .set(sum.partitions);
     metrics_
         .gauge("kafka_log_logcleanermanager_uncleanable_bytes",
-               "Size of the logs that the cleaner set aside after an error.", labels)
+               "Size of the logs that the log cleaner skips because of an error.", labels)
         .set(sum.bytes);
   }
 }

@@ -37,7 +37,7 @@ class SwapRecoveryRun {
     CO_TRY(co_await remove(todo.remove, FileState::cleaned));
     CO_TRY(co_await remove(todo.remove, FileState::deleted));
     if (todo.rename.empty()) co_return Result<>();
-    logging::info("finishing a swap of segments that a stop cut short: directory={}", directory_);
+    logging::info("completing an interrupted segment swap: directory={}", directory_);
     CO_TRY(co_await remove_replaced(todo));
     CO_TRY(co_await sync());
     CO_TRY(co_await rename(todo, Part::segments));

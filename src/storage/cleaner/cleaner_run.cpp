@@ -10,7 +10,7 @@ namespace cairn::storage {
 
 namespace {
 
-constexpr const char damaged_reason[] = "a segment does not end with a whole batch";
+constexpr const char damaged_reason[] = "a segment ends with an incomplete batch";
 
 std::size_t map_bytes(const CleanerOptions& options) {
   const auto threads = static_cast<std::size_t>(std::max(options.threads, 1));
@@ -137,7 +137,7 @@ std::unexpected<Error> CleaningRun::failed(PartitionLog& log, const Error& error
 std::unexpected<Error> CleaningRun::stopped(const Segment& segment, std::uint64_t position,
                                             Offset offset, const Error& error) const {
   if (check_unchanged()) {
-    logging::error("a cleaning cannot read on: file={} position={} offset={} cause={}",
+    logging::error("log cleaner cannot read a segment: file={} position={} offset={} cause={}",
                    segment.path(directory_, log::FileKind::segment), position, offset, error.why);
   }
   return std::unexpected(error);

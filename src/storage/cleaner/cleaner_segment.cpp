@@ -93,7 +93,8 @@ runtime::Task<> CleanedSegment::discard() {
     std::string name = path(kind, FileState::cleaned);
     const Result<> removed = co_await environment_.disk.remove(std::move(name));
     if (!removed && !runtime::is_not_found(removed.error())) {
-      logging::warn("cannot remove what a cleaning left: {}", path(kind, FileState::cleaned));
+      logging::warn("cannot remove a temporary log cleaner file: {}",
+                    path(kind, FileState::cleaned));
     }
   }
 }

@@ -29,7 +29,7 @@ bool is_harmless(std::string_view name) {
 runtime::Task<StartResult<>> DirectoryRoot::lock() {
   const Result<> made = co_await environment_.disk.create_directory(path());
   if (!made) {
-    fault_ = {made.error(), "cannot be made"};
+    fault_ = {made.error(), "cannot be created"};
     co_return StartResult<>();
   }
   auto locked = co_await environment_.disk.lock(file(log::file_names::lock));
@@ -64,7 +64,7 @@ runtime::Task<> DirectoryRoot::read_identity() {
   if (meta) {
     meta_ = std::move(*meta);
   } else {  // also an empty one: what lies beside it may be another node's
-    fault_ = {meta.error(), "does not say whose it is"};
+    fault_ = {meta.error(), "has an invalid meta.properties"};
   }
 }
 
@@ -73,12 +73,12 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
   if (cluster_id.empty() && meta_) cluster_id = meta_->cluster_id;
   if (meta_) {
     if (meta_->node_id != node_id) {
-      co_return cannot_start("node.id is {}, but {} says {}; change node.id or the directory",
+      co_return cannot_start("node.id is {}, but {} has {}; change node.id or the directory",
                              node_id, name, meta_->node_id);
     }
     if (meta_->cluster_id != cluster_id && !meta_->cluster_id.empty()) {
-      co_return cannot_start("this node belongs to cluster {}, but {} says {}", cluster_id, name,
-                             meta_->cluster_id);
+      co_return cannot_start("this node belongs to cluster {}, but {} has cluster ID {}",
+                             cluster_id, name, meta_->cluster_id);
     }
     const bool complete = meta_->cluster_id == cluster_id;
     if (meta_->directory_id && complete) co_return StartResult<>();
@@ -131,9 +131,9 @@ runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
     if (clean) {
       was_clean_ = *clean;
       const Result<> replayed = co_await replay_journal(*clean);
-      if (!replayed) health_.fail(replayed.error(), "replay of the journal");
+      if (!replayed) health_.fail(replayed.error(), "journal replay");
     } else {
-      health_.fail(clean.error(), "clean marker");
+      health_.fail(clean.error(), "clean shutdown marker");
     }
   }
   co_return DirectoryStanding{.id = meta_ ? meta_->directory_id : std::nullopt,
@@ -148,7 +148,7 @@ runtime::Task<Result<>> DirectoryRoot::replay_journal(bool clean) {
          co_await replay_journals(environment_.disk, path(), mode, lock_.get()));
   for (const ReplayedJournal& one : journals) {
     if (clean) {
-      logging::warn("removed a journal that is older than the last clean stop: file={}", one.file);
+      logging::warn("removed a journal older than the last clean shutdown: file={}", one.file);
     } else if (!one.damage.empty()) {
       logging::error("the journal is corrupt, and acknowledged records may be missing: file={}: {}",
                      one.file, one.damage);

@@ -31,7 +31,7 @@ StartResult<> DirectoryRoots::judge_faults() {
     if (root->fault()) causes.push_back(cause(*root));
   }
   if (causes.size() == log_dirs_) {
-    return cannot_start("log.dirs: nothing to store data in: {}", fmt::join(causes, "; "));
+    return cannot_start("log.dirs: no usable log directory: {}", fmt::join(causes, "; "));
   }
   for (const auto& root : roots_) {
     if (!root->fault()) continue;
@@ -63,9 +63,10 @@ StartResult<> DirectoryRoots::check_identities() const {
     const bool open = meta.cluster_id.empty();  // a crash came while the others got theirs
     if ((!open && meta.cluster_id != first->meta()->cluster_id) ||
         meta.node_id != first->meta()->node_id) {
-      return cannot_start("{} belongs to node {} of cluster {}, but {} to node {} of cluster {}",
-                          root->path(), meta.node_id, meta.cluster_id, first->path(),
-                          first->meta()->node_id, first->meta()->cluster_id);
+      return cannot_start(
+          "{} belongs to node {} of cluster {}, but {} belongs to node {} of cluster {}",
+          root->path(), meta.node_id, meta.cluster_id, first->path(), first->meta()->node_id,
+          first->meta()->cluster_id);
     }
     if (!meta.directory_id) continue;
     const auto [other, fresh] = seen.emplace(*meta.directory_id, root->path());

@@ -34,7 +34,7 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
       recoveries_(shard.context()),
       tasks_(shard.context()) {
   environment_.flush_times = &shard.metrics().histogram(
-      "kafka_log_logflushstats_logflushrateandtimems", "Flushes of logs, and how long each took.");
+      "kafka_log_logflushstats_logflushrateandtimems", "Time taken by each log flush.");
   for (const std::string& path : options_.paths) {
     directories_.push_back(
         std::make_unique<LogDirectory>(environment_, path, directories_.size(), options_.share));
@@ -147,14 +147,14 @@ Result<std::shared_ptr<PartitionLog>> LogDirectories::create(LogKey key, TopicPa
     log->configure(std::move(options));
     return log;
   }
-  if (recovering(key)) return fail(ErrorCode::not_leader_or_follower, "the log recovers");
+  if (recovering(key)) return fail(ErrorCode::not_leader_or_follower, "the log is recovering");
   const bool withheld = std::ranges::any_of(
       directories_, [&](const auto& directory) { return directory->withheld.contains(partition); });
   if (withheld || lost_.contains(key)) {
-    return fail(ErrorCode::kafka_storage_error, "the log could not be opened at the start");
+    return fail(ErrorCode::kafka_storage_error, "the log could not be opened at startup");
   }
   LogDirectory* directory = directory_for_new(wanted);
-  if (!directory) return fail(ErrorCode::kafka_storage_error, "its log directory is offline");
+  if (!directory) return fail(ErrorCode::kafka_storage_error, "the log directory is offline");
   OpenLog request{.directory = directory->file(log::directory_name(partition)),
                   .partition = partition,
                   .topic_id = key.topic,
@@ -198,7 +198,7 @@ runtime::Task<Result<std::string>> LogDirectories::set_aside(LogDirectory& direc
   Result<> renamed = co_await environment_.disk.rename(std::move(path), to);
   if (renamed) renamed = co_await environment_.disk.sync_directory(directory.path);
   if (!renamed) {
-    directory.health.fail(renamed.error(), "a partition that is set aside");
+    directory.health.fail(renamed.error(), "renaming a partition directory");
     co_return std::unexpected(renamed.error());
   }
   if (state == log::DirectoryState::deleted) {

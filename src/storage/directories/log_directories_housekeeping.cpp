@@ -141,7 +141,7 @@ runtime::Task<> LogDirectories::spill_indexes() {
   for (const auto& log : logs) {
     if (!log->spill_due() || !log->healthy()) continue;
     const Result<> spilled = co_await log->spill_indexes();
-    if (!spilled) logging::warn("indexes not written: partition={}", log->partition());
+    if (!spilled) logging::warn("failed to write indexes: partition={}", log->partition());
     co_await runtime::let_others();
   }
 }
@@ -209,7 +209,7 @@ runtime::Task<Result<>> LogDirectories::write_checkpoint_here(std::size_t index,
   auto lines = [this, index, kind] { return lines_of_all(index, kind); };
   const Result<> written = co_await (*roots_)[directory.index].write_checkpoint(kind, lines);
   if (!written && runtime::is_no_space(written.error())) {
-    logging::warn("a checkpoint is put off: directory={} cause={}", directory.path,
+    logging::warn("checkpoint postponed: directory={} cause={}", directory.path,
                   written.error().why);
   } else if (!written) {
     directory.health.fail(written.error(), "checkpoint");

@@ -34,7 +34,7 @@ LogDirectory* LogDirectories::directory_at(std::string_view path) const {
 
 Result<> LogDirectories::admits(std::string_view path) const {
   const LogDirectory* to = directory_at(path);
-  if (!to) return fail(ErrorCode::log_dir_not_found, "log.dirs does not name this directory");
+  if (!to) return fail(ErrorCode::log_dir_not_found, "the directory is not in log.dirs");
   if (!to->health.online()) {
     return fail(ErrorCode::kafka_storage_error, "the log directory is offline");
   }
@@ -52,7 +52,7 @@ runtime::Task<Result<>> LogDirectories::move(LogKey key, std::string path) {
   }
   co_await give_up_move(key);
   const std::shared_ptr<PartitionLog> log = find(key);
-  if (!log) co_return fail(ErrorCode::not_leader_or_follower, "no replica of it is here");
+  if (!log) co_return fail(ErrorCode::not_leader_or_follower, "no replica on this broker");
   if (!log->healthy()) {
     co_return fail(ErrorCode::kafka_storage_error, "the partition's log directory is offline");
   }
@@ -62,7 +62,7 @@ runtime::Task<Result<>> LogDirectories::move(LogKey key, std::string path) {
   CO_TRY(const runtime::FileStatus in_the_way, co_await environment_.disk.stat(live));
   if (in_the_way.exists) {
     logging::error("{} cannot be moved: {} exists", log->partition(), live);
-    co_return fail(ErrorCode::kafka_storage_error, "something of this name stands there");
+    co_return fail(ErrorCode::kafka_storage_error, "the destination already exists");
   }
   if (!log->on_disk()) {
     CO_TRY(const bool moved, co_await log->relocate(to->health));
@@ -72,7 +72,7 @@ runtime::Task<Result<>> LogDirectories::move(LogKey key, std::string path) {
     }
   }
   if (moves_.contains(key) || find(key) != log) {
-    co_return fail(ErrorCode::kafka_storage_error, "another move of the partition was quicker");
+    co_return fail(ErrorCode::kafka_storage_error, "another move of the partition started first");
   }
   const std::shared_ptr<Move> move =
       begin_move(key, log, *to,
@@ -118,7 +118,7 @@ runtime::Task<> LogDirectories::give_up_move(LogKey key) {
 // ---- under way ----
 
 runtime::Task<> LogDirectories::run_move(LogKey key, std::shared_ptr<Move> move, OpenLog request) {
-  logging::info("moving: partition={} to={}", request.partition, move->to->path);
+  logging::info("moving replica: partition={} to={}", request.partition, move->to->path);
   auto opened = co_await PartitionLog::open(environment_, move->to->health, std::move(request));
   if (opened) {
     move->copy = *opened;
@@ -126,7 +126,7 @@ runtime::Task<> LogDirectories::run_move(LogKey key, std::shared_ptr<Move> move,
     move->outcome = std::unexpected(opened.error());
     const bool given_up = opened.error().code == ErrorCode::request_timed_out;
     const bool disk_failed = !given_up && !runtime::is_no_space(opened.error());
-    if (disk_failed) move->to->health.fail(opened.error(), "a move");
+    if (disk_failed) move->to->health.fail(opened.error(), "moving a replica");
   }
   move->opened.set();
   const bool finished = opened && co_await copy_and_swap(key, move);
@@ -163,12 +163,12 @@ runtime::Task<bool> LogDirectories::copy_and_swap(LogKey key, std::shared_ptr<Mo
   if (!done) {
     move->outcome = done;
     if (!move->unwanted && !tasks_.stopping()) {
-      logging::error("not moved: partition={} to={} cause={}", move->log->partition(),
+      logging::error("replica move failed: partition={} to={} cause={}", move->log->partition(),
                      move->to->path, done.error().why);
     }
     co_return false;
   }
-  logging::info("moved: partition={} to={}", move->log->partition(), move->to->path);
+  logging::info("moved replica: partition={} to={}", move->log->partition(), move->to->path);
   move->copy.reset();
   note_moved(key, *from, *move->to);
   co_await forget_removed();
@@ -235,7 +235,7 @@ runtime::Task<> LogDirectories::adopt_orphan(FoundCopy& copy) {
   LogDirectory& directory = *copy.directory;
   const bool here = directory.id == copy.found.assigned;
   if (online_count() < directories_.size()) {
-    logging::warn("a copy without its partition is left alone: {}", copy.found.path);
+    logging::warn("keeping orphaned future replica {}: a directory is offline", copy.found.path);
     directory.loaded &= directory.clean;  // a marker would vouch for the copy, too
     co_return;
   }
@@ -244,17 +244,17 @@ runtime::Task<> LogDirectories::adopt_orphan(FoundCopy& copy) {
   if (!here || loaded_) {
     const auto stray = co_await set_aside(directory, copy.found.partition, copy.found.path,
                                           log::DirectoryState::stray);
-    if (stray) logging::warn("a copy without its partition: {} is now {}", copy.found.path, *stray);
+    if (stray) logging::warn("renamed orphaned future replica {} to {}", copy.found.path, *stray);
     co_return;
   }
   const std::string live = directory.file(log::directory_name(copy.found.partition));
   Result<> renamed = co_await environment_.disk.rename(copy.found.path, live);
   if (renamed) renamed = co_await environment_.disk.sync_directory(directory.path);
   if (!renamed) {
-    directory.health.fail(renamed.error(), "a copy that is the partition");
+    directory.health.fail(renamed.error(), "promoting a future replica");
     co_return;
   }
-  logging::info("the copy is the partition now: {}", live);
+  logging::info("promoted the future replica to current replica: {}", live);
   copy.found.path = live;
   (void)co_await load_log(directory, copy.found, nullptr);
 }
@@ -285,7 +285,7 @@ runtime::Task<bool> LogDirectories::replaces(std::shared_ptr<PartitionLog> prese
   const auto stray = co_await set_aside(*directory_of(*loser), loser->partition(),
                                         loser->directory(), log::DirectoryState::stray);
   if (stray) {
-    logging::warn("{} stands in two log directories: {} is now {}", loser->partition(),
+    logging::warn("{} exists in two log directories: renamed {} to {}", loser->partition(),
                   loser->directory(), *stray);
   }
   co_return longer;

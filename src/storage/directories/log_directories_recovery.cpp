@@ -48,7 +48,7 @@ void LogDirectories::start_recovery(LogDirectory& directory, std::vector<Found> 
   const std::size_t width = std::min(most, found.size());
   if (!found.empty()) {  // a new directory has nothing to say
     logging::info("{}: directory={} logs={} threads={}",
-                  directory.clean ? "opening the logs" : "recovering after an unclean stop",
+                  directory.clean ? "opening logs" : "recovering after an unclean shutdown",
                   directory.path, found.size(), width);
   }
   directory.recovery->began = environment_.clock.now();
@@ -75,12 +75,12 @@ void LogDirectories::expose_recovery(LogDirectory& directory) {
   Metrics& metrics = shard_.metrics();
   const std::shared_ptr<const DirectoryRecovery> recovery = directory.recovery;
   metrics.observe("kafka_log_logmanager_remaininglogstorecover",
-                  "Logs that the start found and that are not ready yet.",
+                  "Logs that remain to be loaded or recovered at startup.",
                   {{"dir", directory.path}},
                   [recovery] { return static_cast<double>(recovery->left); });
   for (std::size_t i = 0; i < directory.recovery->threads.size(); ++i) {
     metrics.observe("kafka_log_logmanager_remainingsegmentstorecover",
-                    "Segments left of the log that this thread recovers.",
+                    "Segments remaining in the log that this thread is recovering.",
                     {{"dir", directory.path}, {"threadNum", fmt::format("{}", i)}}, [recovery, i] {
                       const auto& progress = recovery->threads[i];
                       return progress ? static_cast<double>(progress->segments_left) : 0;
@@ -154,8 +154,8 @@ void LogDirectories::end_recovery(LogDirectory& directory) {
   if (directory.recovery->threads.empty()) return;  // nothing had to recover
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(
       environment_.clock.now() - directory.recovery->began);
-  logging::info("recovery ended: directory={} ms={}{}", directory.path, took.count(),
-                directory.loaded ? "" : " not all of it could be loaded");
+  logging::info("recovery finished: directory={} ms={}{}", directory.path, took.count(),
+                directory.loaded ? "" : " (some logs could not be loaded)");
 }
 
 runtime::Task<> LogDirectories::report_recovery(LogDirectory& directory) {
@@ -164,7 +164,7 @@ runtime::Task<> LogDirectories::report_recovery(LogDirectory& directory) {
     for (const auto& progress : directory.recovery->threads) {
       if (progress) segments += progress->segments_left;
     }
-    logging::info("recovering: directory={} logs left={} segments left of those at work={}",
+    logging::info("recovering: directory={} logs left={} segments left in current logs={}",
                   directory.path, directory.recovery->left, segments);
   }
 }
@@ -217,7 +217,7 @@ runtime::Task<> LogDirectories::give_up_recovery(LogKey key) {
     if (there && !there->exists) continue;  // a stray by now
     const auto removed = co_await set_aside(*one.directory, one.found.partition, one.found.path,
                                             log::DirectoryState::deleted);
-    if (!removed) logging::warn("a deleted partition stays on disk: {}", one.found.path);
+    if (!removed) logging::warn("cannot remove a deleted partition from disk: {}", one.found.path);
   }
 }
 

@@ -66,7 +66,7 @@ struct LogDirectories::Closed {
 runtime::Task<> LogDirectories::close_log(std::shared_ptr<PartitionLog> log) {
   const Result<> closed = co_await log->close();
   if (closed) co_return;
-  logging::warn("not closed cleanly: partition={} cause={}", log->partition(), closed.error().why);
+  logging::warn("log close failed: partition={} cause={}", log->partition(), closed.error().why);
   if (LogDirectory* directory = directory_of(*log)) directory->loaded = false;
 }
 
@@ -135,7 +135,8 @@ runtime::Task<> LogDirectories::stop(BrokerEpoch broker_epoch) {
     const auto whole = [&](const Closed& one) { return one.whole[directory->index]; };
     if (!directory->health.online() || !std::ranges::all_of(closed, whole)) continue;
     const Result<> marked = co_await (*roots_)[directory->index].write_clean_marker(broker_epoch);
-    if (!marked) logging::warn("no clean marker in {}: {}", directory->path, marked.error().why);
+    if (!marked)
+      logging::warn("no clean shutdown marker in {}: {}", directory->path, marked.error().why);
   }
   auto forget = [](LogDirectories& each) { each.forget_logs(); };
   co_await runtime::call_on_each(shard_, sharers_, forget);

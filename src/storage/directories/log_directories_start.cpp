@@ -76,7 +76,7 @@ runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known) {
     if (!result) co_return result;
   }
   if (online_count() == 0) {
-    co_return cannot_start("log.dirs: none of these can be used: {}",
+    co_return cannot_start("log.dirs: none of these directories can be used: {}",
                            fmt::join(options_.paths, ", "));
   }
   listed_ = true;
@@ -93,7 +93,7 @@ runtime::Task<> LogDirectories::load_directory(LogDirectory& directory, const Kn
   co_await learn_standing(directory);
   if (!directory.health.online()) co_return;
   if (!co_await directory.read()) {
-    result = cannot_start("{} was not read: the node stops", directory.path);
+    result = cannot_start("loading {} was interrupted: the node is shutting down", directory.path);
     co_return;
   }
   auto found = co_await find_logs(directory, known);
@@ -132,11 +132,11 @@ runtime::Task<StartResult<std::vector<LogDirectories::Found>>> LogDirectories::f
     const std::string path = directory.file(entry.name);
     if (entry.name == log::metadata_log_directory) {
       if (directory.path == options_.metadata_path) continue;
-      co_return cannot_start("{} lies outside metadata.log.dir, which is {}", path,
+      co_return cannot_start("{} is outside metadata.log.dir, which is {}", path,
                              options_.metadata_path);
     }
     const auto name = log::parse_directory_name(entry.name);
-    if (!name) co_return cannot_start("log.dirs: {} is no directory of a partition", path);
+    if (!name) co_return cannot_start("log.dirs: {} is not a partition directory", path);
     if (name->state == log::DirectoryState::deleted) {
       environment_.deletes.add(path, options_.file_delete_delay);
     }
@@ -180,28 +180,28 @@ runtime::Task<> LogDirectories::judge_stranger(LogDirectory& directory, TopicPar
   Result<bool> filled(true);
   if (!id) filled = co_await holds_data(environment_.disk, path);
   if (!filled) {
-    directory.health.fail(filled.error(), "a partition without partition.metadata");
+    directory.health.fail(filled.error(), "checking a partition without partition.metadata");
     co_return;
   }
   if (!*filled) {  // a crash came before its first flush
     const Result<> removed = co_await environment_.disk.remove_all(path);
-    if (!removed) directory.health.fail(removed.error(), "an empty partition");
+    if (!removed) directory.health.fail(removed.error(), "removing an empty partition");
     co_return;
   }
   const bool flushed = directory.checkpointed(Checkpoint::recovery_point, partition) > Offset(0);
   if (!id && (directory.clean || flushed)) {
     logging::error(
-        "{}/partition.metadata: {}: it says of which topic the records beside it are. The "
-        "partition stays offline: stop the node and bring the file back from a copy, or move the "
-        "directory away to go on without them",
+        "{}/partition.metadata: {}: the topic ID is unknown, so the partition stays offline. Stop "
+        "the node and restore the file from a backup, or move the directory away to continue "
+        "without its records",
         path, id.error().why);
     directory.withheld.insert(std::move(partition));
     co_return;
   }
   const auto stray = co_await set_aside(directory, partition, path, log::DirectoryState::stray);
   if (stray) {
-    logging::warn("the metadata does not know the topic of {}/partition.metadata, set aside as {}",
-                  path, *stray);
+    logging::warn("unknown topic in {}/partition.metadata: renamed the directory to {}", path,
+                  *stray);
   }
 }
 
@@ -257,7 +257,7 @@ runtime::Task<Result<>> LogDirectories::load_log(LogDirectory& directory, Found&
   if (!opened) {
     if (progress && progress->abandoned) co_return std::unexpected(opened.error());
     directory.loaded = false;
-    directory.health.fail(opened.error(), "loading of a partition");
+    directory.health.fail(opened.error(), "loading a partition");
     co_await lose(found.key);
     co_return std::unexpected(opened.error());
   }

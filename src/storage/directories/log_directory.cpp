@@ -25,7 +25,7 @@ runtime::Task<bool> LogDirectory::check_in_place() {
     return entry.is_directory && log::parse_directory_name(entry.name);
   };
   if (entries && std::ranges::any_of(*entries, is_partition)) co_return true;
-  health.fail({ErrorCode::kafka_storage_error, "what was in it is gone"},
+  health.fail({ErrorCode::kafka_storage_error, "its contents are missing"},
               "removed or unmounted while in use");
   co_return false;
 }
@@ -57,8 +57,9 @@ void LogDirectory::add_journal(runtime::Shard& shard, JournalOptions options,
 
 void LogDirectory::expose(Metrics& metrics) const {
   metrics.observe(
-      "cairn_log_directory_full", "1 while produce is refused for want of space.", {{"dir", path}},
-      [this] { return health.refuses_clients() ? 1.0 : 0.0; }, MetricKind::greatest);
+      "cairn_log_directory_full", "1 while produce requests are rejected because the disk is full.",
+      {{"dir", path}}, [this] { return health.refuses_clients() ? 1.0 : 0.0; },
+      MetricKind::greatest);
   metrics.observe("cairn_journal_bytes", "Size of the write-ahead journal's files.",
                   {{"dir", path}},
                   [this] { return journal ? static_cast<double>(journal->size()) : 0.0; });
@@ -106,7 +107,7 @@ runtime::Task<> LogDirectory::read_checkpoint(log::Checkpoint kind) {
   }
   const auto entries = log::decode_offset_checkpoint(*content);
   if (!entries) {
-    logging::warn("{} is void: {}", name, entries.error().why);
+    logging::warn("ignoring invalid checkpoint file {}: {}", name, entries.error().why);
     co_return;
   }
   for (const auto& entry : *entries) {

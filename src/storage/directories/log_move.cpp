@@ -54,7 +54,7 @@ runtime::Task<Result<>> LogMove::copy_some() {
   }
   if (slice->records.empty()) {
     if (from < log_->log_end()) {
-      co_return fail(ErrorCode::corrupt_message, "the log has no batch where one should be");
+      co_return fail(ErrorCode::corrupt_message, "a batch is missing from the log");
     }
     if (copy_->log_end() == from) co_return Result<>();
     co_return co_await copy_->truncate_fully_and_start_at(from);  // all before it was deleted
@@ -66,7 +66,7 @@ runtime::Task<Result<>> LogMove::copy_some() {
     records = converted;
   }
   const auto first = record::BatchView::parse(records);
-  if (!first) co_return fail(ErrorCode::corrupt_message, "the log's batch cannot be read");
+  if (!first) co_return fail(ErrorCode::corrupt_message, "a batch in the log cannot be read");
   CO_TRY(co_await copy_->health().check_room(log_->environment().disk, records.size()));
   // The cleaner may have left nothing where the log starts: the start stays where it is (I27).
   const Offset start = std::min(first->base_offset(), from);
@@ -126,13 +126,13 @@ runtime::Task<Result<>> LogMove::swap(Names names,
   Result<> named = co_await disk.rename(copy_->directory(), names.live);
   if (named) named = co_await disk.sync_directory(runtime::parent_directory(names.live));
   // Whether the name holds is not known. The log stays where it is, and goes on being the longer.
-  if (!named) co_return copy_->poison(named.error(), "the name of a moved partition");
+  if (!named) co_return copy_->poison(named.error(), "renaming a moved replica");
   const std::string old_directory = log_->directory();
   DirectoryHealth& old_health = log_->health();
   log_->adopt(*copy_, std::move(names.live));
   Result<> gone = co_await disk.rename(old_directory, names.deleted);
   if (gone) gone = co_await disk.sync_directory(runtime::parent_directory(names.deleted));
-  if (!gone) old_health.fail(gone.error(), "a partition that was moved away");
+  if (!gone) old_health.fail(gone.error(), "removing the source of a moved replica");
   co_return Result<>();
 }
 

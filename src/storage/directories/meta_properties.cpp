@@ -111,13 +111,13 @@ Result<MetaProperties> decode_meta_properties(BytesView file) {
   }
   if (!id || !cluster_id || (*parsed_version == 0 && cluster_id->empty())) {
     return fail(ErrorCode::kafka_storage_error,
-                "meta.properties: cluster.id and node.id must be there");
+                "meta.properties: cluster.id and node.id are required");
   }
   if (const auto directory = take("directory.id")) {
     meta.directory_id = Uuid::parse(*directory);
     if (!meta.directory_id || meta.directory_id->is_reserved()) {
       return fail(ErrorCode::kafka_storage_error,
-                  "meta.properties: directory.id is no id of a directory");
+                  "meta.properties: directory.id is not a valid directory ID");
     }
   }
   meta.others = std::move(properties);

@@ -105,7 +105,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
   std::size_t end = 0;
   while (const auto batch = all.next()) {
     if (batch->base_offset() < next || batch->last_offset_delta() < 0) {
-      co_return fail(ErrorCode::corrupt_message, "offsets of replicated batches do not rise");
+      co_return fail(ErrorCode::corrupt_message, "replicated batch offsets are out of order");
     }
     // What the segment cannot hold goes down apart, behind what it can.
     if (end > 0 && !log::reaches(active().base_offset, batch->last_offset())) break;
@@ -304,13 +304,13 @@ Result<> PartitionLog::check_admission(PendingAppend& append, const Run& run) co
   if (append.kind == PendingAppend::Kind::follower) {
     const auto first = record::BatchView::parse(append.view());
     if (!first || first->base_offset() < run.next_offset) {
-      return fail(ErrorCode::corrupt_message, "a replicated batch lies below the log's end");
+      return fail(ErrorCode::corrupt_message, "a replicated batch is below the log end offset");
     }
     return {};
   }
   // It waited for its turn while this leader got a newer epoch.
   if (const auto latest = epochs().latest(); latest && append.leader_epoch < latest->epoch) {
-    return fail(ErrorCode::not_leader_or_follower, "the leader epoch has passed");
+    return fail(ErrorCode::not_leader_or_follower, "the leader epoch has changed");
   }
   const auto batch = record::BatchView::trusted(append.bytes);
   TRY(const auto duplicate, producers_.check(batch, append.admission));
@@ -418,7 +418,7 @@ runtime::Task<> PartitionLog::undo_run(Run& run, Error error) {
   ++active().cuts;
   active().allocated = active().size;
   if (cut) cut = co_await rebuild_producers(log_end_);
-  if (!cut) poison(cut.error(), "undo of an append");
+  if (!cut) poison(cut.error(), "rolling back an append");
   epochs_.cut_from(log_end_ + 1);
 }
 

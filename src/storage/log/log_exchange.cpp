@@ -32,10 +32,10 @@ runtime::Task<Result<>> PartitionLog::replace_segments(LogFiles::Segments group,
   const auto first = std::ranges::find(segments, group.front());
   const auto left = static_cast<std::size_t>(segments.end() - first);
   if (left <= group.size() || !std::equal(group.begin(), group.end(), first)) {
-    co_return fail(ErrorCode::offset_not_available, "retention was quicker");
+    co_return fail(ErrorCode::offset_not_available, "the segments were deleted during compaction");
   }
   const Result<> renamed = co_await rename();
-  if (!renamed) co_return poison(renamed.error(), "swap of a cleaned segment");
+  if (!renamed) co_return poison(renamed.error(), "swapping in a cleaned segment");
   cleaned->created_ms = group.front()->created_ms;
   cleaned->jitter_ms = group.front()->jitter_ms;
   cleaned->entry_synced = true;

@@ -71,7 +71,7 @@ runtime::Task<Result<>> LogFiles::replay(log::ProducerState& producers, Offset f
 /// The transaction index of a segment whose file was damaged, from its abort markers: where their
 /// transactions began, the producers as of its base say, and those come from an earlier snapshot.
 runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segment) {
-  logging::warn("a transaction index was damaged and is made anew: file={}",
+  logging::warn("rebuilding a corrupt transaction index: file={}",
                 segment->path(directory_, FileKind::transaction_index));
   log::ProducerState producers(options_->producers);
   Offset from = segments_.front()->base_offset;

@@ -115,7 +115,7 @@ runtime::Task<Result<>> LogReader::find_position(Span& span, Offset offset) {
 /// An index led to no batch, or too far: it is made anew. That of the segment being written is the
 /// writer's; this read goes without.
 runtime::Task<Result<>> LogReader::distrust_index(std::shared_ptr<Segment> segment) {
-  logging::error("an offset index is wrong: file={}",
+  logging::error("corrupt offset index: file={}",
                  segment->path(files_.directory(), log::FileKind::offset_index));
   walked_whole_ = segment;
   if (segment->rolled) co_return co_await segment->renew_indexes(files_.directory());
@@ -152,10 +152,10 @@ runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset b
 std::unexpected<Error> LogReader::damaged(Segment& segment, std::uint64_t position, Offset offset) {
   segment.zero_copy.verified.forget_below(segment.size);
   if (std::exchange(segment.damage_reported, position) != position) {
-    logging::error("damaged, not served: file={} position={} reading offset {}",
+    logging::error("corrupt batch, not served: file={} position={} reading offset {}",
                    segment.path(files_.directory(), log::FileKind::segment), position, offset);
   }
-  return fail(ErrorCode::corrupt_message, "the segment is damaged");
+  return fail(ErrorCode::corrupt_message, "the segment is corrupt");
 }
 
 /// The cleaner leaves gaps, and nobody else. What follows is served, as by Kafka.
@@ -192,7 +192,7 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
     const bool by_index = span.indexed && from == span.from;
     if (by_index && got >= sizeof(std::int64_t) &&
         Offset(load_big_endian<std::int64_t>(bytes.data())) > *span.indexed) {
-      co_return fail(ErrorCode::corrupt_message, "the index is wrong");
+      co_return fail(ErrorCode::corrupt_message, "the index is corrupt");
     }
     const bool is_fresh =
         !span.segment->rolled && span.segment->zero_copy.verified.was_written_here(from);
@@ -219,14 +219,14 @@ runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const S
     if (from >= span.to) co_return false;
     if (cut.needed == 0) {
       if (cut.skip == 0 && by_index) {
-        co_return fail(ErrorCode::corrupt_message, "the index is wrong, or the segment is damaged");
+        co_return fail(ErrorCode::corrupt_message, "the index or the segment is corrupt");
       }
       if (cut.skip == 0) co_return damaged(*span.segment, from, request.offset);
       wanted = std::max(request.max_bytes, record::batch_header_size);
       continue;
     }
     if (cut.needed > span.to - from && by_index) {
-      co_return fail(ErrorCode::corrupt_message, "the index is wrong, or the segment is damaged");
+      co_return fail(ErrorCode::corrupt_message, "the index or the segment is corrupt");
     }
     if (cut.needed > span.to - from) {
       co_return damaged(*span.segment, from, request.offset);
@@ -250,7 +250,7 @@ runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
     slice.high_watermark = log_.high_watermark();
     slice.last_stable = log_.last_stable();
     if (request.offset < slice.log_start || request.offset > slice.log_end) {
-      co_return fail(ErrorCode::offset_out_of_range, "the offset lies outside the log");
+      co_return fail(ErrorCode::offset_out_of_range, "the offset is outside the log's range");
     }
     const Offset bound = log_.bound_of(request.bound);
     Offset offset = request.offset;
@@ -353,7 +353,7 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::first_at(std::int6
   const std::vector<std::shared_ptr<Segment>> segments = files_.segments();
   for (const auto& segment : segments) {
     if (segment->base_offset >= bound && segment->base_offset > log_.log_start()) break;
-    if (segment->gone()) co_return fail(ErrorCode::offset_not_available, "deleted or replaced");
+    if (segment->gone()) co_return fail(ErrorCode::offset_not_available, "segment was removed");
     const auto largest = co_await segment->largest_timestamp(files_.directory());
     if (largest && (largest->timestamp < timestamp || segment->size == 0)) continue;
     auto hit = co_await search(segment, timestamp, bound);

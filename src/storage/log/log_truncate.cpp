@@ -136,7 +136,7 @@ runtime::Task<Result<>> PartitionLog::make_cut_durable() {
 }
 
 runtime::Task<Result<>> PartitionLog::restart_at(Offset offset) {
-  logging::info("starting anew: partition={} end={} at={}", partition_, log_end_, offset);
+  logging::info("resetting the log: partition={} end={} at={}", partition_, log_end_, offset);
   settlement_ = Settlement::behind;
   // Readers that look while the files go find the log as it will be: never without a segment.
   const std::shared_ptr<Segment> fresh = files_.fresh_segment(offset);
@@ -193,7 +193,7 @@ runtime::Task<Result<>> PartitionLog::advance_log_start(Offset offset) {
   const auto turn = co_await writer_.begin();
   CO_TRY(usable());
   if (offset > high_watermark_) {
-    co_return fail(ErrorCode::offset_out_of_range, "the new log start is above the high watermark");
+    co_return fail(ErrorCode::offset_out_of_range, "the offset is above the high watermark");
   }
   if (offset > log_start_) set_log_start(offset);
   co_return Result<>();
@@ -240,8 +240,8 @@ runtime::Task<Result<>> PartitionLog::delete_oldest(std::size_t count,
   LogFiles::Segments gone = files_.take_first(count);
   if (start > log_start_) set_log_start(start);
   static constexpr const char* names[] = {"none", "time", "size", "log start"};
-  logging::info("retention: partition={} segments={} reason={} log_start={}", partition_, count,
-                names[static_cast<std::size_t>(reason)], log_start_);
+  logging::info("retention deleted segments: partition={} segments={} reason={} log_start={}",
+                partition_, count, names[static_cast<std::size_t>(reason)], log_start_);
   CO_TRY(co_await files_.retire(std::move(gone)));
   co_await files_.drop_snapshots(Offset(0), start);
   co_return Result<>();

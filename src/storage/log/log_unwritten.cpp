@@ -28,7 +28,7 @@ runtime::Task<Result<>> make_partition_directory(runtime::Disk& disk, const LogF
   for (const runtime::DirectoryEntry& entry : entries) {
     CO_TRY(const runtime::FileStatus status, co_await disk.stat(files.path(entry.name)));
     if (entry.name == log::file_names::partition_metadata || status.size == 0) continue;
-    logging::error("{} holds {}, and should not exist", files.directory(), entry.name);
+    logging::error("new partition directory {} already contains {}", files.directory(), entry.name);
     co_return fail(ErrorCode::kafka_storage_error, "the directory of a new partition is not empty");
   }
   if (topic_id) {

@@ -63,7 +63,7 @@ Result<> PartitionLog::usable() const {
 std::unexpected<Error> PartitionLog::poison(const Error& error, std::string_view what) {
   if (!poisoned_ && !closed_) {  // what fails after the end says nothing of the disk
     poisoned_ = true;
-    logging::error("log broken: partition={} cause={}: {}", partition_, what, error.why);
+    logging::error("log failed: partition={} cause={}: {}", partition_, what, error.why);
     health_->fail(error, what);
   }
   return fail(ErrorCode::kafka_storage_error, error);
@@ -255,7 +255,7 @@ runtime::Task<Result<>> PartitionLog::make_durable(bool directory_changed) {
     if (!saved) {
       epochs_.save_failed();
       if (runtime::is_no_space(saved.error())) co_return std::unexpected(saved.error());
-      co_return poison(saved.error(), "leader epochs");
+      co_return poison(saved.error(), "writing the leader epoch checkpoint");
     }
     directory_changed = false;  // the replacement has synced the directory
   }

@@ -31,7 +31,7 @@ runtime::Task<Result<std::optional<ProducerSnapshots::Entries>>> ProducerSnapsho
   } else if (!runtime::is_not_found(content.error())) {
     co_return std::unexpected(content.error());
   }
-  logging::warn("a producer snapshot is void: file={}", name);
+  logging::warn("ignoring an invalid producer snapshot: file={}", name);
   co_await drop(std::move(directory), at, at + 1);
   co_return std::nullopt;
 }

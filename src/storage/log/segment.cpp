@@ -69,7 +69,7 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::read_indexes(
   CO_TRY(fresh->offsets, log::OffsetIndex::decode(base_offset, offsets));
   CO_TRY(fresh->times, log::TimeIndex::decode(base_offset, times));
   if (const auto last = fresh->offsets.last(); last && last->position >= size && !MUTANT("L30")) {
-    co_return fail(ErrorCode::corrupt_message, "the offset index points behind the segment");
+    co_return fail(ErrorCode::corrupt_message, "the offset index points beyond the segment");
   }
   if (fresh->times.entries() == 0) {
     co_return fail(ErrorCode::corrupt_message, "the time index is empty");
@@ -401,7 +401,7 @@ runtime::Task<Result<std::uint64_t>> Segment::last_indexed_position(std::string 
   CO_TRY(const auto offsets, log::OffsetIndex::decode(base_offset, BytesView(into).first(got)));
   const auto last = offsets.last();
   if (!last || last->position >= size) {
-    co_return fail(ErrorCode::corrupt_message, "the offset index has no end to read");
+    co_return fail(ErrorCode::corrupt_message, "the offset index has no valid last entry");
   }
   co_return last->position;
 }
@@ -419,7 +419,7 @@ runtime::Task<Result<log::TimestampOffset>> Segment::last_indexed_time(std::stri
   CO_TRY(const std::size_t got, co_await index_file->read_at(from, into));
   CO_TRY(const auto times, log::TimeIndex::decode(base_offset, BytesView(into).first(got)));
   if (times.entries() == 0 || end % log::TimeIndex::entry_size != 0) {
-    co_return fail(ErrorCode::corrupt_message, "the time index has no end to read");
+    co_return fail(ErrorCode::corrupt_message, "the time index has no valid last entry");
   }
   co_return times.last();
 }

@@ -83,7 +83,7 @@ runtime::Task<Result<std::optional<record::BatchView>>> SegmentWalk::next_whole(
 
 void SegmentWalk::report_damage(const std::string& file) const {
   if (position_ == end_) return;
-  logging::error("damaged, what follows is not read: file={} position={} of {}", file, position_,
+  logging::error("corrupt segment, skipping the rest: file={} position={} of {}", file, position_,
                  end_);
 }
 

@@ -90,10 +90,9 @@ Task<Result<std::vector<metadata::PartitionOnDisk>>> find_partitions(
       const auto id = file ? log::decode_partition_metadata(*file)
                            : Result<TopicId>(std::unexpected(file.error()));
       if (!id) {
-        lines.push_back(
-            fmt::format("{}: has no partition.metadata that can be read, so nobody "
-                        "knows its topic's id: it is left out",
-                        path));
+        lines.push_back(fmt::format(
+            "{}: skipped: partition.metadata is missing or unreadable, so the topic ID is unknown",
+            path));
         continue;
       }
       found.push_back({name->partition, *id, directory.meta.directory_id.value_or(DirectoryId{}),

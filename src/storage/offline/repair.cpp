@@ -49,7 +49,7 @@ struct Repairer {
   bool acts() const { return options.mode == RepairMode::act; }
   void say(std::string line) { done.lines.push_back(std::move(line)); }
   void give_up(const Finding& finding) {
-    say(finding.file + ": " + finding.what + "; this cannot be repaired from here");
+    say(finding.file + ": " + finding.what + "; this command cannot repair it");
     done.complete = false;
   }
 
@@ -109,16 +109,16 @@ runtime::Task<Result<>> Repairer::take_out(std::string file, std::vector<Loss> l
     for (const Loss& loss : losses) {
       const std::uint64_t to = std::min(loss.to, status.size);
       if (loss.from < to) {
-        say(fmt::format("{}: bytes {} to {} are taken out, where offset {} was to come", file,
+        say(fmt::format("{}: bytes {} to {} are removed, where offset {} was expected", file,
                         loss.from, to, loss.first));
       }
     }
-    say(fmt::format("{}: what lay there from byte {} on is kept as {}", file, from, kept));
+    say(fmt::format("{}: the original data from byte {} onward is kept as {}", file, from, kept));
   }
   for (const Loss& loss : losses) {
     if (!leaves_hole(loss)) continue;
-    say(fmt::format("{}: offsets {} to {} are gone; an empty batch stands for them", file,
-                    loss.first, loss.next - 1));
+    say(fmt::format("{}: offsets {} to {} are lost; an empty batch replaces them", file, loss.first,
+                    loss.next - 1));
   }
   if (!acts()) co_return Result<>();
   co_return co_await write_anew(std::move(file), std::move(losses), std::move(kept), status.size);
@@ -169,7 +169,7 @@ runtime::Task<Result<>> Repairer::copy_sound(std::string file, std::vector<Loss>
 }
 
 runtime::Task<Result<>> Repairer::recover(const PartitionFindings& found, Offset log_start) {
-  say(fmt::format("{}: indexes, leader epochs and producer state are made anew from offset {} on",
+  say(fmt::format("{}: indexes, leader epochs and producer state are rebuilt from offset {}",
                   found.directory, *found.first_damaged));
   if (!acts()) co_return Result<>();
   const std::string name = name_of(found.directory);
@@ -204,7 +204,7 @@ runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offs
   CO_TRY(co_await remove_unfinished(found));
   if (!found.damaged()) co_return Result<>();
   if (found.directory.ends_with(log::metadata_log_directory) && !found.incomplete) {
-    say(found.directory + ": is left to the node's start, which recovers it always");
+    say(found.directory + ": skipped; the node always recovers the metadata log at startup");
     co_return Result<>();
   }
   for (const Finding& finding : found.findings) {
@@ -214,7 +214,7 @@ runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offs
     if (beyond && finding.severity == Severity::damage) give_up(finding);
   }
   if (found.unreadable) {
-    give_up({found.directory, Severity::damage, "the disk refuses to read some of it"});
+    give_up({found.directory, Severity::damage, "some of its data cannot be read from disk"});
     co_return Result<>();
   }
   for (const Offset base : found.bases) {
@@ -260,8 +260,8 @@ runtime::Task<Result<>> Repairer::checkpoint(std::string file, const Offsets& en
   for (log::PartitionOffset& entry : *entries) {
     const auto end = ends.find(log::directory_name(entry.partition));
     if (end == ends.end() || entry.offset <= end->second) continue;
-    say(fmt::format("{}: {} of {} becomes {}, the log's end", file, entry.offset, entry.partition,
-                    end->second));
+    say(fmt::format("{}: offset {} of {} is lowered to {}, the log end offset", file, entry.offset,
+                    entry.partition, end->second));
     entry.offset = end->second;
     changed = lowered = true;
   }
@@ -272,7 +272,7 @@ runtime::Task<Result<>> Repairer::checkpoint(std::string file, const Offsets& en
 
 runtime::Task<Result<>> Repairer::set_aside(std::string file) {
   CO_TRY(std::string kept, co_await name_for_whole(environment.disk, file));
-  say(fmt::format("{}: is void; kept as {}, and a start does without", file, kept));
+  say(fmt::format("{}: is invalid; renamed to {}; the node can start without it", file, kept));
   if (!acts()) co_return Result<>();
   co_return co_await environment.disk.rename(std::move(file), std::move(kept));
 }

@@ -124,12 +124,12 @@ void PartitionCheck::sort_names() {
                          name == log::file_names::partition_metadata || name == "quorum-state" ||
                          snapshot;
       if (name.ends_with(unfinished_suffix)) {
-        say(name, Severity::note, "is left of a run that was cut off");
+        say(name, Severity::note, "is left over from an interrupted run");
       } else if (!known) {
-        say(name, Severity::note, "is no file of a log");
+        say(name, Severity::note, "is not a known log file");
       }
     } else if (file->state != FileState::live) {
-      say(name, Severity::note, "is left of an interrupted deletion or cleaning");
+      say(name, Severity::note, "is left over from an interrupted deletion or compaction");
       if (file->state == FileState::deleted) let_go.insert(file->offset);
     } else if (file->kind == FileKind::segment) {
       bases.push_back(file->offset);
@@ -146,7 +146,7 @@ void PartitionCheck::sort_names() {
 runtime::Task<> PartitionCheck::check_metadata() {
   const std::string_view name = log::file_names::partition_metadata;
   if (!names.contains(std::string(name))) {
-    say(name, Severity::damage, "is missing: a start takes the directory for a stray");
+    say(name, Severity::damage, "is missing: the partition's topic ID is unknown");
     co_return;
   }
   const auto content = co_await runtime::read_file(environment.disk, path(name));
@@ -202,7 +202,7 @@ runtime::Task<> PartitionCheck::check_segments() {
     const Offset base = bases[i];
     if (i > 0 && base < state.next_offset) {
       say(log::file_name(base, FileKind::segment), Severity::damage,
-          fmt::format("begins at offset {}, but the segment before holds up to {}", base,
+          fmt::format("begins at offset {}, but the previous segment ends at {}", base,
                       state.next_offset - 1));
     } else if (i > 0 && base > state.next_offset) {
       Loss* open = report.losses.empty() ? nullptr : &report.losses.back();
@@ -229,10 +229,10 @@ void PartitionCheck::check_orphans() {
   for (const Offset base : orphans) {
     const std::string name = log::file_name(base, FileKind::segment);
     if (let_go.contains(base) || (base > bases.back() && !checkpointed.stopped_clean)) {
-      say(name, Severity::note, "has indexes, and is not there");
+      say(name, Severity::note, "is absent, but its indexes remain");
       continue;
     }
-    say(name, Severity::damage, "is missing: its indexes are there");
+    say(name, Severity::damage, "is missing, but its indexes exist");
     const auto after = std::ranges::upper_bound(bases, base);
     const Offset before = after == bases.begin() ? *after : *(after - 1);
     note_missing(before);
@@ -244,8 +244,8 @@ void PartitionCheck::check_start() {
   const auto first = state.epochs ? state.epochs->earliest() : std::nullopt;
   if (!checkpointed.stopped_clean || !first || first->start_offset >= bases.front()) return;
   say(log::file_name(bases.front(), FileKind::segment), Severity::damage,
-      fmt::format("is the first segment, but the leader epochs begin at offset {}: those before it "
-                  "are missing",
+      fmt::format("is the first segment, but the leader epochs begin at offset {}: earlier "
+                  "segments are missing",
                   first->start_offset));
   note_missing(bases.front());
 }
@@ -258,7 +258,8 @@ void PartitionCheck::judge_gaps() {
     if (!log::reaches(gap.segment, gap.next - 1)) continue;
     report.findings.push_back(
         {.file = path(log::file_name(gap.segment, FileKind::segment)),
-         .what = fmt::format("offsets {} to {} are missing behind it", gap.first, gap.next - 1),
+         .what = fmt::format("offsets {} to {} are missing after this segment", gap.first,
+                             gap.next - 1),
          .position = gap.from,
          .offset = gap.first});
     note_missing(gap.segment);
@@ -275,13 +276,13 @@ void PartitionCheck::check_end() {
     if (at <= report.log_end) continue;
     say(log::file_name(at, FileKind::producer_snapshot),
         certain ? Severity::damage : Severity::note,
-        fmt::format("lies behind the log's end, {}", report.log_end));
+        fmt::format("is beyond the log end offset {}", report.log_end));
     if (certain) note_missing(bases.back());
   }
   if (report.snapshot_end <= report.log_end) return;
   say(log::file_name(bases.back(), FileKind::segment), Severity::damage,
-      fmt::format("ends the log at offset {}, but a snapshot holds all up to {}", report.log_end,
-                  report.snapshot_end));
+      fmt::format("ends the log at offset {}, but a snapshot covers offsets up to {}",
+                  report.log_end, report.snapshot_end));
   note_missing(bases.back());
 }
 
@@ -304,14 +305,14 @@ runtime::Task<Result<PartitionFindings>> check_partition(Environment& environmen
   PartitionCheck check(environment, report, checkpointed);
   for (const runtime::DirectoryEntry& entry : entries) {
     if (entry.is_directory) {
-      check.say(entry.name, Severity::note, "is a directory, which no log has");
+      check.say(entry.name, Severity::note, "is an unexpected directory");
     } else {
       check.names.insert(entry.name);
     }
   }
   check.sort_names();
   if (check.bases.empty()) {
-    report.findings.push_back({directory, Severity::damage, "holds no segment"});
+    report.findings.push_back({directory, Severity::damage, "contains no segment"});
     if (report.snapshot_end > Offset(0)) check.note_missing(report.snapshot_end);
     co_return report;
   }
@@ -339,7 +340,7 @@ runtime::Task<Result<PartitionFindings>> verify_partition(Environment& environme
   if (report.log_end != no_offset && known.end > report.log_end) {
     report.findings.push_back(
         {.file = directory,
-         .what = fmt::format("the log ends at offset {}, but the checkpoints beside it know of {}",
+         .what = fmt::format("the log ends at offset {}, but the checkpoint files record offset {}",
                              report.log_end, known.end),
          .offset = report.log_end});
   }
@@ -396,11 +397,12 @@ runtime::Task<> DirectoryCheck::check_checkpoint(std::string_view name) {
   for (const log::PartitionOffset& entry : *entries) {
     const auto at = known.find(log::directory_name(entry.partition));
     if (at == known.end()) {
-      say(name, Severity::note, fmt::format("names {}, which is not here", entry.partition));
+      say(name, Severity::note,
+          fmt::format("lists {}, which is not in this directory", entry.partition));
     } else if (at->second->log_end != no_offset && entry.offset > at->second->log_end) {
       say(name, Severity::damage,
-          fmt::format("says {} of {}, whose log ends at {}", entry.offset, entry.partition,
-                      at->second->log_end));
+          fmt::format("records offset {} for {}, whose log ends at {}", entry.offset,
+                      entry.partition, at->second->log_end));
     }
   }
 }
@@ -428,10 +430,10 @@ runtime::Task<> DirectoryCheck::check_snapshot(std::string file) {
     if (sound) more = co_await walk.fill();
   }
   if (!sound || walk.position() != *size) {
-    report.findings.push_back({file, Severity::damage, "a batch of the snapshot is damaged",
+    report.findings.push_back({file, Severity::damage, "the snapshot has a corrupt batch",
                                sound ? walk.position() : walk.batch_position()});
   } else if (!closed) {
-    report.findings.push_back({file, Severity::damage, "the snapshot has no end", *size});
+    report.findings.push_back({file, Severity::damage, "the snapshot has no footer", *size});
   }
 }
 
@@ -464,9 +466,10 @@ runtime::Task<Result<DirectoryFindings>> verify_log_directory(Environment& envir
     }
     const auto name = log::parse_directory_name(entry.name);
     if (!name) {
-      check.say(entry.name, Severity::damage, "is no partition's directory: a start refuses it");
+      check.say(entry.name, Severity::damage,
+                "is not a partition directory: the node will not start");
     } else if (name->state != log::DirectoryState::live) {
-      check.say(entry.name, Severity::note, "is deleted, set aside or not complete: not looked at");
+      check.say(entry.name, Severity::note, "is a deleted, stray or future replica: not checked");
     } else {
       CO_TRY(PartitionFindings partition,
              co_await check_partition(environment, check.path(entry.name),

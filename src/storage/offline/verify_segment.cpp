@@ -109,7 +109,7 @@ runtime::Task<Result<std::uint64_t>> SegmentCheck::walk_from(std::shared_ptr<run
 void SegmentCheck::note_loss(std::uint64_t from, std::uint64_t to, std::uint64_t size,
                              log::ScanFault fault) {
   const std::string what = fmt::format("{}; {} bytes are not valid{}", log::to_string(fault),
-                                       to - from, to < size ? ", those behind them are" : "");
+                                       to - from, to < size ? ", later bytes are valid" : "");
   if (last_ && to == size && fault == log::ScanFault::zeros) {
     return note(FileKind::segment, what, from);
   }
@@ -147,10 +147,10 @@ void SegmentCheck::check_batch(const record::BatchView& batch, std::uint64_t pos
   });
   // The checksum holds, so it was written like this: recovery keeps it, readers will stumble.
   if (!read) {
-    damage(FileKind::segment, std::string("a batch cannot be opened: ") + read.error().why,
+    damage(FileKind::segment, std::string("a batch cannot be decoded: ") + read.error().why,
            position, batch.base_offset());
   } else if (!in_order) {
-    damage(FileKind::segment, "the offsets inside a batch do not rise", position,
+    damage(FileKind::segment, "the offsets inside a batch are out of order", position,
            batch.base_offset());
   }
   check_offset_index(batch, position);
@@ -214,10 +214,10 @@ void SegmentCheck::check_epoch(const record::BatchView& batch, std::uint64_t pos
   report_.first_damaged = std::min(report_.first_damaged.value_or(base_), base_);
   report_.findings.push_back(
       {.file = report_.directory + "/leader-epoch-checkpoint",
-       .what = fmt::format("offset {} belongs to leader epoch {} there, its batch (at {} of {}) is "
-                           "of epoch {}",
-                           batch.base_offset(), known.value_or(no_epoch), position,
-                           log::file_name(base_, FileKind::segment), batch.leader_epoch()),
+       .what = fmt::format(
+           "assigns offset {} to leader epoch {}, but its batch (at {} of {}) has epoch {}",
+           batch.base_offset(), known.value_or(no_epoch), position,
+           log::file_name(base_, FileKind::segment), batch.leader_epoch()),
        .offset = batch.base_offset()});
 }
 
@@ -237,15 +237,15 @@ void SegmentCheck::check_end(std::uint64_t end) {
   if (offsets_ && !offsets_wrong_ && next_position_ < offsets_->entries()) {
     const log::OffsetPosition entry = offsets_->entry(next_position_);
     damage(FileKind::offset_index,
-           fmt::format("entry {} points to {}, behind the batches, which end at {}", next_position_,
-                       entry.position, end),
+           fmt::format("entry {} points to {}, beyond the last batch, which ends at {}",
+                       next_position_, entry.position, end),
            next_position_ * log::OffsetIndex::entry_size, entry.offset);
   }
   if (times_ && !times_wrong_) {
     if (next_time_ < times_->entries()) {
       const log::TimestampOffset entry = times_->entry(next_time_);
       damage(FileKind::time_index,
-             fmt::format("entry {} is of offset {}, behind the segment's last", next_time_,
+             fmt::format("entry {} has offset {}, beyond the segment's last offset", next_time_,
                          entry.offset),
              next_time_ * log::TimeIndex::entry_size, entry.offset);
     } else if (!last_ && largest_.timestamp > times_->last().timestamp) {

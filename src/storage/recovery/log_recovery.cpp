@@ -48,8 +48,9 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   }
   found_.start = std::max(request_.log_start, files_.first_base());
   if (clean && found_.start > found_.end) {  // no stop leaves it so
-    logging::error("a log start behind the log's end is not believed: partition={} start={} end={}",
-                   request_.partition, found_.start, found_.end);
+    logging::error(
+        "ignoring a log start offset beyond the log end offset: partition={} start={} end={}",
+        request_.partition, found_.start, found_.end);
     found_.start = files_.first_base();
   }
   if (!clean) {
@@ -156,7 +157,7 @@ runtime::Task<Result<Offset>> LogRecovery::last_retired() {
 runtime::Task<Result<>> LogRecovery::finish_retention() {
   CO_TRY(const Offset last, co_await last_retired());
   if (last == no_offset) co_return Result<>();
-  logging::warn("a deletion of old segments that a crash cut short goes on: file={}",
+  logging::warn("resuming a segment deletion interrupted by a crash: file={}",
                 files_.path(log::file_name(last, FileKind::segment)));
   const std::set<std::string, std::less<>> names = names_;
   for (const std::string& name : names) {
@@ -201,7 +202,7 @@ runtime::Task<Result<>> LogRecovery::read_partition_metadata() {
     if (const auto id = log::decode_partition_metadata(content)) {
       if (request_.topic_id && *request_.topic_id != *id) {
         co_return fail(ErrorCode::inconsistent_topic_id,
-                       "partition.metadata holds the id of another topic");
+                       "partition.metadata has a different topic ID");
       }
       found_.topic_id = *id;
       co_return Result<>();
@@ -290,7 +291,7 @@ Result<> LogRecovery::check_end() const {
 
 std::unexpected<Error> LogRecovery::refuse_missing(const Segment& before, Offset from,
                                                    Offset end) const {
-  *request_.loss = fmt::format("{}: offsets {} to {} are missing behind it",
+  *request_.loss = fmt::format("{}: offsets {} to {} are missing after this segment",
                                before.path(files_.directory(), FileKind::segment), from, end - 1);
   return fail(ErrorCode::corrupt_message, "records are missing");
 }
@@ -322,7 +323,7 @@ runtime::Task<Result<>> LogRecovery::read_epochs() {
       !request_.clean_shutdown && request_.recovery_point <= files_.first_base();
   if (known || empty || all_scanned) co_return Result<>();
   epochs_.clear();
-  logging::warn("the leader epochs are lost and come from the batches: partition={}",
+  logging::warn("the leader epoch checkpoint is lost, rebuilding it from the batches: partition={}",
                 request_.partition);
   co_return co_await rebuild_epochs();
 }
@@ -401,7 +402,8 @@ runtime::Task<Result<bool>> LogRecovery::trust_clean_end() {
       CO_TRY(more, co_await walk.fill());
     }
     if (walk.position() != last->size || (entry && found_.end <= entry->offset)) {
-      logging::warn("not as a clean stop leaves it: partition={}", request_.partition);
+      logging::warn("the log is inconsistent with a clean shutdown: partition={}",
+                    request_.partition);
       co_return false;
     }
     last->drop_written_indexes();

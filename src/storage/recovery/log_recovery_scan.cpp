@@ -93,8 +93,8 @@ bool LogRecovery::follows(const Segment& segment) const {
                          has_file(next_offset_, FileKind::offset_index) ||
                          has_file(next_offset_, FileKind::time_index);
   const bool served = request_.only_copy && file_gone;
-  logging::error("offsets {} to {} are missing, what follows is {}: file={}", next_offset_,
-                 segment.base_offset - 1, served ? "served" : "set aside",
+  logging::error("offsets {} to {} are missing, later segments are {}: file={}", next_offset_,
+                 segment.base_offset - 1, served ? "served" : "moved aside",
                  segment.path(files_.directory(), FileKind::segment));
   return served;
 }
@@ -121,7 +121,7 @@ runtime::Task<Result<>> LogRecovery::take_out(std::shared_ptr<Segment> segment) 
     const std::string name = segment->path(files_.directory(), FileKind::segment);
     CO_TRY(const std::string kept, co_await name_for_whole(disk, name));
     CO_TRY(co_await disk.rename(name, kept));
-    logging::error("a segment behind the log's end is set aside: file={} log_end={}", kept,
+    logging::error("moved aside a segment beyond the log end offset: file={} log_end={}", kept,
                    next_offset_);
   }
   co_return co_await files_.discard(segment);
@@ -151,7 +151,7 @@ runtime::Task<Result<>> LogRecovery::yield_or_give_up() {
   if (!request_.progress) co_return Result<>();
   co_await runtime::let_others();
   if (!request_.progress->abandoned && !co_await runtime::cancelled()) co_return Result<>();
-  co_return fail(ErrorCode::request_timed_out, "the recovery was given up");
+  co_return fail(ErrorCode::request_timed_out, "the recovery was cancelled");
 }
 
 /// Takes the segment's valid batches; false if it had to be cut.
@@ -255,18 +255,21 @@ runtime::Task<Result<>> LogRecovery::cut(std::shared_ptr<Segment> segment, std::
   if (request_.loss != nullptr) {
     CO_TRY(const bool flushed, co_await was_flushed(file, position, sound, segment->size));
     if (flushed) {
-      *request_.loss = fmt::format("{} is damaged at byte {} (offset {}): {}", name, position,
+      *request_.loss = fmt::format("{} is corrupt at byte {} (offset {}): {}", name, position,
                                    next_offset_, log::to_string(fault));
-      co_return fail(ErrorCode::corrupt_message, "records are damaged");
+      co_return fail(ErrorCode::corrupt_message, "records are corrupt");
     }
   }
   if (sound < segment->size) {
-    logging::error("damaged in its middle, cut: file={} position={} offset={} bytes={} cause={}",
-                   name, position, next_offset_, segment->size - position, log::to_string(fault));
+    logging::error(
+        "truncating a segment that is corrupt in the middle: file={} position={} offset={} "
+        "bytes={} cause={}",
+        name, position, next_offset_, segment->size - position, log::to_string(fault));
     CO_TRY(co_await keep_cut_off(name, position));
   } else {
-    logging::warn("cut after an unclean stop: file={} position={} offset={} bytes={} cause={}",
-                  name, position, next_offset_, segment->size - position, log::to_string(fault));
+    logging::warn(
+        "truncating after an unclean shutdown: file={} position={} offset={} bytes={} cause={}",
+        name, position, next_offset_, segment->size - position, log::to_string(fault));
   }
   CO_TRY(co_await take_out_behind(files_.index_of(segment->base_offset) + 1));
   CO_TRY(co_await file->truncate(position));
@@ -296,11 +299,10 @@ runtime::Task<Result<>> LogRecovery::keep_cut_off(std::string file, std::uint64_
   CO_TRY(const std::string kept, co_await name_for_tail(disk, file, position));
   const Result<> copied = co_await keep_tail(disk, std::move(file), position, kept);
   if (copied) {
-    logging::error("what was cut off is set aside: file={}", kept);
+    logging::error("saved the truncated data: file={}", kept);
   } else if (runtime::is_no_space(copied.error())) {
     // The other logs of the directory are not to be offline for the want of a copy.
-    logging::error("what is cut off cannot be set aside: file={} cause={}", kept,
-                   copied.error().why);
+    logging::error("cannot save the truncated data: file={} cause={}", kept, copied.error().why);
   } else {
     co_return copied;
   }

@@ -135,7 +135,7 @@ TEST(Verify, lists_all_damage_of_a_partition_for_what_it_is) {
   Closed closed;
   flip_three(closed);
   const std::string said = lines(verified(closed.stage));
-  EXPECT_EQ(count_of(said, "the checksum of a batch does not match"), 3u) << said;
+  EXPECT_EQ(count_of(said, "batch checksum mismatch"), 3u) << said;
   EXPECT_EQ(count_of(said, "\n"), 3u) << said;
 }
 
