@@ -23,7 +23,7 @@ Result<std::vector<runtime::Endpoint>> parse_bootstrap(std::string_view text) {
     if (one.front() == '[') {
       const auto end = one.find(']');
       if (end == std::string_view::npos) {
-        return fail(ErrorCode::invalid_config, "a bracket is open: write [address]:port");
+        return fail(ErrorCode::invalid_config, "missing closing bracket: expected [address]:port");
       }
       host = one.substr(1, end - 1);
       if (end + 1 < one.size()) port = one.substr(end + 2);
@@ -36,7 +36,7 @@ Result<std::vector<runtime::Endpoint>> parse_bootstrap(std::string_view text) {
       const auto [end, failure] =
           std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
       if (failure != std::errc() || end != port.data() + port.size()) {
-        return fail(ErrorCode::invalid_config, "the port is no number from 1 to 65535");
+        return fail(ErrorCode::invalid_config, "the port must be a number from 1 to 65535");
       }
     }
     if (endpoint.host.empty() || endpoint.port == 0) {
@@ -118,7 +118,7 @@ void Cluster::mark_stale() {
 void Cluster::miss_leader(const TopicPartition& partition) {
   mark_stale();
   if (leaderless_.lasts(now(), now())) {
-    logging::warn("waiting for a leader, there is none: partition={}", partition);
+    logging::warn("waiting for a leader to be elected: partition={}", partition);
   }
 }
 
@@ -177,7 +177,7 @@ runtime::Task<> Cluster::look_for_overdue() {
       }
     }
     for (const BrokerId broker : replaced) {
-      logging::debug("broker {} does not answer, and others lead", broker);
+      logging::debug("broker {} is not responding, and its partitions have new leaders", broker);
       if (const auto silent = peer(broker, Channel::data)) (*silent)->disconnect();
     }
     const Duration overdue = now() - first;
@@ -191,7 +191,7 @@ runtime::Task<Result<>> Cluster::refresh(Instant deadline) {
   start();
   if (fetching_) {
     if (!co_await fetch_ended_.wait_until(shard_.clock(), deadline)) {
-      co_return fail(ErrorCode::request_timed_out, "no broker told the cluster's metadata in time");
+      co_return fail(ErrorCode::request_timed_out, "timed out waiting for cluster metadata");
     }
     co_return last_fetch_;
   }
@@ -243,7 +243,7 @@ protocol::MetadataRequest Cluster::metadata_request() const {
 
 runtime::Task<Result<>> Cluster::await_topic(std::string name, Instant deadline) {
   Backoff backoff(options_);
-  Error last{ErrorCode::request_timed_out, "no broker answered"};
+  Error last{ErrorCode::request_timed_out, "no broker responded"};
   while (true) {
     follow(name);  // whoever waited beside us may have given up, and unfollowed it
     const TopicMetadata* topic = cache_.topic(name);
@@ -265,7 +265,7 @@ runtime::Task<Result<>> Cluster::await_topic(std::string name, Instant deadline)
 
 Result<std::shared_ptr<transport::Peer>> Cluster::peer(BrokerId broker, Channel channel) {
   const BrokerNode* node = cache_.broker(broker);
-  if (!node) return fail(ErrorCode::broker_not_available, "the cluster has no such broker now");
+  if (!node) return fail(ErrorCode::broker_not_available, "the broker is not in the metadata");
   auto& place = peers_[{broker, channel}];
   if (place && place->endpoint() != node->endpoint)
     retired_.push_back(std::exchange(place, nullptr));
@@ -282,7 +282,7 @@ runtime::Task<Result<std::shared_ptr<transport::Peer>>> Cluster::reach(BrokerId 
   if (ready) co_return to;
   if (!tasks_.stopping() && out_of_reach_[broker].lasts(began, now())) {
     logging::warn(
-        "a broker cannot be reached at the address it advertises: broker.id={} endpoint={}: {}",
+        "a broker cannot be reached at its advertised address: broker.id={} endpoint={}: {}",
         broker, to_string(to->endpoint()), ready.error().message());
   }
   co_return std::unexpected(ready.error());

@@ -9,7 +9,7 @@ const char* meaning_of(ErrorCode code) {
     case none:
       return "";
     case offset_out_of_range:
-      return "the offset lies outside the log: seek, or set where to begin";
+      return "the offset is out of range: seek, or set auto.offset.reset";
     case corrupt_message:
       return "the records failed their checksum";
     case unknown_topic_or_partition:
@@ -19,7 +19,7 @@ const char* meaning_of(ErrorCode code) {
     case not_leader_or_follower:
       return "the leader has moved";
     case request_timed_out:
-      return "no answer in time";
+      return "the request timed out";
     case message_too_large:
       return "larger than the topic's max.message.bytes";
     case coordinator_load_in_progress:
@@ -29,120 +29,121 @@ const char* meaning_of(ErrorCode code) {
     case not_coordinator:
       return "the coordinator has moved";
     case invalid_topic_exception:
-      return "not a legal topic name, or a topic nobody may write to";
+      return "the topic name is invalid, or the topic is not writable";
     case record_list_too_large:
       return "a batch larger than the topic's segment.bytes";
     case not_enough_replicas:
-      return "fewer replicas in sync than min.insync.replicas";
+      return "fewer in-sync replicas than min.insync.replicas";
     case not_enough_replicas_after_append:
-      return "appended, but fewer replicas in sync than min.insync.replicas";
+      return "appended, but there are fewer in-sync replicas than min.insync.replicas";
     case illegal_generation:
-      return "the group has gone on to another generation";
+      return "the group has started a new generation";
     case inconsistent_group_protocol:
-      return "the group's members share no assignor with this one, or are of another type";
+      return "the member's assignors or protocol type are incompatible with the group's";
     case invalid_group_id:
-      return "not a legal group id";
+      return "invalid group ID";
     case unknown_member_id:
-      return "the coordinator does not know this member (any longer)";
+      return "the coordinator does not know this member";
     case invalid_session_timeout:
-      return "session.timeout.ms lies outside what the broker allows (group.*.session.timeout.ms)";
+      return "session.timeout.ms is outside the broker's allowed range "
+             "(group.*.session.timeout.ms)";
     case rebalance_in_progress:
       return "the group is rebalancing";
     case topic_authorization_failed:
-      return "not allowed on this topic";
+      return "not authorized to access this topic";
     case not_controller:
       return "the controller has moved";
     case invalid_replica_assignment:
-      return "not a possible set of replicas: brokers that are registered, each once";
+      return "invalid replica assignment: list only registered brokers, each once";
     case reassignment_in_progress:
-      return "the partition is being moved";
+      return "the partition is being reassigned";
     case no_reassignment_in_progress:
-      return "the partition is not being moved";
+      return "the partition is not being reassigned";
     case preferred_leader_not_available:
-      return "the preferred leader does not serve, or is not in sync";
+      return "the preferred leader is unavailable or not in sync";
     case eligible_leaders_not_available:
-      return "no replica that may lead serves";
+      return "no eligible leader is available";
     case election_not_needed:
-      return "the right leader leads already";
+      return "no leader election is needed";
     case group_authorization_failed:
-      return "not allowed on this group";
+      return "not authorized to access this group";
     case cluster_authorization_failed:
-      return "not allowed on this cluster";
+      return "not authorized for this cluster operation";
     case security_disabled:
-      return "the cluster has no access rules (authorizer.class.name)";
+      return "ACLs are not enabled on the cluster (authorizer.class.name)";
     case delegation_token_auth_disabled:
-      return "the cluster has no delegation tokens (delegation.token.secret.key)";
+      return "delegation tokens are not enabled on the cluster (delegation.token.secret.key)";
     case delegation_token_not_found:
       return "there is no such token";
     case delegation_token_owner_mismatch:
-      return "only its owner and its renewers may do that";
+      return "only the token's owner and renewers may do this";
     case delegation_token_request_not_allowed:
-      return "tokens are for who has logged in with a password or a certificate of his own";
+      return "token requests require authentication with a password or a client certificate";
     case delegation_token_authorization_failed:
-      return "not allowed to make tokens for this user";
+      return "not authorized to create tokens for this user";
     case delegation_token_expired:
       return "the token has expired";
     case invalid_timestamp:
       return "the record's timestamp is too far from the broker's time";
     case topic_already_exists:
-      return "a topic of this name exists";
+      return "the topic already exists";
     case invalid_partitions:
-      return "not a possible number of partitions";
+      return "invalid number of partitions";
     case invalid_replication_factor:
-      return "not a possible replication factor: as many live brokers are needed";
+      return "invalid replication factor: it must be from 1 to the number of available brokers";
     case invalid_config:
-      return "a configuration key or value that the broker refuses";
+      return "the broker rejected a configuration key or value";
     case unsupported_version:
-      return "the broker is too old for this, or does not serve it";
+      return "the broker does not support this request or version";
     case out_of_order_sequence_number:
-      return "records before these are missing in the log";
+      return "out-of-order sequence number: earlier records are missing from the log";
     case invalid_producer_epoch:
     case producer_fenced:
-      return "a newer producer has taken over, or the transaction was open for too long";
+      return "the producer was fenced by a newer one, or its transaction timed out";
     case invalid_txn_state:
       return "the coordinator has no such transaction open";
     case invalid_producer_id_mapping:
-      return "the cluster does not know the transactional id (any longer)";
+      return "the cluster does not know the transactional ID";
     case invalid_transaction_timeout:
-      return "the transaction's time limit is above the brokers' transaction.max.timeout.ms";
+      return "the transaction timeout exceeds the broker's transaction.max.timeout.ms";
     case concurrent_transactions:
-      return "the transaction before this one is still being ended";
+      return "the previous transaction is still completing";
     case transaction_coordinator_fenced:
       return "a newer coordinator has taken over the transactional id";
     case transactional_id_authorization_failed:
-      return "not allowed to use this transactional id";
+      return "not authorized to use this transactional ID";
     case transaction_abortable:
       return "the cluster cannot commit this transaction: abort it";
     case unstable_offset_commit:
       return "an open transaction may change the group's offsets";
     case kafka_storage_error:
-      return "the broker's disk is full or has failed: its log says which";
+      return "the broker's disk is full or has failed: check the broker's log";
     case non_empty_group:
       return "the group still has members: stop them first";
     case group_id_not_found:
-      return "there is no such group";
+      return "the group does not exist";
     case transactional_id_not_found:
       return "no coordinator knows this transactional id";
     case invalid_regular_expression:
-      return "not a regular expression that the broker reads";
+      return "invalid regular expression";
     case topic_deletion_disabled:
       return "the broker has delete.topic.enable=false";
     case unsupported_compression_type:
-      return "the broker does not know the codec";
+      return "the broker does not support the compression codec";
     case group_max_size_reached:
       return "the group is full (group.max.size)";
     case fenced_instance_id:
-      return "another member with the same group.instance.id has taken this one's place";
+      return "fenced by another member with the same group.instance.id";
     case group_subscribed_to_topic:
       return "members of the group are subscribed to the topic";
     case invalid_record:
-      return "the broker refuses the record (a key may be missing)";
+      return "the broker rejected the record (a key may be missing)";
     case unknown_topic_id:
-      return "the topic was deleted, or created anew";
+      return "the topic was deleted or recreated";
     case network_exception:
       return "the connection failed";
     default:
-      return "the broker answered with this error";
+      return "the broker returned this error";
   }
 }
 

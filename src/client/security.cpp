@@ -38,7 +38,7 @@ runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_se
   const auto protocol = std::ranges::find(protocols, name, &ProtocolParts::name);
   if (protocol == std::end(protocols)) {
     co_return Refusal(fmt::format(
-        "security.protocol is {}; write PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", name));
+        "security.protocol is {}; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", name));
   }
   transport::ConnectionSecurity security;
   if (protocol->sasl) {

@@ -34,7 +34,7 @@ void read_elements(Reader& reader, std::vector<T>& to, std::size_t count, Length
 template <class T>
 void read_array(Reader& reader, std::vector<T>& to, Lengths lengths) {
   const auto count = reader.array_count(lengths, wire_size_of<T>(lengths), sizeof(T));
-  if (!count) return reader.fail("an array is null that may not be");
+  if (!count) return reader.fail("a non-nullable array is null");
   if (reader.ok()) read_elements(reader, to, *count, lengths);
 }
 
@@ -42,7 +42,7 @@ template <class T>
 void read_array(Reader& reader, std::optional<std::vector<T>>& to, Lengths lengths,
                 Null null = Null::allowed) {
   const auto count = reader.array_count(lengths, wire_size_of<T>(lengths), sizeof(T));
-  if (!count && null == Null::refused) reader.fail("an array is null that may not be");
+  if (!count && null == Null::refused) reader.fail("a non-nullable array is null");
   if (!reader.ok()) return;
   if (!count) return to.reset();
   read_elements(reader, to.emplace(), *count, lengths);
@@ -53,7 +53,7 @@ template <class T>
 void read_array(Reader& reader, std::vector<T>& to, Lengths lengths, std::size_t wire_size,
                 std::int16_t version) {
   const auto count = reader.array_count(lengths, wire_size, sizeof(T));
-  if (!count) return reader.fail("an array is null that may not be");
+  if (!count) return reader.fail("a non-nullable array is null");
   if (!reader.ok()) return;
   to = std::vector<T>(*count);
   for (T& element : to) {
@@ -66,7 +66,7 @@ template <class T>
 void read_array(Reader& reader, std::optional<std::vector<T>>& to, Lengths lengths,
                 std::size_t wire_size, std::int16_t version, Null null = Null::allowed) {
   const auto count = reader.array_count(lengths, wire_size, sizeof(T));
-  if (!count && null == Null::refused) reader.fail("an array is null that may not be");
+  if (!count && null == Null::refused) reader.fail("a non-nullable array is null");
   if (!reader.ok()) return;
   if (!count) return to.reset();
   to.emplace(*count);

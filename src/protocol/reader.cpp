@@ -5,8 +5,8 @@
 namespace cairn::protocol {
 namespace {
 
-constexpr const char* cut_short = "the message is cut short";
-constexpr const char* unexpected_null = "a field is null that may not be";
+constexpr const char* cut_short = "the message is truncated";
+constexpr const char* unexpected_null = "a non-nullable field is null";
 /// Text up to here lies in its string, which then allocates nothing.
 const std::size_t fits_inside = std::string().capacity();
 
@@ -48,7 +48,7 @@ std::uint32_t Reader::read_unsigned_varint() {
   BytesView from = rest();
   const auto value = read_unsigned_varint32(from);
   if (!value) {
-    fail("a varint is cut short or too long");
+    fail("a varint is truncated or too long");
     return 0;
   }
   at_ = from.data();
@@ -163,7 +163,7 @@ std::optional<std::string_view> Reader::text(Lengths lengths, Null null) {
   const auto found = required(lengths, 2, null);
   if (!found) return std::nullopt;
   if (found->size() > longest_text) {
-    fail("a text is longer than 32767 bytes");
+    fail("a string is longer than 32767 bytes");
     return std::nullopt;
   }
   if (found->size() > fits_inside && !charge(found->size() + 1)) return std::nullopt;
@@ -192,15 +192,15 @@ TagReader::TagReader(Reader& reader, UnknownTags& unknown)
 
 bool TagReader::next() {
   if (end_ != nullptr && reader_.ok() && reader_.at_ != end_) {
-    reader_.fail("a tagged field does not fill its size");
+    reader_.fail("a tagged field does not match its declared size");
   }
   if (left_ == 0 || !reader_.ok()) return false;
   --left_;
   const std::uint32_t previous = tag_;
   tag_ = reader_.read_unsigned_varint();
   size_ = reader_.read_unsigned_varint();
-  if (!first_ && tag_ <= previous) reader_.fail("tags do not ascend");
-  if (size_ > reader_.left()) reader_.fail("a tagged field is cut short");
+  if (!first_ && tag_ <= previous) reader_.fail("tags are not in ascending order");
+  if (size_ > reader_.left()) reader_.fail("a tagged field is truncated");
   first_ = false;
   end_ = reader_.at_ + size_;
   return reader_.ok();

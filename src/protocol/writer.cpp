@@ -93,7 +93,7 @@ void Writer::write_bytes(BytesView bytes) {
 
 void Writer::write(std::string_view text, Lengths lengths) {
   if (text.size() > longest_text) {
-    refuse("a text is longer than 32767 bytes");
+    refuse("a string is longer than 32767 bytes");
     text = {};
   }
   if (lengths == Lengths::compact) {
@@ -107,7 +107,7 @@ void Writer::write(std::string_view text, Lengths lengths) {
 void Writer::write(const std::optional<std::string>& text, Lengths lengths, Null null) {
   if (text) return write(std::string_view(*text), lengths);
   if (null == Null::refused) {
-    refuse("a text is null that may not be in the version");
+    refuse("a string is null but not nullable in this version");
     return write(std::string_view(), lengths);
   }
   if (lengths == Lengths::compact) return write_unsigned_varint(0);
@@ -179,7 +179,7 @@ void Writer::write_sized_length(std::size_t length, Lengths lengths) {
 // Where null is not allowed an empty value is written.
 void Writer::write_null(Lengths lengths, Null null) {
   if (null == Null::refused) {
-    refuse("a field is null that may not be in the version");
+    refuse("a field is null but not nullable in this version");
     return write_sized_length(0, lengths);
   }
   if (lengths == Lengths::compact) return write_unsigned_varint(0);

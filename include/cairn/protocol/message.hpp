@@ -39,7 +39,7 @@ concept ApiMessage = requires { M::api_key; };
 template <class M>
 Result<M> decode(BytesView bytes, std::int16_t version) {
   if (!M::versions.contains(version)) {
-    return fail(ErrorCode::unsupported_version, "the message has no such version");
+    return fail(ErrorCode::unsupported_version, "unsupported message version");
   }
   Reader reader(bytes);
   M message;
@@ -57,7 +57,7 @@ Result<M> decode(BytesView bytes, std::int16_t version) {
 template <class M>
 Result<Bytes> try_encode(const M& message, std::int16_t version) {
   if (!M::versions.contains(version)) {
-    return fail(ErrorCode::unsupported_version, "the message has no such version");
+    return fail(ErrorCode::unsupported_version, "unsupported message version");
   }
   Writer writer(Writer::never_splice);
   write(writer, message, version);

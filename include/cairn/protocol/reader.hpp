@@ -63,7 +63,7 @@ class Reader {
 
   template <std::integral T>
   void read(T& to) {
-    if (left() < sizeof(T)) return fail("the message is cut short");
+    if (left() < sizeof(T)) return fail("the message is truncated");
     to = load_big_endian<T>(at_);
     at_ += sizeof(T);
   }

@@ -105,7 +105,7 @@ runtime::Task<Result<Answered>> Admin::alter_configs(ResourceKind kind, std::str
   }
   CO_TRY(const auto response, co_await state_->ask_about(kind, name, std::move(request)));
   if (response.responses.empty()) {
-    co_return fail(ErrorCode::unknown_server_error, "the broker's answer is empty");
+    co_return fail(ErrorCode::unknown_server_error, "the broker's response is empty");
   }
   const auto& answer = response.responses.front();
   co_return AdminState::answered(name, answer.error_code, answer.error_message);

@@ -52,14 +52,15 @@ QuorumDescription description_of(const DescribeQuorumResponse& response) {
 /// A broker has asked the voters. At a controller's own address only the leader says more.
 std::string why_leaderless(const DescribeQuorumResponse::PartitionData& partition) {
   if (partition.error_message && !partition.error_message->empty()) return *partition.error_message;
-  if (partition.leader_id < 0) return "no leader; a broker that is asked says why";
-  return fmt::format("controller {} leads and is to be asked, or any broker", partition.leader_id);
+  if (partition.leader_id < 0) return "no leader; connect to a broker for details";
+  return fmt::format("controller {} is the leader: connect to it or to any broker",
+                     partition.leader_id);
 }
 
 Error quorum_error(const DescribeQuorumResponse& response) {
   if (response.error_code != ErrorCode::none) return error_of(response.error_code);
   if (response.topics.empty() || response.topics.front().partitions.empty()) {
-    return {ErrorCode::unknown_server_error, "the answer says nothing of the quorum"};
+    return {ErrorCode::unknown_server_error, "the response has no quorum information"};
   }
   return error_of(response.topics.front().partitions.front().error_code);
 }

@@ -41,7 +41,7 @@ class AdminState {
     std::int32_t id = -1;
     const auto [end, wrong] = std::from_chars(name.data(), name.data() + name.size(), id);
     if (wrong != std::errc() || end != name.data() + name.size()) {
-      co_return fail(ErrorCode::invalid_request, "a broker is named by its id, a number");
+      co_return fail(ErrorCode::invalid_request, "the broker ID must be a number");
     }
     const Instant deadline = cluster.api_deadline();
     CO_TRY(co_await cluster.refresh(deadline));

@@ -139,7 +139,7 @@ runtime::Task<Result<Answered>> Admin::create_partitions(std::string topic, std:
                                     &protocol::CreatePartitionsRequest::topics,
                                     &protocol::CreatePartitionsResponse::results)));
   if (answers.empty()) {
-    co_return fail(ErrorCode::unknown_server_error, "the broker's answer is empty");
+    co_return fail(ErrorCode::unknown_server_error, "the broker's response is empty");
   }
   const auto& answer = answers.front();
   co_return AdminState::answered(topic, answer.error_code, answer.error_message);

@@ -69,8 +69,9 @@ void add_leaderless(const TopicMetadata& states, Untold& untold) {
   for (const auto& partition : states.partitions) {
     if (partition.leader != no_broker) continue;
     for (const BrokerId replica : partition.replicas) {
-      untold.try_emplace(replica, Error{ErrorCode::coordinator_not_available,
-                                        "it holds transactional ids that have no coordinator now"});
+      untold.try_emplace(replica,
+                         Error{ErrorCode::coordinator_not_available,
+                               "it stores transactional IDs that currently have no coordinator"});
     }
   }
 }
@@ -323,7 +324,7 @@ Task<Result<>> Admin::end_hanging(TopicPartition partition, ActiveProducer produ
         error = response.error();
       } else if (response->markers.empty() || response->markers.front().topics.empty() ||
                  response->markers.front().topics.front().partitions.empty()) {
-        co_return fail(ErrorCode::unknown_server_error, "the broker's answer is empty");
+        co_return fail(ErrorCode::unknown_server_error, "the broker's response is empty");
       } else {
         error = error_of(response->markers.front().topics.front().partitions.front().error_code);
       }

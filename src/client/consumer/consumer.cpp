@@ -129,7 +129,7 @@ runtime::Task<> Consumer::State::watch_metadata() {
 
 Result<> Consumer::State::assign(Partitions partitions) {
   if (membership_) {
-    return fail(ErrorCode::invalid_request, "a consumer either subscribes or is assigned");
+    return fail(ErrorCode::invalid_request, "a consumer cannot use both subscribe() and assign()");
   }
   const std::set<TopicPartition> wanted(partitions.begin(), partitions.end());
   for (const auto& partition : wanted) cluster_.follow(partition.topic);
@@ -174,14 +174,14 @@ runtime::Task<Result<>> Consumer::State::commit(CommittedOffsets offsets) {
 
 Result<GroupMetadata> Consumer::State::group_metadata() const {
   if (options_.group_id.empty()) {
-    return fail(ErrorCode::invalid_group_id, "offsets are committed for a group: set group.id");
+    return fail(ErrorCode::invalid_group_id, "committed offsets require a group: set group.id");
   }
   GroupMetadata group;
   group.group_id = options_.group_id;
   if (!membership_) return group;
   group = membership_->identity();
   if (group.generation >= 0) return group;
-  return fail(ErrorCode::rebalance_in_progress, "no member of the group: poll() joins it");
+  return fail(ErrorCode::rebalance_in_progress, "not a member of the group: call poll() to join");
 }
 
 runtime::Task<Result<>> Consumer::State::write_offsets(CommittedOffsets offsets) {
@@ -199,7 +199,7 @@ runtime::Task<Result<>> Consumer::State::write_offsets(CommittedOffsets offsets)
 
 runtime::Task<Result<CommittedOffsets>> Consumer::State::committed(Partitions partitions) {
   if (options_.group_id.empty()) {
-    co_return fail(ErrorCode::invalid_group_id, "offsets are committed for a group: set group.id");
+    co_return fail(ErrorCode::invalid_group_id, "committed offsets require a group: set group.id");
   }
   std::ranges::sort(partitions);
   co_return co_await fetch_offsets(link_, std::move(partitions), cluster_.api_deadline());

@@ -197,9 +197,10 @@ void Fetcher::on_divergence(const TopicPartition& partition, Progress& progress,
     logging::warn("{} was read to {}, but its log was truncated to {}", partition,
                   *progress.position, end);
     if (options_.offset_reset == OffsetReset::none) {
-      return fail(partition, progress,
-                  {ErrorCode::offset_out_of_range,
-                   "the log was truncated below what was read, and auto.offset.reset is none"});
+      return fail(
+          partition, progress,
+          {ErrorCode::offset_out_of_range,
+           "the log was truncated below the consumer's position, and auto.offset.reset is none"});
     }
     progress.position = end;
   }
@@ -224,7 +225,7 @@ void Fetcher::on_error(const TopicPartition& partition, Progress& progress, Erro
   }
   logging::debug("fetch of {}: {}", partition, to_string(code));
   if (progress.outage.lasts(now, now)) {
-    logging::warn("{} cannot be read at offset {}, and is asked for again: {} ({})", partition,
+    logging::warn("{} cannot be read at offset {}, retrying: {} ({})", partition,
                   *progress.position, meaning_of(code), to_string(code));
   }
 }
@@ -247,8 +248,7 @@ bool Fetcher::reset(const TopicPartition& partition) {
     if (auto* progress = positions_.find(partition)) {
       fail(partition, *progress,
            {ErrorCode::offset_out_of_range,
-            "no offset to begin at: none is committed, or it lies outside the log, and "
-            "auto.offset.reset is none"});
+            "the start offset is missing or out of range, and auto.offset.reset is none"});
     }
     return false;
   }

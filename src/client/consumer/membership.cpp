@@ -73,7 +73,7 @@ void Membership::noticed(const GroupMetadata& by, ErrorCode code) {
   if (state_ != State::stable || by.generation != generation_) return;  // an answer to the past
   switch (code) {
     case rebalance_in_progress:
-      request_join("the group rebalances");
+      request_join("the group is rebalancing");
       break;
     case illegal_generation:
       become_lost(false);

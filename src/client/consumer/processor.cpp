@@ -133,12 +133,13 @@ void Processor::stop() { state_->stop(); }
 Result<> Processor::State::check() const {
   constexpr auto bad = ErrorCode::invalid_config;
   if (consumer_.options().auto_commit) {
-    return fail(bad, "a processor commits itself: set auto_commit to false");
+    return fail(bad, "a processor commits its own offsets: set auto_commit to false");
   }
   if (!is_transactional()) return {};
-  if (!options_.producer) return fail(bad, "exactly once needs a producer with a transactional_id");
+  if (!options_.producer) return fail(bad, "exactly-once needs a producer with a transactional_id");
   if (consumer_.options().isolation != Isolation::read_committed) {
-    return fail(bad, "exactly once needs isolation=read_committed: else it reads what is aborted");
+    return fail(bad,
+                "exactly-once processing needs isolation=read_committed to skip aborted records");
   }
   return {};
 }
@@ -289,7 +290,7 @@ runtime::Task<> Processor::State::lost(std::vector<TopicPartition> partitions) {
   if (!in_transaction_) co_return;
   // It holds what was made of their records, and others make that again.
   const auto again = co_await begin_again(
-      {ErrorCode::illegal_generation, "the group has gone on without this member"});
+      {ErrorCode::illegal_generation, "the group has rebalanced without this member"});
   if (!again && failure_) failure_ = again;
 }
 

@@ -36,7 +36,8 @@ Result<> Consumer::State::subscribe_pattern(std::string pattern, RebalanceListen
   quiet.set_log_errors(false);
   auto compiled = std::make_unique<re2::RE2>(pattern, quiet);
   if (!compiled->ok()) {
-    return fail(ErrorCode::invalid_regular_expression, "the pattern is no RE2 regular expression");
+    return fail(ErrorCode::invalid_regular_expression,
+                "the pattern is not a valid RE2 regular expression");
   }
   TRY(subscribe_any(listener));
   pattern_ = std::move(compiled);
@@ -52,7 +53,7 @@ Result<> Consumer::State::subscribe_any(RebalanceListener* listener) {
                 "to subscribe, a consumer needs a group: set group.id");
   }
   if (options_.assignors.empty()) {
-    return fail(ErrorCode::invalid_config, "partition.assignment.strategy names no assignor");
+    return fail(ErrorCode::invalid_config, "partition.assignment.strategy lists no assignor");
   }
   listener_ = listener;
   if (!membership_) {
@@ -90,7 +91,7 @@ void Consumer::State::match_pattern() {
   }
   if (matching == topics_) return;
   topics_ = std::move(matching);
-  if (!first) membership_->request_join("other topics match the pattern now");
+  if (!first) membership_->request_join("the topics matching the pattern changed");
 }
 
 /// Lets go of what must not be held while the group rebalances, then starts the join.

@@ -26,7 +26,7 @@ runtime::Task<Result<Delivered>> Delivery::wait() const {
   const auto fate = fate_;  // the Delivery itself may be gone when we wake
   const Delivery self = *this;
   if (!co_await fate->settled.wait()) {
-    co_return fail(ErrorCode::request_timed_out, "cancelled while the record was under way");
+    co_return fail(ErrorCode::request_timed_out, "cancelled while the record was in flight");
   }
   co_return self.result();
 }

@@ -34,7 +34,7 @@ Result<> Producer::check(const ProducerOptions& options) {
     return fail(bad, "transactional.id must not be empty");
   }
   if (!record::is_valid_level(options.codec, options.level)) {
-    return fail(bad, "the codec has no such compression level");
+    return fail(bad, "invalid compression level for this codec");
   }
   return {};
 }
@@ -108,8 +108,8 @@ runtime::Task<Result<Delivery>> Producer::Sender::send(ProducerRecord record) {
     waiting_for_room_--;
     if (!woken) {
       co_return fail(ErrorCode::request_timed_out,
-                     "no room in buffer.memory within max.block.ms: the brokers take records "
-                     "more slowly than they are sent");
+                     "buffer.memory stayed full for max.block.ms: records are produced faster than "
+                     "the brokers accept them");
     }
   }
 }
@@ -243,7 +243,7 @@ runtime::Task<Result<>> Producer::Sender::flush(Instant deadline) {
                              ? co_await fate->settled.wait()
                              : co_await fate->settled.wait_until(clock, deadline);
     if (!settled) {
-      result = fail(ErrorCode::request_timed_out, "records were still under way");
+      result = fail(ErrorCode::request_timed_out, "timed out with records still in flight");
       break;
     }
     for (const auto& piece : fate->pieces) {

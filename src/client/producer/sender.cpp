@@ -262,7 +262,9 @@ void Producer::Sender::on_response(const Shipment& shipment,
     const auto found = answers.find(sent.queue->partition());
     if (found == answers.end()) {
       cluster_.mark_stale();
-      retry(sent, {ErrorCode::unknown_topic_id, "the topic is not the one that was sent to"},
+      retry(sent,
+            {ErrorCode::unknown_topic_id,
+             "the topic was deleted or recreated after the request was sent"},
             Outcome::unknown);
       continue;
     }
@@ -318,7 +320,8 @@ void Producer::Sender::on_error(const SentBatch& sent, Error error) {
       if (!options_.idempotent) return give_up(sent, error, Outcome::refused);
       if (sent.queue->sequence_broken(*sent.batch)) {
         logging::debug(
-            "the broker lost track partition={} producer={} epoch={} sequence={} error={}",
+            "the broker lost the producer's sequence partition={} producer={} epoch={} sequence={} "
+            "error={}",
             sent.queue->partition(), sent.batch->identity.id, sent.batch->identity.epoch,
             sent.batch->base_sequence, to_string(error.code));
       }

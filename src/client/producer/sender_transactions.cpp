@@ -14,7 +14,7 @@ namespace cairn::client {
 namespace {
 
 Result<> no_transactions() {
-  return fail(ErrorCode::invalid_request, "only a producer with a transactional_id has them");
+  return fail(ErrorCode::invalid_request, "transactions require a transactional_id");
 }
 
 }  // namespace
@@ -64,7 +64,7 @@ runtime::Task<Result<>> Producer::Sender::end(Transaction::End how, Instant dead
     drop_waiting({ErrorCode::transaction_abortable, "the transaction was aborted"});
   }
   if (!co_await settle(deadline)) {
-    co_return fail(ErrorCode::request_timed_out, "records were still under way");
+    co_return fail(ErrorCode::request_timed_out, "timed out with records still in flight");
   }
   if (transaction.state() == Transaction::State::spoiled) {
     co_return std::unexpected(transaction.trouble());

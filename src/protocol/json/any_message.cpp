@@ -10,7 +10,7 @@ namespace {
 Result<> decode_into(const AnyMessage& message, BytesView bytes, std::int16_t version,
                      Writer* writer, JsonWriter* json) {
   if (!message.versions.contains(version)) {
-    return fail(ErrorCode::unsupported_version, "the message has no such version");
+    return fail(ErrorCode::unsupported_version, "unsupported message version");
   }
   Reader reader(bytes);
   message.pass_through(reader, version, writer, json);

@@ -195,7 +195,7 @@ TEST(TagReader, refuses_a_field_that_does_not_fill_its_size) {
   UnknownTags unknown;
   std::int8_t value = 0;
   for (TagReader tags(reader, unknown); tags.next();) reader.read(value);
-  EXPECT_STREQ(reader.why(), "a tagged field does not fill its size");
+  EXPECT_STREQ(reader.why(), "a tagged field does not match its declared size");
 }
 
 TEST(TagReader, refuses_a_field_that_runs_over_its_size) {
