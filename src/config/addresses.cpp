@@ -57,7 +57,9 @@ class AddressReader {
       if (protocol) {
         map[name] = *protocol;
       } else {
-        problem(key, entry, "write NAME:PROTOCOL with PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+        problem(
+            key, entry,
+            "expected NAME:PROTOCOL, where PROTOCOL is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
       }
     }
     if (!settings_.contains(key)) {
@@ -76,7 +78,7 @@ class AddressReader {
                                ? std::nullopt
                                : parse_host_port(std::string_view(entry).substr(slashes + 3));
       if (!address || slashes == 0) {
-        problem(key, entry, "write NAME://host:port, for example PLAINTEXT://127.0.0.1:9092");
+        problem(key, entry, "expected NAME://host:port, for example PLAINTEXT://127.0.0.1:9092");
         continue;
       }
       const auto name = text::upper(entry.substr(0, slashes));
@@ -118,7 +120,7 @@ class AddressReader {
       const auto address =
           at == entry.npos ? std::nullopt : parse_host_port(std::string_view(entry).substr(at + 1));
       if (!id || *id < 0 || *id > INT32_MAX || !address || address->host.empty()) {
-        problem(key, entry, "write id@host:port, for example 1@127.0.0.1:9093");
+        problem(key, entry, "expected id@host:port, for example 1@127.0.0.1:9093");
         continue;
       }
       voters.push_back({BrokerId(static_cast<std::int32_t>(*id)), address->host, address->port});
@@ -134,7 +136,7 @@ class AddressReader {
       if (address && !address->host.empty()) {
         servers.push_back(std::move(*address));
       } else {
-        problem(key, entry, "write host:port, for example 127.0.0.1:9093");
+        problem(key, entry, "expected host:port, for example 127.0.0.1:9093");
       }
     }
     return servers;
@@ -149,7 +151,9 @@ class AddressReader {
       return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '=';
     });
     if (!plain || value.size() > longest) {
-      problem(key, value, "write up to 64 letters, digits, - and _, for example 22 of base64url");
+      problem(
+          key, value,
+          "expected up to 64 letters, digits, - and _, for example a 22-character base64url ID");
     }
     return value;
   }
@@ -166,7 +170,7 @@ class AddressReader {
       http.port = address->port;
     } else {
       problem(key, value,
-              "write host:port, for example 127.0.0.1:9404, or nothing to switch it off");
+              "expected host:port, for example 127.0.0.1:9404, or an empty value to disable HTTP");
     }
     return http;
   }

@@ -53,19 +53,19 @@ class CrossCheck {
     const auto* broker_id = server_.settings.find("broker.id");
     if (node_id == nullptr) {
       problems_.push_back(
-          "node.id is missing: with controller.quorum.voters or "
-          "controller.quorum.bootstrap.servers each node needs an id of its own");
+          "node.id is missing: each node needs a unique ID when controller.quorum.voters or "
+          "controller.quorum.bootstrap.servers is set");
     } else if (broker_id != nullptr && broker_id->origin != Origin::derived &&
                broker_id->value != "-1" && broker_id->value != node_id->value) {
       problem("broker.id", fmt::format("must equal node.id ({}); remove it", node_id->value));
     }
     if (!server_.broker_role && !server_.controller_role) {
       problems_.push_back(
-          "process.roles is missing: write broker, controller or both, "
-          "for example process.roles: broker,controller");
+          "process.roles is missing: set it to broker, controller or both, for example "
+          "process.roles: broker,controller");
     }
     if (server_.log.dirs.empty()) {
-      problems_.push_back("log.dirs is empty: name at least one directory for data");
+      problems_.push_back("log.dirs is empty: specify at least one data directory");
     }
   }
 
@@ -74,30 +74,31 @@ class CrossCheck {
     std::set<BrokerId> ids;
     for (const auto& voter : quorum.voters) {
       if (!ids.insert(voter.id).second) {
-        problem("controller.quorum.voters", fmt::format("names id {} twice", voter.id.value()));
+        problem("controller.quorum.voters", fmt::format("lists ID {} twice", voter.id.value()));
       }
-      if (voter.port == 0) problem("controller.quorum.voters", "port 0 cannot be reached");
+      if (voter.port == 0) problem("controller.quorum.voters", "a voter cannot use port 0");
     }
     const bool is_voter = ids.contains(server_.node_id);
     if (server_.controller_role && !quorum.voters.empty() && !is_voter) {
       problem("controller.quorum.voters",
-              fmt::format("must name this controller, node.id {}", server_.node_id.value()));
+              fmt::format("must include this controller, node.id {}", server_.node_id.value()));
     }
     if (!server_.controller_role && is_voter) {
-      problem("controller.quorum.voters",
-              fmt::format("names this node ({}), which is not a controller; change process.roles "
-                          "or node.id",
-                          server_.node_id.value()));
+      problem(
+          "controller.quorum.voters",
+          fmt::format(
+              "includes this node ({}), which is not a controller; change process.roles or node.id",
+              server_.node_id.value()));
     }
     if (!server_.controller_role && quorum.standalone) {
       problems_.push_back(
-          "process.roles is broker alone: say where the controllers are, with "
-          "controller.quorum.voters or controller.quorum.bootstrap.servers");
+          "process.roles has no controller: specify the controllers in controller.quorum.voters or "
+          "controller.quorum.bootstrap.servers");
     }
     if (quorum.standalone && server_.settings.passed_over().contains("zookeeper.connect")) {
       problems_.push_back(
-          "zookeeper.connect: nodes no longer meet in ZooKeeper, and this one would be a cluster "
-          "of its own; name the controllers in controller.quorum.voters, or remove the key");
+          "zookeeper.connect: ZooKeeper is not supported, and this node would form a separate "
+          "cluster; list the controllers in controller.quorum.voters, or remove the key");
     }
   }
 
@@ -108,7 +109,7 @@ class CrossCheck {
     bool serves_quorum = false;
     for (const auto& listener : server_.listeners) {
       if (!names.insert(listener.name).second) {
-        problem("listeners", fmt::format("names {} twice", listener.name));
+        problem("listeners", fmt::format("lists {} twice", listener.name));
       }
       if (listener.port != 0 && !addresses.insert({listener.host, listener.port}).second) {
         problem("listeners", fmt::format("uses port {} twice", listener.port));
@@ -116,20 +117,21 @@ class CrossCheck {
       const bool controls = server_.is_controller_listener(listener.name);
       (controls ? serves_quorum : serves_clients) = true;
       if (controls && !server_.controller_role) {
-        problem("listeners",
-                fmt::format("{} is one of controller.listener.names, but process.roles "
-                            "has no controller",
-                            listener.name));
+        problem(
+            "listeners",
+            fmt::format("{} is in controller.listener.names, but process.roles has no controller",
+                        listener.name));
       }
       if (!controls && !server_.broker_role) {
-        problem("listeners", fmt::format("{} is none of controller.listener.names, but "
-                                         "process.roles has no broker",
-                                         listener.name));
+        problem(
+            "listeners",
+            fmt::format("{} is not in controller.listener.names, but process.roles has no broker",
+                        listener.name));
       }
     }
     if (server_.controller_role && !serves_quorum) {
       problem("listeners",
-              fmt::format("has none of controller.listener.names ({}); add {}://host:port",
+              fmt::format("has no listener from controller.listener.names ({}); add {}://host:port",
                           values_.text("controller.listener.names"), first_controller_listener()));
     }
     if (server_.broker_role && !serves_clients) {
@@ -149,7 +151,7 @@ class CrossCheck {
           continue;
         }
         problems_.push_back(fmt::format(
-            "{}: {}: there is no listener {}; write {} (in a variable, __ stands for _)",
+            "{}: {}: there is no listener {}; use {} (in environment variables, write _ as __)",
             server_.settings.find(key)->where, key, name, listener));
       }
     }
@@ -170,16 +172,18 @@ class CrossCheck {
       const bool known = std::ranges::any_of(
           server_.listeners, [&listener](const auto& own) { return own.name == listener.name; });
       if (!known) {
-        problem("advertised.listeners", fmt::format("{} is not one of listeners", listener.name));
+        problem("advertised.listeners",
+                fmt::format("{} is not defined in listeners", listener.name));
       }
       if (server_.is_controller_listener(listener.name) && !server_.controller_role) {
         problem("advertised.listeners",
-                fmt::format("{} is a controller listener, and this node is no controller",
+                fmt::format("{} is a controller listener, but this node is not a controller",
                             listener.name));
       }
     }
     if (server_.broker_role && !server_.advertised_listeners.empty() && !for_clients) {
-      problem("advertised.listeners", "has no listener for clients; add one of listeners");
+      problem("advertised.listeners",
+              "has no listener for clients; add one that is defined in listeners");
     }
   }
 
@@ -189,9 +193,9 @@ class CrossCheck {
     const std::string name = values_.text(key);
     constexpr std::string_view standard = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     if (!name.empty() && name != standard) {
-      problem(key, fmt::format("there is one authorizer; write {}, or remove the key: then "
-                               "everybody may do everything",
-                               standard));
+      problem(key, fmt::format(
+                       "unsupported authorizer; use {}, or remove the key to disable authorization",
+                       standard));
     }
     for (const auto& [other, setting] : server_.settings.all()) {
       const std::string why = why_unsupported(other, setting.value);
@@ -199,7 +203,7 @@ class CrossCheck {
     }
     for (const std::string& user : server_.authorizer.super_users) {
       if (user.contains(':')) continue;
-      problem("super.users", fmt::format("{} has no type; write User:{}", user, user));
+      problem("super.users", fmt::format("{} has no principal type; use User:{}", user, user));
     }
   }
 
@@ -208,20 +212,21 @@ class CrossCheck {
     if (server_.settings.contains("inter.broker.listener.name") &&
         server_.settings.contains("security.inter.broker.protocol")) {
       problem("inter.broker.listener.name",
-              "cannot stand beside security.inter.broker.protocol; keep one of them");
+              "cannot be set together with security.inter.broker.protocol; remove one of them");
     }
     const auto& name = server_.inter_broker_listener_name;
     if (server_.is_controller_listener(name)) {
       problem("inter.broker.listener.name",
-              fmt::format("{} is one of controller.listener.names; choose another", name));
+              fmt::format("{} is in controller.listener.names; choose a broker listener", name));
       return;
     }
     const bool advertised =
         std::ranges::any_of(server_.advertised_listeners,
                             [&name](const auto& listener) { return listener.name == name; });
     if (!advertised) {
-      problem("inter.broker.listener.name",
-              fmt::format("{} must be one of advertised.listeners; name one of them", name));
+      problem(
+          "inter.broker.listener.name",
+          fmt::format("{} is not in advertised.listeners; choose an advertised listener", name));
     }
   }
 
@@ -230,11 +235,11 @@ class CrossCheck {
     if (!cordoned.empty()) problem("cordoned.log.dirs", cordoned);
     for (const auto key : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
       const bool set = server_.settings.contains(key);  // the others say what follows from it
-      if (set && values_.find(key) == "0") problem(key, "must be -1 (for ever) or at least 1");
+      if (set && values_.find(key) == "0") problem(key, "must be -1 (unlimited) or at least 1");
     }
     if (server_.topic_defaults.min_compaction_lag > server_.topic_defaults.max_compaction_lag) {
       problem("log.cleaner.min.compaction.lag.ms",
-              "must not be above log.cleaner.max.compaction.lag.ms");
+              "must not exceed log.cleaner.max.compaction.lag.ms");
     }
     const auto codec = values_.int64("offsets.topic.compression.codec");
     if (codec < 0 || codec > 4) {
@@ -248,11 +253,12 @@ class CrossCheck {
     if (socket.queued_max_request_bytes > 0 &&
         socket.queued_max_request_bytes < socket.request_max_bytes) {
       problem("queued.max.request.bytes",
-              "must be at least socket.request.max.bytes, or its largest request never fits");
+              "must be at least socket.request.max.bytes, so that the largest request can be read");
     }
     if (socket.failed_authentication_delay >= socket.connections_max_idle &&
         socket.connections_max_idle.count() > 0) {
-      problem("connection.failed.authentication.delay.ms", "must be below connections.max.idle.ms");
+      problem("connection.failed.authentication.delay.ms",
+              "must be less than connections.max.idle.ms");
     }
   }
 
@@ -263,8 +269,8 @@ class CrossCheck {
     }
     if (replica.fetch_wait_max > replica.lag_time_max) {
       problem("replica.fetch.wait.max.ms",
-              "must not be above replica.lag.time.max.ms, or replicas would leave the in-sync set "
-              "whenever a topic is quiet");
+              "must not exceed replica.lag.time.max.ms, or replicas of idle topics would drop out "
+              "of the ISR");
     }
     if (server_.controller.default_replication_factor < 1) {
       problem("default.replication.factor", "must be at least 1");
@@ -283,14 +289,14 @@ class CrossCheck {
     const auto value = values_.int64(key("."));
     if (most < least) problem(key(".max."), fmt::format("must be at least {}", key(".min.")));
     if (value < least) problem(key("."), fmt::format("must be at least {}", key(".min.")));
-    if (value > most) problem(key("."), fmt::format("must not be above {}", key(".max.")));
+    if (value > most) problem(key("."), fmt::format("must not exceed {}", key(".max.")));
   }
 
   void group_order(const std::string& kind) {
     const auto heartbeat = "group." + kind + ".heartbeat.interval.ms";
     const auto session = "group." + kind + ".session.timeout.ms";
     if (values_.int64(heartbeat) >= values_.int64(session)) {
-      problem(heartbeat, fmt::format("must be below {}", session));
+      problem(heartbeat, fmt::format("must be less than {}", session));
     }
   }
 

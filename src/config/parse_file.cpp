@@ -22,8 +22,9 @@ std::vector<Setting> parse_file(std::string_view bytes, std::string_view file_na
                                 : parse_yaml(*decoded, file_name, problems);
   if (settings.empty() && problems.size() == before) {
     // A node without settings is a whole one of its own: nobody who names a file means that.
-    problems.push_back(fmt::format("{} holds no key: write lines such as \"{}\", or name no file",
-                                   file_name, is_properties ? "node.id=1" : "node.id: 1"));
+    problems.push_back(fmt::format(
+        "{} contains no settings: add lines such as \"{}\", or start without a configuration file",
+        file_name, is_properties ? "node.id=1" : "node.id: 1"));
   }
   return settings;
 }

@@ -27,8 +27,8 @@ class YamlReader {
     if (filled.empty()) return {};
     if (filled.size() > 1) {
       problem(filled[1],
-              "a second document begins here, and a node reads one: remove the line with --- or "
-              "... above, or the document");
+              "a second YAML document begins here, but only one is allowed: remove the --- or ... "
+              "line above, or the second document");
     }
     return read_map(filled[0]);
   }
@@ -37,8 +37,8 @@ class YamlReader {
   std::vector<Setting> read_map(const YAML::Node& root) {
     if (!root.IsMap()) {
       problem(root,
-              "a configuration is lines of \"key: value\", for example \"node.id: 1\"; one "
-              "of \"key=value\" belongs in a file named *.properties");
+              "expected \"key: value\" lines, for example \"node.id: 1\"; for \"key=value\" lines, "
+              "name the file *.properties");
       return {};
     }
     for (const auto& pair : root) read_pair(pair.first, pair.second);
@@ -47,12 +47,12 @@ class YamlReader {
 
   void read_pair(const YAML::Node& key_node, const YAML::Node& value_node) {
     if (!key_node.IsScalar()) {
-      problem(key_node, "a key is a plain word such as log.dirs");
+      problem(key_node, "a key must be a plain name such as log.dirs");
       return;
     }
     const auto& key = key_node.Scalar();
     if (!seen_.insert(key).second) {
-      problem(key_node, fmt::format("{} is given twice; keep one of them", key));
+      problem(key_node, fmt::format("{} is set twice; remove one of them", key));
       return;
     }
     if (value_node.IsScalar() || value_node.IsNull()) {
@@ -68,8 +68,9 @@ class YamlReader {
     std::string joined;
     for (const auto& element : sequence) {
       if (!element.IsScalar()) {
-        problem(element, fmt::format("{} is a list of plain values, or one value with commas",
-                                     key_node.Scalar()));
+        problem(element,
+                fmt::format("{} must be a list of plain values or one comma-separated value",
+                            key_node.Scalar()));
         return;
       }
       if (!joined.empty()) joined += ',';
@@ -85,8 +86,8 @@ class YamlReader {
       if (pair.first.IsScalar()) inner = pair.first.Scalar();
       break;
     }
-    problem(key_node, fmt::format("{0} holds a map, but keys are flat as in Kafka: write "
-                                  "\"{0}.{1}: ...\" on a line of its own",
+    problem(key_node, fmt::format("{0} is a nested map, but keys must be flat as in Kafka: write "
+                                  "\"{0}.{1}: ...\" on a separate line",
                                   key_node.Scalar(), inner));
   }
 
@@ -136,15 +137,15 @@ std::string explain(const YAML::Exception& error, std::string_view text) {
   const auto at = static_cast<std::size_t>(std::max(error.mark.line, 0));
   const std::string_view line = at < lines.size() ? lines[at] : "";
   if (line.substr(0, line.find_first_not_of(" \t")).contains('\t')) {
-    return "a tab begins the line, where YAML allows spaces alone; keys need neither";
+    return "the line is indented with a tab, which YAML does not allow; remove the indentation";
   }
   constexpr std::string_view no_break_space = "\xc2\xa0";
   const bool lacks_blank = error.msg == "illegal map value";
   if (lacks_blank && text.contains(no_break_space)) {
-    return "this is not YAML: a no-break space stands where a plain one is due";
+    return "invalid YAML: replace the no-break space with an ordinary space";
   }
-  return fmt::format("this is not YAML: {}{}", error.msg,
-                     lacks_blank ? "; is there a blank behind each key's colon?" : "");
+  return fmt::format("invalid YAML: {}{}", error.msg,
+                     lacks_blank ? "; check that a space follows each key's colon" : "");
 }
 
 }  // namespace

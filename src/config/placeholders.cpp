@@ -74,21 +74,20 @@ class Providers {
   Result<Provider> find(std::string_view name) const {
     const auto names = split_list(value(std::string(providers_key)));
     if (std::ranges::find(names, name) == names.end()) {
-      return invalid(
-          fmt::format("{0} does not name {1}; write the value itself, or {0}={1} and {0}.{1}.class",
-                      providers_key, name));
+      return invalid(fmt::format(
+          "{0} does not list {1}; use a literal value, or set {0}={1} and {0}.{1}.class",
+          providers_key, name));
     }
     const auto class_key = fmt::format("{}.{}.class", providers_key, name);
     const auto class_name = value(class_key);
     const auto known = std::ranges::find(provider_classes, std::string_view(class_name),
                                          &std::pair<std::string_view, Provider>::first);
     if (known != provider_classes.end()) return known->second;
-    return invalid(
-        class_name.empty()
-            ? fmt::format("{} is missing", class_key)
-            : fmt::format("{} is {}; this version has EnvVarConfigProvider, FileConfigProvider and "
-                          "DirectoryConfigProvider",
-                          class_key, class_name));
+    return invalid(class_name.empty()
+                       ? fmt::format("{} is missing", class_key)
+                       : fmt::format("{} is {}; the supported providers are EnvVarConfigProvider, "
+                                     "FileConfigProvider and DirectoryConfigProvider",
+                                     class_key, class_name));
   }
 
   /// The file that a reference leads to. allowed.paths is compared by name: links are followed.
@@ -100,7 +99,7 @@ class Providers {
       const auto above = parts_of(directory);
       return std::ranges::mismatch(above, parts).in1 == above.end();
     };
-    if (path.empty()) return invalid("it names no path");
+    if (path.empty()) return invalid("the placeholder has no path");
     if (!allowed.empty() && (!path.starts_with('/') || std::ranges::none_of(allowed, holds))) {
       return invalid(fmt::format("{} does not allow {}", key, path));
     }
@@ -116,9 +115,9 @@ class Providers {
     if (pattern.empty()) return {};
     try {  // std::regex reports a bad pattern by throwing
       if (std::regex_search(std::string(reference.key), std::regex(pattern))) return {};
-      return invalid(fmt::format("{} does not allow it", key));
+      return invalid(fmt::format("{} does not allow this variable", key));
     } catch (const std::regex_error&) {
-      return invalid(fmt::format("{} is no regular expression", key));
+      return invalid(fmt::format("{} is not a valid regular expression", key));
     }
   }
 
@@ -161,7 +160,7 @@ class Replacement {
     const auto path = providers_.file_of(reference, provider);
     if (!path) return path;
     const auto file = surroundings_.files.find(*path);
-    if (file == surroundings_.files.end()) return invalid("it was not read");
+    if (file == surroundings_.files.end()) return invalid("the file was not read");
     if (!file->second) return std::unexpected(file->second.error());
     auto text = decode_text(*file->second);
     if (!text) return text;
@@ -174,8 +173,9 @@ class Replacement {
 
   Text variable(const Reference& reference) const {
     if (!reference.path.empty()) {
-      return invalid(fmt::format("a variable has no path and no default: write ${{{}:{}}}",
-                                 reference.provider, reference.path));
+      return invalid(fmt::format(
+          "an environment variable placeholder cannot have a path or a default: use ${{{}:{}}}",
+          reference.provider, reference.path));
     }
     if (auto allowed = providers_.allow_variable(reference); !allowed) {
       return std::unexpected(allowed.error());
@@ -183,7 +183,7 @@ class Replacement {
     const auto found = std::ranges::find(surroundings_.environment, reference.key,
                                          &std::pair<std::string, std::string>::first);
     if (found != surroundings_.environment.end()) return found->second;
-    return invalid(fmt::format("the environment has no {}", reference.key));
+    return invalid(fmt::format("the environment variable {} is not set", reference.key));
   }
 
   static Text property(std::string_view text, const Reference& reference) {

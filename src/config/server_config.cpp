@@ -29,10 +29,10 @@ std::string join(const std::vector<std::string>& words) {
 void open_listeners(const ServerConfig& server, std::vector<std::string>& lines) {
   for (const auto& listener : server.listeners) {
     if (is_loopback(listener.host) || listener.protocol != SecurityProtocol::plaintext) continue;
-    lines.push_back(fmt::format(
-        "listener {}://{}:{} is open to the network without encryption or authentication: whoever "
-        "reaches it may read and write everything",
-        listener.name, listener.host.empty() ? "*" : listener.host, listener.port));
+    lines.push_back(
+        fmt::format("listener {}://{}:{} is open to the network without encryption or "
+                    "authentication: any client that can connect may read and write all data",
+                    listener.name, listener.host.empty() ? "*" : listener.host, listener.port));
   }
 }
 
@@ -62,11 +62,12 @@ void absent_listeners(const ServerConfig& server, std::vector<std::string>& line
 void idle_super_users(const ServerConfig& server, std::vector<std::string>& lines) {
   for (const std::string& user : server.authorizer.super_users) {
     if (!user.starts_with("User:")) {
-      lines.push_back(fmt::format("super.users: {} matches no client; write User:{}", user,
+      lines.push_back(fmt::format("super.users: {} matches no principal; use User:{}", user,
                                   user.substr(user.find(':') + 1)));
     } else if (user.contains(",User:") || user.contains(", User:")) {
       lines.push_back(fmt::format(
-          "super.users: {} is one principal; separate principals with semicolons", user));
+          "super.users: {} is treated as one principal; separate principals with semicolons",
+          user));
     }
   }
 }
@@ -100,7 +101,7 @@ bool ServerConfig::is_whole_quorum() const {
 
 std::vector<std::string> ServerConfig::notices() const {
   std::vector<std::string> lines;
-  for (const auto& [key, line] : settings.passed_over()) lines.push_back("passed over: " + line);
+  for (const auto& [key, line] : settings.passed_over()) lines.push_back("ignored: " + line);
   open_listeners(*this, lines);
   keys_without_effect(*this, lines);
   absent_listeners(*this, lines);

@@ -72,15 +72,15 @@ std::string plain_number(std::string_view key, std::string_view value) {
 std::string expected(const Option& option) {
   switch (option.type) {
     case Type::boolean:
-      return "write true or false";
+      return "use true or false";
     case Type::int16:
     case Type::int32:
     case Type::int64:
-      if (option.name.ends_with(".ms")) return "write a whole number of milliseconds";
-      if (option.name.ends_with(".bytes")) return "write a whole number of bytes";
-      return "write a whole number";
+      if (option.name.ends_with(".ms")) return "use a whole number of milliseconds";
+      if (option.name.ends_with(".bytes")) return "use a whole number of bytes";
+      return "use a whole number";
     case Type::float64:
-      return "write a number";
+      return "use a number";
     default:
       return {};
   }
@@ -94,7 +94,7 @@ std::string bad_value(const Setting& setting, const Option& option, const Config
       fmt::format("{}: {} = {}: {}", setting.where, setting.key, shown(option, setting), why);
   const auto number = plain_number(setting.key, setting.value);
   if (!number.empty()) {
-    line += fmt::format("; units are not accepted, as in Kafka: write {}", number);
+    line += fmt::format("; units are not accepted, as in Kafka: use {}", number);
   } else if (const auto hint = expected(option); !hint.empty()) {
     line += "; " + hint;
   }
@@ -117,23 +117,23 @@ std::string unknown_key(const Setting& setting) {
   auto line = fmt::format("{}: {} is not a configuration key", setting.where, setting.key);
   if (const auto* topic = find(Scope::topic, setting.key)) {
     const auto synonym = text::split(topic->synonyms, ';').front();
-    return synonym.empty() ? line + " of a node but of topics"
-                           : fmt::format(
-                                 "{} of a node but of topics; the default for all topics is "
-                                 "{}",
-                                 line, synonym);
+    return synonym.empty()
+               ? line + " for nodes; it is a topic configuration"
+               : fmt::format(
+                     "{} for nodes; it is a topic configuration, whose default is set by {}", line,
+                     synonym);
   }
   constexpr std::string_view prefix = "listener.name.";
   if (setting.key.starts_with(prefix)) {
     const auto dot = std::min(setting.key.find('.', prefix.size()), setting.key.size() - 1);
     if (const auto* option = find(Scope::broker, setting.key.substr(dot + 1))) {
-      return fmt::format("{}: {}: {} cannot be set for one listener; set it without the prefix",
+      return fmt::format("{}: {}: {} cannot be set per listener; set it without the prefix",
                          setting.where, setting.key, option->name);
     }
   }
   for (const auto& [removed, instead] : removed_keys) {
     if (setting.key != removed) continue;
-    return fmt::format("{}: {} is no longer a key of Kafka; {}", setting.where, removed,
+    return fmt::format("{}: {} has been removed from Kafka; {}", setting.where, removed,
                        instead.empty() ? "remove it" : fmt::format("use {}", instead));
   }
   const auto near = nearest(Scope::broker, setting.key);
@@ -157,15 +157,14 @@ std::string why_not_text(const Option& option, const Setting& setting) {
   const auto value = text::trim(setting.value);
   const bool quoted = value.size() > 1 && value.front() == value.back() &&
                       (value.front() == '"' || value.front() == '\'');
-  if (quoted) return fmt::format("the quotes of {} are a part of the value; leave them out", value);
+  if (quoted) return fmt::format("the quotes in {} would be part of the value; remove them", value);
   constexpr std::string_view no_break_space = "\xc2\xa0";
   if (value.starts_with(no_break_space) || value.ends_with(no_break_space)) {
-    return "a no-break space stands beside the value; remove it";
+    return "the value begins or ends with a no-break space; remove it";
   }
   const auto placeholder = find_placeholder(value);
   if (placeholder.empty()) return {};
-  return fmt::format("the placeholder {} was not replaced; write the value in its place",
-                     placeholder);
+  return fmt::format("the placeholder {} was not replaced; replace it with the value", placeholder);
 }
 
 }  // namespace
@@ -193,7 +192,7 @@ std::vector<Setting> parse_overrides(std::span<const std::string> arguments, Pro
     const auto key = text::trim(std::string_view(argument).substr(0, equals));
     if (equals == argument.npos || key.empty()) {
       problems.push_back(fmt::format(
-          "--override {}: write --override key=value, for example node.id=1", argument));
+          "--override {}: expected --override key=value, for example node.id=1", argument));
       continue;
     }
     settings.push_back({.key = std::string(key),
@@ -220,8 +219,9 @@ void StaticConfig::add(std::vector<Setting> layer, Problems& problems) {
     if (added || setting.origin < place->second.origin) continue;
     const Setting before = std::exchange(place->second, std::move(setting));
     if (is_contradicted(before, place->second)) {
-      passed_over_[before.where] = fmt::format("{}: {} sets {} to another value, and holds",
-                                               before.where, place->second.where, before.key);
+      passed_over_[before.where] =
+          fmt::format("{}: overridden by {}, which sets {} to a different value", before.where,
+                      place->second.where, before.key);
     }
   }
 }

@@ -19,7 +19,7 @@ struct Restriction {
 constexpr std::string_view use_builtin_sasl =
     "remove the key and use the built-in PLAIN, SCRAM, OAUTHBEARER or GSSAPI";
 constexpr std::string_view use_builtin_tls =
-    "remove the key; TLS is provided by OpenSSL, with the stores that ssl.* keys name";
+    "remove the key; TLS uses OpenSSL with the keystore and truststore from the ssl.* keys";
 
 constexpr Restriction restrictions[] = {
     {"alter.config.policy.class.name", "", "remove the key and restrict AlterConfigs with ACLs"},
@@ -73,8 +73,9 @@ std::string why_unsupported(std::string_view key, std::string_view value) {
   if (restriction == nullptr || value.empty() || is_standard(*option, *restriction, value)) {
     return {};
   }
-  return fmt::format("Cairn cannot run Java plug-ins, and would be less protected without it; {}",
-                     restriction->remedy);
+  return fmt::format(
+      "Cairn cannot run Java plug-ins, and ignoring this one would weaken security; {}",
+      restriction->remedy);
 }
 
 std::string why_unsupported(const ServerConfig& server, const Overrides& dynamic) {

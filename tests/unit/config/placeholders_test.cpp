@@ -57,16 +57,17 @@ TEST(Placeholders, stand_for_what_kafkas_providers_find) {
 
 TEST(Placeholders, that_stand_for_nothing_are_told_with_their_place) {
   EXPECT_EQ(replaced("log.dirs", "${env:VOLUMES}"),
-            "cairn.yaml:7: log.dirs: ${env:VOLUMES}: the environment has no VOLUMES");
+            "cairn.yaml:7: log.dirs: ${env:VOLUMES}: the environment variable VOLUMES is not set");
   const auto why = [](std::string value) { return replaced("broker.rack", std::move(value)); };
-  EXPECT_THAT(why("${env:OTHER}"), HasSubstr("param.allowlist.pattern does not allow it"));
-  EXPECT_THAT(why("${env:VOLUME:/data}"), HasSubstr("write ${env:VOLUME}"));
+  EXPECT_THAT(why("${env:OTHER}"),
+              HasSubstr("param.allowlist.pattern does not allow this variable"));
+  EXPECT_THAT(why("${env:VOLUME:/data}"), HasSubstr("use ${env:VOLUME}"));
   EXPECT_THAT(why("${file:/etc/kafka/node.properties:ids}"), HasSubstr("has no key ids"));
   EXPECT_THAT(why("${file:/etc/kafka/../passwd:x}"),
               HasSubstr("param.allowed.paths does not allow /etc/kafka/../passwd"));
   EXPECT_THAT(why("${file:/etc/kafkas/x:x}"), HasSubstr("does not allow"));
   EXPECT_THAT(why("${dir:/run/ids:gone}"), HasSubstr("no such file"));
-  EXPECT_THAT(why("${vault:a:b}"), HasSubstr("config.providers does not name vault"));
+  EXPECT_THAT(why("${vault:a:b}"), HasSubstr("config.providers does not list vault"));
 }
 
 TEST(Placeholders, of_keys_without_effect_may_stay) {

@@ -133,12 +133,13 @@ TEST(ServerConfig, in_a_cluster_needs_id_and_roles) {
 TEST(ServerConfig, wants_its_controller_among_the_voters) {
   auto pairs = cluster;
   pairs[0].second = "4";
-  EXPECT_THAT(problems_of(pairs), ElementsAre(HasSubstr("must name this controller, node.id 4")));
+  EXPECT_THAT(problems_of(pairs),
+              ElementsAre(HasSubstr("must include this controller, node.id 4")));
 }
 
 TEST(ServerConfig, of_a_broker_alone_needs_controllers_elsewhere) {
   EXPECT_THAT(problems_of({{"process.roles", "broker"}}),
-              Contains(HasSubstr("say where the controllers are")));
+              Contains(HasSubstr("specify the controllers in")));
   const auto node = server({{"process.roles", "broker"},
                             {"node.id", "9"},
                             {"controller.quorum.bootstrap.servers", "a:9093"}});
@@ -161,8 +162,9 @@ TEST(ServerConfig, of_a_single_node_listens_for_its_own_controller) {
 }
 
 TEST(ServerConfig, keeps_client_and_controller_listeners_apart) {
-  EXPECT_THAT(problems_of(cluster_with({{"listeners", "PLAINTEXT://127.0.0.1:9092"}})),
-              ElementsAre(HasSubstr("has none of controller.listener.names (CONTROLLER)")));
+  EXPECT_THAT(
+      problems_of(cluster_with({{"listeners", "PLAINTEXT://127.0.0.1:9092"}})),
+      ElementsAre(HasSubstr("has no listener from controller.listener.names (CONTROLLER)")));
 }
 
 TEST(ServerConfig, advertises_controllers_too) {
@@ -184,7 +186,7 @@ TEST(ServerConfig, advertises_a_controller_listener_of_a_controller_beside_the_c
                            {"node.id", "9"},
                            {"controller.quorum.voters", "1@a:9093"},
                            {"advertised.listeners", "PLAINTEXT://a:9092,CONTROLLER://a:9093"}}),
-              Contains(HasSubstr("this node is no controller")));
+              Contains(HasSubstr("this node is not a controller")));
 }
 
 TEST(ServerConfig, takes_the_id_of_its_cluster_from_whoever_knows_it) {
@@ -203,8 +205,8 @@ TEST(ServerConfig, reads_ipv6_and_empty_hosts) {
 
 TEST(ServerConfig, says_how_a_listener_is_written) {
   EXPECT_THAT(problems_of({{"listeners", "127.0.0.1:9092"}}),
-              Contains("cairn.yaml:1: listeners: \"127.0.0.1:9092\": write NAME://host:port, for "
-                       "example PLAINTEXT://127.0.0.1:9092"));
+              Contains("cairn.yaml:1: listeners: \"127.0.0.1:9092\": expected NAME://host:port, "
+                       "for example PLAINTEXT://127.0.0.1:9092"));
   EXPECT_THAT(problems_of({{"listeners", "OUTSIDE://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093"}}),
               Contains(HasSubstr("add OUTSIDE:PLAINTEXT")));
 }
@@ -231,7 +233,7 @@ TEST(ServerConfig, knows_the_listeners_whose_keys_it_is_given) {
   EXPECT_THAT(server({{"listener.name.outside.max.connections", "3"}}).notices(),
               ElementsAre(HasSubstr("listener.name.outside.max.connections")));
   EXPECT_THAT(problems_of({{"listener.name.PLAINTEXT.max.connections", "3"}}),
-              ElementsAre(HasSubstr("there is no listener PLAINTEXT; write plaintext")));
+              ElementsAre(HasSubstr("there is no listener PLAINTEXT; use plaintext")));
   const auto node = server({{"listener.name.plaintext.num.network.threads", "3"}});
   EXPECT_THAT(node.notices(),
               ElementsAre(HasSubstr("listener.name.plaintext.num.network.threads")));
@@ -258,7 +260,7 @@ TEST(ServerConfig, does_not_advertise_the_address_of_all_interfaces) {
 
 TEST(ServerConfig, refuses_an_authorizer_that_it_does_not_have) {
   EXPECT_THAT(problems_of({{"authorizer.class.name", "some.Authorizer"}}),
-              ElementsAre(HasSubstr("there is one authorizer")));
+              ElementsAre(HasSubstr("unsupported authorizer")));
   for (const std::string prefix : {"KAFKA_", "KAFKA_CFG_"}) {
     const std::vector<std::pair<std::string, std::string>> variables = {
         {prefix + "AUTHORIZER_CLASS_NAME", "some.Authorizer"}, {prefix + "SUPER_USERS", "admin"}};
@@ -266,7 +268,7 @@ TEST(ServerConfig, refuses_an_authorizer_that_it_does_not_have) {
     Problems problems;
     settings.add(parse_environment(variables), problems);
     EXPECT_THAT(make_server_config(std::move(settings), "/data").error(),
-                ElementsAre(HasSubstr("there is one authorizer"), HasSubstr("write User:admin")));
+                ElementsAre(HasSubstr("unsupported authorizer"), HasSubstr("use User:admin")));
   }
 }
 
@@ -306,7 +308,7 @@ TEST(ServerConfig, makes_no_cluster_of_its_own_of_a_node_that_names_a_zookeeper)
     return make_server_config(std::move(settings), "/data");
   };
   EXPECT_THAT(with_zookeeper({{"broker.id", "2"}}).error(),
-              ElementsAre(HasSubstr("name the controllers in controller.quorum.voters")));
+              ElementsAre(HasSubstr("list the controllers in controller.quorum.voters")));
   EXPECT_TRUE(with_zookeeper({{"node.id", "1"},
                               {"process.roles", "broker,controller"},
                               {"controller.quorum.voters", "1@127.0.0.1:9093"}}));
@@ -378,7 +380,7 @@ TEST(ServerConfig, passes_over_a_limit_that_would_shut_everybody_out) {
 
 TEST(ServerConfig, checks_rules_between_keys) {
   EXPECT_THAT(problems_of({{"log.retention.hours", "0"}}),
-              Contains(HasSubstr("must be -1 (for ever) or at least 1")));
+              Contains(HasSubstr("must be -1 (unlimited) or at least 1")));
   EXPECT_THAT(problems_of({{"log.cleaner.threads", "0"}}),
               ElementsAre("cairn.yaml:1: log.cleaner.threads = \"0\": must be at least 1"));
   EXPECT_THAT(problems_of({{"log.cleaner.dedupe.buffer.size", "1000"}}),

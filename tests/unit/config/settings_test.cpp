@@ -80,24 +80,23 @@ TEST(Yaml, of_nothing_is_nothing) {
 TEST(Yaml, says_how_a_nested_map_is_written) {
   Problems problems;
   yaml("node.id: 1\nlog:\n  dirs: /a\n", problems);
-  EXPECT_THAT(problems,
-              ElementsAre("c.yaml:2: log holds a map, but keys are flat as in Kafka: write "
-                          "\"log.dirs: ...\" on a line of its own"));
+  EXPECT_THAT(problems, ElementsAre("c.yaml:2: log is a nested map, but keys must be flat as in "
+                                    "Kafka: write \"log.dirs: ...\" on a separate line"));
 }
 
 TEST(Yaml, refuses_a_key_that_stands_twice) {
   Problems problems;
   yaml("node.id: 1\nnode.id: 2\n", problems);
-  EXPECT_THAT(problems, ElementsAre("c.yaml:2: node.id is given twice; keep one of them"));
+  EXPECT_THAT(problems, ElementsAre("c.yaml:2: node.id is set twice; remove one of them"));
 }
 
 TEST(Yaml, that_is_none_is_one_line_with_its_place) {
   Problems problems;
   yaml("node.id: 1\nlog.dirs: [\n", problems);
-  EXPECT_THAT(problems, ElementsAre(HasSubstr("this is not YAML")));
+  EXPECT_THAT(problems, ElementsAre(HasSubstr("invalid YAML")));
   problems.clear();
   yaml("just words", problems);
-  EXPECT_THAT(problems, ElementsAre(HasSubstr("lines of \"key: value\"")));
+  EXPECT_THAT(problems, ElementsAre(HasSubstr("expected \"key: value\" lines")));
 }
 
 TEST(Properties, end_a_key_at_equals_colon_or_blank) {
@@ -143,8 +142,8 @@ TEST(Yaml, tells_of_tabs_and_of_missing_blanks) {
   EXPECT_THAT(problems, IsEmpty());
   yaml("node.id: 1\n\tlog.dirs: /a\n", problems);
   yaml("node.id:1\nlog.dirs: /a\n", problems);
-  EXPECT_THAT(problems, ElementsAre(HasSubstr("c.yaml:2: a tab begins the line"),
-                                    HasSubstr("blank behind each key's colon")));
+  EXPECT_THAT(problems, ElementsAre(HasSubstr("c.yaml:2: the line is indented with a tab"),
+                                    HasSubstr("a space follows each key's colon")));
 }
 
 TEST(Yaml, is_one_document) {
@@ -154,8 +153,8 @@ TEST(Yaml, is_one_document) {
   EXPECT_THAT(problems, IsEmpty());
   yaml("node.id: 1\n---\nnum.partitions: 5\n", problems);
   yaml("node.id: 1\n...\nnum.partitions: 5\n", problems);
-  EXPECT_THAT(problems, ElementsAre(HasSubstr("c.yaml:3: a second document begins here"),
-                                    HasSubstr("c.yaml:3: a second document begins here")));
+  EXPECT_THAT(problems, ElementsAre(HasSubstr("c.yaml:3: a second YAML document begins here"),
+                                    HasSubstr("c.yaml:3: a second YAML document begins here")));
 }
 
 TEST(Files, are_read_as_editors_save_them) {
@@ -175,7 +174,7 @@ TEST(Files, hold_a_key) {
     for (const std::string_view name : {"s.properties", "c.yaml"}) {
       Problems problems;
       parse_file(text, name, problems);
-      EXPECT_THAT(problems, ElementsAre(HasSubstr("holds no key")));
+      EXPECT_THAT(problems, ElementsAre(HasSubstr("contains no settings")));
     }
   }
 }
@@ -241,8 +240,8 @@ TEST(Environment, prefers_apaches_name_of_a_key_and_tells_of_the_other) {
   EXPECT_EQ(config.find("broker.rack")->value, "a");
   EXPECT_THAT(config.passed_over(),
               ElementsAre(Pair("KAFKA_CFG_BROKER_RACK",
-                               "KAFKA_CFG_BROKER_RACK: KAFKA_BROKER_RACK sets broker.rack to "
-                               "another value, and holds")));
+                               "KAFKA_CFG_BROKER_RACK: overridden by KAFKA_BROKER_RACK, which sets "
+                               "broker.rack to a different value")));
 }
 
 TEST(Overrides, are_key_and_value) {
@@ -251,7 +250,7 @@ TEST(Overrides, are_key_and_value) {
   EXPECT_THAT(lines(parse_overrides(arguments, problems)),
               ElementsAre("node.id=7 @--override", "broker.rack=a=b @--override"));
   EXPECT_EQ(problems.size(), 2u);
-  EXPECT_THAT(problems[0], HasSubstr("write --override key=value"));
+  EXPECT_THAT(problems[0], HasSubstr("expected --override key=value"));
 }
 
 TEST(StaticConfig, lets_the_stronger_origin_win_in_any_order) {
@@ -277,15 +276,16 @@ TEST(StaticConfig, looks_only_at_the_value_that_wins) {
   EXPECT_THAT(added({setting("@NODE_ID@", Origin::file), setting("3", Origin::file)}), IsEmpty());
   EXPECT_THAT(added({setting("3", Origin::environment), setting("@NODE_ID@", Origin::file)}),
               IsEmpty());
-  EXPECT_THAT(added({setting("@NODE_ID@", Origin::file)}),
-              ElementsAre("x: node.id: the placeholder @NODE_ID@ was not replaced; write the value "
-                          "in its place"));
+  EXPECT_THAT(
+      added({setting("@NODE_ID@", Origin::file)}),
+      ElementsAre(
+          "x: node.id: the placeholder @NODE_ID@ was not replaced; replace it with the value"));
 }
 
 /// Docker takes the quotes of an --env-file to the letter.
 TEST(StaticConfig, wants_no_quotes_that_nobody_takes_off) {
   EXPECT_THAT(added("log.dirs", "\"/data\""),
-              ElementsAre(HasSubstr("the quotes of \"/data\" are a part of the value")));
+              ElementsAre(HasSubstr("the quotes in \"/data\" would be part of the value")));
   EXPECT_THAT(added("log.dirs", "/data\xc2\xa0"), ElementsAre(HasSubstr("no-break space")));
   EXPECT_THAT(added("ssl.key.password", "\"a\""), IsEmpty());
 }
@@ -322,23 +322,22 @@ TEST(StaticConfig, passes_over_unknown_keys_where_kafka_does) {
 
 TEST(StaticConfig, says_what_has_replaced_a_key_of_old_files) {
   EXPECT_THAT(added("port", "9092"),
-              ElementsAre("c.yaml:1: port is no longer a key of Kafka; use listeners"));
+              ElementsAre("c.yaml:1: port has been removed from Kafka; use listeners"));
   EXPECT_THAT(
       added("log.message.format.version", "2.8"),
-      ElementsAre("c.yaml:1: log.message.format.version is no longer a key of Kafka; remove it"));
+      ElementsAre("c.yaml:1: log.message.format.version has been removed from Kafka; remove it"));
 }
 
 TEST(StaticConfig, names_the_broker_key_of_a_topic_key) {
-  EXPECT_THAT(
-      added("retention.ms", "1"),
-      ElementsAre("c.yaml:1: retention.ms is not a configuration key of a node but of topics; "
-                  "the default for all topics is log.retention.ms"));
+  EXPECT_THAT(added("retention.ms", "1"),
+              ElementsAre("c.yaml:1: retention.ms is not a configuration key for nodes; it is a "
+                          "topic configuration, whose default is set by log.retention.ms"));
 }
 
 TEST(StaticConfig, says_which_keys_are_not_a_listeners_own) {
   EXPECT_THAT(added("listener.name.plaintext.num.partitions", "3"),
               ElementsAre("c.yaml:1: listener.name.plaintext.num.partitions: num.partitions cannot "
-                          "be set for one listener; set it without the prefix"));
+                          "be set per listener; set it without the prefix"));
   EXPECT_THAT(added("listener.name.plaintext.max.connections", "3"), IsEmpty());
 }
 
@@ -351,25 +350,25 @@ TEST(StaticConfig, collects_every_problem) {
 }
 
 TEST(StaticConfig, says_what_a_value_must_be) {
-  EXPECT_THAT(added("num.partitions", "many"),
-              ElementsAre("c.yaml:1: num.partitions = \"many\": Not a number of type INT; write a "
-                          "whole number"));
+  EXPECT_THAT(
+      added("num.partitions", "many"),
+      ElementsAre(
+          "c.yaml:1: num.partitions = \"many\": Not a number of type INT; use a whole number"));
   EXPECT_THAT(
       added("num.partitions", "0"),
-      ElementsAre("c.yaml:1: num.partitions = \"0\": Value must be at least 1; write a whole "
-                  "number"));
-  EXPECT_THAT(
-      added("delete.topic.enable", "yes"),
-      ElementsAre("c.yaml:1: delete.topic.enable = \"yes\": Expected value to be either true "
-                  "or false; write true or false"));
+      ElementsAre(
+          "c.yaml:1: num.partitions = \"0\": Value must be at least 1; use a whole number"));
+  EXPECT_THAT(added("delete.topic.enable", "yes"),
+              ElementsAre("c.yaml:1: delete.topic.enable = \"yes\": Expected value to be either "
+                          "true or false; use true or false"));
   EXPECT_THAT(added("compression.type", "rar"), ElementsAre(HasSubstr("String must be one of: ")));
 }
 
 TEST(StaticConfig, turns_units_into_the_number_to_write) {
   EXPECT_THAT(added("log.retention.ms", "7d"),
-              ElementsAre(HasSubstr("units are not accepted, as in Kafka: write 604800000")));
-  EXPECT_THAT(added("log.retention.hours", "7d"), ElementsAre(HasSubstr("write 168")));
-  EXPECT_THAT(added("log.segment.bytes", "512 MB"), ElementsAre(HasSubstr("write 536870912")));
+              ElementsAre(HasSubstr("units are not accepted, as in Kafka: use 604800000")));
+  EXPECT_THAT(added("log.retention.hours", "7d"), ElementsAre(HasSubstr("use 168")));
+  EXPECT_THAT(added("log.segment.bytes", "512 MB"), ElementsAre(HasSubstr("use 536870912")));
 }
 
 TEST(StaticConfig, keeps_secrets_out_of_problems) {
