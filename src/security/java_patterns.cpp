@@ -76,7 +76,7 @@ class Translation {
   }
 
   void require_unicode_case() {
-    if (folds_ascii_only()) error_ = "with characters outside ASCII, write (?iu) instead of (?i)";
+    if (folds_ascii_only()) error_ = "with non-ASCII characters, use (?iu) instead of (?i)";
   }
 
   void copy(std::size_t size) { replace(size, rest_.substr(0, size)); }
@@ -135,7 +135,7 @@ class Translation {
     const auto read = std::from_chars(digits.data(), end, code, is_octal ? 8 : 16);
     if (code >= 0x80) require_unicode_case();
     if (!is_complete || read.ec != std::errc() || read.ptr != end) {
-      error_ = fmt::format("the escape at {} lacks digits", rest_);
+      error_ = fmt::format("the escape at {} is missing digits", rest_);
     }
     replace(digits.size() + (has_braces ? 4 : 2), fmt::format("\\x{{{:x}}}", code));
   }
@@ -174,7 +174,8 @@ class Translation {
     if (!rest_.starts_with("(?") && !rest_.starts_with("(*")) return copy(1);
     const auto end = rest_.find_first_not_of("imsu-", 2);
     if (rest_[1] == '*' || end == rest_.npos || (rest_[end] != ')' && rest_[end] != ':')) {
-      error_ = fmt::format("the group at {} is not supported; the flags are i, m, s and u", rest_);
+      error_ = fmt::format(
+          "the group at {} is not supported; the supported flags are i, m, s and u", rest_);
       return;
     }
     if (rest_[end] == ')') scopes_.pop_back();  // the flags hold for the enclosing group

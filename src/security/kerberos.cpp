@@ -14,7 +14,8 @@
 namespace cairn::security {
 namespace {
 
-constexpr std::string_view rule_form = "a rule is written RULE:[N:FORMAT](PATTERN)s/FROM/TO/";
+constexpr std::string_view rule_form =
+    "a rule must have the form RULE:[N:FORMAT](PATTERN)s/FROM/TO/";
 
 bool take_prefix(std::string_view& rest, std::string_view prefix) {
   const bool there = rest.starts_with(prefix);
@@ -64,7 +65,7 @@ Result<KerberosNames::Rule> KerberosNames::take_rule(std::string_view& rest) {
   rule.components = *count == "1" ? 1 : 2;
   rule.format = *format;
   if (!filled_in(*format, std::vector<std::string_view>(rule.components + 1))) {
-    return invalid(fmt::format("{} may name $0 to ${} alone", *format, *count));
+    return invalid(fmt::format("{} may refer only to $0 to ${}", *format, *count));
   }
   if (take_prefix(rest, "(")) {
     const auto pattern = take_until(rest, ')');
@@ -133,7 +134,7 @@ Result<KerberosRules> read_kerberos_rules(const Keys& keys, const JaasEntry& ent
   if (keytab_of(entry).empty()) {
     return invalid(
         "GSSAPI, the default of sasl.enabled.mechanisms, needs a Krb5LoginModule with "
-        "keyTab=\"...\" in sasl.jaas.config; or name other mechanisms");
+        "keyTab=\"...\" in sasl.jaas.config; add one, or enable other mechanisms instead");
   }
   const std::string_view principal = entry.option("principal");
   return KerberosRules{keytab_of(entry), std::string(principal == "*" ? "" : principal),
@@ -149,7 +150,7 @@ std::expected<KerberosLogin, std::string> read_kerberos_login(const Keys& keys,
   if (login.keytab.empty() && !is_true(entry.option("useTicketCache"))) {
     return std::unexpected(
         "GSSAPI, the default mechanism, needs a Krb5LoginModule with useKeyTab=true keyTab=\"...\" "
-        "or useTicketCache=true in sasl.jaas.config; or name another mechanism");
+        "or useTicketCache=true in sasl.jaas.config; add one, or choose another mechanism");
   }
   if (login.service.empty()) login.service = keys("sasl.kerberos.service.name").value_or("");
   if (login.service.empty()) {

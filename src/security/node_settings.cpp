@@ -36,10 +36,10 @@ std::unexpected<Error> of_listener(const std::string& listener, std::string_view
 /// Java fills "${name}" in JAAS files only. In a key it would be the password itself.
 Result<> check_password(std::string_view name, std::string_view password) {
   if (!password.starts_with("${") || !password.ends_with('}')) return {};
-  return invalid(fmt::format(
-      "the password of {} is a placeholder that was not replaced; write the password, or use "
-      "config.providers",
-      name));
+  return invalid(
+      fmt::format("the password of {} is a placeholder that was not replaced; set the password, or "
+                  "use config.providers",
+                  name));
 }
 
 Result<Passwords> users_of(const JaasEntry& entry) {
@@ -83,7 +83,7 @@ Result<> add_plain(LoginRules& rules, const JaasEntry& entry, const config::Serv
   TRY(auto users, users_of(entry));
   TRY(const auto initial, read_initial_users(server));
   if (users.empty()) {
-    return invalid(R"(sasl.jaas.config names no user; write user_NAME="PASSWORD" in it)");
+    return invalid(R"(sasl.jaas.config defines no users; add user_NAME="PASSWORD" to it)");
   }
   const bool for_nodes = is_for_nodes(server, listener, Mechanism::plain);
   for (const auto& [name, password] : users) {
@@ -155,13 +155,15 @@ Result<LoginRules> read_login_rules(const config::ServerConfig& server, const st
   const std::string key = key_of(listener, "sasl.enabled.mechanisms");
   const auto names = config::split_list(config::value_of(server, key).value_or(""));
   if (names.empty()) {
-    return invalid(fmt::format("{} names no mechanism; there are {}", key, mechanism_names));
+    return invalid(
+        fmt::format("{} is empty; the supported mechanisms are {}", key, mechanism_names));
   }
   for (const std::string& name : names) {
     const auto mechanism = mechanism_named(name);
     if (!mechanism) {
       return invalid(
-          fmt::format("sasl.enabled.mechanisms of listener {}: {} is not served; there are {}",
+          fmt::format("sasl.enabled.mechanisms of listener {}: {} is not supported; the supported "
+                      "mechanisms are {}",
                       listener, name, mechanism_names));
     }
     const auto added = add_mechanism(rules, *mechanism, server, listener);
@@ -209,7 +211,8 @@ Result<std::optional<OwnLogin>> read_own_login(const config::ServerConfig& serve
   const std::string name = config::value_of(server, key).value_or("");
   auto own = read_login(keys_of(server, listener, name), key, name);
   if (!own)
-    return of_listener(listener, name, own.error() + " (by it this node logs in to others)");
+    return of_listener(listener, name,
+                       own.error() + " (this node uses it to authenticate to other nodes)");
   return *std::move(own);
 }
 

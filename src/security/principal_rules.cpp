@@ -42,11 +42,11 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
       rest.remove_prefix(std::string_view("RULE:").size());
       const auto pattern = take_field(rest);
       const auto replacement = pattern ? take_field(rest) : std::nullopt;
-      if (!replacement) return invalid("a rule is written RULE:PATTERN/REPLACEMENT/");
+      if (!replacement) return invalid("a rule must have the form RULE:PATTERN/REPLACEMENT/");
       TRY(auto compiled, JavaPattern::compile(*pattern));
       rules.rules_.push_back({std::move(compiled), std::string(*replacement), take_case(rest)});
     } else {
-      return invalid(fmt::format("'{}' begins with neither DEFAULT nor RULE:", rest));
+      return invalid(fmt::format("'{}' must begin with DEFAULT or RULE:", rest));
     }
     // Kafka silently drops a rule that a line break without a comma follows.
     const std::string_view gap = rest.substr(0, rest.find_first_not_of(between_rules));

@@ -65,7 +65,7 @@ std::vector<Account> client_accounts(ImageTranslation& image) {
   if (names.empty() && passwords.size() == 1) names = {"user"};
   if (names.size() != passwords.size()) {
     image.problems.emplace_back(
-        "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS must name as many users as passwords");
+        "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS must have the same number of entries");
     return {};
   }
   std::vector<Account> accounts;
@@ -106,7 +106,7 @@ Accounts bitnami_accounts(ImageTranslation& image) {
 void add_administrator(ImageTranslation& image, Account administrator, Accounts& accounts) {
   if (accounts.controllers.own) {
     image.problems.emplace_back(
-        "CAIRN_ADMIN_PASSWORD gives the nodes their own login; remove KAFKA_INTER_BROKER_PASSWORD "
+        "CAIRN_ADMIN_PASSWORD generates the nodes' credentials; remove KAFKA_INTER_BROKER_PASSWORD "
         "and KAFKA_CONTROLLER_PASSWORD");
   }
   const std::string folder = certificates_folder(image.container.environment);
@@ -115,7 +115,7 @@ void add_administrator(ImageTranslation& image, Account administrator, Accounts&
   NodeAccounts nodes{.own = administrator};
   if (!is_shared || image.container.files.contains(password_file)) {
     const Account node{"cairn-node", image.text_of(password_file, "CAIRN_ADMIN_PASSWORD")};
-    if (node.password.empty()) image.problems.push_back(password_file + " holds no password");
+    if (node.password.empty()) image.problems.push_back(password_file + " contains no password");
     nodes = is_shared ? NodeAccounts{administrator, {node}} : NodeAccounts{node};
   }
   accounts.brokers = accounts.controllers = nodes;
@@ -158,10 +158,10 @@ void give_logins(ImageTranslation& image, const ImageListener& listener, const A
         image.settings.contains(key) || image.settings.contains(listener.key("sasl.jaas.config"));
     if (is_given || (!is_plain && !mechanism.starts_with("SCRAM-"))) continue;
     if (listener.for_controllers && !nodes.own) {
-      image.problems.push_back(fmt::format(
-          "listener {} needs a login for controllers, and a client's is not used for it; set "
-          "KAFKA_CONTROLLER_USER and KAFKA_CONTROLLER_PASSWORD",
-          listener.name));
+      image.problems.push_back(
+          fmt::format("listener {} needs controller credentials, and client credentials are not "
+                      "used for it; set KAFKA_CONTROLLER_USER and KAFKA_CONTROLLER_PASSWORD",
+                      listener.name));
       return;
     }
     const bool is_of_nodes =
@@ -238,9 +238,10 @@ void translate_logins(ImageTranslation& image) {
   std::vector<ImageListener> listeners = image.listeners();
   std::erase_if(listeners, [](const ImageListener& listener) { return !listener.has_sasl(); });
   if (listeners.empty()) {
-    image.settings.pass_over(accounts.where,
-                             "users and passwords are set, but no listener has SASL_PLAINTEXT or "
-                             "SASL_SSL in listener.security.protocol.map, so no client logs in");
+    image.settings.pass_over(
+        accounts.where,
+        "users and passwords are set, but no listener has SASL_PLAINTEXT or SASL_SSL in "
+        "listener.security.protocol.map, so no client authenticates with them");
     return;
   }
   choose_mechanisms(image, jaas_file);

@@ -65,8 +65,8 @@ void use_key_store(ImageTranslation& image, const std::string& path) {
   if (!path.ends_with(".pem") || !image.container.files.contains(key_file)) {
     image.set("ssl.keystore.location", path, path);
   } else if (!image.settings.contains("ssl.keystore.location")) {
-    image.set("ssl.keystore.certificate.chain", image.text_of(path, "Bitnami's key store"), path);
-    image.set("ssl.keystore.key", image.text_of(key_file, "Bitnami's key store"), key_file);
+    image.set("ssl.keystore.certificate.chain", image.text_of(path, "Bitnami's keystore"), path);
+    image.set("ssl.keystore.key", image.text_of(key_file, "Bitnami's keystore"), key_file);
   }
 }
 
@@ -74,7 +74,7 @@ void use_key_store(ImageTranslation& image, const std::string& path) {
 bool translate_mounted_stores(ImageTranslation& image) {
   const std::string type = ascii_lower(image.variable("KAFKA_TLS_TYPE"));
   if (!type.empty() && type != "jks" && type != "pem" && type != "pkcs12") {
-    image.problems.push_back(fmt::format("KAFKA_TLS_TYPE is \"{}\"; write JKS or PEM", type));
+    image.problems.push_back(fmt::format("KAFKA_TLS_TYPE is \"{}\"; use JKS or PEM", type));
   }
   const std::string keys = mounted_store(image, "keystore", type == "pem");
   std::string trusted(variable_in(image.container.environment, "KAFKA_TLS_TRUSTSTORE_FILE"));
@@ -126,11 +126,11 @@ void require_certificates_by_default(ImageTranslation& image) {
            entry.first.ends_with("ssl.truststore.certificates");
   });
   if (has_trust) return;
-  image.problems.push_back(fmt::format(
-      "listener {} requires client certificates, as in Bitnami's image, but there is no trust "
-      "store; mount kafka.truststore.jks or kafka.truststore.pem, or set "
-      "KAFKA_TLS_CLIENT_AUTH=none",
-      affected->name));
+  image.problems.push_back(
+      fmt::format("listener {} requires client certificates, as in Bitnami's image, but there is "
+                  "no truststore; mount kafka.truststore.jks or kafka.truststore.pem, or set "
+                  "KAFKA_TLS_CLIENT_AUTH=none",
+                  affected->name));
 }
 
 void translate_client_auth(ImageTranslation& image) {
@@ -147,7 +147,7 @@ void translate_client_auth(ImageTranslation& image) {
     if (found != listeners.end() && !found->protocol.ends_with("SSL") && value != "none" &&
         !value.empty()) {
       image.problems.push_back(fmt::format(
-          "{} asks for client certificates, but listener {} is {}; map it to SSL or SASL_SSL", name,
+          "{} requests client certificates, but listener {} is {}; map it to SSL or SASL_SSL", name,
           listener, found->protocol));
     }
     set_client_auth(image, ImageListener{listener, ""}.key("ssl.client.auth"), name);

@@ -47,7 +47,7 @@ std::string ImageTranslation::variable(std::string_view name) {
 
 std::string ImageTranslation::text_of(const std::string& path, std::string_view named_by) {
   const auto file = container.files.find(path);
-  auto text = file == container.files.end() ? invalid("it is missing or not readable")
+  auto text = file == container.files.end() ? invalid("the file is missing or not readable")
                                             : decode_text(file->second);
   if (!text) {
     problems.push_back(

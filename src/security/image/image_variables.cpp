@@ -53,9 +53,9 @@ void refuse_unknown_variables(ImageTranslation& image) {
       return one.second.as_written.contains(setting.where);
     });
     if (fills_placeholder || !concerns_security(setting.where)) continue;
-    image.problems.push_back(fmt::format(
-        "{}. It concerns security, so the node does not start without it: correct or remove {}",
-        unknown->second, setting.where));
+    image.problems.push_back(
+        fmt::format("{}. The node does not ignore unknown security settings: correct or remove {}",
+                    unknown->second, setting.where));
   }
 }
 

@@ -51,20 +51,20 @@ Unverified refuse_token(fmt::format_string<Args...> why, Args&&... args) {
 std::expected<void, TokenRefusal> check_signature(const TokenParts& parts, const KeySet& keys) {
   const auto header = decode_part(parts.header);
   const auto signature = from_base64url(parts.signature);
-  if (!header || !signature) return refuse_token("it is no JSON Web Token");
+  if (!header || !signature) return refuse_token("it is not a JSON Web Token");
   const std::string algorithm = text_in(*header, "alg"), id = text_in(*header, "kid");
   if (!is_signing_algorithm(algorithm)) {
-    return refuse_token("its algorithm is '{:.40}', not one of RSA, ECDSA or EdDSA", algorithm);
+    return refuse_token("its algorithm '{:.40}' is not RSA, ECDSA or EdDSA", algorithm);
   }
-  if (header->contains("crit")) return refuse_token("it demands extensions (crit)");
+  if (header->contains("crit")) return refuse_token("it requires unsupported extensions (crit)");
   bool has_key = false;
   for (const auto& key : keys.keys()) {
     if (!id.empty() && key->id != id) continue;
     if (has_signed(*key, algorithm, as_bytes(parts.signed_text), *signature)) return {};
     has_key = true;
   }
-  TokenRefusal refusal{"its signature is wrong", /*lacks_key=*/!has_key || id.empty()};
-  if (!has_key) refusal.why = fmt::format("the key '{:.100}' is none of those in use", id);
+  TokenRefusal refusal{"its signature is invalid", /*lacks_key=*/!has_key || id.empty()};
+  if (!has_key) refusal.why = fmt::format("its signing key '{:.100}' is not in the JWKS", id);
   return Unverified(std::move(refusal));
 }
 
@@ -82,27 +82,27 @@ bool is_for_one_of(const Json& claims, const std::vector<std::string>& audiences
 std::expected<Bearer, TokenRefusal> verify_token(std::string_view token, const KeySet& keys,
                                                  const TokenRules& rules, WallTime now) {
   const auto parts = split_token(token);
-  if (!parts) return refuse_token("it is no JSON Web Token");
+  if (!parts) return refuse_token("it is not a JSON Web Token");
   if (auto sound = check_signature(*parts, keys); !sound) return Unverified(sound.error());
   const auto claims = decode_part(parts->claims);
-  if (!claims) return refuse_token("its claims are no JSON object");
+  if (!claims) return refuse_token("its claims are not a JSON object");
   if (const std::string issuer = text_in(*claims, "iss"); rules.issuer && issuer != *rules.issuer) {
     return refuse_token("its issuer is '{:.200}', not '{}'", issuer, *rules.issuer);
   }
   if (!rules.audiences.empty() && !is_for_one_of(*claims, rules.audiences)) {
-    return refuse_token("its audience is none of {}", fmt::join(rules.audiences, ", "));
+    return refuse_token("its audience is not one of {}", fmt::join(rules.audiences, ", "));
   }
   const auto skew = std::chrono::duration_cast<std::chrono::milliseconds>(rules.clock_skew);
   const auto ends = time_in(*claims, "exp"), begins = time_in(*claims, "nbf");
-  if (!ends) return refuse_token("it has no end (exp)");
-  if (*ends + skew <= now) return refuse_token("it ended {:.0f} s ago", to_seconds(now - *ends));
+  if (!ends) return refuse_token("it has no expiry time (exp)");
+  if (*ends + skew <= now) return refuse_token("it expired {:.0f} s ago", to_seconds(now - *ends));
   if (claims->contains("nbf") && (!begins || *begins > now + skew)) {
     return refuse_token("it is not valid yet (nbf)");
   }
   std::string subject = text_in(*claims, rules.subject_claim);
   const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
   if (subject.empty() || std::ranges::any_of(subject, is_control)) {
-    return refuse_token("its claim '{}' is no name of a user", rules.subject_claim);
+    return refuse_token("its claim '{}' is not a valid user name", rules.subject_claim);
   }
   return Bearer{std::move(subject), *ends > now ? *ends : *ends + skew};
 }

@@ -18,8 +18,8 @@ Result<ProviderEndpoint> read_endpoint(const Keys& keys, const JaasEntry& entry,
                                        std::string_view key, std::string_view needed_for) {
   const std::string text = keys(key).value_or("");
   if (text.empty()) {
-    return invalid(fmt::format("{} is not set: {}. Tokens without a signature are not served", key,
-                               needed_for));
+    return invalid(
+        fmt::format("{} is not set: {}. Unsigned tokens are not supported", key, needed_for));
   }
   auto url = Url::parse(text);
   if (!url) return invalid(fmt::format("{}: {}", key, url.error()));
@@ -43,8 +43,8 @@ Result<std::string> read_expected(const Keys& keys, std::string_view what) {
   if (!config::split_list(value).empty()) return value;
   if (is_true(keys(waiver).value_or(""))) return std::string();
   return invalid(
-      fmt::format("sasl.oauthbearer.expected.{} is not set; set it, or {}=true to take "
-                  "tokens of any {}",
+      fmt::format("sasl.oauthbearer.expected.{} is not set; set it, or set {}=true to accept "
+                  "tokens with any {}",
                   what, waiver, what));
 }
 
@@ -58,7 +58,7 @@ bool is_token_text(std::string_view text) {
 
 Result<OAuthRules> read_oauth_rules(const Keys& keys, const JaasEntry& entry) {
   TRY(auto endpoint, read_endpoint(keys, entry, "sasl.oauthbearer.jwks.endpoint.url",
-                                   "OAUTHBEARER needs the keys that sign tokens"));
+                                   "OAUTHBEARER needs the token signing keys"));
   TRY(const auto issuer, read_expected(keys, "issuer"));
   TRY(const auto audiences, read_expected(keys, "audience"));
   const auto time = [&keys](std::string_view name, std::int64_t otherwise) {
@@ -79,7 +79,7 @@ Result<OAuthRules> read_oauth_rules(const Keys& keys, const JaasEntry& entry) {
 
 std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const JaasEntry& entry) {
   auto endpoint = read_endpoint(keys, entry, "sasl.oauthbearer.token.endpoint.url",
-                                "OAUTHBEARER needs a provider of tokens, or a file: with one");
+                                "OAUTHBEARER needs a token endpoint, or a file: URL of a token");
   if (!endpoint) return std::unexpected(endpoint.error().message());
   const auto text = [&](std::string_view key, std::string_view option) {
     return keys(fmt::format("sasl.oauthbearer.{}", key))
@@ -96,8 +96,8 @@ std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const 
   const bool asks = login.tokens.url.scheme != Url::Scheme::file;
   if (asks && (login.client_id.empty() || login.client_secret.empty())) {
     return std::unexpected(
-        "sasl.oauthbearer.client.credentials.client.id and .secret are not set, nor clientId and "
-        "clientSecret in sasl.jaas.config; other grants than client_credentials are not served");
+        "set sasl.oauthbearer.client.credentials.client.id and .secret, or clientId and "
+        "clientSecret in sasl.jaas.config; only the client_credentials grant is supported");
   }
   constexpr std::string_view extension = "extension_";
   for (const auto& [name, value] : entry.options) {
@@ -121,20 +121,20 @@ Result<IssuedToken> token_in_file(std::string_view text) {
   constexpr std::string_view around = " \t\r\n";
   token.erase(0, token.find_first_not_of(around));
   token.erase(token.find_last_not_of(around) + 1);
-  if (!is_token_text(token)) return invalid("it must hold one token and nothing else");
+  if (!is_token_text(token)) return invalid("the file must contain exactly one token");
   const auto ends = claimed_end(token);
   return IssuedToken{{std::move(token)}, ends};
 }
 
 Result<IssuedToken> token_in_answer(std::string_view json, WallTime now) {
   const auto answer = parse_object(json);
-  if (!answer) return invalid("its answer is no JSON object");
+  if (!answer) return invalid("the response is not a JSON object");
   if (const std::string error = text_in(*answer, "error"); !error.empty()) {
-    return invalid(fmt::format("it says {:.100}", error));
+    return invalid(fmt::format("the provider returned the error {:.100}", error));
   }
   IssuedToken issued{{text_in(*answer, "access_token")}, std::nullopt};
   if (issued.token.empty()) issued.token = {text_in(*answer, "id_token")};
-  if (!is_token_text(issued.token.value)) return invalid("its answer has no access_token");
+  if (!is_token_text(issued.token.value)) return invalid("the response has no access_token");
   issued.ends = claimed_end(issued.token.value);
   if (const auto life = number_in(*answer, "expires_in"); life && !issued.ends) {
     constexpr double a_year = 365 * 86'400.0;

@@ -73,7 +73,7 @@ class BearerServer : public SaslServer {
     if (!bearer) {
       refused_ = true;
       return {.answer = to_bytes(invalid_token),
-              .cause = fmt::format("the token is refused: {}", bearer.error().message())};
+              .cause = fmt::format("the token was rejected: {}", bearer.error().message())};
     }
     if (!message->authorized.empty() && message->authorized != bearer->subject) {
       return {.refusal =
@@ -102,8 +102,8 @@ class BearerClient : public SaslClient {
   }
   Result<std::optional<Bytes>> next(BytesView answer) override {
     if (answer.empty()) return std::nullopt;
-    return invalid(
-        fmt::format("the node refuses the token, and its log says why: {:.200}", as_text(answer)));
+    return invalid(fmt::format("the node rejected the token (see its log for the reason): {:.200}",
+                               as_text(answer)));
   }
 
  private:

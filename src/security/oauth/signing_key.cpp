@@ -138,7 +138,7 @@ Bytes in_der(BytesView signature) {
 Result<KeySet> KeySet::parse(std::string_view json) {
   const auto set = parse_object(json);
   if (!set || !set->contains("keys") || !set->at("keys").is_array()) {
-    return invalid(R"(it is no JSON Web Key Set, which reads {"keys": [...]})");
+    return invalid(R"(not a JSON Web Key Set; expected {"keys": [...]})");
   }
   KeySet usable;
   for (const Json& one : set->at("keys")) {

@@ -51,7 +51,7 @@ std::expected<Url, std::string> Url::parse(std::string_view text) {
   };
   if (take("file://") || take("file:")) {
     url.path = url_decoded(rest);
-    if (url.path.empty()) return std::unexpected("it names no file; write file:/PATH");
+    if (url.path.empty()) return std::unexpected("the URL has no file path; use file:/PATH");
     return url;
   }
   if (take("https://")) {
@@ -59,10 +59,11 @@ std::expected<Url, std::string> Url::parse(std::string_view text) {
   } else if (take("http://")) {
     url.scheme = Scheme::http;
   } else {
-    return std::unexpected("it must begin with https://, http:// or file:");
+    return std::unexpected("the URL must begin with https://, http:// or file:");
   }
   if (std::ranges::any_of(rest, [](unsigned char c) { return c <= ' ' || c >= 0x7f; })) {
-    return std::unexpected("it holds a blank, or a character that a URL must write with %");
+    return std::unexpected(
+        "the URL contains a space or another character that must be percent-encoded");
   }
   rest = rest.substr(0, rest.find('#'));
   const std::size_t path = std::min(rest.find_first_of("/?"), rest.size());
@@ -70,8 +71,10 @@ std::expected<Url, std::string> Url::parse(std::string_view text) {
   rest.remove_prefix(path);
   url.path = fmt::format("{}{}", rest.starts_with('/') ? "" : "/", rest);
   url.port = url.scheme == Scheme::https ? https_port : http_port;
-  if (url.authority.contains('@')) return std::unexpected("it may hold no user and password");
-  if (!take_authority(url)) return std::unexpected("it needs a host, and a port from 1 to 65535");
+  if (url.authority.contains('@'))
+    return std::unexpected("the URL must not contain a user name or password");
+  if (!take_authority(url))
+    return std::unexpected("the URL needs a host, and a port from 1 to 65535");
   return url;
 }
 

@@ -94,7 +94,7 @@ class Tokens {
       }
     }
     if (at >= rest_.size()) {
-      trouble_ = "a quotation mark is missing at the end of a value";
+      trouble_ = "a value has no closing quotation mark";
       next_ = Token{};
       rest_ = {};
       return;
@@ -155,7 +155,7 @@ std::expected<JaasEntry, std::string> read_entry(Tokens& tokens) {
   JaasEntry entry;
   const Token module = tokens.take();
   if (!module.is_text() || module.text.empty()) {
-    return complaint(tokens, "it must begin with the name of a login module");
+    return complaint(tokens, "an entry must begin with the name of a login module");
   }
   entry.module = module.text;
   if (const Token flag = tokens.take(); !is_flag(flag.text)) {
@@ -169,7 +169,7 @@ std::expected<JaasEntry, std::string> read_entry(Tokens& tokens) {
     if (tokens.peek().is(';')) break;
     const Token name = tokens.take();
     if (!name.is_text()) {
-      return complaint(tokens, "it must end with a semicolon");
+      return complaint(tokens, "an entry must end with a semicolon");
     }
     if (name.kind == Token::Kind::word && (name.text[0] == '#' || name.text[0] == '/')) {
       return complaint(tokens, "a comment must begin with // or /*");
@@ -180,7 +180,7 @@ std::expected<JaasEntry, std::string> read_entry(Tokens& tokens) {
     const bool has_value = tokens.take().is('=') && tokens.peek().is_text();
     if (!has_value) {
       return complaint(tokens,
-                       fmt::format("{} has no value; write {}=\"...\"", name.text, name.text));
+                       fmt::format("{} has no value; use {}=\"...\"", name.text, name.text));
     }
     if (is_cut_short_in_java(tokens.peek())) cut_short = name.text;
     entry.options[name.text] = tokens.take().text;
@@ -252,7 +252,7 @@ std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text,
       for (auto& [name, value] : entry.options) {
         auto expanded = expand_properties(value, properties);
         if (expanded && expanded->empty() && !value.empty()) {
-          expanded = invalid("its property is empty; give it a value in KAFKA_OPTS");
+          expanded = invalid("the system property is empty; set its value in KAFKA_OPTS");
         }
         if (!expanded) {
           return std::unexpected(

@@ -65,7 +65,8 @@ std::expected<OwnLogin, std::string> read_login(const Keys& keys, std::string_vi
                                                 std::string_view name) {
   const auto mechanism = mechanism_named(name);
   if (!mechanism) {
-    return std::unexpected(fmt::format("{} is {}; there are {}", key, name, mechanism_names));
+    return std::unexpected(
+        fmt::format("{} is {}; the supported mechanisms are {}", key, name, mechanism_names));
   }
   const auto entry = module_to_log_in(keys, *mechanism);
   if (!entry) return std::unexpected(entry.error());

@@ -146,7 +146,7 @@ class ScramServer : public SaslServer {
     first_ = *std::move(first);
     if (first_.by_token && !sources_.token) {
       return {.refusal =
-                  "Authentication failed: the node has no delegation tokens "
+                  "Authentication failed: delegation tokens are not enabled "
                   "(delegation.token.secret.key)"};
     }
     if (!first_.authorized.empty() && first_.authorized != first_.user) {
@@ -221,7 +221,7 @@ class ScramClient : public SaslClient {
     if (expected_signature_.empty()) return prove(message);
     const auto signature = from_base64(attribute(message, "v").value_or("?"));
     if (signature && equal_in_constant_time(*signature, expected_signature_)) return std::nullopt;
-    return invalid("the server does not know the password: it is not the one that is meant");
+    return invalid("the server's SCRAM signature is invalid: it may not be the intended server");
   }
 
  private:
@@ -233,7 +233,7 @@ class ScramClient : public SaslClient {
     std::from_chars(count.data(), count.data() + count.size(), iterations);
     const bool goes_on = nonce && nonce->size() > nonce_.size() && nonce->starts_with(nonce_);
     if (!goes_on || !salt || iterations < least_scram_iterations || iterations > longest_wait) {
-      return invalid("the server's answer is not one of SCRAM");
+      return invalid("the server's response is not a valid SCRAM message");
     }
     const Digest digest = digest_of(credentials_.mechanism);
     const Bytes salted = salted_password(digest, credentials_.password, *salt, iterations);

@@ -94,7 +94,7 @@ Result<IssuedCertificate> issue_certificate(const IssuedCertificate& authority,
   const BioPtr key_text = reading(as_bytes(authority.key.value));
   const KeyPtr issuer_key(PEM_read_bio_PrivateKey(key_text.get(), nullptr, nullptr, nullptr));
   if (issuer == nullptr || issuer_key == nullptr) {
-    return invalid(openssl_trouble("the authority's certificate or key cannot be read"));
+    return invalid(openssl_trouble("the CA certificate or key cannot be read"));
   }
   const KeyPtr key(EVP_EC_gen("P-256"));
   const CertificatePtr made = unsigned_certificate(wish, key.get());

@@ -102,10 +102,10 @@ Result<KeyPtr> read_pem_key(std::string_view text, const Secret& password) {
         PEM_read_bio_PrivateKey(bio.get(), nullptr, give_password, const_cast<Secret*>(&password)));
     if (key != nullptr) return key;
     const std::string why = openssl_trouble("");
-    return invalid(fmt::format("the private key cannot be read{}{}; is ssl.key.password right?",
+    return invalid(fmt::format("the private key cannot be read{}{}; check ssl.key.password",
                                why.empty() ? "" : ": ", why));
   }
-  return invalid("there is no private key in it");
+  return invalid("no private key found");
 }
 
 }  // namespace cairn::security

@@ -144,7 +144,7 @@ ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_
   };
   const BioPtr bio = reading(file);
   const std::unique_ptr<PKCS12, FreeBy<PKCS12_free>> store(d2i_PKCS12_bio(bio.get(), nullptr));
-  if (store == nullptr) return unusable("it is not PEM, PKCS#12, JKS or JCEKS");
+  if (store == nullptr) return unusable("the file is not in PEM, PKCS#12, JKS or JCEKS format");
   // As in Java, integrity is checked only if there is both a MAC and a password.
   if (!password.empty() && PKCS12_mac_present(store.get()) == 1 &&
       PKCS12_verify_mac(store.get(), password.value.c_str(), -1) != 1) {
@@ -156,8 +156,9 @@ ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_
   Pkcs12Reader reader(password, key_password);
   for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) {
     if (reader.take(sk_PKCS7_value(safes.get(), i))) continue;
-    return unusable(password.empty() ? "it is encrypted, and its password is not set"
-                                     : "the password is wrong, or OpenSSL lacks its cipher");
+    return unusable(password.empty()
+                        ? "the store is encrypted, but its password is not set"
+                        : "the password is wrong, or OpenSSL does not support the store's cipher");
   }
   return std::move(reader).content();
 }

@@ -31,13 +31,13 @@ ReadStore read_binary(const StoreSettings& store, BytesView file, const Secret* 
 /// The certificate that belongs to the key stands first, whatever the order in the file.
 Result<Identity> joined(const StoreSettings& store, KeyPtr key,
                         std::vector<CertificatePtr> certificates) {
-  if (certificates.empty()) return unreadable(store, "there is no certificate in it");
+  if (certificates.empty()) return unreadable(store, "no certificate found");
   const auto own = std::ranges::find_if(certificates, [&](const CertificatePtr& each) {
     return X509_check_private_key(each.get(), key.get()) == 1;
   });
   ERR_clear_error();
   if (own == certificates.end()) {
-    return unreadable(store, "the private key belongs to none of its certificates");
+    return unreadable(store, "the private key does not match any of the certificates");
   }
   Identity identity{.key = std::move(key), .certificate = std::move(*own), .chain = {}};
   certificates.erase(own);
@@ -58,13 +58,13 @@ Result<Identity> read_identity(const StoreSettings& store, BytesView file) {
   }
   auto content = read_binary(store, file, &key_password);
   if (!content) return unreadable(store, content.error().message());
-  if (content->identities.empty()) return unreadable(store, "there is no private key in it");
+  if (content->identities.empty()) return unreadable(store, "no private key found");
   for (Identity& identity : content->identities) {
     if (identity.key == nullptr) continue;
     identity.chain.insert(identity.chain.begin(), std::move(identity.certificate));
     return joined(store, std::move(identity.key), std::move(identity.chain));
   }
-  return unreadable(store, "ssl.key.password does not open its key");
+  return unreadable(store, "ssl.key.password does not decrypt the private key");
 }
 
 /// Of a key entry Java trusts the first certificate only, not the CAs of its chain.
@@ -80,7 +80,7 @@ Result<std::vector<CertificatePtr>> read_trusted(const StoreSettings& store, Byt
     found = std::move(content->trusted);
     for (Identity& identity : content->identities) found.push_back(std::move(identity.certificate));
   }
-  if (found.empty()) return unreadable(store, "there is no certificate in it");
+  if (found.empty()) return unreadable(store, "no certificate found");
   return found;
 }
 

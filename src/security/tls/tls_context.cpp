@@ -28,8 +28,8 @@ Result<Suites> suites_named(const std::vector<std::string>& names) {
       continue;  // a signal that Java lists as a suite
     const std::string_view known = OPENSSL_cipher_name(name.c_str());
     if (known == "(NONE)") {
-      return invalid(
-          fmt::format("ssl.cipher.suites: {} is not a suite that this machine has", name));
+      return invalid(fmt::format(
+          "ssl.cipher.suites: {} is not supported by the OpenSSL library in use", name));
     }
     std::string& list = name.contains("_WITH_") ? suites.older : suites.newer;
     list.append(list.empty() ? "" : ":").append(known);
@@ -42,7 +42,8 @@ Checked choose_versions_and_suites(SSL_CTX* context, const TlsSettings& settings
   bool older = std::ranges::count(settings.protocols, "TLSv1.2") > 0;
   bool newer = std::ranges::count(settings.protocols, "TLSv1.3") > 0;
   if (!older && !newer) {
-    return invalid("ssl.enabled.protocols names neither TLSv1.2 nor TLSv1.3; others are not safe");
+    return invalid(
+        "ssl.enabled.protocols must include TLSv1.2 or TLSv1.3; older versions are insecure");
   }
   if (settings.cipher_suites.empty()) {  // OpenSSL's own, but the cheapest first
     SSL_CTX_set_ciphersuites(
@@ -83,7 +84,8 @@ Checked show(SSL_CTX* context, const StoreSettings& store, BytesView file) {
   const bool used = SSL_CTX_use_certificate(context, identity.certificate.get()) == 1 &&
                     SSL_CTX_use_PrivateKey(context, identity.key.get()) == 1;
   if (!used) {
-    return invalid(fmt::format("{}: {}", store.key, openssl_trouble("it cannot be used")));
+    return invalid(
+        fmt::format("{}: {}", store.key, openssl_trouble("the certificate or key cannot be used")));
   }
   for (const CertificatePtr& each : identity.chain) SSL_CTX_add1_chain_cert(context, each.get());
   return {};
@@ -118,12 +120,13 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
                   BytesView trusted) {
   const bool is_server = side == TlsSide::server;
   if (is_server && !settings.identity.is_given()) {
-    return invalid("ssl.keystore.location is not set: a listener needs a certificate and its key");
+    return invalid(
+        "ssl.keystore.location is not set: a TLS listener needs a certificate and a private key");
   }
   const bool asks = is_server && settings.client_certificate != ClientCertificate::none;
   if (asks && !settings.trusted.is_given()) {
     return invalid(
-        "ssl.client.auth asks for certificates, but ssl.truststore.location does not say whose");
+        "ssl.client.auth requests client certificates, but ssl.truststore.location is not set");
   }
   SSL_CTX_set_options(
       context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);

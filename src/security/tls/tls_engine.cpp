@@ -142,7 +142,7 @@ TlsEngine::Handshake TlsEngine::shake_hands() {
 void TlsEngine::note_trouble() {
   SSL* ssl = session_->ssl.get();
   const long verified = SSL_get_verify_result(ssl);
-  const std::string reason = openssl_trouble("the peer ended the handshake");
+  const std::string reason = openssl_trouble("the peer aborted the handshake");
   const RefusedCertificate& refused = session_->refused;
   const bool wrong_host =
       verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH;
@@ -152,7 +152,7 @@ void TlsEngine::note_trouble() {
     trouble_ = fmt::format("the certificate is for {}, not for {}",
                            refused.hosts.empty() ? refused.subject : refused.hosts, host_);
   } else {
-    trouble_ = fmt::format("the certificate of {} is refused: {}", refused.subject,
+    trouble_ = fmt::format("the certificate of {} was rejected: {}", refused.subject,
                            X509_verify_cert_error_string(verified));
   }
 }
@@ -208,7 +208,7 @@ Result<std::optional<std::size_t>> TlsEngine::read(MutableBytes into) {
         return std::size_t{0};
       default:
         note_trouble();
-        return fail(ErrorCode::network_exception, "what arrived is not TLS, or was changed");
+        return fail(ErrorCode::network_exception, "the received data is not TLS, or is corrupt");
     }
   }
   return total;
@@ -220,7 +220,7 @@ Result<> TlsEngine::write(BytesView text) {
   std::size_t written = 0;
   if (SSL_write_ex(session_->ssl.get(), text.data(), text.size(), &written) == 1) return {};
   note_trouble();
-  return fail(ErrorCode::network_exception, "the TLS connection has ended");
+  return fail(ErrorCode::network_exception, "the TLS connection is closed");
 }
 
 void TlsEngine::end() {

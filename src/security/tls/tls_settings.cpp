@@ -42,17 +42,17 @@ std::expected<TlsSettings, std::string> read_tls_settings(const Keys& keys) {
   for (const StoreSettings& store : {settings.identity, settings.trusted}) {
     if (store.location.empty() || store.certificates.empty()) continue;
     return std::unexpected(fmt::format(
-        "{}.location is set beside certificates in a value; keep one of them", store.key));
+        "both {}.location and inline certificates are set; remove one of them", store.key));
   }
   if (settings.identity.certificates.empty() != settings.identity.private_key.empty()) {
     return std::unexpected(
-        "ssl.keystore.key and ssl.keystore.certificate.chain belong together; one is missing");
+        "ssl.keystore.key and ssl.keystore.certificate.chain must be set together; one is missing");
   }
   const std::string asks = keys("ssl.client.auth").value_or("none");
   const auto client_certificate = client_certificate_named(asks);
   if (!client_certificate) {
     return std::unexpected(
-        fmt::format("ssl.client.auth is {}; write none, requested or required", asks));
+        fmt::format("ssl.client.auth is {}; use none, requested or required", asks));
   }
   settings.client_certificate = *client_certificate;
   settings.protocols =

@@ -28,12 +28,11 @@ TEST(Jaas, says_what_is_missing_and_quotes_no_value) {
     const auto entries = parse_jaas(text);
     return entries ? "nothing" : entries.error();
   };
-  EXPECT_EQ(why("a.B required password=\"geheim\""), "it must end with a semicolon");
-  EXPECT_EQ(why("a.B required password=\"geheim;"),
-            "a quotation mark is missing at the end of a value");
+  EXPECT_EQ(why("a.B required password=\"geheim\""), "an entry must end with a semicolon");
+  EXPECT_EQ(why("a.B required password=\"geheim;"), "a value has no closing quotation mark");
   EXPECT_EQ(why("a.B password=\"geheim\";"), "'required' must follow a.B");
-  EXPECT_EQ(why("a.B required password;"), "password has no value; write password=\"...\"");
-  EXPECT_EQ(why(""), "it must begin with the name of a login module");
+  EXPECT_EQ(why("a.B required password;"), "password has no value; use password=\"...\"");
+  EXPECT_EQ(why(""), "an entry must begin with the name of a login module");
 }
 
 TEST(Jaas, reads_a_file_with_sections) {

@@ -123,10 +123,10 @@ TEST_F(Tokens, without_a_signature_are_refused_CVE_2026_110985_CVE_2026_33557) {
   }
   const std::string token = issuer.sign(sound);
   const std::string text = token.substr(0, token.rfind('.') + 1);
-  EXPECT_EQ(verdict(text), "its signature is wrong");
-  EXPECT_EQ(verdict(text + encoded(Bytes(64))), "its signature is wrong") << "r = s = 0";
+  EXPECT_EQ(verdict(text), "its signature is invalid");
+  EXPECT_EQ(verdict(text + encoded(Bytes(64))), "its signature is invalid") << "r = s = 0";
   keys = set_of("");
-  EXPECT_THAT(verdict(token), HasSubstr("none of those in use"));
+  EXPECT_THAT(verdict(token), HasSubstr("is not in the JWKS"));
 }
 
 TEST_F(Tokens, with_any_character_changed_are_refused) {
@@ -167,9 +167,9 @@ TEST_F(Tokens, hold_between_their_times_and_the_skew_of_clocks) {
     return verdict_on(fmt::format(R"({{"iss":"us","aud":"kafka","sub":"a"{}}})", times));
   };
   EXPECT_EQ(with(R"(,"exp":971)"), "a");
-  EXPECT_EQ(with(R"(,"exp":970)"), "it ended 30 s ago");
-  EXPECT_THAT(with(""), HasSubstr("no end"));
-  EXPECT_THAT(with(R"(,"exp":"2000")"), HasSubstr("no end"));
+  EXPECT_EQ(with(R"(,"exp":970)"), "it expired 30 s ago");
+  EXPECT_THAT(with(""), HasSubstr("no expiry time"));
+  EXPECT_THAT(with(R"(,"exp":"2000")"), HasSubstr("no expiry time"));
   EXPECT_EQ(with(R"(,"exp":2000,"nbf":1030)"), "a");
   EXPECT_THAT(with(R"(,"exp":2000,"nbf":1031)"), HasSubstr("not valid yet"));
   EXPECT_THAT(with(R"(,"exp":2000,"nbf":"soon")"), HasSubstr("not valid yet"));
@@ -179,18 +179,18 @@ TEST_F(Tokens, need_a_subject_that_can_be_a_name) {
   for (const char* subject : {R"("")", "7", R"("a\nb")", R"("a\u0000")"}) {
     EXPECT_THAT(
         verdict_on(fmt::format(R"({{"iss":"us","aud":"kafka","sub":{},"exp":2000}})", subject)),
-        HasSubstr("no name of a user"));
+        HasSubstr("not a valid user name"));
   }
 }
 
 TEST_F(Tokens, by_rsa_count_with_the_algorithm_of_their_key_alone) {
   const Issuer rsa(2048);
   const std::string token = rsa.sign(sound, R"({"alg":"RS256","kid":"one"})");
-  EXPECT_EQ(verdict(token), "its signature is wrong") << "the key of that id is one of ECDSA";
+  EXPECT_EQ(verdict(token), "its signature is invalid") << "the key of that id is one of ECDSA";
   keys = set_of(rsa.public_key());
   EXPECT_EQ(verdict(token), "alice");
   keys = set_of(rsa.public_key(R"("kid":"one","alg":"PS256")"));
-  EXPECT_EQ(verdict(token), "its signature is wrong");
+  EXPECT_EQ(verdict(token), "its signature is invalid");
 }
 
 TEST(KeySet, leaves_out_what_cannot_vouch_for_a_token) {

@@ -114,7 +114,7 @@ TEST(Tls, a_client_refuses_an_unknown_authority) {
   TlsEngine server(context_of(TlsSide::server, settings_with(&of_server, nullptr)), "");
   TlsEngine client(context_of(TlsSide::client, settings_with(nullptr, &another)), "broker.example");
   EXPECT_TRUE(
-      shake_hands(server, client).starts_with("client: the certificate of CN=broker is refused"));
+      shake_hands(server, client).starts_with("client: the certificate of CN=broker was rejected"));
 }
 
 TEST(Tls, a_server_knows_a_client_by_its_certificate) {
@@ -172,15 +172,17 @@ TEST(Tls, a_wrong_store_is_refused_with_its_key) {
     const auto made = TlsContext::make(TlsSide::server, std::move(settings), file, {});
     return made ? "nothing" : made.error();
   };
-  EXPECT_EQ(why(settings_with(nullptr, nullptr), {}),
-            "ssl.keystore.location is not set: a listener needs a certificate and its key");
+  EXPECT_EQ(
+      why(settings_with(nullptr, nullptr), {}),
+      "ssl.keystore.location is not set: a TLS listener needs a certificate and a private key");
   TlsSettings of_two = settings_with(&of_server, nullptr);
   of_two.identity.private_key = of_client.key;
-  EXPECT_EQ(why(of_two, {}), "ssl.keystore: the private key belongs to none of its certificates");
+  EXPECT_EQ(why(of_two, {}),
+            "ssl.keystore: the private key does not match any of the certificates");
   TlsSettings by_file = settings_with(nullptr, nullptr);
   by_file.identity.location = "/x/store";
   EXPECT_EQ(why(by_file, as_bytes("no store")),
-            "ssl.keystore.location /x/store: it is not PEM, PKCS#12, JKS or JCEKS");
+            "ssl.keystore.location /x/store: the file is not in PEM, PKCS#12, JKS or JCEKS format");
 }
 
 }  // namespace cairn::security
