@@ -7,7 +7,7 @@
 namespace cairn {
 
 void assertion_failed(const char* file, int line, const char* condition, const char* why) {
-  std::fprintf(stderr, "cairn: invariant broken at %s:%d: %s (%s)\n", file, line, why, condition);
+  std::fprintf(stderr, "cairn: invariant violated at %s:%d: %s (%s)\n", file, line, why, condition);
   std::abort();
 }
 

@@ -113,7 +113,7 @@ Result<std::string> decode_text(std::string_view bytes) {
   bytes.remove_prefix(start.mark_size);
   if (start.encoding == TextEncoding::utf8) return std::string(bytes);
   if (start.encoding == TextEncoding::utf32) {
-    return invalid("it is UTF-32: save it as UTF-8");
+    return invalid("the file is encoded as UTF-32: save it as UTF-8");
   }
   std::string text;
   text.reserve(bytes.size() / 2);

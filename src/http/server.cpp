@@ -125,15 +125,15 @@ runtime::Task<bool> Server::serve_one(Connection& connection) {
   Response response;
   bool keep_alive = parsed.keep_alive;
   if (parsed.outcome == RequestReader::Outcome::refused) {
-    response = {.status = parsed.refusal, .body = "this request is not understood\n"};
+    response = {.status = parsed.refusal, .body = "malformed or unsupported request\n"};
     keep_alive = false;
   } else if (!parsed.is_get && !parsed.is_head) {
-    response = {.status = 405, .body = "only GET and HEAD are served\n"};
+    response = {.status = 405, .body = "only GET and HEAD are supported\n"};
   } else if (const auto* handler = routes_.find(parsed.request.path)) {
     auto answering = (*handler)(std::move(parsed.request));
     response = co_await std::move(answering);
   } else {
-    response = {.status = 404, .body = "there is:\n" + routes_.index()};
+    response = {.status = 404, .body = "not found; available paths:\n" + routes_.index()};
   }
   if (tasks_.stopping()) co_return false;
 

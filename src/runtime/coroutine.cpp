@@ -75,9 +75,9 @@ void stop_for_exception() noexcept {
   try {
     throw;
   } catch (const std::exception& error) {
-    logging::error("a task ended with an exception: {}", error.what());
+    logging::error("a task failed with an exception: {}", error.what());
   } catch (...) {
-    logging::error("a task ended with an exception of no known type");
+    logging::error("a task failed with an exception of unknown type");
   }
   std::terminate();
 }

@@ -189,8 +189,8 @@ Task<> Acceptors::limit_host(std::string host, std::size_t limit,
   const std::vector<std::string> addresses = co_await network_.addresses(host);
   if (config != config_ || co_await runtime::cancelled()) co_return;
   if (addresses.empty()) {
-    logging::warn("max.connections.per.ip.overrides has no effect for {}: the host is not known",
-                  host);
+    logging::warn(
+        "max.connections.per.ip.overrides has no effect for {}: cannot resolve the hostname", host);
   }
   for (const std::string& address : addresses) quota_.limit(address, limit);
 }

@@ -109,7 +109,8 @@ void Certificates::configure(const config::ServerConfig& effective) {
     auto settings = security::read_listener_tls(effective, use.listener, use.protocol);
     use.unreadable = settings ? "" : settings.error().message();
     if (!settings) {
-      logging::error("{}: what was set cannot be used: {}", use.name, settings.error().message());
+      logging::error("{}: the new TLS settings cannot be used: {}", use.name,
+                     settings.error().message());
     } else if (*settings != use.wanted) {
       use.wanted = *std::move(settings);
       use.files.reset();
@@ -138,10 +139,10 @@ Task<bool> Certificates::renew(Use& use) {
     const auto& own = made->context->own_certificate();
     logging::info(
         "new certificates for {}: {}", use.name,
-        own ? fmt::format("{}, valid until {:%F}", own->subject, own->expires) : "trusted ones");
+        own ? fmt::format("{}, valid until {:%F}", own->subject, own->expires) : "truststore only");
   } else if (has_changed) {
-    logging::error("the certificates in use stay, the new ones cannot be used: {}: {}", use.name,
-                   use.rejected);
+    logging::error("keeping the current certificates because the new ones cannot be used: {}: {}",
+                   use.name, use.rejected);
     made = co_await make(use, use.wanted, Keep::identity);
     if (!made) made = co_await make(use, use.wanted, Keep::both_stores);
   }
@@ -207,12 +208,12 @@ void Certificates::report_ends() {
     if (use.to || !own) continue;
     shard_.metrics()
         .gauge("cairn_certificate_end_timestamp_seconds",
-               "When the certificate of a listener ends, in seconds since 1970.",
+               "Expiry time of the listener's certificate, in seconds since the Unix epoch.",
                {{"listener", use.listener}})
         .set(to_seconds(own->expires.time_since_epoch()));
     if (own->expires - now > ends_soon) continue;
-    logging::warn("{}: its certificate {} {} {:%F %R} UTC; clients refuse it from then on",
-                  use.name, own->subject, own->expires < now ? "ended on" : "ends on",
+    logging::warn("{}: certificate {} {} {:%F %R} UTC; clients reject expired certificates",
+                  use.name, own->subject, own->expires < now ? "expired on" : "expires on",
                   own->expires);
   }
 }

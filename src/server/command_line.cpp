@@ -16,30 +16,30 @@ std::optional<CommandLine> parse_command_line(int argc, const char* const* argv,
                                                      {"warn", logging::Level::warn},
                                                      {"error", logging::Level::error}};
   CLI::App app(
-      "A server that speaks Apache Kafka's protocol. Without arguments: one node on "
-      "127.0.0.1:9092 with its data in the user's data folder.",
+      "A server compatible with Apache Kafka. Without arguments, runs a single node on "
+      "127.0.0.1:9092 and stores its data in the user's data directory.",
       "cairnd");
   app.set_version_flag("--version", "cairnd " CAIRN_VERSION " (protocol of Apache Kafka 4.4.0)");
   app.add_option("--config,config", line.config_file,
-                 "Configuration: YAML with Kafka's keys, or a *.properties file")
+                 "Configuration file: YAML with Kafka's keys, or a *.properties file")
       ->type_name("FILE");
-  app.add_option("--override", line.overrides, "Sets one key; may be repeated")
+  app.add_option("--override", line.overrides, "Set a configuration key; may be repeated")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
   app.add_flag("--print-config", line.print_config,
-               "Shows every key, its value and where that came from, and exits");
+               "Print every configuration key with its value and source, then exit");
   app.add_flag("--image-variables", line.image_variables,
-               "Also reads the security variables and files of Kafka's container images");
+               "Also read the security variables and files of Kafka's container images");
   const auto set_level = [&](const std::string& word) {
     const auto level = levels.find(CLI::ignore_case(word));
     if (level == levels.end()) {
-      throw CLI::ValidationError("--log-level",
-                                 word + " is no level; write trace, debug, info, warn or error");
+      throw CLI::ValidationError(
+          "--log-level", word + " is not a log level; use trace, debug, info, warn or error");
     }
     line.log_level = level->second;
   };
   app.add_option_function<std::string>("--log-level", set_level,
-                                       "trace, debug, info, warn or error")
+                                       "Minimum level to log: trace, debug, info, warn or error")
       ->type_name("LEVEL");
   try {
     app.parse(argc, argv);
@@ -48,7 +48,7 @@ std::optional<CommandLine> parse_command_line(int argc, const char* const* argv,
     return std::nullopt;
   } catch (const CLI::ParseError& error) {
     exit_code = 1;
-    std::fprintf(stderr, "cairnd: %s; cairnd --help names the options\n", error.what());
+    std::fprintf(stderr, "cairnd: %s; see cairnd --help\n", error.what());
     return std::nullopt;
   }
   return line;

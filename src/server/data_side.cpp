@@ -104,7 +104,8 @@ void DataSide::share_with(const std::vector<std::unique_ptr<DataSide>>& all) {
 void DataSide::warn_of_idle_settings(const metadata::Image& image) const {
   const std::string idle =
       metadata::settings_without_effect(broker->image().get(), image, config.node_id);
-  if (!idle.empty()) logging::warn("these keys are set at run time and have no effect: {}", idle);
+  if (!idle.empty())
+    logging::warn("these dynamic configuration keys are set but have no effect: {}", idle);
 }
 
 Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {

@@ -45,17 +45,19 @@ void add_cluster(const ClusterCounts& counts, double is_active, std::vector<Samp
   };
   add("kafka_controller_kafkacontroller_activecontrollercount",
       "1 on the active controller, 0 on the others.", is_active);
-  add("kafka_controller_kafkacontroller_globaltopiccount", "Topics of the cluster.", counts.topics);
-  add("kafka_controller_kafkacontroller_globalpartitioncount", "Partitions of the cluster.",
-      counts.partitions);
+  add("kafka_controller_kafkacontroller_globaltopiccount", "Number of topics in the cluster.",
+      counts.topics);
+  add("kafka_controller_kafkacontroller_globalpartitioncount",
+      "Number of partitions in the cluster.", counts.partitions);
   add("kafka_controller_kafkacontroller_offlinepartitionscount",
-      "Partitions of the cluster without a leader.", counts.offline);
+      "Number of partitions in the cluster that have no leader.", counts.offline);
   add("kafka_controller_kafkacontroller_preferredreplicaimbalancecount",
-      "Partitions of the cluster that another than their first replica leads.", counts.imbalanced);
-  add("kafka_controller_kafkacontroller_fencedbrokercount", "Registered brokers that do not serve.",
-      counts.fenced);
-  add("kafka_controller_kafkacontroller_activebrokercount", "Registered brokers that serve.",
-      counts.active);
+      "Number of partitions in the cluster whose leader is not the preferred replica.",
+      counts.imbalanced);
+  add("kafka_controller_kafkacontroller_fencedbrokercount",
+      "Number of registered brokers that are fenced.", counts.fenced);
+  add("kafka_controller_kafkacontroller_activebrokercount",
+      "Number of registered brokers that are not fenced.", counts.active);
 }
 
 /// Where this node stands in the quorum: a voter or an observer of it.
@@ -65,22 +67,23 @@ void add_quorum(const controller::QuorumStatus& status, Offset applied,
     add_gauge(samples, name, help, value, std::move(labels));
   };
   add("kafka_server_raft_metrics_current_state_info",
-      "1, with what this node is in the quorum: leader, follower, observer, candidate, ...", 1,
-      {{"state", std::string(status.role)}});
+      "Always 1; the state label is this node's quorum role: leader, follower, observer, "
+      "candidate, ...",
+      1, {{"state", std::string(status.role)}});
   add("kafka_server_raft_metrics_current_leader",
-      "Id of the quorum's leader, -1 if this node knows none.", status.leader.value());
-  add("kafka_server_raft_metrics_current_epoch", "Epoch of the quorum.", status.epoch.value());
+      "ID of the quorum leader, or -1 if unknown to this node.", status.leader.value());
+  add("kafka_server_raft_metrics_current_epoch", "Current quorum epoch.", status.epoch.value());
   add("kafka_server_raft_metrics_high_watermark",
-      "End of the metadata that is committed, as far as this node knows.",
+      "High watermark of the metadata log, as known to this node.",
       static_cast<double>(status.high_watermark.value()));
-  add("kafka_server_raft_metrics_log_end_offset", "End of the metadata log on this node.",
+  add("kafka_server_raft_metrics_log_end_offset", "End offset of the metadata log on this node.",
       static_cast<double>(status.log_end.value()));
-  add("kafka_server_raft_metrics_log_end_epoch", "Epoch of its last record.",
-      status.last_epoch.value());
-  add("kafka_server_raft_metrics_number_of_voters", "Voters of the quorum.",
+  add("kafka_server_raft_metrics_log_end_epoch",
+      "Epoch of the last record in this node's metadata log.", status.last_epoch.value());
+  add("kafka_server_raft_metrics_number_of_voters", "Number of voters in the quorum.",
       static_cast<double>(status.voters));
   add("kafka_server_broker_metadata_metrics_last_applied_record_offset",
-      "Last record of the metadata log that is in force on this node.",
+      "Offset of the last metadata record applied on this node.",
       static_cast<double>(applied.value()));
 }
 
@@ -110,22 +113,23 @@ class Idleness {
 void add_process(const runtime::ProcessUsage& usage, double idle, std::vector<Sample>& samples) {
   samples.push_back({"process_cpu_seconds_total",
                      MetricKind::counter,
-                     "Processor time the process has used.",
+                     "CPU time used by the process, in seconds.",
                      {},
                      usage.cpu_seconds,
                      {}});
-  add_gauge(samples, "process_start_time_seconds", "When it started, in seconds since 1970.",
-            usage.started);
-  add_gauge(samples, "process_resident_memory_bytes", "Memory it holds.", usage.resident_bytes);
-  add_gauge(samples, "process_open_fds", "Open files and connections of the process.",
+  add_gauge(samples, "process_start_time_seconds",
+            "Start time of the process, in seconds since the Unix epoch.", usage.started);
+  add_gauge(samples, "process_resident_memory_bytes", "Resident memory of the process, in bytes.",
+            usage.resident_bytes);
+  add_gauge(samples, "process_open_fds", "Number of open file descriptors, including sockets.",
             usage.open_files);
   // The same threads read requests, serve them and write the answers.
   add_gauge(samples, "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
-            "0 to 1: share of the time in which the threads that serve requests used no processor, "
-            "since the metrics were asked for before. Where it nears 0 the node can take no more.",
+            "Fraction of time (0 to 1) that the request threads were idle since the previous "
+            "scrape. Near 0, the node is saturated.",
             idle);
   add_gauge(samples, "kafka_network_socketserver_networkprocessoravgidle_percent",
-            "The same as of the request handlers: the same threads do both.", idle);
+            "Same as the request handler idle fraction: the same threads do both.", idle);
 }
 
 // ---- all shards ----
@@ -141,11 +145,11 @@ ControllerView view_of(const controller::Controller& controller) {
 
 void add_broker(const Exposed& exposed, std::vector<Sample>& samples) {
   add_gauge(samples, "kafka_server_kafkaserver_brokerstate",
-            "1 while a broker starts, 3 while it serves, 6 while it stops.",
+            "Broker state: 1 starting, 3 running, 6 shutting down.",
             static_cast<double>(exposed.state));
   const std::size_t online = exposed.shards.front()->directories.online_count();
   add_gauge(samples, "kafka_log_logmanager_offlinelogdirectorycount",
-            "Log directories of a broker that cannot be used.",
+            "Number of offline log directories on this broker.",
             static_cast<double>(exposed.config.log.dirs.size() - online));
 }
 

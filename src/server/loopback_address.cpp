@@ -61,8 +61,8 @@ std::string advice(const config::ServerConfig& config, const metadata::Endpoint&
       std::ranges::find(config.listeners, endpoint.listener, &config::ListenerConfig::name);
   const bool listens_here_alone = own != config.listeners.end() && config::is_loopback(own->host);
   return fmt::format(
-      "others would be told to reach this broker at {}, which leads each of them to itself: set {} "
-      "to {}, or to a name that they know this machine by",
+      "this broker would advertise the loopback address {}, which other hosts cannot reach: set {} "
+      "to {}, or use a hostname that they can resolve",
       url(endpoint.host), listens_here_alone ? "listeners" : "advertised.listeners", url(address));
 }
 

@@ -93,7 +93,7 @@ Task<> NodeSecurity::update() {
   if (is_new || renewed) changed_();
   seams_.shard.metrics()
       .gauge("cairn_security_problems",
-             "Certificates and security settings that were rejected or have expired.")
+             "Number of certificates and security settings that were rejected or have expired.")
       .set(static_cast<double>(problems().size()));
   const Instant now = seams_.shard.clock().now();
   if (!renewed && now < next_warning_) co_return;
@@ -110,7 +110,7 @@ Task<bool> NodeSecurity::update_sasl(const config::ServerConfig& effective) {
   if (co_await runtime::cancelled()) co_return false;
   sasl_problem_ =
       sasl ? ""
-           : fmt::format("the dynamic SASL settings are not in force: {}", sasl.error().message());
+           : fmt::format("the dynamic SASL settings were not applied: {}", sasl.error().message());
   if (!sasl) {
     logging::error("{}", sasl_problem_);
     co_return false;
@@ -118,7 +118,7 @@ Task<bool> NodeSecurity::update_sasl(const config::ServerConfig& effective) {
   for (const auto& old : sasl_.signing_keys) old->retire();
   sasl_ = *std::move(sasl);
   begin_sasl();
-  logging::info("the dynamic SASL settings are in force for new logins");
+  logging::info("the dynamic SASL settings now apply to new authentications");
   co_return true;
 }
 

@@ -113,8 +113,8 @@ Task<StartResult> Node::Parts::lock_and_format() {
   if (found && !found->cluster_id.empty()) {
     if (!wanted.empty() && wanted != found->cluster_id) {
       co_return std::unexpected(
-          fmt::format("cairn.cluster.id is {}, but {} belongs to cluster {}: another directory is "
-                      "meant, or another id",
+          fmt::format("cairn.cluster.id is {}, but {} belongs to cluster {}: correct log.dirs or "
+                      "the cluster ID",
                       wanted, config.log.dirs.front(), found->cluster_id));
     }
     cluster_id = found->cluster_id;
@@ -179,7 +179,7 @@ Task<StartResult> Node::Parts::start_http() {
     const std::string why = fmt::format("cannot listen on {} (key cairn.http.listener): {}",
                                         to_string(at), listening.error().why);
     if (config.http.configured) co_return std::unexpected(why);
-    logging::warn("no metrics and no health checks: {}", why);
+    logging::warn("metrics and health checks are disabled: {}", why);
   }
   co_return StartResult{};
 }
@@ -244,7 +244,7 @@ Task<> Node::Parts::stop(Duration patience) {
     auto leave = [this] { return controller->leave_local(); };
     const auto left = co_await runtime::call_on(data.seams.shard, seams.control, leave);
     if (!left && left.error().code == ErrorCode::not_controller) {
-      logging::info("stopping without moving leaderships: no controller is active");
+      logging::info("stopping without transferring partition leadership: no controller is active");
     } else if (!left) {
       logging::warn("controlled shutdown failed: {}", left.error().message());
     }

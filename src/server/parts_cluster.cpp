@@ -48,8 +48,8 @@ Task<std::string> Node::Parts::own_name() {
   if (machine_name.empty() && seams.host_name) machine_name = co_await seams.host_name();
   if (machine_name.empty()) {
     logging::warn(
-        "this machine's name leads nowhere: others are told localhost (advertised.listeners names "
-        "an address that they reach)");
+        "cannot resolve this machine's hostname: advertising localhost (set advertised.listeners "
+        "to an address that clients can reach)");
     machine_name = "localhost";
   }
   co_return machine_name;
@@ -181,13 +181,13 @@ Task<Result<>> Node::Parts::start_in_cluster() {
 /// An empty node gets its cluster; its directories are formatted for it before anybody is told. So
 /// does one that lacks only its metadata, for it is not the voter any more that it was.
 Task<StartResult> Node::Parts::find_cluster() {
-  if (interrupted) co_return std::unexpected("stopped while it started");
+  if (interrupted) co_return std::unexpected("stopped during startup");
   if (!cluster_id.empty() && !lacks_metadata) co_return StartResult{};
   auto find = [this] { return controller->find_cluster(); };
   Result<std::string> found = co_await runtime::call_on(data.seams.shard, seams.control, find);
   if (!found) {
     const std::string& refusal = controller->refusal();
-    co_return std::unexpected(fmt::format("this node has no cluster: {}",
+    co_return std::unexpected(fmt::format("this node cannot form or join a cluster: {}",
                                           refusal.empty() ? found.error().message() : refusal));
   }
   cluster_id = *std::move(found);
@@ -212,7 +212,7 @@ std::string Node::Parts::why_no_controller(const Error& error) const {
     return fmt::format("the metadata log in {} cannot be used: {} ({})", config.metadata_log.dir,
                        error.message(), to_string(error.code));
   }
-  return fmt::format("no place in the quorum of cluster {}: {} ({})", cluster_id, error.message(),
+  return fmt::format("cannot join the quorum of cluster {}: {} ({})", cluster_id, error.message(),
                      to_string(error.code));
 }
 
@@ -255,8 +255,8 @@ Task<StartResult> Node::Parts::join_cluster() {
   auto enrol = [this, self] { return controller->register_local(self); };
   const auto epoch = co_await runtime::call_on(data.seams.shard, seams.control, enrol);
   if (!epoch) {
-    co_return std::unexpected(
-        fmt::format("the controller refused this broker: {}", epoch.error().message()));
+    co_return std::unexpected(fmt::format("the controller rejected this broker's registration: {}",
+                                          epoch.error().message()));
   }
   broker_epoch = *epoch;
   report_failed_directories();  // while it registered
@@ -271,8 +271,8 @@ Task<StartResult> Node::Parts::join_cluster() {
   auto unfence = [this] { return controller->unfence_local(); };
   const auto unfenced = co_await runtime::call_on(data.seams.shard, seams.control, unfence);
   if (!unfenced) {
-    co_return std::unexpected(fmt::format("the controller does not let this broker serve: {}",
-                                          unfenced.error().message()));
+    co_return std::unexpected(
+        fmt::format("the controller did not unfence this broker: {}", unfenced.error().message()));
   }
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
   start_accepting();

@@ -84,8 +84,8 @@ Task<> Node::Parts::report_places(DataSide& side) {
       continue;
     }
     if (std::exchange(said, error) != error) {  // no controller for a while: not worth a line each
-      logging::warn("the controller did not take the directories of {} replicas: {}", places.size(),
-                    to_string(error));
+      logging::warn("cannot report the log directories of {} replicas to the controller: {}",
+                    places.size(), to_string(error));
     }
     for (const auto& [key, directory] : places) side.directories.report_later(key);
     if (!co_await side.seams.shard.clock().sleep_for(pause)) co_return;

@@ -38,28 +38,30 @@ void count(const Partition& partition, ReplicaCounts& counts) {
 
 void write_replicas(MetricsText& text, const ReplicaCounts& counts) {
   write_gauge(text, "kafka_server_replicamanager_partitioncount",
-              "Partitions with a replica on this broker.", counts.partitions);
-  write_gauge(text, "kafka_server_replicamanager_leadercount", "Partitions this broker leads.",
-              counts.leaders);
+              "Number of partitions with a replica on this broker.", counts.partitions);
+  write_gauge(text, "kafka_server_replicamanager_leadercount",
+              "Number of partitions that this broker leads.", counts.leaders);
+  write_gauge(text, "kafka_server_replicamanager_underreplicatedpartitions",
+              "Number of partitions led by this broker with fewer in-sync replicas than replicas, "
+              "excluding replicas being added by a reassignment.",
+              counts.under_replicated);
+  write_gauge(text, "kafka_server_replicamanager_underminisrpartitioncount",
+              "Number of partitions led by this broker with fewer in-sync replicas than "
+              "min.insync.replicas; acks=all writes are rejected.",
+              counts.under_min_isr);
   write_gauge(
-      text, "kafka_server_replicamanager_underreplicatedpartitions",
-      "Partitions led here with fewer replicas in sync than they have, not counting those a "
-      "reassignment adds.",
-      counts.under_replicated);
-  write_gauge(
-      text, "kafka_server_replicamanager_underminisrpartitioncount",
-      "Partitions led here with fewer in sync than min.insync.replicas: acks=all is refused.",
-      counts.under_min_isr);
-  write_gauge(text, "kafka_server_replicamanager_atminisrpartitioncount",
-              "Partitions led here with just min.insync.replicas in sync.", counts.at_min_isr);
+      text, "kafka_server_replicamanager_atminisrpartitioncount",
+      "Number of partitions led by this broker with exactly min.insync.replicas in-sync replicas.",
+      counts.at_min_isr);
   write_gauge(text, "kafka_server_replicamanager_reassigningpartitions",
-              "Partitions led here whose replicas a reassignment adds or removes.",
+              "Number of partitions led by this broker that are being reassigned.",
               counts.reassigning);
   write_gauge(text, "kafka_server_replicamanager_offlinereplicacount",
-              "Replicas of this broker whose log cannot be used.", counts.offline);
-  write_gauge(text, "kafka_server_replicamanager_produceridcount",
-              "Idempotent and transactional producers that logs remember, once for each log.",
-              counts.producers);
+              "Number of offline replicas on this broker.", counts.offline);
+  write_gauge(
+      text, "kafka_server_replicamanager_produceridcount",
+      "Number of idempotent and transactional producer IDs tracked, counted once per partition.",
+      counts.producers);
 }
 
 using All = std::vector<PartitionFigures>;
@@ -77,23 +79,23 @@ Task<> write_family(MetricsText& text, const All& all, std::string_view name, st
 
 Task<> write_logs(MetricsText& text, const All& all) {
   co_await write_family(
-      text, all, "kafka_log_log_logstartoffset", "First offset of the log.",
+      text, all, "kafka_log_log_logstartoffset", "Log start offset.",
       [](const PartitionFigures& p) { return static_cast<double>(p.log_start.value()); });
   co_await write_family(
-      text, all, "kafka_log_log_logendoffset", "Offset the next record will get.",
+      text, all, "kafka_log_log_logendoffset", "Log end offset: the offset of the next record.",
       [](const PartitionFigures& p) { return static_cast<double>(p.log_end.value()); });
-  co_await write_family(text, all, "kafka_log_log_size", "Bytes of the log's segments.",
+  co_await write_family(text, all, "kafka_log_log_size",
+                        "Total size of the log's segments, in bytes.",
                         [](const PartitionFigures& p) { return static_cast<double>(p.size); });
-  co_await write_family(text, all, "kafka_log_log_numlogsegments", "Segments of the log.",
+  co_await write_family(text, all, "kafka_log_log_numlogsegments", "Number of segments in the log.",
                         [](const PartitionFigures& p) { return static_cast<double>(p.segments); });
 }
 
 /// Of those where there is some.
 void write_undecided(MetricsText& text, const All& all) {
-  text.family(
-      "kafka_cluster_partition_laststableoffsetlag", MetricKind::gauge,
-      "Committed records of a partition led here that readers of committed transactions wait "
-      "for.");
+  text.family("kafka_cluster_partition_laststableoffsetlag", MetricKind::gauge,
+              "Offsets between the last stable offset and the high watermark of a partition led by "
+              "this broker; read_committed consumers cannot read them yet.");
   for (const PartitionFigures& one : all) {
     if (one.undecided == 0) continue;
     const std::string index = fmt::format("{}", one.id.partition);
@@ -104,7 +106,8 @@ void write_undecided(MetricsText& text, const All& all) {
 
 void write_lags(MetricsText& text, const All& all) {
   text.family("kafka_server_fetcherlagmetrics_consumerlag", MetricKind::gauge,
-              "Records that a follower here is behind what its leader has committed.");
+              "Number of offsets by which a follower on this broker lags behind the leader's high "
+              "watermark.");
   for (const PartitionFigures& one : all) {
     if (!one.lag) continue;
     const std::string fetcher =

@@ -56,8 +56,8 @@ Task<Result<>> SigningKeys::read() {
     if (!keys) co_return unusable(keys.error().message());
     const std::size_t count = keys->keys().size();
     logging::log(count == 0 ? logging::Level::error : logging::Level::info,
-                 "{} keys that sign tokens from {}{}", count, url,
-                 count == 0 ? ": there is none of RSA from 2048 bits, ECDSA or Ed25519" : "");
+                 "loaded {} token signing keys from {}{}", count, url,
+                 count == 0 ? ": no key is RSA (2048 bits or more), ECDSA or Ed25519" : "");
     keys_ = std::make_shared<const security::KeySet>(*std::move(keys));
     text_ = *std::move(text);
   }
@@ -75,16 +75,16 @@ void SigningKeys::note_failure(const std::string& why) {
   if (now > trusted_until_) keys_ = std::shared_ptr<const security::KeySet>();
   const std::string trouble =
       fmt::format("{}; {}", why,
-                  keys_.load() != nullptr ? "the keys in use stay, for an hour"
-                                          : "no token gets in until then");
+                  keys_.load() != nullptr ? "the cached keys remain in use for up to an hour"
+                                          : "all tokens are rejected until a retry succeeds");
   if (std::exchange(trouble_, trouble) != trouble) {
-    logging::error("the keys that sign tokens will be asked for again: {}", trouble);
+    logging::error("cannot fetch the token signing keys, will retry: {}", trouble);
   }
 }
 
 Result<security::Bearer> SigningKeys::verify(std::string_view token, WallTime now) {
   const auto keys = keys_.load();
-  if (keys == nullptr) return invalid("there are no keys from " + rules_.keys.url.text);
+  if (keys == nullptr) return invalid("no signing keys are loaded from " + rules_.keys.url.text);
   auto bearer = security::verify_token(token, *keys, rules_.tokens, now);
   if (bearer) return *std::move(bearer);
   if (bearer.error().lacks_key) one_is_missed_ = true;

@@ -31,10 +31,10 @@ Acceptor::Acceptor(runtime::Shard& shard, runtime::Network& network, std::string
       limits_(std::move(limits)),
       rate_(limits_.rate),
       open_connections_(shard.metrics().gauge("kafka_server_socket_server_metrics_connection_count",
-                                              "Connections that are open.", labels_of(name_))),
+                                              "Number of open connections.", labels_of(name_))),
       accepted_(
           shard.metrics().counter("kafka_server_socket_server_metrics_connection_creation_total",
-                                  "Connections accepted.", labels_of(name_))),
+                                  "Total number of accepted connections.", labels_of(name_))),
       tasks_(shard.context()) {}
 
 Acceptor::~Acceptor() = default;
@@ -79,8 +79,8 @@ Task<> Acceptor::accept_loop() {
     if (quota_.out_of_descriptors(limits_.of_nodes)) {  // destroying the stream closes it
       if (const auto count = lacking_descriptors_.add(shard_.clock().now())) {
         logging::warn(
-            "refused connections listener={} count={}: {} are open, and the process may have no "
-            "more open files (ulimit -n)",
+            "refused connections listener={} count={}: {} connections are open, and the open file "
+            "limit is reached (ulimit -n)",
             name_, *count, quota_.open());
       }
       continue;
@@ -107,9 +107,8 @@ bool Acceptor::admit(const std::string& address) {
   if (quota_.admit(address, extra)) return true;
   if (const auto count = above_share_.add(shard_.clock().now())) {
     logging::warn(
-        "refused connections listener={} count={} latest={}: the address has as many as "
-        "max.connections.per.ip allows",
-        name_, *count, address);
+        "refused connections listener={} count={} latest={}: max.connections.per.ip reached", name_,
+        *count, address);
   }
   return false;
 }
@@ -125,8 +124,8 @@ std::optional<std::size_t> Acceptor::Refused::add(Instant now) {
 Task<> Acceptor::refuse_late(std::unique_ptr<runtime::Stream> stream, Duration after) {
   if (const auto count = above_rate_.add(shard_.clock().now())) {
     logging::warn(
-        "refused connections listener={} count={} latest={}: the address makes more than its "
-        "connection_creation_rate allows",
+        "refused connections listener={} count={} latest={}: the address exceeded its "
+        "connection_creation_rate quota",
         name_, *count, stream->peer().host);
   }
   if (held_ >= most_held) co_return;

@@ -319,11 +319,12 @@ bool Connection::may_end_after(Duration silence) const {
 void Connection::look_after(Instant now) {
   if (closed_) return;
   if (session_->is_overdue(now)) {
-    logging::warn("closing connection client={}: it does not log in", to_string(stream_->peer()));
+    logging::warn("closing connection client={}: authentication timed out",
+                  to_string(stream_->peer()));
     return close();
   }
   if (reading_ && reserved_ != 0 && !memory_.has_room() && now - last_read_ > patience_when_short) {
-    logging::warn("closing connection client={}: it does not go on with a large request",
+    logging::warn("closing connection client={}: timed out receiving a large request",
                   to_string(stream_->peer()));
     return close();
   }
@@ -334,7 +335,8 @@ void Connection::look_after(Instant now) {
     if (std::exchange(sent_, stream_->sent()) != stream_->sent()) write_moved_ = now;
     const Duration stuck = now - write_moved_;
     if (may_end_after(stuck) || (stuck > patience_when_short && memory_.is_short_for_answers())) {
-      logging::warn("closing connection client={}: it takes no bytes", to_string(stream_->peer()));
+      logging::warn("closing connection client={}: client is not reading responses",
+                    to_string(stream_->peer()));
       close();
     }
     return;

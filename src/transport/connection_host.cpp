@@ -51,8 +51,8 @@ bool ConnectionHost::has_room_for(const std::string& address) {
   if (const Instant now = shard_.clock().now(); now >= next_complaint_) {
     next_complaint_ = now + between_complaints;
     logging::warn(
-        "refused connections latest={}: as many of the address have not logged in yet as "
-        "cairn.max.connections.before.login.per.ip allows",
+        "refused connections latest={}: too many unauthenticated connections from this address "
+        "(cairn.max.connections.before.login.per.ip)",
         address);
   }
   return false;
@@ -104,14 +104,15 @@ Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<run
   const Result<> agreed = co_await secured->shake_hands();
   if (!agreed) {
     if (secured->was_asked_for_sign()) co_return nullptr;
-    logging::warn("closing connection client={}: no TLS: {}", client, agreed.error().message());
+    logging::warn("closing connection client={}: TLS handshake failed: {}", client,
+                  agreed.error().message());
     co_return nullptr;
   }
   if (const std::string subject = secured->peer_subject(); !subject.empty()) {
     const auto name = tls->principal_rules().name_of(subject);
     if (!name) {
       logging::warn(
-          "closing connection client={}: no rule of ssl.principal.mapping.rules fits its "
+          "closing connection client={}: no rule in ssl.principal.mapping.rules matches the "
           "certificate {}",
           client, subject);
       co_return nullptr;

@@ -28,8 +28,8 @@ runtime::Task<Result<>> write_from_disk(runtime::Context& context, runtime::Stre
   CO_TRY(const Bytes records, co_await region.read(context));
   if (records.size() != region.size() || !has_valid_checksums(records)) {
     logging::error(
-        "closing connection client={}: the records of a fetch response are corrupt on "
-        "the disk; the next fetch logs the file",
+        "closing connection client={}: the records of a fetch response are corrupt on disk; the "
+        "next fetch logs the file name",
         to_string(stream.peer()));
     co_return fail(ErrorCode::corrupt_message, "the records are corrupt");
   }

@@ -23,12 +23,12 @@ bool fits_twice_into_wide(std::size_t size) { return 2 * size <= BlockPool::wide
 const char* why_no_frame(BytesView length) {
   const std::string_view text = as_text(length);
   if (text.starts_with("\x16\x03")) {
-    return "this is TLS, and Kafka's protocol in plain text was expected";
+    return "received TLS, but expected the plaintext Kafka protocol";
   }
   if (text == "GET " || text == "POST" || text == "HEAD" || text == "HTTP") {
-    return "this is HTTP, and Kafka's protocol was expected";
+    return "received HTTP, but expected the Kafka protocol";
   }
-  return "the frame's length is negative or above the limit (socket.request.max.bytes)";
+  return "the message size is negative or exceeds the limit (socket.request.max.bytes)";
 }
 
 }  // namespace

@@ -150,7 +150,7 @@ std::optional<Result<ProviderAnswer>> HttpTransfer::poll() {
   const CURLMsg* ended = curl().multi_info_read(multi_, &queued);
   if (ended == nullptr) return std::nullopt;
   const CURLcode code = ended->data.result;
-  if (code == CURLE_WRITE_ERROR) return invalid("its response is larger than 1 MiB");
+  if (code == CURLE_WRITE_ERROR) return invalid("the response is larger than 1 MiB");
   // The detailed text of this failure has the elapsed time in it, and would be logged at each
   // retry.
   if (code == CURLE_COULDNT_CONNECT) return invalid("the connection failed");

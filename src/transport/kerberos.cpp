@@ -39,7 +39,7 @@ Sealed read_layers(const gss::Context& context, BytesView token) {
   if (status.failed()) return invalid(status.text());
   const BytesView said = gss::view(output);
   if (said.size() < no_layer.size() || (said[0] & no_layer[0]) == std::byte{0}) {
-    return invalid("the other side demands a security layer of SASL");
+    return invalid("the peer requires a SASL security layer, which is not supported");
   }
   return to_bytes(said);
 }
@@ -80,8 +80,9 @@ class KerberosServer : public security::SaslServer {
         &status.minor, &context_.handle, own.handle, &input, GSS_C_NO_CHANNEL_BINDINGS,
         &client.handle, nullptr, &proof.handle, &flags, nullptr, nullptr);
     if (status.failed()) return refuse_ticket(status.text());
-    if (status.major != GSS_S_COMPLETE) return refuse_ticket("its token is no Kerberos ticket");
-    if ((flags & GSS_C_ANON_FLAG) != 0) return refuse_ticket("its ticket is anonymous");
+    if (status.major != GSS_S_COMPLETE)
+      return refuse_ticket("the client's token is not a Kerberos ticket");
+    if ((flags & GSS_C_ANON_FLAG) != 0) return refuse_ticket("the client's ticket is anonymous");
     status.major = gss::library().display_name(&status.minor, client.handle, &name.handle, nullptr);
     if (status.failed()) return refuse_ticket(status.text());
     principal_ = as_text(gss::view(name));
@@ -101,12 +102,13 @@ class KerberosServer : public security::SaslServer {
     if (!choice) return refuse_ticket(choice.error().message());
     const std::string_view wanted = as_text(BytesView(*choice).subspan(no_layer.size()));
     if (!wanted.empty() && wanted != principal_) {
-      return refuse_ticket(fmt::format("{} wants to be {:.200}", principal_, wanted));
+      return refuse_ticket(
+          fmt::format("{} requested a different authorization ID, {:.200}", principal_, wanted));
     }
     auto user = rules_.names.user_of(principal_, gss::library().default_realm);
     if (user) return {.user = *std::move(user)};
-    return refuse_ticket(fmt::format(
-        "no rule of sasl.kerberos.principal.to.local.rules makes a name of {}", principal_));
+    return refuse_ticket(
+        fmt::format("no rule in sasl.kerberos.principal.to.local.rules matches {}", principal_));
   }
 
   security::KerberosRules rules_;

@@ -47,12 +47,13 @@ Task<Result<Frame>> call_alone(runtime::Stream& stream, protocol::ApiKey key, st
     CO_TRY(const std::size_t size, co_await stream.read_some(space));
     if (size == 0) {
       co_return fail(ErrorCode::sasl_authentication_failed,
-                     "the node closed the connection amid the login; does its listener use SASL?");
+                     "the node closed the connection during authentication; check that its "
+                     "listener uses SASL");
     }
     frames.filled(size);
     if (answers_in_tls(frames)) {
       co_return fail(ErrorCode::network_exception,
-                     "the node speaks TLS there: security.protocol must be SASL_SSL");
+                     "the listener uses TLS: security.protocol must be SASL_SSL");
     }
   }
 }
@@ -68,7 +69,7 @@ Task<Result<typename Request::Response>> ask_in_login(const LoginCall& call, Req
 }
 
 std::unexpected<Error> refused(ErrorCode code, std::string_view detail) {
-  return fail(code, "the SASL login failed", detail);
+  return fail(code, "SASL authentication failed", detail);
 }
 
 }  // namespace
@@ -85,14 +86,13 @@ Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism
   choice.mechanism = to_string(mechanism);
   CO_TRY(const auto offered, co_await ask_in_login(call, std::move(choice), handshake_version));
   if (offered.error_code == ErrorCode::illegal_sasl_state) {
-    co_return refused(
-        offered.error_code,
-        "the node asks for no login at this listener: security.protocol must be PLAINTEXT or SSL");
+    co_return refused(offered.error_code,
+                      "the listener does not use SASL: security.protocol must be PLAINTEXT or SSL");
   }
   if (offered.error_code != ErrorCode::none) {
     co_return refused(offered.error_code,
-                      fmt::format("the node does not take {}; it offers {}", to_string(mechanism),
-                                  fmt::join(offered.mechanisms, ", ")));
+                      fmt::format("the listener does not enable {}; it offers {}",
+                                  to_string(mechanism), fmt::join(offered.mechanisms, ", ")));
   }
   Bytes token = client.first();
   for (;;) {
@@ -101,7 +101,8 @@ Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism
     CO_TRY(const auto answer,
            co_await ask_in_login(call, std::move(request), authenticate_version));
     if (answer.error_code != ErrorCode::none) {
-      co_return refused(answer.error_code, answer.error_message.value_or("the login was refused"));
+      co_return refused(answer.error_code,
+                        answer.error_message.value_or("authentication was rejected"));
     }
     auto next = client.next(answer.auth_bytes);
     if (!next) co_return refused(ErrorCode::sasl_authentication_failed, next.error().message());

@@ -76,7 +76,7 @@ Task<Result<security::IssuedToken>> Logins::new_token(const security::OAuthLogin
   const auto none = [&url](bool for_now, std::string_view why) {
     return fail(for_now ? ErrorCode::network_exception : ErrorCode::sasl_authentication_failed,
                 "no OAuth token could be obtained",
-                fmt::format("no token from {}: {}", url.text, why));
+                fmt::format("cannot get a token from {}: {}", url.text, why));
   };
   const ProviderSeams seams{shard_, plain_, disk};
   const auto answer = co_await ask_provider(seams, login.tokens, token_request(login));
@@ -86,9 +86,9 @@ Task<Result<security::IssuedToken>> Logins::new_token(const security::OAuthLogin
   if (issued && answer->status == ProviderAnswer::ok) co_return *std::move(issued);
   if (is_file) co_return none(false, issued.error().message());
   constexpr unsigned too_many_requests = 429, first_of_servers = 500;
-  co_return none(
-      answer->status == too_many_requests || answer->status >= first_of_servers,
-      fmt::format("HTTP {}, {}", answer->status, issued ? "no success" : issued.error().message()));
+  co_return none(answer->status == too_many_requests || answer->status >= first_of_servers,
+                 fmt::format("HTTP {}, {}", answer->status,
+                             issued ? "unexpected status" : issued.error().message()));
 }
 
 }  // namespace cairn::transport

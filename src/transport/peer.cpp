@@ -21,7 +21,7 @@ std::unexpected<Error> not_connected() {
   return fail(ErrorCode::network_exception, "the node cannot be reached");
 }
 std::unexpected<Error> timed_out() {
-  return fail(ErrorCode::request_timed_out, "the node did not answer in time");
+  return fail(ErrorCode::request_timed_out, "the request to the node timed out");
 }
 std::unexpected<Error> stopped() {
   return fail(ErrorCode::network_exception, "the connection was closed");
@@ -79,11 +79,12 @@ Peer::~Peer() = default;
 Result<std::int16_t> Peer::common_version(protocol::ApiKey key, protocol::VersionRange ours) const {
   const auto theirs = advertised_.find(key);
   if (theirs == advertised_.end()) {
-    return fail(ErrorCode::unsupported_version, "the node does not have this API");
+    return fail(ErrorCode::unsupported_version, "the node does not support this API");
   }
   const std::int16_t highest = std::min(ours.max, theirs->second.max);
   if (highest < std::max(ours.min, theirs->second.min)) {
-    return fail(ErrorCode::unsupported_version, "the node has no version of this API in common");
+    return fail(ErrorCode::unsupported_version,
+                "the node and this client have no version of this API in common");
   }
   return highest;
 }
@@ -180,7 +181,7 @@ Task<Result<>> Peer::negotiate(Instant deadline) {
       continue;
     }
     if (response->error_code != ErrorCode::none) {
-      co_return fail(response->error_code, "the node refused ApiVersions");
+      co_return fail(response->error_code, "the node rejected the ApiVersions request");
     }
     advertised_.clear();
     for (const auto& api : response->api_keys) {
@@ -317,7 +318,7 @@ Task<> Peer::read_loop(std::shared_ptr<Link> link) {
     link->frames.filled(*read);
     if (answers_in_tls(link->frames)) {
       break_link(link, fail(ErrorCode::network_exception,
-                            "the node speaks TLS there: security.protocol must be SSL or SASL_SSL")
+                            "the listener uses TLS: security.protocol must be SSL or SASL_SSL")
                            .error());
       co_return;
     }
@@ -327,12 +328,15 @@ Task<> Peer::read_loop(std::shared_ptr<Link> link) {
       if (!next || !*next) break;
       Frame frame = **std::move(next);
       if (frame.bytes.size() < sizeof(std::int32_t)) {
-        break_link(link, fail(ErrorCode::invalid_request, "a reply without a header").error());
+        break_link(
+            link, fail(ErrorCode::invalid_request, "received a response without a header").error());
         co_return;
       }
       const auto found = link->pending.find(load_big_endian<std::int32_t>(frame.bytes.data()));
       if (found == link->pending.end()) {
-        break_link(link, fail(ErrorCode::invalid_request, "a reply nobody asked for").error());
+        break_link(link, fail(ErrorCode::invalid_request,
+                              "received a response with an unknown correlation ID")
+                             .error());
         co_return;
       }
       Pending* const waiting = found->second;

@@ -35,7 +35,7 @@ Task<Asked> ask_provider(ProviderSeams seams, security::ProviderEndpoint endpoin
   do {  // a handshake and the system's CAs take milliseconds, which the shard must not wait for
     co_await seams.disk.compute([&] { asked = transfer.poll(); });
   } while (!asked && clock.now() < deadline && co_await clock.sleep_for(between_polls));
-  co_return std::move(asked).value_or(invalid("it does not answer in time"));
+  co_return std::move(asked).value_or(invalid("the request timed out"));
 }
 
 }  // namespace cairn::transport

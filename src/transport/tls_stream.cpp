@@ -104,9 +104,8 @@ Task<Result<>> TlsStream::shake_hands() {
     const MutableBytes space = engine_->space(least_read);
     CO_TRY(const std::size_t size, co_await inner_->read_some(space));
     if (size == 0) {
-      co_return fail(
-          ErrorCode::network_exception,
-          "the connection was closed before both sides had agreed on TLS; check security.protocol");
+      co_return fail(ErrorCode::network_exception,
+                     "the connection was closed during the TLS handshake; check security.protocol");
     }
     last_read = space.first(size);
     engine_->filled(size);

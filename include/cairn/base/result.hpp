@@ -35,9 +35,9 @@ enum class Cause : std::uint8_t {
 
 // Each has one address in a program, so callers may compare it with Error::why.
 inline constexpr char no_space_reason[] = "no space left on the device";
-inline constexpr char no_descriptor_reason[] = "the process has too many files open";
+inline constexpr char no_descriptor_reason[] = "too many open files";
 inline constexpr char not_found_reason[] = "no such file or directory";
-inline constexpr char exists_reason[] = "it exists already";
+inline constexpr char exists_reason[] = "the file already exists";
 inline constexpr char locked_reason[] = "another process holds the lock";
 inline constexpr char refused_reason[] = "the connection was refused";
 inline constexpr char interrupted_reason[] = "the read was interrupted";
@@ -61,7 +61,7 @@ constexpr const char* to_string(Cause cause) {
     case Cause::interrupted:
       return interrupted_reason;
     case Cause::log_changed:
-      return "the log changed while it was cleaned";
+      return "the log changed during compaction";
   }
   return "";
 }

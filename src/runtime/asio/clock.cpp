@@ -74,7 +74,7 @@ Clock& clock_of(Context& context) {
   } catch (const boost::system::system_error& error) {  // the first timer creates Asio's reactor
     const bool at_limit = error.code() == boost::asio::error::no_descriptors;
     logging::error("cannot start an event loop: {}{}", error.code().message(),
-                   at_limit ? "; raise the limit of open files (ulimit -n)" : "");
+                   at_limit ? "; raise the open file limit (ulimit -n)" : "");
     std::_Exit(1);
   }
 }

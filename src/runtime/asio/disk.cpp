@@ -93,8 +93,8 @@ void tell_owner(std::filesystem::path path) {
   while (::stat(path.c_str(), &status) != 0 && path.has_relative_path()) path = path.parent_path();
   if (status.st_uid == ::geteuid()) return;
   logging::error(
-      "{} belongs to user {}, and this process runs as user {}: give it to that user (chown -R), "
-      "or run this one as its owner",
+      "{} is owned by user {}, but this process runs as user {}: change the owner (chown -R), or "
+      "run the process as the owner",
       path.string(), status.st_uid, ::geteuid());
 }
 
@@ -104,7 +104,7 @@ std::unexpected<Error> refusal(const char* operation, const std::string& path, i
   switch (error) {
     case ENOTDIR:
     case EEXIST:
-      return fail(ErrorCode::kafka_storage_error, "a file is in its place");
+      return fail(ErrorCode::kafka_storage_error, "a file exists where a directory is expected");
     case EACCES:
     case EPERM:
       tell_owner(path);
@@ -163,7 +163,7 @@ bool worth_waiting(const std::string& path, Duration patience) {
   const Clock::time_point now = Clock::now();
   if (now >= next_report.load()) {
     next_report = now + std::chrono::seconds(10);
-    logging::warn("waits for a file descriptor: path={}; raise the limit of open files (ulimit -n)",
+    logging::warn("waiting for a file descriptor: path={}; raise the open file limit (ulimit -n)",
                   path);
   }
   if (!stopping) return true;

@@ -88,7 +88,7 @@ std::unexpected<Error> disk_fault(const char* operation, const std::string& path
   if (error == EACCES || error == EPERM || error == EROFS) {
     return fail(ErrorCode::kafka_storage_error, "permission denied");
   }
-  return fail(ErrorCode::kafka_storage_error, "the disk failed; the log names the error");
+  return fail(ErrorCode::kafka_storage_error, "disk I/O error; see the node's log for details");
 }
 
 void close_descriptor(int descriptor, Pool::State& pool) {

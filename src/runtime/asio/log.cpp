@@ -59,7 +59,7 @@ std::expected<void, std::string> audit_to(const std::string& file) {
   logger->set_pattern(R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})", spdlog::pattern_time_type::utc);
   logger->flush_on(spdlog::level::trace);
   logger->set_error_handler(
-      [](const std::string& why) { logging::error("a line of the audit log is lost: {}", why); });
+      [](const std::string& why) { logging::error("cannot write an audit log entry: {}", why); });
   audit::set_sink([](std::string_view members) { logger->info("{}", members); });
   return {};
 }

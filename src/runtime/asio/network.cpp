@@ -89,7 +89,7 @@ Task<Result<std::vector<Tcp::endpoint>>> resolve(Lookups& lookups, Endpoint endp
       if (each.is_v4() == wants_v4) found.emplace_back(each, endpoint.port);
     }
   }
-  if (found.empty()) co_return fail(ErrorCode::network_exception, "the host name is not known");
+  if (found.empty()) co_return fail(ErrorCode::network_exception, "cannot resolve the hostname");
   co_return found;
 }
 
@@ -117,7 +117,8 @@ Result<Acceptor> bind_to(Context& context, const Tcp::endpoint& address,
   if (error == boost::asio::error::access_denied) {
     return fail(ErrorCode::network_exception, "permission denied for the port");
   }
-  if (error) return fail(ErrorCode::network_exception, "the address is not one of this machine");
+  if (error)
+    return fail(ErrorCode::network_exception, "the address is not assigned to this machine");
   return acceptor;
 }
 
@@ -160,7 +161,7 @@ Task<Result<std::unique_ptr<Stream>>> Network::connect(Endpoint to) {
     refused = refused && error == boost::asio::error::connection_refused;
   }
   if (refused) co_return fail(ErrorCode::network_exception, Cause::refused);
-  co_return fail(ErrorCode::network_exception, "the node does not answer at this address");
+  co_return fail(ErrorCode::network_exception, "the node is unreachable at this address");
 }
 
 std::unique_ptr<Stream> Network::receive(std::unique_ptr<DetachedSocket> connection) {

@@ -139,7 +139,7 @@ Result<ProcessId> Processes::launch(Launch launch) {
   if (error != 0) {
     logging::warn("cannot start {}: {}", launch.program, std::strerror(error));
     return fail(ErrorCode::unknown_server_error,
-                error == ENOENT ? "there is no such program" : "the program cannot be started");
+                error == ENOENT ? "the program was not found" : "the program cannot be started");
   }
   await_arguments(id);
   return ProcessId(id);
@@ -176,7 +176,7 @@ Result<> Processes::terminate(const RunningProcess& process) {
   const bool gone = sent < 0 && errno == ESRCH;
   ::close(descriptor);
   if (sent < 0 && !gone) {
-    return fail(ErrorCode::unknown_server_error, "the process may not be signalled");
+    return fail(ErrorCode::unknown_server_error, "not permitted to signal the process");
   }
   return {};
 }

@@ -123,7 +123,8 @@ TEST(HttpServer, lists_what_there_is_where_nothing_is) {
   run([](World& world) -> Task<> {
     const auto answer = co_await ask(world, "GET /nothing");
     EXPECT_THAT(answer, StartsWith("HTTP/1.1 404 Not Found\r\n"));
-    EXPECT_THAT(answer, EndsWith("there is:\n/health/live\n/health/ready\n/metrics\n"));
+    EXPECT_THAT(answer,
+                EndsWith("not found; available paths:\n/health/live\n/health/ready\n/metrics\n"));
   });
 }
 

@@ -61,8 +61,8 @@ using namespace loopback_address_test;
 
 TEST(LoopbackAddress, of_a_broker_is_refused_where_a_controller_is_on_another_machine) {
   EXPECT_THAT(told(broker("1@there:9093", "PLAINTEXT://localhost:9092")),
-              HasSubstr("reach this broker at PLAINTEXT://localhost:9092, which leads each of them "
-                        "to itself: set advertised.listeners to PLAINTEXT://here:9092"));
+              HasSubstr("advertise the loopback address PLAINTEXT://localhost:9092, which other "
+                        "hosts cannot reach: set advertised.listeners to PLAINTEXT://here:9092"));
   EXPECT_THAT(told(config::testing::server({{"node.id", "9"},
                                             {"process.roles", "broker"},
                                             {"controller.quorum.voters", "1@there:9093"}})),

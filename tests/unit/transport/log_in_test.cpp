@@ -34,8 +34,9 @@ Task<> fail_many_logins(runtime::testing::Seams&) {
   EXPECT_EQ(errors.size(), 600u);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     EXPECT_EQ(errors[i].code, ErrorCode::unsupported_sasl_mechanism);
-    EXPECT_STREQ(errors[i].why, "the SASL login failed");
-    EXPECT_EQ(errors[i].message(), "the node does not take PLAIN; it offers M" + std::to_string(i));
+    EXPECT_STREQ(errors[i].why, "SASL authentication failed");
+    EXPECT_EQ(errors[i].message(),
+              "the listener does not enable PLAIN; it offers M" + std::to_string(i));
   }
 }
 
