@@ -1,27 +1,28 @@
-# One node: broker and controller, on loopback. Keys are those of Apache Kafka, flat; numbers are plain
-# numbers. `cairnd` without a file does the same; `cairnd --print-config` shows every key in force.
+# A single node that is both broker and controller, listening on loopback. Keys are Apache Kafka's, not
+# nested; numbers have no units. `cairnd` without a file uses the same settings.
+# `cairnd --print-config` prints the effective value of every key.
 
 node.id: 1
 process.roles: broker,controller
 
-# Port 0 takes a free one. Beyond loopback, name the address that clients are to use as
-# advertised.listeners: anybody who reaches a PLAINTEXT listener may read and write everything.
+# Port 0 selects a free port. For remote clients, also set advertised.listeners to the address they
+# should use. Any client that can reach a PLAINTEXT listener may read and write all data.
 listeners: PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093
 controller.listener.names: CONTROLLER
 
-# Data of topics and metadata. Without it: a folder "cairn" in the user's data folder.
+# Directories for topic data and metadata. Default: "cairn" in the user's data directory.
 # log.dirs: /var/lib/cairn
 
-# Topics that are created without saying how.
+# Defaults for new topics.
 num.partitions: 1
 auto.create.topics.enable: true
 
-# Segments older than this go, whole; -1 keeps them for ever. Topics may differ (retention.ms).
+# Segments older than this are deleted; -1 means unlimited. Topics can override it (retention.ms).
 log.retention.hours: 168
 
-# 1: acks=all is answered once the record is on disk. 9223372036854775807 leaves it to the operating
-# system, as Kafka does by default.
+# 1: an acks=all write is acknowledged after it is flushed to disk. 9223372036854775807 leaves flushing
+# to the operating system, which is Kafka's default.
 log.flush.interval.messages: 1
 
-# Metrics (/metrics) and health (/health/live, /health/ready); empty switches them off.
+# Metrics (/metrics) and health checks (/health/live, /health/ready); empty disables them.
 cairn.http.listener: 127.0.0.1:9404

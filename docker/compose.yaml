@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes, each broker and controller, each with a volume of its own:
+# Three nodes, each a broker and controller with its own volume:
 #
 #   docker compose --file docker/compose.yaml up --build --detach
 #   docker compose --file docker/compose.yaml exec broker-1 cairn topic create orders --partitions 3
 #
-# From this machine they are at 127.0.0.1:9092, 127.0.0.1:9094 and 127.0.0.1:9096 (the listener
-# EXTERNAL), metrics at 9404, 9405 and 9406; from containers of the same network at broker-1:19092,
-# broker-2:19092 and broker-3:19092 (INTERNAL, which the brokers use among themselves).
+# Clients on the host connect to 127.0.0.1:9092, 127.0.0.1:9094 and 127.0.0.1:9096 (listener EXTERNAL).
+# Metrics are on ports 9404, 9405 and 9406. Containers in the same network connect to broker-1:19092,
+# broker-2:19092 and broker-3:19092 (listener INTERNAL, which is also the inter-broker listener).
 
 x-node: &node
   image: ${CAIRN_IMAGE:-cairn}
-  pull_policy: never  # broker-1 builds it; where several build one name at once, all but the first fail
+  pull_policy: never  # only broker-1 builds the image: concurrent builds of one tag fail
   restart: unless-stopped
   stop_grace_period: 30s
 
@@ -21,12 +21,12 @@ x-settings: &settings
   KAFKA_LISTENERS: INTERNAL://:19092,EXTERNAL://:9092,CONTROLLER://:9093
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
-  # A record is in three places, and two must have it on disk before acks=all is answered.
+  # Three replicas; an acks=all write is acknowledged once at least two have it on disk.
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
   KAFKA_LOG_DIRS: /var/lib/cairn
   KAFKA_CAIRN_HTTP_LISTENER: 0.0.0.0:9404
-  CAIRN_BOOTSTRAP: broker-1:19092,broker-2:19092,broker-3:19092  # of the cairn command in here
+  CAIRN_BOOTSTRAP: broker-1:19092,broker-2:19092,broker-3:19092  # for the cairn command in the container
 
 services:
   broker-1:

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes in Kubernetes 1.28 or newer, each broker and controller, each with a volume of its own:
+# Three nodes in Kubernetes 1.28 or newer, each a broker and controller with its own volume:
 #
 #   kubectl apply --filename docker/kubernetes.yaml
 #   kubectl rollout status statefulset/cairn
 #   kubectl exec cairn-0 -- cairn cluster health
 #
-# Clients in the cluster begin at cairn:9092. `image` is where you have pushed the image.
+# Clients inside Kubernetes bootstrap from cairn:9092. Set `image` to the image that you pushed.
 apiVersion: v1
 kind: Service
 metadata:
   name: cairn
   labels: {app: cairn}
 spec:
-  # One address a pod, also of pods that are not ready: controllers find one another before they can be.
+  # One DNS record per pod, even if it is not ready: controllers must reach each other to become ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app: cairn}
@@ -36,7 +36,7 @@ metadata:
 spec:
   serviceName: cairn
   replicas: 3
-  # The first start needs all controllers at once: one after the other they would wait for ever.
+  # Forming the cluster needs all controllers, so pods started one at a time would never become ready.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: cairn}}
   template:
@@ -77,8 +77,8 @@ spec:
             - {name: controllers, containerPort: 9093}
             - {name: metrics, containerPort: 9404}
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          # Ready for the first time when all partitions are in sync, so that a roll-out replaces no other pod
-          # before; later whenever it serves.
+          # A pod first becomes ready when all partitions are in sync, so a rolling update waits before it
+          # replaces the next pod. After that, the pod is ready whenever it serves requests.
           readinessProbe:
             exec:
               command:

@@ -9,8 +9,8 @@
 x-protected: &protected
   environment:
     CAIRN_ADMIN_PASSWORD: ${CAIRN_ADMIN_PASSWORD:?choose the password of the administrator}
-    CAIRN_COMMAND_CONFIG: /etc/cairn/certificates/client.properties  # of the cairn command in here
-    # Metrics name every topic and need no login. To publish them: CAIRN_HTTP_LISTENER=0.0.0.0:9404
+    CAIRN_COMMAND_CONFIG: /etc/cairn/certificates/client.properties  # for the cairn command in the container
+    # Metrics expose topic names without authentication. To publish them: CAIRN_HTTP_LISTENER=0.0.0.0:9404
     KAFKA_CAIRN_HTTP_LISTENER: ${CAIRN_HTTP_LISTENER:-127.0.0.1:9404}
   volumes: ["certificates:/etc/cairn/certificates"]
 

@@ -1,5 +1,5 @@
-# Node 3 of three on one machine. Start each with its own file; on three machines, put their addresses
-# in place of 127.0.0.1 and give every node the same ports.
+# Node 3 of a three-node cluster on one machine. Start each node with its own file. On three machines,
+# replace 127.0.0.1 with their addresses and use the same ports on every node.
 
 node.id: 3
 process.roles: broker,controller
@@ -9,7 +9,7 @@ listeners: PLAINTEXT://127.0.0.1:9096,CONTROLLER://127.0.0.1:9097
 controller.listener.names: CONTROLLER
 log.dirs: /tmp/cairn-cluster/3
 
-# A record is in three places, and two must have it on disk before acks=all is answered.
+# Three replicas; an acks=all write is acknowledged once at least two have it on disk.
 default.replication.factor: 3
 min.insync.replicas: 2
 
