@@ -22,8 +22,8 @@ Task<Result<client::Partitions>> ChosenPartitions::choose() {
     for (const auto index : arguments_.partitions) {
       const TopicPartition wanted{name, PartitionIndex(index)};
       if (cluster.metadata().partition(wanted)) continue;
-      why_ = fmt::format("topic '{}' has no partition {}: it has {}, numbered from 0", name, index,
-                         topic->partitions.size());
+      why_ = fmt::format("topic '{}' has no partition {}: it has {} partitions, numbered from 0",
+                         name, index, topic->partitions.size());
       co_return fail(ErrorCode::unknown_topic_or_partition);
     }
   }
@@ -105,8 +105,9 @@ Task<Result<>> ChosenPartitions::begin_at_offset(client::Partitions partitions) 
   for (const auto& [partition, end] : ends) {
     const Offset begin = begins.at(partition).offset;
     if (wanted < begin || wanted > end.offset) {
-      why_ = fmt::format("--offset {}: {} can be read from {} to {}, its end", wanted, partition,
-                         begin, end.offset);
+      why_ =
+          fmt::format("--offset {} is out of range: {} has offsets from {} to {} (the end offset)",
+                      wanted, partition, begin, end.offset);
       co_return fail(ErrorCode::offset_out_of_range);
     }
     consumer_.seek(partition, wanted);

@@ -36,7 +36,7 @@ Task<Controller> active_controller(Session& session, Globals globals, BrokerId n
   co_await admin.stop();
   if (quorum) co_return Controller{quorum->leader, quorum->why_leaderless};
   if (quorum.error().code == ErrorCode::unsupported_version) co_return Controller{named, ""};
-  co_return Controller{no_broker, "no leader of the quorum answers"};
+  co_return Controller{no_broker, "no response from the controller quorum leader"};
 }
 
 struct Overview {
@@ -103,7 +103,9 @@ std::string overview_as_text(Overview& seen) {
       controller == no_broker ? "unknown" : fmt::to_string(controller.value()), seen.topics,
       seen.partitions, if_any("without leader", seen.leaderless),
       if_any("under-replicated", seen.under_replicated));
-  if (!why_unknown.empty()) text += why_unknown + "\nAs last known, but for who is silent:\n";
+  if (!why_unknown.empty())
+    text += why_unknown +
+            "\nThe table shows the last known state; brokers marked silent are unreachable now:\n";
   return text + table.text();
 }
 
@@ -129,11 +131,15 @@ Task<int> info(Session& session, Globals globals) {
 }  // namespace
 
 void add_cluster(CLI::App& app, Program& program) {
-  auto* cluster = add_command(app, "cluster", "Look at the cluster, move replicas, elect leaders",
-                              "cairn cluster health");
+  auto* cluster =
+      add_command(app, "cluster",
+                  "Inspect the cluster, reassign partitions, elect leaders and manage controllers",
+                  "cairn cluster health");
   cluster->require_subcommand(1);
-  auto* command = add_command(*cluster, "info", "Show brokers, topics and what needs attention",
-                              "cairn cluster info");
+  auto* command =
+      add_command(*cluster, "info",
+                  "Show the cluster ID, the active controller, the brokers and partition counts",
+                  "cairn cluster info");
   add_json(*command, program);
   command->callback([&program] {
     program.explains_itself = true;

@@ -38,7 +38,7 @@ Result<QuorumReplica> find_replica(const std::vector<QuorumReplica>& replicas,
   if (found.size() == 1) return found.front();
   std::string directories;
   for (const auto& replica : found) directories += "\n  --directory " + replica.directory.text();
-  return invalid(fmt::format("controller {} has several directories, give one of them:{}",
+  return invalid(fmt::format("controller {} has several directory IDs; specify one of them:{}",
                              arguments.id, directories));
 }
 
@@ -66,15 +66,15 @@ Task<int> remove(Session& session, Globals globals, ControllerArguments argument
   Result<client::Answered> answer;
   Result<QuorumReplica> voter;
   if (quorum) {
-    voter = find_replica(quorum->voters, arguments, "has no vote: see `cairn cluster quorum`");
+    voter = find_replica(quorum->voters, arguments, "is not a voter: see `cairn cluster quorum`");
     if (voter) answer = co_await admin.remove_voter(voter->id, voter->directory);
   }
   co_await admin.stop();
   if (!quorum) co_return quorum.error();
   if (!voter) co_return refuse(voter.error().message());
   if (!answer) co_return report(globals, doing, answer.error());
-  co_return conclude_change(doing, fmt::format("controller {} has no vote any more", arguments.id),
-                            *answer);
+  co_return conclude_change(
+      doing, fmt::format("removed controller {} from the voters", arguments.id), *answer);
 }
 
 /// Where it listens, as the quorum knows it unless that is given.
@@ -96,13 +96,14 @@ Task<int> add(Session& session, Globals globals, ControllerArguments arguments) 
   Result<client::Answered> answer;
   Result<QuorumReplica> observer;
   if (quorum) {
-    observer = find_replica(quorum->observers, arguments,
-                            "does not follow the quorum: start it, and see `cairn cluster quorum`");
+    observer = find_replica(
+        quorum->observers, arguments,
+        "is not an observer of the quorum: start it, then check `cairn cluster quorum`");
     auto at = listeners_of(*quorum, arguments);
     if (observer && at.empty()) {
-      observer = invalid(fmt::format(
-          "the quorum does not say where controller {} listens: add --address HOST:PORT",
-          arguments.id));
+      observer = invalid(
+          fmt::format("the quorum has no address for controller {}: specify --address HOST:PORT",
+                      arguments.id));
     }
     if (observer) {
       answer = co_await admin.add_voter(observer->id, observer->directory, std::move(at));
@@ -112,7 +113,8 @@ Task<int> add(Session& session, Globals globals, ControllerArguments arguments) 
   if (!quorum) co_return quorum.error();
   if (!observer) co_return refuse(observer.error().message());
   if (!answer) co_return report(globals, doing, answer.error());
-  co_return conclude_change(doing, fmt::format("controller {} has a vote", arguments.id), *answer);
+  co_return conclude_change(doing, fmt::format("added controller {} to the voters", arguments.id),
+                            *answer);
 }
 
 std::string host_and_port(const std::string& text) {
@@ -123,29 +125,37 @@ std::string host_and_port(const std::string& text) {
 
 std::shared_ptr<ControllerArguments> add_arguments(CLI::App& command) {
   auto arguments = std::make_shared<ControllerArguments>();
-  command.add_option("ID", arguments->id, "The controller's node.id")
+  command.add_option("ID", arguments->id, "The node.id of the controller")
       ->required()
       ->check(not_negative);
   command.add_option("--directory", arguments->directory,
-                     "Its directory.id, where it had several disks");
+                     "The directory.id of the controller; required only if the quorum lists "
+                     "several for this node");
   return arguments;
 }
 
 }  // namespace
 
 void add_cluster_controllers(CLI::App& cluster, Program& program) {
-  auto* adding = add_command(cluster, "add-controller",
-                             "Give a controller that runs and follows the quorum a vote",
-                             "cairn cluster add-controller 4");
+  auto* adding =
+      add_command(cluster, "add-controller",
+                  "Add a running controller, currently an observer, to the voters of the quorum",
+                  "cairn cluster add-controller 4");
   auto added = add_arguments(*adding);
-  adding->add_option("--address", added->address, "Where it listens for controllers, as host:port")
+  adding
+      ->add_option("--address", added->address,
+                   "Address of the controller listener, as host:port; default: the address known "
+                   "to the quorum")
       ->check(host_and_port);
-  adding->add_option("--listener", added->listener, "With --address: the listener's name")
+  adding
+      ->add_option("--listener", added->listener,
+                   "Name of the controller listener; used only with --address")
       ->capture_default_str();
   choose(*adding, program, added, add);
-  auto* removing = add_command(cluster, "remove-controller",
-                               "Take the vote of a controller that is stopped for good",
-                               "cairn cluster remove-controller 3");
+  auto* removing =
+      add_command(cluster, "remove-controller",
+                  "Remove a permanently stopped controller from the voters of the quorum",
+                  "cairn cluster remove-controller 3");
   choose(*removing, program, add_arguments(*removing), remove);
 }
 

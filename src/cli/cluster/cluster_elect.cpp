@@ -56,16 +56,16 @@ int conclude(const Globals& globals, const client::PartitionAnswers& answers) {
     json.field("elected", done).key("error");
     done || needless ? json.null() : json.value(to_string(answer.error));
     json.end_object();
-    if (done && !globals.json) out.line(fmt::format("elected a leader of {}", id));
+    if (done && !globals.json) out.line(fmt::format("elected a leader for {}", id));
     if (done || needless) continue;
     out.flush();
-    code = report(fmt::format("elect a leader of {}", id), answer.error, answer.message);
+    code = report(fmt::format("elect a leader for {}", id), answer.error, answer.message);
   }
   json.end_array();
   if (globals.json) {
     out.line(json.text());
   } else if (elected == 0 && code == 0) {
-    out.line("nothing to elect: the right leaders lead already");
+    out.line("no election is needed for the selected partitions");
   }
   return code;
 }
@@ -86,26 +86,30 @@ Task<int> elect(Session& session, Globals globals, ElectArguments arguments) {
 
 void add_cluster_elect(CLI::App& cluster, Program& program) {
   auto arguments = std::make_shared<ElectArguments>();
-  auto* command =
-      add_command(cluster, "elect", "Give leadership to preferred replicas, or to any that is left",
-                  "cairn cluster elect preferred --topic orders");
+  auto* command = add_command(cluster, "elect", "Run a preferred or unclean leader election",
+                              "cairn cluster elect preferred --topic orders");
   command
-      ->add_option("KIND", arguments->kind,
-                   "preferred: the first replica, if in sync; unclean: any replica that serves, "
-                   "where none in sync does (records may be lost)")
+      ->add_option(
+          "KIND", arguments->kind,
+          "Election type. preferred: elect the first replica if it is in sync. unclean: elect any "
+          "live replica if no in-sync replica is available, which can lose records")
       ->required()
       ->check(CLI::IsMember({"preferred", "unclean"}));
-  auto* topic =
-      command->add_option("--topic", arguments->topics, "All its partitions; may be given again");
-  command->add_option("--partition", arguments->partitions, "Only these of the one topic")
+  auto* topic = command->add_option("--topic", arguments->topics,
+                                    "Elect leaders for the partitions of this topic; repeatable");
+  command
+      ->add_option(
+          "--partition", arguments->partitions,
+          "Elect a leader only for this partition; requires exactly one --topic; repeatable")
       ->needs(topic);
-  auto* all = command->add_flag("--all", arguments->all, "All partitions of all topics");
+  auto* all =
+      command->add_flag("--all", arguments->all, "Elect leaders for all partitions of all topics");
   topic->excludes(all);
   add_json(*command, program);
   choose(*command, program, arguments, elect, [](const ElectArguments& given) {
     if (!given.all && given.topics.empty()) throw CLI::RequiredError("--topic or --all");
     if (!given.partitions.empty() && given.topics.size() > 1) {
-      throw CLI::ValidationError("--partition", "goes with one --topic");
+      throw CLI::ValidationError("--partition", "requires exactly one --topic");
     }
   });
 }

@@ -22,7 +22,8 @@ using runtime::Task;
 /// One line on what is waited for: the worst, and how many more there are.
 std::string awaited(const std::vector<Problem>& problems) {
   const Problem& worst = problems.front();
-  return fmt::format("waits: {}{}{}{}", worst.subject, worst.subject.empty() ? "" : " ", worst.what,
+  return fmt::format("waiting: {}{}{}{}", worst.subject, worst.subject.empty() ? "" : " ",
+                     worst.what,
                      problems.size() > 1 ? fmt::format(" (and {} more)", problems.size() - 1) : "");
 }
 
@@ -70,7 +71,7 @@ Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
   CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
   while (!session.stop.is_set() && clock.now() < deadline && (!seen || !judge(*seen).empty())) {
     const auto waits_for = seen ? judge(*seen) : std::vector<Problem>();
-    co_await progress.show(seen ? awaited(waits_for) : "waits: no broker answers",
+    co_await progress.show(seen ? awaited(waits_for) : "waiting: no response from any broker",
                            catching_up(waits_for));
     if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) break;
     seen = co_await look(session, globals, admin);
@@ -80,7 +81,7 @@ Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
     co_await add_open_transactions(admin, *seen);
   }
   co_await admin.stop();
-  if (!seen) co_return report(globals, "look at the cluster", seen.error());
+  if (!seen) co_return report(globals, "check the cluster's health", seen.error());
   if (seen->is_as_last_known()) {
     seen->silent = co_await find_silent(session, seen->cluster.brokers);
   }
@@ -96,14 +97,16 @@ Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
 
 void add_cluster_health(CLI::App& cluster, Program& program) {
   auto arguments = std::make_shared<HealthArguments>();
-  auto* command = add_command(cluster, "health",
-                              "Name what needs somebody; exit code 0 if nothing does, 1 if not",
-                              "cairn cluster health --wait 30");
+  auto* command = add_command(
+      cluster, "health",
+      "List problems that need action; exit code 0 if the cluster is healthy, 1 if it is not",
+      "cairn cluster health --wait 30");
   command
-      ->add_option("--wait", arguments->patience_seconds,
-                   "Seconds to wait for health, at most; default: look once")
+      ->add_option(
+          "--wait", arguments->patience_seconds,
+          "Wait up to this many seconds for the cluster to become healthy; default: check once")
       ->check(not_negative);
-  command->add_flag("--all", arguments->all, "Name every partition, not only ten");
+  command->add_flag("--all", arguments->all, "List all partition problems, not only the first ten");
   add_json(*command, program);
   choose(*command, program, arguments, health, [&program](const HealthArguments& given) {
     program.explains_itself = true;

@@ -117,9 +117,10 @@ Task<int> quorum(Session& session, Globals globals) {
 }  // namespace
 
 void add_cluster_quorum(CLI::App& cluster, Program& program) {
-  auto* command = add_command(cluster, "quorum",
-                              "Show the controllers: leader, epoch, voters and observers with lag",
-                              "cairn cluster quorum");
+  auto* command = add_command(
+      cluster, "quorum",
+      "Show the controller quorum: leader, epoch, and the lag of each voter and observer",
+      "cairn cluster quorum");
   add_json(*command, program);
   command->callback([&program] {
     program.globals.asks_controllers = true;

@@ -28,7 +28,7 @@ void add_brokers(Json& json, const char* name, const std::vector<BrokerId>& brok
 
 Task<int> list_moves(Admin& admin, const Globals& globals) {
   const auto moves = co_await admin.list_reassignments();
-  if (!moves) co_return report(globals, "list the moves under way", moves.error());
+  if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
   Table table({"TOPIC", ">PARTITION", "REPLICAS", "ADDING", "REMOVING"});
   Json json;
   json.begin_array();
@@ -46,7 +46,7 @@ Task<int> list_moves(Admin& admin, const Globals& globals) {
   if (globals.json) {
     out.line(json.text());
   } else {
-    out.buffer() = table.empty() ? "no partition is being moved\n" : table.text();
+    out.buffer() = table.empty() ? "no reassignment is in progress\n" : table.text();
   }
   co_return 0;
 }
@@ -60,7 +60,7 @@ std::pair<Plan, int> accepted(const Plan& asked, const client::PartitionAnswers&
     const auto answer = answers.find(id);
     if (answer == answers.end()) {
       code = report(doing + fmt::format("{}", id), ErrorCode::unknown_server_error,
-                    "no answer for it");
+                    "the response does not include this partition");
     } else if (answer->second.error != ErrorCode::none) {
       code = report(doing + fmt::format("{}", id), answer->second.error, answer->second.message);
     } else {
@@ -72,7 +72,7 @@ std::pair<Plan, int> accepted(const Plan& asked, const client::PartitionAnswers&
 
 Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArguments& arguments) {
   const auto moves = co_await admin.list_reassignments();
-  if (!moves) co_return report(globals, "list the moves under way", moves.error());
+  if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
   Plan chosen;
   client::Placements placements;
   for (const auto& [id, move] : *moves) {
@@ -87,16 +87,17 @@ Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArgum
   client::PartitionAnswers answers;
   if (!placements.empty()) {
     auto answered = co_await admin.alter_reassignments(std::move(placements));
-    if (!answered) co_return report(globals, "cancel the moves", answered.error());
+    if (!answered) co_return report(globals, "cancel the reassignments", answered.error());
     answers = *std::move(answered);
   }
-  const auto [done, code] = accepted(chosen, answers, "cancel the move of ");
+  const auto [done, code] = accepted(chosen, answers, "cancel the reassignment of ");
   Printer out;
   if (globals.json) {
     out.line(write_reassignment(done));
   } else {
-    for (const auto& [id, replicas] : done) out.line(fmt::format("cancelled the move of {}", id));
-    if (chosen.empty()) out.line("nothing to cancel: no such partition is being moved");
+    for (const auto& [id, replicas] : done)
+      out.line(fmt::format("cancelled the reassignment of {}", id));
+    if (chosen.empty()) out.line("nothing to cancel: no matching reassignment is in progress");
   }
   co_return code;
 }
@@ -121,7 +122,7 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
   const auto moves = co_await plan_moves(session, globals, admin, arguments);
   if (!moves) co_return moves.error();
   if (moves->to.empty() && !globals.json) {
-    say("nothing to move: every replica is where it shall be\n");
+    say("nothing to reassign: all replicas are already on the requested brokers\n");
     co_return 0;
   }
   if (arguments.dry_run || moves->to.empty()) {
@@ -134,23 +135,23 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
   if (throttles) {  // before anything moves
     const auto throttled =
         co_await throttle_moves(admin, moves->from, moves->to, arguments.bytes_per_second);
-    if (!throttled) co_return report(globals, "throttle the moves", throttled.error());
+    if (!throttled) co_return report(globals, "set the replication throttle", throttled.error());
   }
   const auto answers = co_await admin.alter_reassignments(std::move(placements));
-  if (!answers) co_return report(globals, "start the moves", answers.error());
-  auto [started, code] = accepted(moves->to, *answers, "move ");
+  if (!answers) co_return report(globals, "start the reassignments", answers.error());
+  auto [started, code] = accepted(moves->to, *answers, "reassign ");
   print_moves(globals, *moves, started);
   if (!arguments.wait || started.empty()) {
     if (throttles && !globals.json) {
-      say("the throttle stays until `cairn cluster reassign --unthrottle`\n");
+      say("the throttle remains in effect until you run `cairn cluster reassign --unthrottle`\n");
     }
     co_return code;
   }
   const int arrival = co_await await_arrival(session, globals, admin, started);
-  if (arrival == 0 && !globals.json) say("moved {} partitions\n", started.size());
+  if (arrival == 0 && !globals.json) say("reassigned {} partitions\n", started.size());
   if (throttles && arrival == 0) {
     const auto cleared = co_await clear_throttles(admin, topics_of(started));
-    if (!cleared) co_return report(globals, "take the throttle back", cleared.error());
+    if (!cleared) co_return report(globals, "remove the replication throttle", cleared.error());
   }
   co_return code != 0 ? code : arrival;
 }
@@ -162,8 +163,8 @@ Task<int> unthrottle(Admin& admin, const Globals& globals) {
   std::vector<std::string> names;
   for (const auto& topic : *topics) names.push_back(topic.name);
   const auto cleared = co_await clear_throttles(admin, std::move(names));
-  if (!cleared) co_return report(globals, "take the throttle back", cleared.error());
-  if (!globals.json) say("no move is throttled now\n");
+  if (!cleared) co_return report(globals, "remove the replication throttle", cleared.error());
+  if (!globals.json) say("removed all replication throttles\n");
   co_return 0;
 }
 
@@ -188,23 +189,24 @@ void check(const ReassignArguments& arguments) {
   const int ways = arguments.list + arguments.cancel + arguments.unthrottle +
                    !arguments.file.empty() + !arguments.replicas.empty() + arguments.spreads();
   if (ways != 1) {
-    throw CLI::ValidationError(
-        "reassign",
-        "give one of --replicas, --brokers, --replication-factor, --file, --list, --cancel, "
-        "--unthrottle");
+    throw CLI::ValidationError("reassign",
+                               "specify one of --replicas, --brokers, --replication-factor, "
+                               "--file, --list, --cancel, --unthrottle");
   }
   const bool by_hand = !arguments.replicas.empty();
   if (by_hand && (arguments.topics.size() != 1 || arguments.partitions.empty())) {
-    throw CLI::ValidationError("--replicas", "needs one --topic and its --partition");
+    throw CLI::ValidationError("--replicas",
+                               "requires exactly one --topic and at least one --partition");
   }
   if (arguments.spreads() && arguments.topics.empty() != arguments.all) {
-    throw CLI::ValidationError("--brokers, --replication-factor", "need --topic or --all");
+    throw CLI::ValidationError("--brokers, --replication-factor",
+                               "require either --topic or --all");
   }
   if (!arguments.partitions.empty() && !by_hand && !arguments.cancel) {
-    throw CLI::ValidationError("--partition", "goes with --replicas or --cancel");
+    throw CLI::ValidationError("--partition", "requires --replicas or --cancel");
   }
   if (!arguments.partitions.empty() && arguments.topics.size() != 1) {
-    throw CLI::ValidationError("--partition", "goes with one --topic");
+    throw CLI::ValidationError("--partition", "requires exactly one --topic");
   }
 }
 
@@ -213,35 +215,43 @@ void check(const ReassignArguments& arguments) {
 void add_cluster_reassign(CLI::App& cluster, Program& program) {
   auto arguments = std::make_shared<ReassignArguments>();
   auto* command =
-      add_command(cluster, "reassign", "Move replicas between brokers while clients go on",
+      add_command(cluster, "reassign",
+                  "Reassign partition replicas to other brokers while the partitions stay online",
                   "cairn cluster reassign --topic orders --brokers 1,2,3,4 --wait\n"
                   "  cairn cluster reassign --topic orders --partition 0 --replicas 2,3,4");
-  command->add_option("--topic", arguments->topics, "Which topics; may be given again");
-  command->add_option("--partition", arguments->partitions, "Which partitions of the one topic");
+  command->add_option("--topic", arguments->topics, "Topic to reassign; repeatable");
+  command->add_option("--partition", arguments->partitions,
+                      "Partition to reassign or cancel; requires exactly one --topic; repeatable");
   command->add_option("--replicas", arguments->replicas,
-                      "Brokers of each --partition, as 1,2,3; the first is the preferred leader");
+                      "New replicas of each --partition, as broker IDs such as 1,2,3; the first is "
+                      "the preferred leader");
   command->add_option("--brokers", arguments->brokers,
-                      "Spread the topics evenly over these, with as few moves as that takes; "
-                      "with --replication-factor: all by default");
+                      "Spread the topics evenly over these brokers, such as 1,2,3, moving as few "
+                      "replicas as possible; default with --replication-factor: all live brokers");
   command
       ->add_option("--replication-factor", arguments->replication_factor,
-                   "How many of each partition; default: as it is")
+                   "New replication factor of the topics; default: unchanged")
       ->check(CLI::Range(1, 32767));
-  command->add_flag("--all", arguments->all, "With --brokers: all topics, internal ones too");
+  command->add_flag(
+      "--all", arguments->all,
+      "Apply --brokers or --replication-factor to all topics, including internal topics");
   command->add_option("-f,--file", arguments->file,
-                      "A file as kafka-reassign-partitions reads it, and --dry-run --json prints");
-  command->add_flag("--list", arguments->list, "Show the moves under way");
-  command->add_flag("--cancel", arguments->cancel,
-                    "Take back moves under way, all or those of --topic and --partition");
-  command->add_flag("-n,--dry-run", arguments->dry_run, "Only show what would be moved");
-  command->add_flag("-w,--wait", arguments->wait, "Until the moves are done");
+                      "Read the plan from this JSON file, in the format of "
+                      "kafka-reassign-partitions; --dry-run --json prints the same format");
+  command->add_flag("--list", arguments->list, "List the reassignments in progress");
+  command->add_flag(
+      "--cancel", arguments->cancel,
+      "Cancel the reassignments in progress: all, or those selected by --topic and --partition");
+  command->add_flag("-n,--dry-run", arguments->dry_run, "Print the plan without starting it");
+  command->add_flag("-w,--wait", arguments->wait, "Wait until the reassignments are complete");
   command
       ->add_option("--throttle", arguments->bytes_per_second,
-                   "Bytes a second that each broker may copy for these moves, as 50MB. With --wait "
-                   "it is taken back in the end")
+                   "Limit reassignment traffic to this many bytes per second per broker, such as "
+                   "50MB; with --wait, the throttle is removed on completion; default: no limit")
       ->transform(CLI::AsSizeValue(true))
       ->check(positive);
-  command->add_flag("--unthrottle", arguments->unthrottle, "Take back what --throttle has set");
+  command->add_flag("--unthrottle", arguments->unthrottle,
+                    "Remove the replication throttles from all brokers and topics");
   add_json(*command, program);
   choose(*command, program, arguments, reassign, check);
 }

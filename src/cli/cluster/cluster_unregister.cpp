@@ -28,9 +28,10 @@ Task<int> unregister(Session& session, Globals globals, BrokerId id) {
   const std::string doing = fmt::format("unregister broker {}", id);
   if (!cluster) co_return report(globals, doing, cluster.error());
   if (serves) {
-    co_return refuse(fmt::format(
-        "broker {} serves: stop it first, and wait until `cairn cluster info` calls it fenced",
-        id));
+    co_return refuse(
+        fmt::format("broker {} serves clients: stop it first, then wait until `cairn cluster info` "
+                    "shows it as fenced",
+                    id));
   }
   if (!answer) co_return report(globals, doing, answer.error());
   if (answer->error != ErrorCode::none) co_return report(doing, answer->error, answer->message);
@@ -42,9 +43,10 @@ Task<int> unregister(Session& session, Globals globals, BrokerId id) {
 
 void add_cluster_unregister(CLI::App& cluster, Program& program) {
   auto id = std::make_shared<std::int32_t>();
-  auto* command = add_command(cluster, "unregister", "Forget a broker that is gone for good",
-                              "cairn cluster unregister 4");
-  command->add_option("ID", *id, "The broker's node.id")->required()->check(not_negative);
+  auto* command =
+      add_command(cluster, "unregister", "Unregister a broker that has been permanently shut down",
+                  "cairn cluster unregister 4");
+  command->add_option("ID", *id, "The node.id of the broker")->required()->check(not_negative);
   command->callback([&program, id] {
     program.chosen = [&program, id](Session& session) {
       return unregister(session, program.globals, BrokerId(*id));

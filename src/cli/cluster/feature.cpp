@@ -85,15 +85,15 @@ Task<int> update(Session& session, Globals globals, FeatureArguments arguments) 
   co_await admin.stop();
   if (!levels) co_return report(globals, "describe the features", levels.error());
   if (levels->empty()) {
-    say("nothing to do: all features are at their highest levels\n");
+    say("nothing to upgrade: all features are at their highest supported levels\n");
     co_return 0;
   }
-  if (!answer) co_return report(globals, "change the features", answer.error());
+  if (!answer) co_return report(globals, "update the features", answer.error());
   if (answer->error != ErrorCode::none) {
-    co_return report("change the features", answer->error, answer->message);
+    co_return report("update the features", answer->error, answer->message);
   }
   for (const auto& [name, level] : *levels) {
-    say("{} {} {}\n", name, arguments.dry_run ? "could be at level" : "is at level", level);
+    say("{} {} {}\n", name, arguments.dry_run ? "can be set to level" : "is now at level", level);
   }
   co_return 0;
 }
@@ -101,47 +101,51 @@ Task<int> update(Session& session, Globals globals, FeatureArguments arguments) 
 std::string feature_level(const std::string& text) {
   return read_level(text)
              ? ""
-             : fmt::format("expected FEATURE=LEVEL, as metadata.version=33, found '{}'", text);
+             : fmt::format("expected FEATURE=LEVEL, such as metadata.version=33, found '{}'", text);
 }
 
 CLI::Option* add_levels(CLI::App& command, FeatureArguments& arguments) {
-  command.add_flag("-n,--dry-run", arguments.dry_run, "Only ask whether that could be done");
+  command.add_flag("-n,--dry-run", arguments.dry_run, "Validate the change without applying it");
   return command
-      .add_option("CHANGE", arguments.levels, "FEATURE=LEVEL: features and their new levels")
+      .add_option("CHANGE", arguments.levels,
+                  "Features and their new levels, each as FEATURE=LEVEL")
       ->check(feature_level);
 }
 
 }  // namespace
 
 void add_feature(CLI::App& app, Program& program) {
-  auto* feature = add_command(app, "feature", "Levels of what a cluster has agreed to use",
-                              "cairn feature list");
+  auto* feature = add_command(
+      app, "feature", "List, upgrade and downgrade feature levels, such as metadata.version",
+      "cairn feature list");
   feature->require_subcommand(1);
-  auto* listing = add_command(*feature, "list",
-                              "Show the levels in force, and what the broker that answers can do",
-                              "cairn feature list");
+  auto* listing = add_command(
+      *feature, "list",
+      "Show the finalized feature levels and the range that the responding broker supports",
+      "cairn feature list");
   add_json(*listing, program);
   listing->callback([&program] {
     program.chosen = [&program](Session& session) { return list(session, program.globals); };
   });
-  auto* up = add_command(*feature, "upgrade",
-                         "Raise levels, when every node runs the new version: there is no way back "
-                         "for some",
-                         "cairn feature upgrade --all");
+  auto* up = add_command(
+      *feature, "upgrade",
+      "Raise feature levels after all nodes run the new version; some upgrades cannot be reverted",
+      "cairn feature upgrade --all");
   auto raised = std::make_shared<FeatureArguments>();
   add_levels(*up, *raised);
-  up->add_flag("--all", raised->all, "All features, to the highest levels");
+  up->add_flag("--all", raised->all, "Upgrade all features to their highest supported levels");
   choose(*up, program, raised, update, [](const FeatureArguments& given) {
     if (given.levels.empty() != given.all) {
-      throw CLI::ValidationError("upgrade", "give FEATURE=LEVEL or --all");
+      throw CLI::ValidationError("upgrade", "specify either FEATURE=LEVEL or --all");
     }
   });
-  auto* down = add_command(*feature, "downgrade", "Lower levels, where that loses no metadata",
-                           "cairn feature downgrade metadata.version=29");
+  auto* down =
+      add_command(*feature, "downgrade", "Lower feature levels, provided that no metadata is lost",
+                  "cairn feature downgrade metadata.version=29");
   auto lowered = std::make_shared<FeatureArguments>();
   lowered->change = FeatureChange::safe_downgrade;
   add_levels(*down, *lowered)->required();
-  down->add_flag("--unsafe", lowered->unsafe, "Also where it loses some");
+  down->add_flag("--unsafe", lowered->unsafe, "Downgrade even if metadata is lost");
   choose(
       *down, program, lowered, +[](Session& session, Globals globals, FeatureArguments given) {
         if (given.unsafe) given.change = FeatureChange::unsafe_downgrade;

@@ -40,8 +40,8 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
     problems.push_back(
         on_node(Kind::no_quorum_leader, "",
                 explained ? quorum->why_leaderless
-                          : fmt::format("the quorum has no leader that answers: {}",
-                                        quorum ? "it knows of none" : quorum.error().message()),
+                          : fmt::format("the controller quorum has no reachable leader: {}",
+                                        quorum ? "no leader is known" : quorum.error().message()),
                 no_broker));
     return;
   }
@@ -59,9 +59,9 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
     const bool never = voter.last_caught_up == no_timestamp;
     const std::int64_t behind_ms = leader->last_caught_up - voter.last_caught_up;
     if (never ? voter.log_end >= Offset(0) : behind_ms < voter_patience_ms) continue;
-    const std::string since =
-        never ? "was not heard of since the leader was elected"
-              : fmt::format("is {:.0f} s behind", static_cast<double>(behind_ms) / 1000);
+    const std::string since = never ? "has not fetched since the quorum leader was elected"
+                                    : fmt::format("is {:.0f} s behind the quorum leader",
+                                                  static_cast<double>(behind_ms) / 1000);
     problems.push_back(
         on_node(Kind::lagging_voter, fmt::format("voter {}", voter.id), since, voter.id));
   }
@@ -70,18 +70,19 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
 /// Who is to be brought back, or else could lead and may lack records.
 std::string why_offline(const client::PartitionMetadata& partition) {
   std::string why = "is offline: replicas " + joined(partition.replicas);
-  if (!partition.isr.empty()) why += ", last in sync " + joined(partition.isr);
+  if (!partition.isr.empty()) why += ", last known ISR " + joined(partition.isr);
   std::vector<BrokerId> there;
   std::ranges::copy_if(partition.replicas, std::back_inserter(there),
                        [&](BrokerId id) { return !contains(partition.offline, id); });
   if (!partition.offline.empty()) {
-    why +=
-        fmt::format("; the broker or the log directory of {} is gone", joined(partition.offline));
+    why += fmt::format("; offline replicas {} (broker or log directory unavailable)",
+                       joined(partition.offline));
   }
   if (there.empty()) return why;
-  return why +
-         fmt::format("; {} may lack records, and leads only after 'cairn cluster elect unclean'",
-                     joined(there));
+  return why + fmt::format(
+                   "; the remaining replicas ({}) may be missing records and can become leader "
+                   "only through 'cairn cluster elect unclean'",
+                   joined(there));
 }
 
 client::PartitionMetadata without(client::PartitionMetadata partition, const Silent& silent) {
@@ -103,23 +104,22 @@ void judge_partition(const ClusterStatus& status, const std::string& topic,
     problem.what = why_offline(partition);
   } else if (status.silent.contains(partition.leader)) {
     problem.what = fmt::format(
-        "is offline: its leader {} cannot be reached, and nobody elects "
-        "another",
+        "is offline: its leader, broker {}, cannot be reached, and there is no active controller "
+        "to elect another",
         partition.leader);
   } else if (const auto there = without(partition, status.silent);
              under_min_isr(there, min_isr) && !under_min_isr(partition, min_isr)) {
     problem.kind = Kind::under_min_isr;
     problem.what = fmt::format(
-        "cannot acknowledge acks=all: in sync {}, of them {} answer, "
-        "min.insync.replicas {}",
+        "cannot acknowledge acks=all writes: ISR {}, reachable {}, min.insync.replicas {}",
         joined(partition.isr), joined(there.isr), min_isr);
   } else if (under_min_isr(partition, min_isr)) {
     problem.kind = Kind::under_min_isr;
-    problem.what = fmt::format("refuses acks=all: in sync {}, min.insync.replicas {}",
+    problem.what = fmt::format("rejects acks=all writes: ISR {}, min.insync.replicas {}",
                                joined(partition.isr), min_isr);
   } else if (!missing.empty()) {
     problem.kind = Kind::under_replicated;
-    problem.what = fmt::format("is under-replicated: in sync {}, not {}", joined(partition.isr),
+    problem.what = fmt::format("is under-replicated: ISR {}, out of sync {}", joined(partition.isr),
                                joined(missing));
   } else {
     return;
@@ -135,8 +135,9 @@ void judge_open(const OpenTransaction& open, std::vector<Problem>& problems) {
   Problem problem;
   problem.kind = Kind::stuck;
   problem.subject = fmt::format("{}", open.partition);
-  problem.what = fmt::format("shows no committed records from offset {} on: {}; to end it: {}",
-                             open.producer.open_since, describe_open(open), command_to_end(open));
+  problem.what = fmt::format(
+      "blocks read_committed consumers at offset {}: {}; to end the transaction, run: {}",
+      open.producer.open_since, describe_open(open), command_to_end(open));
   problem.partition = open.partition;
   problem.open = open;
   problems.push_back(std::move(problem));
@@ -183,9 +184,11 @@ std::string describe_lost_majority(const client::QuorumDescription& quorum) {
   }
   const std::size_t majority = quorum.voters.size() / 2 + 1;
   if (quorum.voters.size() - lost.size() >= majority) return {};
-  return fmt::format("leader {} has not heard of {} for {:.1f} s: the quorum needs {} of {}",
-                     quorum.leader, name_all("controller", lost),
-                     static_cast<double>(longest_ms) / 1000, majority, quorum.voters.size());
+  return fmt::format(
+      "quorum leader {} has received no fetch from {} for {:.1f} s: the quorum needs {} of {} "
+      "voters",
+      quorum.leader, name_all("controller", lost), static_cast<double>(longest_ms) / 1000, majority,
+      quorum.voters.size());
 }
 
 std::vector<BrokerId> voteless_controllers(const client::QuorumDescription& quorum) {
@@ -206,12 +209,13 @@ std::string meaning_of_no_vote(const client::QuorumDescription& quorum) {
   std::vector<BrokerId> voters;
   for (const auto& voter : quorum.voters) voters.push_back(voter.id);
   if (voters.size() == 1) {
-    return fmt::format("does not vote: the quorum is controller {} alone, and ends with it",
-                       voters.front());
+    return fmt::format(
+        "is not a voter: controller {} is the only voter, so the quorum fails if it stops",
+        voters.front());
   }
   return fmt::format(
-      "does not vote: the quorum is that of {}, and needs {} of them; replace no other node before "
-      "it does",
+      "is not a voter: the voters are {}, and the quorum needs {} of them; do not replace another "
+      "node until this one is a voter",
       joined(voters), voters.size() / 2 + 1);
 }
 
@@ -225,10 +229,11 @@ std::vector<Problem> judge(const ClusterStatus& status) {
   std::vector<Problem> problems;
   judge_quorum(status.quorum, problems);
   for (const auto& broker : status.cluster.fenced) {
-    problems.push_back(on_node(
-        Kind::fenced_broker, fmt::format("broker {}", broker.id),
-        fmt::format("is fenced: it does not serve (registered at {})", to_string(broker.endpoint)),
-        broker.id));
+    problems.push_back(
+        on_node(Kind::fenced_broker, fmt::format("broker {}", broker.id),
+                fmt::format("is fenced and is not serving clients (registered at {})",
+                            to_string(broker.endpoint)),
+                broker.id));
   }
   for (const auto& [id, why] : status.silent) {
     problems.push_back(on_node(Kind::silent_broker, fmt::format("broker {}", id),

@@ -81,9 +81,9 @@ std::string sums_of(std::span<const Problem> problems) {
   };
   constexpr Sum sums[] = {{Kind::unknown_topic, "topics cannot be described"},
                           {Kind::offline, "partitions are offline"},
-                          {Kind::under_min_isr, "partitions refuse acks=all"},
+                          {Kind::under_min_isr, "partitions reject acks=all writes"},
                           {Kind::under_replicated, "partitions are under-replicated"},
-                          {Kind::stuck, "transactions hold up readers"}};
+                          {Kind::stuck, "transactions block read_committed consumers"}};
   std::vector<std::string> counts;
   for (const auto& [kind, are] : sums) {
     const auto count = std::ranges::count(problems, kind, &Problem::kind);
@@ -95,7 +95,7 @@ std::string sums_of(std::span<const Problem> problems) {
   }
   std::string out = fmt::format("  {}\n", fmt::join(counts, ", "));
   for (const auto& [id, count] : missing) {
-    out += fmt::format("  broker {} is missing in the ISR of {}\n", id, count);
+    out += fmt::format("  broker {} is missing from the ISR of {} partitions\n", id, count);
   }
   return out;
 }
@@ -112,17 +112,19 @@ std::string health_as_text(const ClusterStatus& status, const std::vector<Proble
   const auto rest = std::ranges::find_if_not(problems, is_about_node);
   for (const auto& problem : std::span(problems.begin(), rest)) out += line_of(problem);
   if (status.is_as_last_known()) {
-    out += "  What follows is as last known: without a leader nobody notices changes.\n";
+    out += "  The rest is the last known state: metadata is not updated without a quorum leader.\n";
   }
   for (const auto& [broker, facts] : status.ending) {
-    out += fmt::format("  broker {}: its certificate {} ends on {:%F %R} UTC\n", broker,
+    out += fmt::format("  broker {}: certificate {} expires on {:%F %R} UTC\n", broker,
                        facts.subject, facts.expires);
   }
   const std::span others(rest, problems.end());
   const bool shortens = detail == Detail::ten && std::ssize(others) > few;
   if (std::ssize(others) > few) out += sums_of(others);
   for (const auto& problem : shortens ? others.first(few) : others) out += line_of(problem);
-  if (shortens) out += fmt::format("  and {} more: --all names them\n", std::ssize(others) - few);
+  if (shortens) {
+    out += fmt::format("  and {} more: use --all to list them\n", std::ssize(others) - few);
+  }
   return out;
 }
 

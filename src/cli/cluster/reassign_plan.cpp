@@ -38,8 +38,8 @@ Task<std::expected<Plan, int>> plan_from_file(Session& session, std::string file
 std::expected<Plan, int> plan_by_hand(const ReassignArguments& arguments) {
   const auto replicas = read_broker_ids(arguments.replicas);
   if (!replicas) {
-    return std::unexpected(refuse(
-        fmt::format("--replicas: expected broker ids as 1,2,3, found '{}'", arguments.replicas)));
+    return std::unexpected(refuse(fmt::format(
+        "--replicas: expected broker IDs such as 1,2,3, found '{}'", arguments.replicas)));
   }
   Plan plan;
   for (const auto index : arguments.partitions) {
@@ -59,7 +59,7 @@ std::expected<std::vector<SpreadTarget>, int> targets_of(const client::ClusterDe
   const auto ids = read_broker_ids(text);
   if (!ids) {
     return std::unexpected(
-        refuse(fmt::format("--brokers: expected broker ids as 1,2,3, found '{}'", text)));
+        refuse(fmt::format("--brokers: expected broker IDs such as 1,2,3, found '{}'", text)));
   }
   std::vector<SpreadTarget> out;
   for (const auto id : *ids) {
@@ -67,8 +67,9 @@ std::expected<std::vector<SpreadTarget>, int> targets_of(const client::ClusterDe
     if (found == cluster.brokers.end()) {
       std::vector<BrokerId> there;
       for (const auto& broker : cluster.brokers) there.push_back(broker.id);
-      return std::unexpected(refuse(
-          fmt::format("--brokers: {} does not serve; there are {}", id, fmt::join(there, ","))));
+      return std::unexpected(
+          refuse(fmt::format("--brokers: broker {} is not available; the live brokers are {}", id,
+                             fmt::join(there, ","))));
     }
     out.push_back({id, found->rack});
   }
@@ -90,8 +91,8 @@ std::expected<Plan, int> plan_spread(const client::ClusterDescription& cluster,
     auto placed = spread.place(current, factor);
     if (!placed) {
       return std::unexpected(
-          refuse(fmt::format("{} has {} replicas and {} fewer", topic.name, factor,
-                             arguments.brokers.empty() ? "the cluster has" : "--brokers names")));
+          refuse(fmt::format("topic {} needs {} replicas, but {} fewer brokers", topic.name, factor,
+                             arguments.brokers.empty() ? "the cluster has" : "--brokers lists")));
     }
     for (std::size_t i = 0; i < current.size(); i++) {
       plan.emplace(TopicPartition{topic.name, topic.partitions[i].index}, std::move((*placed)[i]));
@@ -112,7 +113,7 @@ Task<std::expected<Topics, int>> describe_all(const Globals& globals, Admin& adm
   for (const auto& topic : *topics) {
     if (topic.error != ErrorCode::none || topic.partitions.empty()) {
       co_return std::unexpected(report("describe topic " + topic.name, topic.error,
-                                       "see `cairn topic list` for those there are"));
+                                       "run `cairn topic list` to see the existing topics"));
     }
   }
   co_return *std::move(topics);
@@ -166,7 +167,8 @@ Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& glob
   if (!plan) co_return std::unexpected(plan.error());
   const auto under_way = co_await admin.list_reassignments();
   if (!under_way) {
-    co_return std::unexpected(report(globals, "list the moves under way", under_way.error()));
+    co_return std::unexpected(
+        report(globals, "list the reassignments in progress", under_way.error()));
   }
   auto names = spreads ? arguments.topics : topics_of(*plan);
   auto topics = co_await describe_all(globals, admin, std::move(names), arguments.all);

@@ -39,7 +39,7 @@ Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, 
     auto moving = still_moving(plan, under_way);
     const std::size_t left = moving.size();
     if (left == 0 || session.stop.is_set()) co_return left;
-    co_await progress.show(fmt::format("{} of {} partitions still move", left, plan.size()),
+    co_await progress.show(fmt::format("{} of {} reassignments in progress", left, plan.size()),
                            std::move(moving));
     if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) co_return left;
   }
@@ -74,7 +74,9 @@ Task<int> check_arrival(Session& session, Admin& admin, const Globals& globals, 
     if (others->empty()) co_return 0;
     if (clock.now() < deadline && co_await clock.sleep_for(std::chrono::milliseconds(50))) continue;
     for (const auto& [id, replicas] : *others) {
-      fmt::print(stderr, "cairn: {} was not moved to {}: it is on {} (was the move cancelled?)\n",
+      fmt::print(stderr,
+                 "cairn: {} was not reassigned to {}: its replicas are {} (was the reassignment "
+                 "cancelled?)\n",
                  id, with_commas(plan.at(id)), with_commas(replicas));
     }
     co_return 1;
@@ -89,10 +91,12 @@ std::string with_commas(const std::vector<BrokerId>& brokers) {
 
 Task<int> await_arrival(Session& session, const Globals& globals, Admin& admin, const Plan& plan) {
   const auto left = co_await await_moves(session, globals, admin, plan);
-  if (!left) co_return report(globals, "follow the moves", left.error());
+  if (!left) co_return report(globals, "wait for the reassignments", left.error());
   if (*left > 0) {
-    fmt::print(stderr, "cairn: {} partitions still move; see `cairn cluster reassign --list`\n",
-               *left);
+    fmt::print(
+        stderr,
+        "cairn: {} reassignments are still in progress; see `cairn cluster reassign --list`\n",
+        *left);
     co_return 1;
   }
   co_return co_await check_arrival(session, admin, globals, plan);

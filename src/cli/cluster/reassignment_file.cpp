@@ -46,15 +46,15 @@ std::expected<std::vector<BrokerId>, std::string> replicas_from(const Value& ent
                                                                 const TopicPartition& id) {
   const Value* replicas = list(entry, "replicas");
   if (!replicas || replicas->empty()) {
-    return Refusal(fmt::format("{}: \"replicas\" must be a list of broker ids", id));
+    return Refusal(fmt::format("{}: \"replicas\" must be a list of broker IDs", id));
   }
   std::vector<BrokerId> out;
   for (const Value& value : *replicas) {
     const auto number = number_of(&value);
-    if (!number) return Refusal(fmt::format("{}: \"replicas\" must be broker ids", id));
+    if (!number) return Refusal(fmt::format("{}: \"replicas\" must contain only broker IDs", id));
     out.emplace_back(*number);
   }
-  if (has_duplicates(out)) return Refusal(fmt::format("{}: a broker stands there twice", id));
+  if (has_duplicates(out)) return Refusal(fmt::format("{}: \"replicas\" lists a broker twice", id));
   return out;
 }
 
@@ -73,34 +73,34 @@ std::expected<Plan, std::string> read_reassignment(std::string_view text) {
     root = Value::parse(text);
   } catch (const Value::parse_error& error) {
     const std::string_view what = error.what();  // "[its number] in words"
-    return Refusal(fmt::format("not JSON: {}", what.substr(what.find("] ") + 2)));
+    return Refusal(fmt::format("invalid JSON: {}", what.substr(what.find("] ") + 2)));
   }
   const Value* version = member(root, "version");
-  if (version && number_of(version) != 1) return Refusal("only version 1 is known");
+  if (version && number_of(version) != 1) return Refusal("only version 1 is supported");
   const Value* entries = list(root, "partitions");
-  if (!entries) return Refusal("\"partitions\" is missing: an array of moves");
+  if (!entries) return Refusal("the \"partitions\" array is missing");
   Plan plan;
   for (const Value& entry : *entries) {
     const Value* topic = member(entry, "topic");
     const std::string name = topic && topic->is_string() ? topic->get<std::string>() : "";
     const auto index = number_of(member(entry, "partition"));
     if (name.empty() || !index) {
-      return Refusal("each of \"partitions\" needs \"topic\" and \"partition\"");
+      return Refusal("each entry of \"partitions\" needs \"topic\" and \"partition\"");
     }
     const TopicPartition id{name, PartitionIndex(*index)};
     auto replicas = replicas_from(entry, id);
     if (!replicas) return Refusal(replicas.error());
     if (!leaves_directories_open(entry)) {
       return Refusal(
-          fmt::format("{}: moves between a broker's directories (\"log_dirs\") are not "
-                      "made here; use kafka-reassign-partitions",
+          fmt::format("{}: this command cannot move replicas between log directories "
+                      "(\"log_dirs\"); use kafka-reassign-partitions",
                       id));
     }
     if (!plan.emplace(id, *std::move(replicas)).second) {
-      return Refusal(fmt::format("{}: stands there twice", id));
+      return Refusal(fmt::format("{}: the partition is listed twice", id));
     }
   }
-  if (plan.empty()) return Refusal("no partition is to be moved");
+  if (plan.empty()) return Refusal("the \"partitions\" array is empty");
   return plan;
 }
 

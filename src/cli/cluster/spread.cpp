@@ -216,7 +216,8 @@ Spread::Spread(std::vector<SpreadTarget> targets) {
 Result<std::vector<Replicas>> Spread::place(const std::vector<Replicas>& current,
                                             std::size_t replication_factor) {
   if (replication_factor == 0 || replication_factor > racks_.size()) {
-    return fail(ErrorCode::invalid_replication_factor, "as many brokers as replicas are needed");
+    return fail(ErrorCode::invalid_replication_factor,
+                "the replication factor must be between 1 and the number of brokers");
   }
   auto placed = Spreading(current, replication_factor, racks_, before_).run();
   for (const auto& replicas : placed) {

@@ -133,7 +133,8 @@ TEST(Health, tells_a_transaction_that_only_lost_its_end_from_one_left_open) {
   auto seen = status_of({partition(1, {1, 2, 3}, {1, 2, 3})});
   seen.open = {open_transaction(OpenTransaction::Fate::hanging)};
   seen.open.front().outcome = machine::Outcome::commit;
-  EXPECT_THAT(judge(seen).front().what, HasSubstr("committed a transaction whose end is missing"));
+  EXPECT_THAT(judge(seen).front().what,
+              HasSubstr("committed a transaction whose commit marker is missing"));
 }
 
 TEST(Health, names_the_transactional_id_whose_time_is_over) {
@@ -168,7 +169,7 @@ TEST(Health, names_voters_that_are_behind_for_seconds_or_were_not_heard_of) {
   EXPECT_THAT(kinds(seen), ElementsAre(Kind::lagging_voter, Kind::lagging_voter));
   EXPECT_EQ(problems[0].node, BrokerId(2));
   EXPECT_THAT(problems[0].what, HasSubstr("10 s behind"));
-  EXPECT_THAT(problems[1].what, HasSubstr("not heard of"));
+  EXPECT_THAT(problems[1].what, HasSubstr("has not fetched since"));
 }
 
 TEST(Health, names_controllers_that_do_not_vote_and_not_brokers) {
@@ -181,7 +182,7 @@ TEST(Health, names_controllers_that_do_not_vote_and_not_brokers) {
   const auto problems = judge(seen);
   EXPECT_THAT(kinds(seen), ElementsAre(Kind::voteless_controller, Kind::voteless_controller));
   EXPECT_THAT(health_as_text(seen, problems, Detail::ten),
-              HasSubstr("controller 2 does not vote: the quorum is controller 1 alone"));
+              HasSubstr("controller 2 is not a voter: controller 1 is the only voter"));
   EXPECT_THAT(health_as_json(seen, problems), HasSubstr("voteless_controller"));
   seen.quorum->voters = {voter(1, 100, 1'000'000), voter(2, 100, 1'000'001),
                          voter(3, 100, 1'000'001)};
@@ -194,7 +195,8 @@ TEST(Health, sees_the_loss_of_a_majority_before_the_leader_does) {
   const auto problems = judge(seen);
   EXPECT_EQ(problems[0].kind, Kind::no_quorum_leader);
   EXPECT_EQ(problems[0].what,
-            "leader 1 has not heard of controllers 2 and 3 for 2.1 s: the quorum needs 2 of 3");
+            "quorum leader 1 has received no fetch from controllers 2 and 3 for 2.1 s: "
+            "the quorum needs 2 of 3 voters");
   seen.quorum->voters[2].last_fetch = 999'900;
   EXPECT_EQ(describe_lost_majority(*seen.quorum), "") << "two of three are enough";
 }
@@ -208,7 +210,7 @@ TEST(Health, without_a_leader_counts_with_those_that_answer) {
                                        Kind::silent_broker, Kind::offline, Kind::under_min_isr));
   const auto text = health_as_text(seen, judge(seen), Detail::ten);
   EXPECT_THAT(text, HasSubstr("no leader: controllers 2 and 3"));
-  EXPECT_THAT(text, HasSubstr("as last known"));
+  EXPECT_THAT(text, HasSubstr("last known state"));
   EXPECT_THAT(health_as_json(seen, judge(seen)), HasSubstr("\"as_last_known\":true"));
 }
 
@@ -223,7 +225,7 @@ TEST(Health, of_many_partitions_gives_causes_and_sums_and_ten) {
   };
   const std::string text = health_as_text(seen, problems, Detail::ten);
   EXPECT_THAT(text, HasSubstr("1 partitions are offline, 40 partitions are under-replicated"));
-  EXPECT_THAT(text, HasSubstr("and 31 more: --all names them"));
+  EXPECT_THAT(text, HasSubstr("and 31 more: use --all to list them"));
   EXPECT_LT(text.find("broker 3 is fenced"), text.find("40 partitions"));
   EXPECT_LT(lines(Detail::ten), 20);
   EXPECT_GT(lines(Detail::all), 41);
