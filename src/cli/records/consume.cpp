@@ -126,14 +126,16 @@ Task<int> Consuming::run() {
   if (result && !wants_more() && !uncommitted_.empty() && !unread_) {
     owes_commit_ = true;
     result = fail(ErrorCode::rebalance_in_progress,
-                  "what was printed could not be committed, and will be read again");
+                  "the offsets of the printed records could not be committed, so they will be "
+                  "consumed again");
   }
   const auto closed = co_await consumer_.close();
   tasks_.cancel();
   co_await tasks_.join();
   if (lost_) co_return report_lost_output(lost_);
   if (!result && session_.stop.is_set()) {
-    co_return report_stopped(owes_commit_ ? "its offsets were committed" : "it could read on");
+    co_return report_stopped(owes_commit_ ? "its offsets were committed"
+                                          : "the pending request completed");
   }
   if (!result && !chosen_.why().empty()) {
     co_return report(doing_, result.error().code, chosen_.why());
@@ -170,7 +172,7 @@ Task<Result<>> Consuming::begin() {
                                : consumer_.subscribe(arguments_.topics);
   }
   CO_TRY(auto partitions, co_await chosen_.choose());
-  if (partitions.empty() && arguments_.regex) say_waiting("a topic that matches");
+  if (partitions.empty() && arguments_.regex) say_waiting("a matching topic");
   CO_TRY(consumer_.assign(partitions));
   if (arguments_.exit_at_end) {
     CO_TRY(co_await end_.note(partitions));
@@ -193,7 +195,7 @@ Task<Result<>> Consuming::look_for_topics() {
 }
 
 void Consuming::say_waiting(std::string_view what) const {
-  fmt::print(stderr, "cairn: waiting for {}: there is none yet\n", what);
+  fmt::print(stderr, "cairn: waiting for {} to be created\n", what);
 }
 
 /// Other members may take their time, or the group has no coordinator and never will.
@@ -398,8 +400,10 @@ Task<int> consume(Session& session, Globals globals, ConsumeArguments arguments,
 
 void add_consume(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ConsumeArguments>();
-  auto* command = add_command(app, "consume", "Print records, on their own or as a group's member",
-                              "cairn consume orders --exit -f '%t/%p@%o %k: %s\\n'");
+  auto* command =
+      add_command(app, "consume",
+                  "Consume records and print them, standalone or as a member of a consumer group",
+                  "cairn consume orders --exit -f '%t/%p@%o %k: %s\\n'");
   arguments->declare(*command);
   add_json(*command, program);
   command->callback([&program, arguments] {

@@ -16,8 +16,8 @@ std::expected<std::string, std::string> any_of(const std::vector<std::string>& p
   for (const auto& pattern : patterns) {
     const re2::RE2 alone(pattern, re2::RE2::Quiet);
     if (!alone.ok()) {
-      return std::unexpected(
-          fmt::format("--regex: '{}' is no pattern: {}", pattern, alone.error()));
+      return std::unexpected(fmt::format("--regex: '{}' is not a valid regular expression: {}",
+                                         pattern, alone.error()));
     }
     any += (any.empty() ? "(?:" : "|(?:") + pattern + ")";
   }
@@ -65,13 +65,13 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
   }
   if (!group.empty() && !partitions.empty()) {
     return std::unexpected(
-        "--partition and --group exclude each other: a group assigns partitions");
+        "--partition and --group are mutually exclusive: the group assigns the partitions");
   }
   using Kind = StartPoint::Kind;
   if (!group.empty() && begin->kind != Kind::beginning && begin->kind != Kind::end) {
     return std::unexpected(
-        "with --group, --offset is beginning or end: where to begin without a committed offset "
-        "(see `cairn group reset` for others)");
+        "with --group, --offset must be beginning or end, and applies only to partitions without a "
+        "committed offset (use `cairn group reset` for other positions)");
   }
   if (!group.empty() && commit != "never") {
     plan.commit = commit == "before" ? CommitWhen::before_output : CommitWhen::after_output;
@@ -81,36 +81,59 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
 }
 
 void ConsumeArguments::declare(CLI::App& command) {
-  command.add_option("TOPIC", topics, "Topics, or patterns with --regex")->required();
-  command.add_flag("--regex", regex, "TOPIC is a pattern (RE2) of whole names");
-  command.add_option("-p,--partition", partitions, "Only these; default: all")->check(not_negative);
+  command.add_option("TOPIC", topics, "Topics to consume, or regular expressions with --regex")
+      ->required();
+  command.add_flag(
+      "--regex", regex,
+      "Treat each TOPIC as a regular expression (RE2) that must match the whole topic name");
+  command
+      .add_option(
+          "-p,--partition", partitions,
+          "Consume only this partition; repeatable; not with --group; default: all partitions")
+      ->check(not_negative);
   command
       .add_option("-o,--offset", start,
-                  "Where to begin: beginning, end, an offset, -N, @TIME; with a group: where "
-                  "nothing is committed")
+                  "Start position: beginning, end, an offset, -N (N before the end) or @TIME (UTC, "
+                  "or ms since the Unix epoch); with --group, only beginning or end, used if no "
+                  "offset is committed")
       ->capture_default_str();
-  command.add_flag("-e,--exit", exit_at_end, "End at the end instead of following");
-  command.add_option("-c,--count", count, "End after so many records")->check(not_negative);
-  command.add_option("--idle", idle_seconds, "End when no record has come for so many seconds")
+  command.add_flag("-e,--exit", exit_at_end,
+                   "Exit at the end of the partitions instead of waiting for new records");
+  command.add_option("-c,--count", count, "Exit after this many records; default: no limit")
+      ->check(not_negative);
+  command
+      .add_option("--idle", idle_seconds,
+                  "Exit when no record has arrived for this many seconds; default: no limit")
       ->check(positive);
   command
-      .add_option("-f,--format", format,
-                  "%t topic, %p partition, %o offset, %k key, %s value, %T time, %h headers, "
-                  "%K %S lengths; \\n \\t \\xHH")
+      .add_option(
+          "-f,--format", format,
+          "Output format of each record: %t topic, %p partition, %o offset, %k key, %s value, %T "
+          "timestamp in ms, %h headers, %K key length, %S value length; escapes: \\n \\t \\xHH")
       ->capture_default_str();
-  command.add_option("--isolation", isolation, "Of transactions")
+  command
+      .add_option("--isolation", isolation,
+                  "Isolation level; committed hides the records of open and aborted transactions")
       ->check(CLI::IsMember({"uncommitted", "committed"}))
       ->capture_default_str();
-  command.add_option("-g,--group", group, "Join this group");
-  command.add_option("--instance-id", instance_id, "Static membership");
-  command.add_option("--assignor", assignors, "Preferred first; default: range")
+  command.add_option("-g,--group", group,
+                     "Consume as a member of this consumer group; default: no group");
+  command.add_option("--instance-id", instance_id,
+                     "Static member ID within the group (group.instance.id)");
+  command
+      .add_option("--assignor", assignors,
+                  "Partition assignment strategy of the group; repeatable, in order of preference; "
+                  "default: range")
       ->check(CLI::IsMember({"range", "roundrobin", "sticky", "cooperative-sticky"}));
   command
       .add_option("--commit", commit,
-                  "Of a group: after printing (at least once), before (at most once), never")
+                  "When to commit offsets with --group: after printing (at least once), before "
+                  "printing (at most once) or never")
       ->check(CLI::IsMember({"after", "before", "never"}))
       ->capture_default_str();
-  command.add_option("--session-timeout", session_seconds, "Seconds")
+  command
+      .add_option("--session-timeout", session_seconds,
+                  "Session timeout of the group member, in seconds")
       ->check(positive)
       ->capture_default_str();
 }

@@ -38,7 +38,7 @@ runtime::Task<> CopyProgress::show(std::string what, std::vector<Copying> copyin
     const std::int64_t left = sizes ? bytes_left(copying, *sizes) : 0;
     if (left > 0) {
       time_left_.note(clock_.now(), static_cast<double>(left));
-      what += fmt::format(", {} to copy", human_bytes(static_cast<double>(left)));
+      what += fmt::format(", {} left to copy", human_bytes(static_cast<double>(left)));
       const auto time = time_left_.guess();
       if (time) what += ", about " + rough_time(*time);
     }

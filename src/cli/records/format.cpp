@@ -21,7 +21,9 @@ std::int64_t length_of(const record::OptionalBytes& bytes) {
 
 /// Reads the escape that begins at text[at] (a backslash) and moves `at` behind it.
 Result<char> read_escape(std::string_view text, std::size_t& at) {
-  if (at + 1 >= text.size()) return fail(ErrorCode::invalid_config, "a backslash ends the text");
+  if (at + 1 >= text.size())
+    return fail(ErrorCode::invalid_config,
+                "trailing backslash: write \\\\ for a literal backslash");
   const char kind = text[at + 1];
   at += 2;
   switch (kind) {
@@ -119,8 +121,8 @@ Result<RecordFormat> RecordFormat::parse(std::string_view text, std::string& why
       continue;
     }
     if (at + 1 == text.size()) {
-      why = "it ends with %; a percent sign is %%";
-      return fail(ErrorCode::invalid_config, "unfinished field in the format");
+      why = "trailing %: write %% for a percent sign";
+      return fail(ErrorCode::invalid_config, "incomplete field in the format");
     }
     const char what = text[at + 1];
     at += 2;
@@ -238,8 +240,8 @@ Result<StartPoint> StartPoint::parse(std::string_view text) {
     const auto date = read_date(text);
     if (!date) {
       return fail(ErrorCode::invalid_config,
-                  "expected a time in UTC, as @2026-01-31 or @2026-01-31T12:00:00, or in ms since "
-                  "1970, as @1769860800000");
+                  "expected a time in UTC, such as @2026-01-31 or @2026-01-31T12:00:00, or in ms "
+                  "since 1970, such as @1769860800000");
     }
     point.number = *date;
     return point;

@@ -98,8 +98,8 @@ Result<> LineSource::begin() {
   const bool is_utf8 = start.encoding == TextEncoding::utf8;
   if (!is_utf8 && (start.mark_size == 0 || start.encoding == TextEncoding::utf32)) {
     return fail(ErrorCode::unknown_server_error,
-                "it looks like UTF-16 without a byte-order mark, or UTF-32: save it as UTF-8, or "
-                "have every byte taken as it is");
+                "the input looks like UTF-32, or UTF-16 without a byte-order mark: save it as "
+                "UTF-8, or read it as raw bytes");
   }
   if (!is_utf8) decoder_.emplace(start.encoding);
   buffer_.erase(0, start.mark_size);

@@ -329,7 +329,8 @@ Task<Result<>> LatencyRun::wait_until_reading() {
       co_return Result<>{};
     }
   }
-  co_return fail(ErrorCode::request_timed_out, "the partitions' ends could not be found in time");
+  co_return fail(ErrorCode::request_timed_out,
+                 "timed out looking up the end offsets of the partitions");
 }
 
 Task<> LatencyRun::send() {
@@ -386,19 +387,20 @@ Task<int> latency(Session& session, Globals globals, PerfArguments arguments) {
 
 CLI::App* declare(CLI::App* command, Program& program, std::shared_ptr<PerfArguments> arguments,
                   Action<PerfArguments> action) {
-  command->add_option("TOPIC", arguments->topic, "It must exist")->required();
+  command->add_option("TOPIC", arguments->topic, "Topic to use; it must already exist")->required();
   add_json(*command, program);
   choose(*command, program, arguments, action, [](const PerfArguments& given) {
     const std::size_t most = given.producer.max_request_size;
     if (given.size > most) {
-      throw CLI::ValidationError("--size", fmt::format("at most --max-request-size, {}", most));
+      throw CLI::ValidationError("--size",
+                                 fmt::format("must not exceed --max-request-size ({})", most));
     }
   });
   return command;
 }
 
 void add_size(CLI::App& command, PerfArguments& arguments) {
-  command.add_option("-s,--size", arguments.size, "Bytes of a value")
+  command.add_option("-s,--size", arguments.size, "Size of each record's value, in bytes")
       ->check(not_negative)
       ->capture_default_str();
 }
@@ -411,38 +413,48 @@ void add_perf(CLI::App& app, Program& program) {
   perf->require_subcommand(1);
 
   auto arguments = std::make_shared<PerfArguments>();
-  auto* command = declare(add_command(*perf, "produce", "Produce as fast as it goes, or at a rate",
-                                      "cairn perf produce load --records 1000000 --size 100"),
-                          program, arguments, produce);
-  command->add_option("-n,--records", arguments->records, "How many")
+  auto* command = declare(
+      add_command(*perf, "produce",
+                  "Measure producer throughput and latency, at full speed or at a fixed rate",
+                  "cairn perf produce load --records 1000000 --size 100"),
+      program, arguments, produce);
+  command->add_option("-n,--records", arguments->records, "Number of records to produce")
       ->check(not_negative)
       ->capture_default_str();
   add_size(*command, *arguments);
-  command->add_option("--rate", arguments->rate, "Records a second; default: no limit")
+  command
+      ->add_option("--rate", arguments->rate,
+                   "Target rate, in records per second; default: no limit")
       ->check(positive);
   arguments->producer.declare(*command);
   arguments->producer.declare_transactions(*command);
 
   arguments = std::make_shared<PerfArguments>();
-  command = declare(add_command(*perf, "consume", "Read a topic from the beginning",
+  command = declare(add_command(*perf, "consume",
+                                "Measure consumer throughput by reading a topic from the beginning",
                                 "cairn perf consume load --records 1000000"),
                     program, arguments, consume);
-  command->add_option("-n,--records", arguments->records, "End after so many")
+  command
+      ->add_option("-n,--records", arguments->records,
+                   "Stop after this many records, or earlier at the end of the topic")
       ->check(not_negative)
       ->capture_default_str();
-  command->add_option("-g,--group", arguments->group, "As a member of this group");
+  command->add_option("-g,--group", arguments->group,
+                      "Consume as a member of this consumer group; default: no group");
 
   arguments = std::make_shared<PerfArguments>();
   arguments->rate = 1000;
   arguments->producer.linger_ms = 0;
-  command =
-      declare(add_command(*perf, "latency", "Time from when a record is due to when it is consumed",
-                          "cairn perf latency load --rate 5000 --seconds 30"),
-              program, arguments, latency);
-  command->add_option("--rate", arguments->rate, "Records a second")
+  command = declare(
+      add_command(
+          *perf, "latency",
+          "Measure end-to-end latency, from each record's scheduled send time until it is consumed",
+          "cairn perf latency load --rate 5000 --seconds 30"),
+      program, arguments, latency);
+  command->add_option("--rate", arguments->rate, "Send rate, in records per second")
       ->check(positive)
       ->capture_default_str();
-  command->add_option("--seconds", arguments->seconds, "How long")
+  command->add_option("--seconds", arguments->seconds, "Duration of the test, in seconds")
       ->check(positive)
       ->capture_default_str();
   add_size(*command, *arguments);

@@ -70,7 +70,7 @@ std::expected<ProducePlan, std::string> plan_of(const ProduceArguments& argument
     if (!meant) return std::unexpected(fmt::format("{}: {}", name, meant.error().why));
     into = *std::move(meant);
   }
-  if (plan.delimiter.empty()) return std::unexpected("--delimiter: it must not be empty");
+  if (plan.delimiter.empty()) return std::unexpected("--delimiter must not be empty");
   return plan;
 }
 
@@ -91,8 +91,7 @@ class Waits {
       return std::chrono::duration<double, std::milli>(time).count();
     };
     return fmt::format(
-        "the longest pause between two acknowledgements was {:.0f} ms, the longest wait of a "
-        "record for its own {:.0f} ms",
+        "longest gap between acknowledgements: {:.0f} ms; highest latency of a record: {:.0f} ms",
         ms(pause), ms(longest_wait_));
   }
 
@@ -120,12 +119,12 @@ struct Missed {
     if (records == 0) return;
     fmt::print(stderr, "cairn: {} of {} records were {}: {}: {}{} ({} {})\n", records, of, what,
                to_string(why->code), why->message(), advice,
-               records == 1 ? "line" : "the first is line", first);
+               records == 1 ? "line" : "first at line", first);
   }
 };
 
-constexpr const char* larger_requests = "; --max-request-size allows for more";
-constexpr const char* larger_batches = "; the topic's max.message.bytes limits it";
+constexpr const char* larger_requests = "; raise --max-request-size to allow it";
+constexpr const char* larger_batches = "; see the topic's max.message.bytes";
 
 /// Reads lines, sends them as records, counts what became of them.
 class Producing {
@@ -204,7 +203,7 @@ Task<int> Producing::run() {
     co_return 1;
   }
   for (const auto& text : arguments_.headers) headers_.push_back(read_header(text));
-  if (is_typed()) fmt::print(stderr, "each line is a record; Ctrl-D ends\n");
+  if (is_typed()) fmt::print(stderr, "type one record per line; press Ctrl-D to finish\n");
   if (progress_.is_on()) tasks_.spawn(show_progress());
   tasks_.spawn(tell_of_missed());
   tasks_.spawn(explain_delay());
@@ -235,17 +234,18 @@ int Producing::conclude(Result<> sent, const Result<>& committed) {
     } else {
       report(globals_, "produce to " + arguments_.topic, sent.error());
     }
-    fmt::print(stderr, "  Reading ended after record {}.\n", sent_);
+    fmt::print(stderr, "  Stopped reading after record {}.\n", sent_);
   }
   print_missed();
   if (without_separator_ > 0) {
     fmt::print(stderr,
-               "cairn: {} of {} lines had no separator {}, and were sent without what it ends\n",
+               "cairn: {} of {} lines had no separator {} and were sent without that key or those "
+               "headers\n",
                without_separator_, sent_, arguments_.separators());
   }
   if (transactions_.not_committed() > 0) {
     const bool is_news = sent && !committed;
-    fmt::print(stderr, "cairn: the last transaction, of {} records, was not committed{}{}\n",
+    fmt::print(stderr, "cairn: the last transaction ({} records) was not committed{}{}\n",
                transactions_.not_committed(), is_news ? ": " : "",
                is_news ? committed.error().message() : "");
   }
@@ -428,9 +428,10 @@ Task<> Producing::explain_delay() {
   if (!co_await session_.shard.clock().sleep_for(std::chrono::seconds(1))) co_return;
   reap();
   progress_.clear();
-  fmt::print(stderr,
-             "cairn: waiting until {} records are acknowledged; ask again to end without that\n",
-             sent_ - delivered_ - missed());
+  fmt::print(
+      stderr,
+      "cairn: waiting until {} records are acknowledged; interrupt again to exit immediately\n",
+      sent_ - delivered_ - missed());
 }
 
 Task<int> produce(Session& session, Globals globals, ProduceArguments arguments, ProducePlan plan) {
@@ -445,30 +446,35 @@ Task<int> produce(Session& session, Globals globals, ProduceArguments arguments,
 
 void add_produce(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ProduceArguments>();
-  auto* command = add_command(app, "produce", "Send the lines of a file, or of standard input",
-                              "cairn produce orders orders.txt --key-separator : -z zstd");
-  command->add_option("TOPIC", arguments->topic, "Where to")->required();
-  command->add_option("FILE", arguments->file, "A line is a record; default: standard input");
+  auto* command =
+      add_command(app, "produce", "Produce one record per line of a file or of standard input",
+                  "cairn produce orders orders.txt --key-separator : -z zstd");
+  command->add_option("TOPIC", arguments->topic, "Topic to produce to")->required();
+  command->add_option("FILE", arguments->file, "File to read; default: standard input");
   command->add_option("-K,--key-separator", arguments->key_separator,
-                      "What stands between key and value; a line without it has no key");
+                      "Separator between key and value; a line without it has no key");
   command->add_option("--header-separator", arguments->header_separator,
-                      "Lines begin with headers of their own, name=value,name=value, and this; a "
-                      "line without it has none");
-  command->add_option("-k,--key", arguments->key, "The key of every record");
-  command->add_option("-D,--delimiter", arguments->delimiter, "What ends a record")
+                      "Separator that ends the headers (name=value,name=value) at the start of a "
+                      "line; a line without it has no headers");
+  command->add_option("-k,--key", arguments->key, "Use this key for every record");
+  command->add_option("-D,--delimiter", arguments->delimiter, "Delimiter between records")
       ->capture_default_str();
-  command->add_option("-H,--header", arguments->headers, "name=value; may be given again");
-  command->add_option("-p,--partition", arguments->partition, "All records to this partition")
+  command->add_option("-H,--header", arguments->headers,
+                      "Add a header to every record, as name=value; repeatable");
+  command->add_option("-p,--partition", arguments->partition, "Send all records to this partition")
       ->check(not_negative);
-  command->add_flag("-Z,--null", arguments->empty_is_null, "An empty value is null, a tombstone");
-  command->add_option("--rate", arguments->rate, "Records a second, at most; default: no limit")
+  command->add_flag("-Z,--null", arguments->empty_is_null,
+                    "Send empty values as null (tombstones)");
+  command->add_option("--rate", arguments->rate, "Maximum records per second; default: no limit")
       ->check(positive);
-  command->add_flag("--report", arguments->report,
-                    "At the end, say how long acknowledgements were in coming");
+  command->add_flag(
+      "--report", arguments->report,
+      "On exit, print the highest latency and the longest gap between acknowledgements");
   command->add_flag("--raw", arguments->raw,
-                    "Take every byte as it is: byte-order marks, UTF-16, and the carriage return "
-                    "before a line feed");
-  command->add_option("--timestamp", arguments->timestamp, "Of every record, in ms since 1970");
+                    "Send the bytes unchanged: keep byte-order marks and carriage returns, and do "
+                    "not convert UTF-16");
+  command->add_option("--timestamp", arguments->timestamp,
+                      "Timestamp of every record, in ms since the Unix epoch; default: now");
   arguments->producer.declare(*command);
   arguments->producer.declare_transactions(*command);
   command->callback([&program, arguments] {

@@ -148,7 +148,7 @@ Task<> membership_lost(Desk& desk) {
   };
   EXPECT_EQ(co_await desk.run(in_group("--count 3")), 1);
   EXPECT_EQ(desk.output.text, "0:0\n0:1\n0:2\n");
-  EXPECT_NE(desk.errors.find("will be read again"), std::string::npos) << desk.errors;
+  EXPECT_NE(desk.errors.find("will be consumed again"), std::string::npos) << desk.errors;
 }
 TEST(Consume, that_has_counted_fails_if_it_lost_its_place_before_the_commit) {
   at_desk(1, membership_lost);
@@ -263,7 +263,7 @@ Task<> topic_to_come(Desk& desk, std::string more) {
   desk.stop.set();
   co_await tasks.join();
   EXPECT_EQ(code, 0);
-  EXPECT_EQ(desk.errors, "cairn: waiting for topic 'events': there is none yet\n");
+  EXPECT_EQ(desk.errors, "cairn: waiting for topic 'events' to be created\n");
 }
 Task<> alone_before_topic(Desk& desk) { return topic_to_come(desk, ""); }
 Task<> member_before_topic(Desk& desk) {

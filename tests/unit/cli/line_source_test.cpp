@@ -93,7 +93,9 @@ TEST(LineSource, reads_what_a_byte_order_mark_announces) { at_desk(1, marks); }
 Task<> unmarked(Desk& desk) {
   desk.input.text = "k\0:\0v\0\n\0"sv;
   EXPECT_EQ(co_await desk.run("produce events"), 1);
-  EXPECT_THAT(desk.errors, HasSubstr("cannot read standard input: it looks like UTF-16 without"));
+  EXPECT_THAT(
+      desk.errors,
+      HasSubstr("cannot read standard input: the input looks like UTF-32, or UTF-16 without"));
   EXPECT_THAT(co_await lines_of(desk, "k\0:\0"sv, Reading::raw), ElementsAre("k\0:\0"sv));
 }
 TEST(LineSource, refuses_utf16_without_a_mark) { at_desk(1, unmarked); }

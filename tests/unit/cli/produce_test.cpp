@@ -26,7 +26,7 @@ Task<> large_line(Desk& desk) {
   EXPECT_EQ(co_await desk.run("produce events"), 1);
   EXPECT_THAT(desk.stage.cluster.log(0).values, ElementsAre("one", "three"));
   EXPECT_THAT(desk.errors, HasSubstr("1 of 3 records were not delivered: MESSAGE_TOO_LARGE"));
-  EXPECT_THAT(desk.errors, HasSubstr("--max-request-size allows for more (line 2)"));
+  EXPECT_THAT(desk.errors, HasSubstr("raise --max-request-size to allow it (line 2)"));
 }
 TEST(Produce, leaves_out_a_line_that_is_too_large_and_says_so) { at_desk(1, large_line); }
 
@@ -60,7 +60,7 @@ Task<> no_topic(Desk& desk) {
   desk.hide_topic(exists);
   desk.input.text = "one\ntwo\n";
   EXPECT_EQ(co_await desk.run("produce events"), 1);
-  EXPECT_THAT(desk.errors, HasSubstr("Reading ended after record 1."));
+  EXPECT_THAT(desk.errors, HasSubstr("Stopped reading after record 1."));
 }
 TEST(Produce, says_where_it_gave_up_reading) { at_desk(1, no_topic); }
 
@@ -161,7 +161,7 @@ Task<> all_or_nothing(Desk& desk) {
   desk.input.text = "one\n" + std::string(2'000'000, 'x') + "\nthree\n";
   EXPECT_EQ(co_await desk.run("produce events --transactional-id id"), 1);
   EXPECT_THAT(transactions.committed(0), ElementsAre());
-  EXPECT_THAT(desk.errors, HasSubstr("the last transaction, of 2 records, was not committed"));
+  EXPECT_THAT(desk.errors, HasSubstr("the last transaction (2 records) was not committed"));
 }
 TEST(Produce, commits_all_lines_or_none) { at_desk(1, all_or_nothing); }
 
