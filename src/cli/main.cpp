@@ -97,7 +97,7 @@ class StandardInput : public cli::Input {
 
  private:
   static std::unexpected<Error> cannot_be_read() {
-    return fail(ErrorCode::unknown_server_error, "standard input cannot be read");
+    return fail(ErrorCode::unknown_server_error, "reading was interrupted");
   }
 
   StandardStream stream_;

@@ -36,12 +36,12 @@ CLI::App* add_command(CLI::App& under, const std::string& name, const std::strin
                       const std::string& example) {
   auto* command = under.add_subcommand(name, what);
   command->footer("Example:\n  " + example +
-                  "\n\n`cairn --help` has the options of all commands, such as --bootstrap.");
+                  "\n\nRun `cairn --help` for the global options, such as --bootstrap.");
   return command;
 }
 
 void add_json(CLI::App& command, Program& program) {
-  command.add_flag("--json", program.globals.json, "Print JSON");
+  command.add_flag("--json", program.globals.json, "Print the output as JSON");
 }
 
 Duration duration_of(double seconds) {
@@ -53,13 +53,13 @@ Duration duration_of(double seconds) {
 std::string not_negative(const std::string& text) {
   double number = 0;
   const bool good = CLI::detail::lexical_cast(text, number) && number >= 0;
-  return good ? "" : fmt::format("expected a number from 0 on, found {}", text);
+  return good ? "" : fmt::format("expected a non-negative number, found {}", text);
 }
 
 std::string positive(const std::string& text) {
   double number = 0;
   const bool good = CLI::detail::lexical_cast(text, number) && number > 0;
-  return good ? "" : fmt::format("expected a number above 0, found {}", text);
+  return good ? "" : fmt::format("expected a positive number, found {}", text);
 }
 
 std::string key_value(const std::string& text) {
@@ -73,22 +73,22 @@ int report(const Globals& globals, const std::string& doing, const Error& error)
   using enum ErrorCode;
   if (error.code == network_exception || error.code == request_timed_out) {
     if (globals.was_reached) {  // so it is another node, or the controllers
-      fmt::print(stderr, "  `cairn cluster health` says what is wrong.\n");
+      fmt::print(stderr, "  Run `cairn cluster health` to find the cause.\n");
     } else {
       fmt::print(stderr,
-                 "  expected a broker at {}: is it running? Set another with --bootstrap or "
-                 "CAIRN_BOOTSTRAP.\n",
+                 "  Check that a broker is running at {}, or set another address with --bootstrap "
+                 "or CAIRN_BOOTSTRAP.\n",
                  globals.bootstrap);
     }
   } else if (error.code == broker_not_available) {
-    fmt::print(stderr, "  `cairn cluster info` shows the brokers there are.\n");
+    fmt::print(stderr, "  Run `cairn cluster info` to see the registered brokers.\n");
   } else if (error.code == unknown_topic_or_partition) {
-    fmt::print(stderr, "  `cairn topic list` shows the topics there are.\n");
+    fmt::print(stderr, "  Run `cairn topic list` to see the existing topics.\n");
   } else if (error.code == coordinator_not_available) {
     fmt::print(
         stderr,
-        "  Are there fewer brokers than offsets.topic.replication.factor, or for transactions "
-        "than transaction.state.log.replication.factor?\n");
+        "  Check that the number of live brokers is at least offsets.topic.replication.factor (for "
+        "transactions, transaction.state.log.replication.factor).\n");
   }
   return 1;
 }
@@ -129,7 +129,7 @@ int report_stopped(const char* before) {
 }
 
 int report_lost_output(const char* why) {
-  fmt::print(stderr, "cairn: the output could not be written: {}\n", why);
+  fmt::print(stderr, "cairn: cannot write the output: {}\n", why);
   return 1;
 }
 
@@ -169,8 +169,8 @@ runtime::Task<int> run_with_cluster(Session& session, Globals& globals, Command 
     co_return code;
   }
   co_await cluster.stop();
-  if (!reached && session.stop.is_set()) co_return report_stopped("a broker answered");
-  if (!reached) co_return report(globals, "reach the cluster", reached.error());
+  if (!reached && session.stop.is_set()) co_return report_stopped("any broker responded");
+  if (!reached) co_return report(globals, "connect to the cluster", reached.error());
   globals.was_reached = true;
   co_return co_await command(session);
 }
@@ -220,19 +220,21 @@ void declare(CLI::App& app, Program& program) {
       "Start with:\n  cairn topic create orders --partitions 3\n"
       "  echo 'k1:first' | cairn produce orders --key-separator :\n"
       "  cairn consume orders --exit");
-  app.add_option("-b,--bootstrap", globals.bootstrap,
-                 "Brokers to begin with, host:port[,host:port...]; also CAIRN_BOOTSTRAP")
+  app.add_option(
+         "-b,--bootstrap", globals.bootstrap,
+         "Bootstrap brokers, as host:port[,host:port...]; environment variable: CAIRN_BOOTSTRAP")
       ->capture_default_str();
   app.add_option("--command-config", globals.client_properties,
-                 "A file of Kafka's client properties: security.protocol, ssl.*, sasl.*; also "
-                 "CAIRN_COMMAND_CONFIG");
+                 "Kafka client properties file (security.protocol, ssl.*, sasl.*); environment "
+                 "variable: CAIRN_COMMAND_CONFIG");
   app.add_option("-X,--command-property", globals.more_properties,
-                 "One of those properties, key=value; it counts before the file's")
+                 "Set a client property, as key=value; overrides --command-config; repeatable")
       ->check(key_value);
-  app.add_option("--timeout", globals.timeout_seconds, "Seconds to try for, at most")
+  app.add_option("--timeout", globals.timeout_seconds,
+                 "Timeout of each operation, including retries, in seconds")
       ->check(positive)
       ->capture_default_str();
-  app.add_flag("-v,--verbose", globals.verbose, "Say on standard error what the client does");
+  app.add_flag("-v,--verbose", globals.verbose, "Print the client's debug log to standard error");
   add_topic(app, program);
   add_produce(app, program);
   add_consume(app, program);
@@ -276,7 +278,7 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
   if (auto file = machine.variable("CAIRN_COMMAND_CONFIG")) {
     program.globals.client_properties = *file;
   }
-  CLI::App app("Works with Cairn and Apache Kafka clusters.", "cairn");
+  CLI::App app("Command-line client for Cairn and Apache Kafka clusters.", "cairn");
   declare(app, program);
   if (argc == 3 && std::string_view(argv[1]) == "complete-line") {
     return complete_line(app, program, argv[2]);

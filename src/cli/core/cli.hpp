@@ -71,7 +71,7 @@ class Machine {
   /// Goes on as another program, of this one's folder or else of the search path; returns why not.
   virtual std::string become(const std::string& /*program*/,
                              const std::vector<std::string>& /*arguments*/) {
-    return "no other program can be run here";
+    return "running other programs is not supported in this environment";
   }
   virtual bool errors_go_to_terminal() = 0;
   /// Log lines of this level and above go to standard error from now on.

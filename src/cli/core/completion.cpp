@@ -28,7 +28,7 @@ _cairn() {
   elif [[ ${COMPREPLY[0]} == *= ]]; then
     compopt -o nospace
   fi
-  # Bash takes KEY= for a word of its own, and puts what is found behind it.
+  # Bash splits words at "=", so remove the KEY= prefix from the candidates.
   local line=${COMP_LINE:0:COMP_POINT}
   local key=${line##* }
   if [[ $key == *=* && $COMP_WORDBREAKS == *=* ]]; then
@@ -39,7 +39,7 @@ complete -F _cairn cairn
 )";
 
 constexpr std::string_view zsh_script = R"(#compdef cairn
-# zsh completion for cairn; save as _cairn in a folder of $fpath
+# zsh completion for cairn; save as _cairn in a directory in $fpath
 _cairn() {
   local -a found
   found=("${(@f)$(${words[1]} complete-line "${(j: :)words[1,CURRENT]}" 2>/dev/null)}")
@@ -120,9 +120,9 @@ int complete_line(const CLI::App& app, Program& program, std::string_view line) 
 
 void add_completion(CLI::App& app, Program& program) {
   auto shell = std::make_shared<std::string>();
-  auto* command = add_command(app, "completion", "Print a completion script for a shell",
+  auto* command = add_command(app, "completion", "Print a shell completion script",
                               "source <(cairn completion bash)");
-  command->add_option("SHELL", *shell, "bash, zsh or fish")
+  command->add_option("SHELL", *shell, "Shell to print the script for: bash, zsh or fish")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
   command->callback([&program, shell] {

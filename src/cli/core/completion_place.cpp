@@ -161,7 +161,7 @@ void Walk::add_keys(config::Scope scope, std::string_view ending) {
 /// NAME of KIND.
 void Walk::add_named(const std::string& kind) {
   place_.names = kind == "topic" ? Names::topics : kind == "group" ? Names::groups : Names::brokers;
-  if (kind == "broker") add("default", "All brokers");
+  if (kind == "broker") add("default", "Cluster-wide default for all brokers");
 }
 
 void Walk::add_values(const CLI::Option& option, const std::string& name) {

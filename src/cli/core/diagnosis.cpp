@@ -26,7 +26,7 @@ Task<> listen_for(Session& session, client::BrokerNode broker, Silent& silent) {
   const auto ready = co_await peer.ready(deadline);
   const bool in_time = session.shard.clock().now() < deadline;
   co_await peer.stop();
-  if (!ready) silent[broker.id] = in_time ? ready.error().message() : "no answer";
+  if (!ready) silent[broker.id] = in_time ? ready.error().message() : "no response";
 }
 
 /// One line; empty if nothing is found.
@@ -40,7 +40,7 @@ Task<std::string> find_trouble(Session& session, Globals globals) {
   std::vector<client::BrokerNode> brokers;
   for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(node);
   co_await admin.stop();
-  if (!reached) co_return fmt::format("no answer from {}", globals.bootstrap);
+  if (!reached) co_return fmt::format("no response from {}", globals.bootstrap);
   if (quorum && !quorum->why_leaderless.empty()) co_return quorum->why_leaderless;
   if (quorum && !describe_lost_majority(*quorum).empty()) {
     co_return describe_lost_majority(*quorum);
@@ -108,7 +108,8 @@ Task<int> report_silent_quorum(Session& session, Globals globals, Error error) {
   co_await cluster.stop();
   const std::string silent = describe_silent(co_await find_silent(session, std::move(brokers)));
   if (!reached || silent.empty()) co_return report(globals, "describe the quorum", error);
-  co_return report("describe the quorum", error.code, "no leader answers; " + silent);
+  co_return report("describe the quorum", error.code,
+                   "no response from the quorum leader; " + silent);
 }
 
 Task<int> run_and_explain(Session& session, Globals globals, Command command) {
@@ -131,7 +132,7 @@ Task<int> refuse_controller(Session& session, Globals globals,
   const auto at = said.find(sign);
   co_return refuse(
       fmt::format("{} is a controller; {}", to_string(controller->endpoint()),
-                  at == std::string::npos ? "give the address of a broker" : said.substr(at)));
+                  at == std::string::npos ? "use the address of a broker" : said.substr(at)));
 }
 
 }  // namespace cairn::cli

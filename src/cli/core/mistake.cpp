@@ -49,14 +49,15 @@ void add_option_names(const CLI::App& app, std::vector<std::string>& names) {
 std::string word_for(const std::string& name, const std::string& path, const CLI::App& at) {
   const std::string bare = name.substr(std::min(name.find_first_not_of('-'), name.size()));
   for (const auto& command : command_names(at)) {
-    if (command == bare) return fmt::format(": it is a command, '{} {}'", path, command);
+    if (command == bare) return fmt::format(": use the command '{} {}'", path, command);
   }
   const std::string group = path.substr(0, path.find(' ', path.find(' ') + 1));
   for (const kafka::Tool* tool : kafka::tools()) {
     const bool has =
         std::ranges::find(tool->options, bare, &kafka::Option::name) != tool->options.end();
     if (has && tool->exists() && tool->instead.starts_with(group)) {
-      return fmt::format(": '{}' has it, which cairn can be called as", tool->name);
+      return fmt::format(": it belongs to the Kafka tool '{}', which cairn also provides",
+                         tool->name);
     }
   }
   return "";
@@ -80,7 +81,7 @@ int answer_mistake(const CLI::App& app, const CLI::ParseError& error) {
   const bool needs_command = at->get_require_subcommand_min() > 0;
   if (needs_command && word != left.end()) {
     const auto names = command_names(*at);
-    return refuse(fmt::format("there is no command '{} {}'{}\n  There are {}.", path, *word,
+    return refuse(fmt::format("unknown command '{} {}'{}\n  Available commands: {}.", path, *word,
                               suggestion(*word, names), fmt::join(names, ", ")));
   }
   if (asks_for_help) {
@@ -94,7 +95,7 @@ int answer_mistake(const CLI::App& app, const CLI::ParseError& error) {
   std::string why = error.what();
   constexpr std::string_view unread = "Could not convert: ";
   if (why.starts_with(unread)) {
-    why = why.substr(unread.size()) + " is no whole number, or too large a one";
+    why = why.substr(unread.size()) + " is not an integer or is out of range";
   }
   if (option != left.end()) {
     const std::string name = option->substr(0, option->find('='));
@@ -104,10 +105,10 @@ int answer_mistake(const CLI::App& app, const CLI::ParseError& error) {
     const bool exists = std::ranges::find(names, name) != names.end();
     std::string hint = suggestion(name, names);
     if (hint.empty()) hint = word_for(name, path, *at);
-    why = exists ? fmt::format("'{}' goes behind '{}'", name, path)
-                 : fmt::format("there is no option '{}'{}", name, hint);
+    why = exists ? fmt::format("option '{}' must come after '{}'", name, path)
+                 : fmt::format("unknown option '{}'{}", name, hint);
   } else if (word != left.end()) {
-    why = fmt::format("'{}' is one word too many", *word);
+    why = fmt::format("unexpected argument '{}'", *word);
   }
   return refuse(fmt::format("{}\n  See `{} --help`.", why, path));
 }

@@ -20,8 +20,8 @@ runtime::Task<Result<std::string>> read_text_file(Session& session, std::string 
   if (at == std::string::npos) co_return *std::move(text);
   const auto line =
       std::count(text->begin(), text->begin() + static_cast<std::ptrdiff_t>(at), '\n');
-  co_return invalid(fmt::format("{}:{}: the byte 0x{:02x} is not UTF-8: save it as UTF-8", path,
-                                line + 1, static_cast<std::uint8_t>((*text)[at])));
+  co_return invalid(fmt::format("{}:{}: byte 0x{:02x} is not valid UTF-8: save the file as UTF-8",
+                                path, line + 1, static_cast<std::uint8_t>((*text)[at])));
 }
 
 }  // namespace cairn::cli

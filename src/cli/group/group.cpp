@@ -183,7 +183,8 @@ Task<Result<client::Partitions>> partitions_to_reset(Admin& admin, std::string g
   CO_TRY(const auto committed, co_await admin.group_offsets(group));
   for (const auto& [partition, offset] : committed) out.push_back(partition);
   if (out.empty()) {
-    co_return fail(ErrorCode::resource_not_found, "nothing is committed: name topics by --topic");
+    co_return fail(ErrorCode::resource_not_found,
+                   "the group has no committed offsets: specify --topic");
   }
   co_return out;
 }
@@ -217,9 +218,11 @@ Task<Result<>> reset_one(Admin& admin, Globals globals, GroupArguments arguments
     CO_TRY(const auto outcome, co_await admin.alter_group_offsets(group, after));
     for (const auto& [partition, code] : outcome) {
       if (code == ErrorCode::unknown_member_id) {
-        co_return fail(ErrorCode::non_empty_group, "the group has members: stop them first");
+        co_return fail(ErrorCode::non_empty_group, "the group has active members: stop them first");
       }
-      if (code != ErrorCode::none) co_return fail(code, "the coordinator refused the offset");
+      if (code != ErrorCode::none) {
+        co_return fail(code, "the coordinator rejected the offset commit");
+      }
     }
   }
   print_plan(globals, before, after);
@@ -247,38 +250,48 @@ void add_group(CLI::App& app, Program& program) {
                             "cairn group list");
   group->require_subcommand(1);
   const auto names = [&](CLI::App* command) {
-    command->add_option("GROUP", arguments->groups, "Group ids")->required();
+    command->add_option("GROUP", arguments->groups, "Consumer group IDs")->required();
   };
 
-  auto* command = add_command(*group, "list", "List groups", "cairn group list");
+  auto* command = add_command(*group, "list", "List groups with their state, type and coordinator",
+                              "cairn group list");
   add_json(*command, program);
   choose(*command, program, arguments, list);
 
-  command = add_command(*group, "describe", "Show members, offsets and lag",
+  command = add_command(*group, "describe",
+                        "Show the members, committed offsets and lag of consumer groups",
                         "cairn group describe billing");
   names(command);
   add_json(*command, program);
   choose(*command, program, arguments, describe);
 
-  command = add_command(*group, "reset", "Set the offsets of a group that has no members",
-                        "cairn group reset billing --topic orders --to @2026-01-31T12:00:00Z");
+  command = add_command(
+      *group, "reset", "Reset the committed offsets of consumer groups that have no active members",
+      "cairn group reset billing --topic orders --to @2026-01-31T12:00:00Z");
   names(command);
   command->add_option("--topic", arguments->topics,
-                      "topic or topic:partition; default: all that is committed");
-  auto* to = command->add_option("--to", arguments->to, "beginning, end, an offset, -N or @TIME")
+                      "Topic to reset, as TOPIC or TOPIC:PARTITION[,PARTITION...]; repeatable; "
+                      "default: all partitions with committed offsets");
+  auto* to = command
+                 ->add_option("--to", arguments->to,
+                              "New offset: beginning, end, an offset, -N (N before the end) or "
+                              "@TIME (UTC, or ms since the Unix epoch)")
                  ->check([](const std::string& text) {
                    const auto to = StartPoint::parse(text);
                    return std::string(to ? "" : to.error().why);
                  });
-  command->add_option("--by", arguments->by, "Shift by so many records, back if negative")
+  command
+      ->add_option("--by", arguments->by,
+                   "Shift the committed offsets by this amount; a negative value moves them back")
       ->excludes(to);
-  command->add_flag("--dry-run", arguments->dry_run, "Only show what it would do");
+  command->add_flag("--dry-run", arguments->dry_run,
+                    "Print the new offsets without committing them");
   add_json(*command, program);
   choose(*command, program, arguments, reset, [](const GroupArguments& given) {
     if (given.to.empty() && !given.by) throw CLI::RequiredError("--to or --by");
   });
 
-  command = add_command(*group, "delete", "Delete groups that have no members",
+  command = add_command(*group, "delete", "Delete consumer groups that have no active members",
                         "cairn group delete billing");
   names(command);
   choose(*command, program, arguments, remove);

@@ -33,7 +33,7 @@ Task<std::expected<std::unique_ptr<runtime::DirectoryLock>, int>> lock_local_clu
     Session& session, const LocalCluster& cluster) {
   auto lock = co_await session.disk.lock(cluster.lock_file());
   if (lock) co_return *std::move(lock);
-  const char* why = runtime::is_locked(lock.error()) ? "another `cairn local` is at work there"
+  const char* why = runtime::is_locked(lock.error()) ? "locked by another `cairn local` command"
                                                      : lock.error().why;
   fmt::print(stderr, "cairn: {}: {}\n", cluster.directory, why);
   co_return std::unexpected(1);
@@ -76,7 +76,8 @@ Task<std::expected<LocalCluster, int>> existing(Session& session, std::string di
   auto found = co_await local_cluster_in(session, directory);
   if (!found) co_return std::unexpected(found.error());
   if (!*found) {
-    fmt::print(stderr, "cairn: {} holds no cluster: see `cairn local start --help`\n", directory);
+    fmt::print(stderr, "cairn: {} contains no local cluster: see `cairn local start --help`\n",
+               directory);
     co_return std::unexpected(1);
   }
   co_return **std::move(found);
@@ -104,7 +105,7 @@ Task<int> stop(Session& session, Globals globals, LocalArguments arguments) {
       if (!globals.json) say("stopped node {} (pid {})\n", node.id, node.process->id);
       co_await nodes.forget(node.id);
     } else {
-      fmt::print(stderr, "cairn: node {} (pid {}) has not ended after {} s; see {}\n", node.id,
+      fmt::print(stderr, "cairn: node {} (pid {}) has not exited after {} s; see {}\n", node.id,
                  node.process->id, arguments.patience_seconds, cluster->log_file(node.id));
       code = 1;
     }
@@ -172,39 +173,47 @@ void add_local(CLI::App& app, Program& program) {
   };
   arguments->directory = usual_local_directory(variable("XDG_DATA_HOME"), variable("HOME"));
   arguments->search_path = variable("PATH");
-  auto* local = add_command(app, "local", "Run a cluster on this machine", "cairn local start");
+  auto* local = add_command(app, "local", "Start, stop and inspect a cluster on this machine",
+                            "cairn local start");
   local->require_subcommand(1);
   local->callback([&program] { program.needs_cluster = false; });
   const auto common = [&](CLI::App* command) {
-    command->add_option("--directory", arguments->directory, "Where its files are")
+    command
+        ->add_option("--directory", arguments->directory,
+                     "Directory for the cluster's configuration, data and log files")
         ->capture_default_str();
   };
   const auto patience = [&](CLI::App* command) {
-    command->add_option("--wait", arguments->patience_seconds, "Seconds to wait, at most")
+    command
+        ->add_option("--wait", arguments->patience_seconds,
+                     "Maximum time to wait for the nodes, in seconds")
         ->check(positive)
         ->capture_default_str();
   };
 
   auto* command = add_command(*local, "start",
-                              "Start the nodes that do not run, and wait until all of them serve",
+                              "Start all nodes that are not running, creating the cluster if "
+                              "necessary, and wait until they are ready",
                               "cairn local start --brokers 3");
   common(command);
   patience(command);
   command
       ->add_option("--brokers", arguments->brokers,
-                   "How many nodes, each broker and controller; default: 3, or those there are")
+                   "Number of nodes, each both broker and controller; default: 3, or the size of "
+                   "the existing cluster")
       ->check(CLI::Range(1, LocalCluster::most_brokers));
   command
       ->add_option("--port", arguments->port,
-                   "The first of three ports a node, on loopback; 0: any that are free; default: "
-                   "9092, or those it has")
+                   "First of the consecutive loopback ports to use (three per node); 0 picks free "
+                   "ports; default: 9092, or the port of the existing cluster")
       ->check(CLI::Range(0, 65535));
-  command->add_flag("--secure", arguments->secure,
-                    "With TLS and logins: clients need the client.properties that it writes");
+  command->add_flag(
+      "--secure", arguments->secure,
+      "Enable TLS, SASL authentication and ACLs; clients need the generated client.properties");
   add_json(*command, program);
   choose(*command, program, arguments, start_local);
 
-  command = add_command(*local, "stop", "End the nodes with SIGTERM, and wait until they are gone",
+  command = add_command(*local, "stop", "Stop the nodes with SIGTERM and wait until they exit",
                         "cairn local stop");
   common(command);
   patience(command);
@@ -212,7 +221,8 @@ void add_local(CLI::App& app, Program& program) {
   choose(*command, program, arguments, stop);
 
   command = add_command(*local, "status",
-                        "Show the nodes and their health; exit code 0 if all serve, 1 if not",
+                        "Show the nodes and the cluster's health; exit code 0 if all nodes are "
+                        "ready and the cluster is healthy, 1 otherwise",
                         "cairn local status");
   common(command);
   add_json(*command, program);

@@ -36,9 +36,8 @@ std::string LocalCluster::configuration(int id) const {
   }
   const int replicas = std::min(brokers, 3);
   return fmt::format(
-      "# Node {0} of {1}, written once by `cairn local`. What is changed here stays, and holds "
-      "from\n"
-      "# the next start on.\n"
+      "# Node {0} of {1}, written once by `cairn local`. Edits are preserved and take effect\n"
+      "# at the next start.\n"
       "node.id: {0}\n"
       "process.roles: broker,controller\n"
       "controller.quorum.voters: {2}\n"
@@ -74,7 +73,7 @@ std::expected<LocalCluster, std::string> LocalCluster::parse(std::string directo
   const std::int64_t port = number("port");
   if (brokers < 1 || brokers > most_brokers || port < 1 ||
       port + ports_each * brokers - 1 > last_port_there_is) {
-    return std::unexpected("\"brokers\" and \"port\" are not those of a cluster");
+    return std::unexpected("\"brokers\" or \"port\" is missing or out of range");
   }
   return LocalCluster{.directory = std::move(directory),
                       .brokers = static_cast<int>(brokers),

@@ -89,7 +89,7 @@ Task<Result<>> create_secrets(Session& session, const LocalCluster& cluster,
                                .valid_for = std::chrono::days(3650)}));
   co_return co_await write_secret(
       session, cluster.client_file(),
-      fmt::format("# How clients reach and enter this cluster.\n"
+      fmt::format("# Client properties for this cluster.\n"
                   "bootstrap.servers={}\nsecurity.protocol=SASL_SSL\nssl.truststore.type=PEM\n"
                   "ssl.truststore.location={}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config={}\n",
                   cluster.bootstrap(), files.trust_store(),

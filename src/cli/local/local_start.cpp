@@ -56,8 +56,8 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
                                                    LocalArguments arguments) {
   const auto entries = co_await session.disk.list(directory);
   if (entries && std::ranges::any_of(*entries, [](const auto& e) { return e.name != "lock"; })) {
-    co_return std::unexpected(
-        refuse(fmt::format("{} is not empty and holds no cluster of `cairn local`", directory)));
+    co_return std::unexpected(refuse(
+        fmt::format("{} is not empty and does not contain a `cairn local` cluster", directory)));
   }
   LocalCluster cluster{.directory = directory};
   cluster.secure = arguments.secure;
@@ -67,8 +67,8 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
   if (port == 0) cluster.port = co_await free_ports(session, cluster.brokers);
   if (cluster.port == 0 || cluster.last_port() > 65535) {
     co_return std::unexpected(
-        refuse(fmt::format("--port {}: {} nodes need {} ports that are free", port, cluster.brokers,
-                           cluster.brokers * LocalCluster::ports_each)));
+        refuse(fmt::format("--port {}: {} nodes need {} consecutive free ports", port,
+                           cluster.brokers, cluster.brokers * LocalCluster::ports_each)));
   }
   co_return cluster;
 }
@@ -79,30 +79,31 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session,
   std::string directory = session.processes.absolute(arguments.directory);
   while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
   if (directory.contains(',')) {
-    co_return std::unexpected(refuse("--directory: a comma would make it two (log.dirs)"));
+    co_return std::unexpected(refuse(
+        "--directory: the path must not contain a comma, which is the separator in log.dirs"));
   }
   const auto found = co_await local_cluster_in(session, directory);
   if (!found) co_return std::unexpected(found.error());
   if (!*found) co_return co_await new_cluster(session, directory, std::move(arguments));
   const LocalCluster& cluster = **found;
   if (arguments.brokers.value_or(cluster.brokers) != cluster.brokers) {
-    co_return std::unexpected(refuse(fmt::format(
-        "{} holds a cluster of {} brokers, not {}: leave --brokers out, give another --directory, "
-        "or remove that one",
-        directory, cluster.brokers, *arguments.brokers)));
+    co_return std::unexpected(
+        refuse(fmt::format("{} contains a cluster of {} brokers, not {}: omit --brokers, use "
+                           "another --directory, or delete this directory",
+                           directory, cluster.brokers, *arguments.brokers)));
   }
   if (arguments.secure && !cluster.secure) {
     co_return std::unexpected(
-        refuse(fmt::format("{} holds a cluster that was begun without --secure: give another "
-                           "--directory, or remove that one",
+        refuse(fmt::format("{} contains a cluster that was created without --secure: use another "
+                           "--directory, or delete this directory",
                            directory)));
   }
   const int port = arguments.port.value_or(cluster.port);
   if (port != 0 && port != cluster.port) {
-    co_return std::unexpected(refuse(
-        fmt::format("the cluster in {} has its ports from {} on, not {}: leave --port out, or give "
-                    "another --directory",
-                    directory, cluster.port, port)));
+    co_return std::unexpected(
+        refuse(fmt::format("the ports of the cluster in {} start at {}, not {}: omit --port, or "
+                           "use another --directory",
+                           directory, cluster.port, port)));
   }
   co_return cluster;
 }
@@ -144,8 +145,8 @@ Task<int> Starting::run(std::string program) {
     const auto taken = co_await nodes_.taken_port(node.id);
     if (!taken) continue;
     fmt::print(stderr,
-               "cairn: port {}, which node {} needs, is in use: end what listens there, or "
-               "begin another cluster with --port and --directory\n",
+               "cairn: port {}, which node {} needs, is in use: stop the process that listens on "
+               "it, or create another cluster with --port and --directory\n",
                *taken, node.id);
     co_return 1;
   }
@@ -200,12 +201,12 @@ Task<bool> Starting::await_ready(int id) {
     if (node.process && node.serves) co_return true;
     if (!node.process) {
       const std::string tail = co_await nodes_.log_tail(id);
-      fmt::print(stderr, "cairn: node {} ended before it served; the end of {}:\n{}\n", id,
+      fmt::print(stderr, "cairn: node {} exited before it was ready; last lines of {}:\n{}\n", id,
                  cluster.log_file(id), tail);
       co_return false;
     }
     if (out_of_patience()) {
-      fmt::print(stderr, "cairn: node {} does not serve yet; see {}\n", id, cluster.log_file(id));
+      fmt::print(stderr, "cairn: node {} is not ready yet; see {}\n", id, cluster.log_file(id));
       co_return false;
     }
     co_await session_.shard.clock().sleep_for(look_again);
@@ -229,7 +230,9 @@ Task<bool> Starting::await_brokers() {
     co_await session_.shard.clock().sleep_for(look_again);
   }
   co_await admin.stop();
-  if (!all) fmt::print(stderr, "cairn: the nodes run, but do not all serve as brokers\n");
+  if (!all)
+    fmt::print(stderr,
+               "cairn: the nodes are running, but not all of them have become live brokers\n");
   co_return all;
 }
 
@@ -244,14 +247,16 @@ Task<> Starting::take_back() {
     const bool ended = co_await nodes_.await_end(id, deadline);
     if (ended) co_await nodes_.forget(id);
   }
-  if (!started_.empty()) fmt::print(stderr, "cairn: stopped what this command had started\n");
+  if (!started_.empty()) {
+    fmt::print(stderr, "cairn: stopped the nodes that this command had started\n");
+  }
 }
 
 int Starting::conclude(const std::vector<LocalNode>& nodes) const {
   const auto& cluster = nodes_.cluster();
   print_local_nodes(globals_, cluster, nodes, "");
   if (globals_.json) return 0;
-  say("{}; all {} serve, files are in {}\n",
+  say("{}; all {} nodes are ready, files are in {}\n",
       started_.empty() ? "nothing to start"
                        : fmt::format("started node {}", fmt::join(started_, ", ")),
       cluster.brokers, cluster.directory);
@@ -265,14 +270,14 @@ int Starting::conclude(const std::vector<LocalNode>& nodes) const {
 Task<int> start_local(Session& session, Globals globals, LocalArguments arguments) {
   const auto program = co_await find_cairnd(session, arguments.search_path);
   if (!program) {
-    fmt::print(stderr, "cairn: there is no cairnd beside this program, and none in PATH\n");
+    fmt::print(stderr, "cairn: cannot find cairnd in the directory of this program or in PATH\n");
     co_return 1;
   }
   const auto cluster = co_await cluster_to_start(session, arguments);
   if (!cluster) co_return cluster.error();
   const auto made = co_await session.disk.create_directory(cluster->directory);
   if (!made) {
-    fmt::print(stderr, "cairn: cannot make {}: {}\n", cluster->directory, made.error().why);
+    fmt::print(stderr, "cairn: cannot create {}: {}\n", cluster->directory, made.error().why);
     co_return 1;
   }
   const auto lock = co_await lock_local_cluster(session, *cluster);

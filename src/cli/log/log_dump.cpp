@@ -72,15 +72,17 @@ class BatchReader {
       if (!size) size = record::legacy_size_from_front(front);
     }
     if (!size || *size > size_ - position_) {
-      co_return fail(ErrorCode::corrupt_message,
-                     size ? "a batch is cut by the end of the file" : "no batch begins here");
+      co_return fail(ErrorCode::corrupt_message, size ? "incomplete batch at the end of the file"
+                                                      : "no valid batch header at this position");
     }
     StoredBatch batch{.position = position_,
                       .size = *size,
                       .magic = load_big_endian<std::int8_t>(front.data() + record::layout::magic),
                       .bytes = Bytes(*size)};
     CO_TRY(const auto got, co_await file_.read_at(position_, batch.bytes));
-    if (got < *size) co_return fail(ErrorCode::corrupt_message, "the file became shorter");
+    if (got < *size) {
+      co_return fail(ErrorCode::corrupt_message, "the file was truncated while it was being read");
+    }
     if (batch.magic < record::magic_v2) {
       CO_TRY(batch.bytes, record::up_convert(batch.bytes, record::ConvertedTo::store));
     }
@@ -113,7 +115,8 @@ std::string describe_batch(const record::BatchView& batch, const StoredBatch& st
   if (const auto horizon = batch.delete_horizon())
     out += fmt::format(" delete horizon {}", *horizon);
   if (!batch.crc_matches()) {
-    out += fmt::format(" CRC WRONG: {:08x}, computed {:08x}", batch.crc(), batch.computed_crc());
+    out += fmt::format(" CRC MISMATCH: stored {:08x}, computed {:08x}", batch.crc(),
+                       batch.computed_crc());
   }
   return out;
 }
@@ -181,7 +184,7 @@ Task<int> dump_log(Session& session, Globals globals, DumpArguments arguments, s
     const auto stored = co_await reader.next();
     if (!stored) {
       out.flush();
-      fmt::print(stderr, "cairn: {} at {} of {} bytes: {}\n", path, position, *size,
+      fmt::print(stderr, "cairn: {} at byte {} of {}: {}\n", path, position, *size,
                  stored.error().why);
       co_return 1;
     }
@@ -189,7 +192,7 @@ Task<int> dump_log(Session& session, Globals globals, DumpArguments arguments, s
     const auto batch = record::BatchView::parse((*stored)->bytes);
     if (!batch) {
       out.flush();
-      fmt::print(stderr, "cairn: {} at {}: {}\n", path, position, batch.error().why);
+      fmt::print(stderr, "cairn: {} at byte {}: {}\n", path, position, batch.error().why);
       co_return 1;
     }
     if (!dump_batch(globals, arguments, kind_of(arguments, path), *batch, **stored, out.buffer())) {
@@ -250,7 +253,8 @@ Result<Table> table_of(const std::string& name, BytesView bytes) {
     }
     return table;
   }
-  return fail(ErrorCode::invalid_request, "not a file of a Kafka log directory by its name");
+  return fail(ErrorCode::invalid_request,
+              "the file name is not that of any file type in a Kafka log directory");
 }
 
 /// Lines of "key=value" (meta.properties) or "key: value" (partition.metadata).
@@ -316,7 +320,7 @@ Task<int> dump(Session& session, Globals globals, DumpArguments arguments) {
     const std::string path = session.processes.canonical(given);
     const auto found = co_await files_at(session.disk, path);
     if (!found) co_return refuse(fmt::format("cannot read {}: {}", path, found.error().why));
-    if (found->empty()) co_return refuse(fmt::format("{} has no segment of a log", path));
+    if (found->empty()) co_return refuse(fmt::format("{} contains no log segments", path));
     files.insert(files.end(), found->begin(), found->end());
   }
   for (const auto& path : files) {
@@ -341,24 +345,28 @@ Task<int> dump(Session& session, Globals globals, DumpArguments arguments) {
 
 void add_log(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<DumpArguments>();
-  auto* log = add_command(app, "log", "Look into the files of a log directory, offline",
-                          "cairn log verify data");
+  auto* log =
+      add_command(app, "log", "Verify, repair and dump the files of a log directory, offline",
+                  "cairn log verify data");
   log->require_subcommand(1);
   log->callback([&program] { program.needs_cluster = false; });
   add_log_verify(*log, program);
   add_log_repair(*log, program);
   add_log_rescue(*log, program);
-  auto* command = add_command(*log, "dump", "Print what a log, index, snapshot or checkpoint holds",
-                              "cairn log dump --records data/orders-0");
+  auto* command = add_command(
+      *log, "dump", "Print the contents of log segments, indexes, snapshots and checkpoint files",
+      "cairn log dump --records data/orders-0");
   command
       ->add_option("PATH", arguments->paths,
-                   "Files, named as Kafka names them, or directories: all segments in them")
+                   "Files to print (the file name determines the type), or directories, to print "
+                   "all their segments")
       ->required();
-  command->add_flag("-r,--records", arguments->records, "Records too, not batches alone");
+  command->add_flag("-r,--records", arguments->records,
+                    "Print the records as well as the batch headers");
   command
       ->add_option("--decode", arguments->decode,
-                   "Keys and values as: auto (by the directory's name), plain, group, "
-                   "transaction, share, metadata; implies --records")
+                   "Format of keys and values; auto chooses by the directory name, and any other "
+                   "value implies --records")
       ->check(CLI::IsMember({"auto", "plain", "group", "transaction", "share", "metadata"}))
       ->capture_default_str();
   add_json(*command, program);

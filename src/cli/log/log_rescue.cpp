@@ -44,16 +44,16 @@ Task<std::expected<void, int>> take(Session& session, std::string given, Node& n
   const std::string path = co_await place_of(session, std::move(given));
   const auto file = co_await runtime::read_file(
       session.disk, path + "/" + std::string(log::file_names::meta_properties));
-  const auto meta =
-      file ? storage::decode_meta_properties(*file)
-           : Result<storage::MetaProperties>(fail(file.error().code, "it has no meta.properties"));
+  const auto meta = file ? storage::decode_meta_properties(*file)
+                         : Result<storage::MetaProperties>(
+                               fail(file.error().code, "meta.properties is missing or unreadable"));
   if (!meta) {
     co_return std::unexpected(
-        refuse(fmt::format("{} is no log directory: {}", path, meta.error().why)));
+        refuse(fmt::format("{} is not a log directory: {}", path, meta.error().why)));
   }
   if (!is_own(session, PathKind::log_directory, path)) {
-    co_return std::unexpected(
-        refuse(fmt::format("{} belongs to another user: do this as the node's user", path)));
+    co_return std::unexpected(refuse(fmt::format(
+        "{} is owned by another user: run this command as the user that runs the node", path)));
   }
   auto lock = co_await lock_for(session.disk, PathKind::log_directory, path);
   if (!lock) co_return std::unexpected(in_use(path, lock.error()));
@@ -61,7 +61,7 @@ Task<std::expected<void, int>> take(Session& session, std::string given, Node& n
     const auto& first = node.directories.front();
     if (first.meta.cluster_id != meta->cluster_id || first.meta.node_id != meta->node_id) {
       co_return std::unexpected(
-          refuse(fmt::format("{} and {} are of different nodes", first.path, path)));
+          refuse(fmt::format("{} and {} belong to different nodes", first.path, path)));
     }
   }
   const auto log =
@@ -112,15 +112,15 @@ Task<std::string> find_objection(Session& session, const RescuedDirectory& at,
   for (const raft::Voter& voter : voters.voters()) ids.push_back(voter.key.id);
   if (!ids.empty() && voters.find(at.meta.node_id) == nullptr) {
     co_return fmt::format(
-        "node {} was no controller: {} had a vote. Give one of them, with its node.id and an empty "
-        "directory, this copy of the metadata (--from)",
+        "node {} was not a controller: the voters were {}. Run the rescue for one of them, with "
+        "its node.id and an empty directory, and pass this copy of the metadata with --from",
         at.meta.node_id, name_all("controller", ids));
   }
   for (const raft::Voter& voter : voters.voters()) {
     if (voter.key.id == at.meta.node_id || !co_await leads(session, voter)) continue;
     co_return fmt::format(
-        "the cluster has a quorum, which controller {} leads: empty {}/{} and start this node, and "
-        "it gets all of it from there",
+        "the cluster still has a quorum, led by controller {}: empty {}/{} and start this node, "
+        "which then fetches the metadata from the leader",
         voter.key.id, at.path, log::metadata_log_directory);
   }
   co_return std::string();
@@ -152,7 +152,7 @@ void print_found(const RescuedDirectory& at, const SalvagedMetadata& salvaged) {
   say("metadata of cluster {} up to offset {}: {} topics, {} brokers\n", at.meta.cluster_id,
       salvaged.end, image.topics.size(), image.brokers.size());
   if (salvaged.damaged_places == 0 && salvaged.unusable_records == 0) return;
-  say("{} places of it are damaged, and {} records behind them had lost their meaning\n",
+  say("{} regions of the metadata are corrupt, and {} later records could not be applied\n",
       salvaged.damaged_places, salvaged.unusable_records);
 }
 
@@ -162,8 +162,8 @@ void print_votes(const RescuedDirectory& at, const raft::VoterSet& before) {
     if (voter.key.id != at.meta.node_id) others.push_back(voter.key.id);
   }
   if (others.empty()) return;
-  say("node {} is the only voter now. {} will follow it, whatever they still have: do this on no "
-      "other node\n",
+  say("node {} is now the only voter. {} will replicate its metadata, whatever their own logs "
+      "contain: do not run this command on any other node\n",
       at.meta.node_id, name_all("Controller", others));
 }
 
@@ -194,7 +194,7 @@ Task<int> rescue_node(Session& session, Node& node, std::string from,
   }
   std::vector<std::string> lines;
   auto found = co_await storage::find_partitions(environment, node.directories, lines);
-  if (!found) co_return refuse(fmt::format("a directory cannot be read: {}", found.error().why));
+  if (!found) co_return refuse(fmt::format("cannot read a log directory: {}", found.error().why));
   const metadata::Rebuilt rebuilt = metadata::rebuild(
       *salvaged->image, *std::move(found), {at.meta.node_id, read_counts(arguments.partitions)});
   print_found(at, *salvaged);
@@ -208,7 +208,7 @@ Task<int> rescue_node(Session& session, Node& node, std::string from,
   const auto kept =
       co_await storage::write_rescued(environment, at, *std::move(salvaged), rebuilt.image);
   if (!kept) {
-    fmt::print(stderr, "cairn: the metadata could not be written: {}\n", kept.error().why);
+    fmt::print(stderr, "cairn: cannot write the metadata: {}\n", kept.error().why);
     co_return 1;
   }
   print_votes(at, voters);
@@ -231,8 +231,8 @@ Task<int> rescue(Session& session, Globals, RescueArguments arguments) {
     const std::string stray = co_await find_stray_log(session.disk, path);
     if (!stray.empty()) {
       co_return refuse(
-          fmt::format("{} has no metadata log, but {}: take that with --from, or move "
-                      "it away",
+          fmt::format("{} has no metadata log, but a stray copy exists at {}: use it with --from, "
+                      "or move it elsewhere",
                       path, stray));
     }
   }
@@ -245,22 +245,23 @@ void add_log_rescue(CLI::App& log, Program& program) {
   auto arguments = std::make_shared<RescueArguments>();
   auto* command = add_command(
       log, "rescue",
-      "Last resort for a node that is stopped: make its cluster's metadata anew from what is left "
-      "of "
-      "it and from the partitions on its disks, with this node as the only controller that votes",
+      "Last resort, on a stopped node: rebuild the cluster metadata from the remains of the "
+      "metadata log and the partitions on disk, with this node as the only voter",
       "cairn log rescue --dry-run /data/a /data/b");
   command
       ->add_option("DIRECTORY", arguments->directories,
-                   "All of the node's log.dirs, and its metadata.log.dir if it has one")
+                   "All of the node's log.dirs, and its metadata.log.dir if that is set")
       ->required();
-  command->add_option("--from", arguments->from,
-                      "Another copy of __cluster_metadata-0 than the node's own");
+  command->add_option(
+      "--from", arguments->from,
+      "Read the metadata from this copy of __cluster_metadata-0; default: the node's own");
   command
-      ->add_option(
-          "--partitions", arguments->partitions,
-          "TOPIC=NUMBER of a topic that is made anew; those without a record left no trace")
+      ->add_option("--partitions", arguments->partitions,
+                   "Partition count of a topic that must be recreated, as TOPIC=NUMBER, because "
+                   "partitions that never held a record are not found on disk; repeatable")
       ->check(topic_count);
-  command->add_flag("-n,--dry-run", arguments->dry_run, "Only say what would be made");
+  command->add_flag("-n,--dry-run", arguments->dry_run,
+                    "Print what would be rebuilt without changing anything");
   choose(*command, program, arguments, rescue);
 }
 

@@ -31,7 +31,7 @@ struct CheckArguments {
 Task<Result<PathKind>> kind_of(runtime::Disk& disk, std::string path) {
   CO_TRY(const runtime::FileStatus status, co_await disk.stat(path));
   if (status.exists && !status.is_directory) {
-    co_return fail(ErrorCode::invalid_request, "it is no directory");
+    co_return fail(ErrorCode::invalid_request, "not a directory");
   }
   CO_TRY(const auto entries, co_await disk.list(path));
   bool is_partition = false;
@@ -41,7 +41,8 @@ Task<Result<PathKind>> kind_of(runtime::Disk& disk, std::string path) {
                    entry.name == log::file_names::partition_metadata;
   }
   if (is_partition) co_return PathKind::partition;
-  co_return fail(ErrorCode::invalid_request, "it has neither meta.properties nor a log's files");
+  co_return fail(ErrorCode::invalid_request,
+                 "it contains neither meta.properties nor log segment files");
 }
 
 void print_finding(const Globals& globals, const Finding& finding, std::string& out) {
@@ -94,8 +95,8 @@ Task<Result<std::vector<storage::ReplayedJournal>>> journals_of(runtime::Disk& d
 Finding finding_of(const storage::ReplayedJournal& journal) {
   if (!journal.damage.empty()) return {journal.file, Severity::damage, journal.damage};
   return {journal.file, Severity::note,
-          fmt::format("the journal has {} batches that their segments lack; start cairnd or run "
-                      "`cairn log repair` before another program uses the directory",
+          fmt::format("the journal has {} batches that are missing from their segments; start "
+                      "cairnd or run `cairn log repair` before another program uses the directory",
                       journal.missing)};
 }
 
@@ -161,8 +162,9 @@ Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, Pat
   CO_TRY(const auto journals, co_await journals_of(environment.disk, kind, path, acts));
   CO_TRY(storage::Repairs repairs, co_await repair_logs(environment, kind, path, options));
   for (const auto& journal : journals) {
-    const std::string end =
-        journal.damage.empty() ? "removed" : "kept as .damaged, because " + journal.damage;
+    const std::string end = journal.damage.empty()
+                                ? "journal deleted"
+                                : "journal kept as .damaged, because " + journal.damage;
     repairs.lines.insert(repairs.lines.begin(),
                          fmt::format("{}: {} batches restored from the journal; {}", journal.file,
                                      journal.missing, end));
@@ -183,19 +185,22 @@ Task<int> repair(Session& session, Globals globals, CheckArguments arguments) {
     const auto kind = co_await kind_of(session.disk, path);
     if (!kind) co_return cannot_read(path, kind.error());
     if (!arguments.dry_run && !is_own(session, *kind, path)) {
-      fmt::print(stderr, "cairn: {} belongs to another user: repair it as the node's user\n", path);
+      fmt::print(
+          stderr,
+          "cairn: {} is owned by another user: run the repair as the user that runs the node\n",
+          path);
       co_return 2;
     }
     const auto lock = co_await lock_for(session.disk, *kind, path);
     if (!lock) co_return in_use(path, lock.error());
     const auto repairs = co_await repair_one(environment, *kind, path, options);
     if (!repairs) {
-      fmt::print(stderr, "cairn: the repair of {} failed: {}\n", path, repairs.error().why);
+      fmt::print(stderr, "cairn: failed to repair {}: {}\n", path, repairs.error().why);
       co_return 1;
     }
     if (repairs->lines.empty()) fmt::print("{}: nothing to repair\n", path);
     for (const std::string& line : repairs->lines) {
-      fmt::print("{}{}\n", arguments.dry_run ? "would: " : "", line);
+      fmt::print("{}{}\n", arguments.dry_run ? "dry run: " : "", line);
     }
     if (!repairs->complete) code = 1;
   }
@@ -205,7 +210,7 @@ Task<int> repair(Session& session, Globals globals, CheckArguments arguments) {
 void add_check(CLI::App& command, CheckArguments& arguments) {
   command
       .add_option("PATH", arguments.paths,
-                  "A log directory (log.dirs), or the directory of one partition")
+                  "Log directories (entries of log.dirs) or partition directories")
       ->required();
 }
 
@@ -214,10 +219,12 @@ void add_check(CLI::App& command, CheckArguments& arguments) {
 void add_log_verify(CLI::App& log, Program& program) {
   auto arguments = std::make_shared<CheckArguments>();
   auto* command = add_command(
-      log, "verify", "Check every file of a log directory or a partition; 1 if any is damaged",
+      log, "verify",
+      "Check every file of a log directory or partition; exit code 1 if any file is corrupt",
       "cairn log verify data/orders-0");
   add_check(*command, *arguments);
-  command->add_flag("-q,--quiet", arguments->quiet, "Only what is wrong");
+  command->add_flag("-q,--quiet", arguments->quiet,
+                    "Print only the findings, without a summary line per partition");
   add_json(*command, program);
   choose(*command, program, arguments, verify);
 }
@@ -225,14 +232,15 @@ void add_log_verify(CLI::App& log, Program& program) {
 void add_log_repair(CLI::App& log, Program& program) {
   auto arguments = std::make_shared<CheckArguments>();
   auto* command = add_command(log, "repair",
-                              "Take out what is damaged (it is kept beside) and make anew what can "
-                              "be made; 1 if some of it "
-                              "cannot be repaired",
+                              "Remove corrupt data, keeping a copy, and rebuild indexes and other "
+                              "derived files; exit code 1 if something cannot be repaired",
                               "cairn log repair --dry-run data/orders-0");
   add_check(*command, *arguments);
-  command->add_flag("-n,--dry-run", arguments->dry_run, "Only say what would be done");
-  command->add_flag("--batches-only", arguments->batches_only,
-                    "Take out damaged batches alone, and not the rest of their segment");
+  command->add_flag("-n,--dry-run", arguments->dry_run,
+                    "Print the repairs without changing any file");
+  command->add_flag(
+      "--batches-only", arguments->batches_only,
+      "Remove only the corrupt batches; by default the rest of their segment is removed too");
   choose(*command, program, arguments, repair);
 }
 

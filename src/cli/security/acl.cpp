@@ -46,11 +46,11 @@ std::optional<AclOperation> operation_named(const std::string& text) {
 }
 
 std::string check_operation(const std::string& text) {
-  return operation_named(text) ? ""
-                               : "there are Read, Write, Create, Delete, Alter, Describe, "
-                                 "DescribeConfigs, AlterConfigs, ClusterAction, IdempotentWrite "
-                                 "and All, not " +
-                                     text;
+  return operation_named(text)
+             ? ""
+             : "expected Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, "
+               "AlterConfigs, ClusterAction, IdempotentWrite or All, found " +
+                   text;
 }
 
 /// People write the name alone.
@@ -63,8 +63,8 @@ std::string principal_of(const std::string& text) {
 void warn_of_host_name(const std::string& host) {
   if (host.empty() || host == "*" || AddressRange::parse(host)) return;
   fmt::print(stderr,
-             "cairn: warning: --host {} is not an IP address, so this ACL matches no client; "
-             "write an address or a range, such as 127.0.0.1 or 10.0.0.0/8\n",
+             "cairn: warning: --host {} is not an IP address, so this ACL matches no client; use "
+             "an address or a CIDR range, such as 127.0.0.1 or 10.0.0.0/8\n",
              host);
 }
 
@@ -111,7 +111,7 @@ Task<int> list_rules(Session& session, Globals globals, AclArguments arguments) 
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto rules = co_await admin.rules(std::move(filter));
   co_await admin.stop();
-  if (!rules) co_return report(globals, "list the access rules", rules.error());
+  if (!rules) co_return report(globals, "list the ACLs", rules.error());
   Table table({"PERMISSION", "PRINCIPAL", "HOST", "OPERATION", "RESOURCE", "PATTERN", "NAME"});
   for (const AccessRule& rule : *rules) {
     table.add({AclPermission(rule.permission) == AclPermission::allow ? "allow" : "deny",
@@ -131,13 +131,13 @@ Task<int> add_rules(Session& session, Globals globals, AclArguments arguments,
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto answers = co_await admin.add_rules(rules_of(arguments, permission));
   co_await admin.stop();
-  const std::string doing = "add the access rule";
+  const std::string doing = "add the ACL";
   if (!answers) co_return report(globals, doing, answers.error());
   for (const client::Answered& answer : *answers) {
     if (answer.error != ErrorCode::none) co_return report(doing, answer.error, answer.message);
   }
-  say("{} {} {}\n", principal_of(arguments.principal),
-      permission == AclPermission::allow ? "may" : "may not",
+  say("added ACL: {} {} {}\n", principal_of(arguments.principal),
+      permission == AclPermission::allow ? "is allowed" : "is denied",
       fmt::format("{}", fmt::join(arguments.operations, ", ")));
   co_return 0;
 }
@@ -164,12 +164,12 @@ Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments
     const auto count = co_await admin.remove_rules(rule);
     if (!count) {
       co_await admin.stop();
-      co_return report(globals, "remove the access rules", count.error());
+      co_return report(globals, "remove the ACLs", count.error());
     }
     removed += *count;
   }
   co_await admin.stop();
-  say("removed {} access rules\n", removed);
+  say("removed {} ACLs\n", removed);
   co_return 0;
 }
 
@@ -195,7 +195,7 @@ Task<int> explain(Session& session, Globals globals, AclArguments arguments) {
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto rules = co_await admin.rules({});
   co_await admin.stop();
-  if (!rules) co_return report(globals, "read the access rules", rules.error());
+  if (!rules) co_return report(globals, "read the ACLs", rules.error());
   const metadata::Image image = image_with(*rules, session.shard.random());
   const AccessRule asked = rule_of(arguments);
   const std::string host = arguments.host.empty() ? "any host" : arguments.host;
@@ -211,7 +211,7 @@ Task<int> explain(Session& session, Globals globals, AclArguments arguments) {
     all = all && verdict.allowed;
     out.line(metadata::explain(verdict, asker, operation, type, *asked.name));
   }
-  if (!all) out.line("(the brokers' super.users may do everything all the same)");
+  if (!all) out.line("(principals in the brokers' super.users are authorized regardless of ACLs)");
   co_return all ? 0 : 1;
 }
 
@@ -221,7 +221,7 @@ void check_whole(const AclArguments& arguments) {
                         arguments.cluster;
   if (resources != 1) {
     throw CLI::ValidationError(
-        "name one of --topic, --group, --transactional-id, --user and --cluster");
+        "specify exactly one of --topic, --group, --transactional-id, --user and --cluster");
   }
   if (arguments.principal.empty()) throw CLI::RequiredError("--principal");
   if (arguments.operations.empty()) throw CLI::RequiredError("--operation");
@@ -231,45 +231,54 @@ void check_whole(const AclArguments& arguments) {
 
 void add_acl(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<AclArguments>();
-  auto* acl = add_command(app, "acl", "Who may do what with topics, groups and the cluster",
+  auto* acl = add_command(app, "acl", "List, add, remove and explain ACLs",
                           "cairn acl allow --principal alice --operation Read --topic orders");
   acl->require_subcommand(1);
   const auto add = [&](const std::string& name, const std::string& what, const std::string& example,
                        Action<AclArguments> action,
                        std::function<void(const AclArguments&)> check) {
     auto* command = add_command(*acl, name, what, example);
-    command->add_option("--topic", arguments->topic, "A topic; * is every one");
-    command->add_option("--group", arguments->group, "A consumer group");
-    command->add_option("--transactional-id", arguments->transactional_id, "A producer's id");
-    command->add_option("--user", arguments->user,
-                        "Whose delegation tokens it is about: CreateTokens, DescribeTokens");
-    command->add_flag("--cluster", arguments->cluster, "The cluster as a whole");
-    command->add_flag("--prefix", arguments->prefix, "All whose names begin so");
-    command->add_option("--principal", arguments->principal, "alice, User:alice, or User:*");
+    command->add_option("--topic", arguments->topic, "Resource: this topic; * means all topics");
+    command->add_option("--group", arguments->group, "Resource: this consumer group");
+    command->add_option("--transactional-id", arguments->transactional_id,
+                        "Resource: this transactional ID");
+    command->add_option(
+        "--user", arguments->user,
+        "Resource: this user's delegation tokens (operations CreateTokens and DescribeTokens)");
+    command->add_flag("--cluster", arguments->cluster, "Resource: the cluster");
+    command->add_flag("--prefix", arguments->prefix,
+                      "Treat the resource name as a prefix; default: a literal name");
+    command->add_option("--principal", arguments->principal,
+                        "Principal, such as alice or User:alice; User:* means all users");
     command->add_option("--host", arguments->host,
-                        "An address or a range, 10.0.0.0/8; default: any");
+                        "Client IP address or CIDR range, such as 10.0.0.0/8; default: any host");
     command
         ->add_option("--operation", arguments->operations,
-                     "Read, Write, ..., or All; more than once")
+                     "Operation, such as Read, Write, Describe or All; repeatable")
         ->check(check_operation);
     choose(*command, program, arguments, action, std::move(check));
     return command;
   };
-  auto* list = add("list", "Show the rules, of a name also those that cover it",
-                   "cairn acl list --topic orders", list_rules, {});
+  auto* list = add(
+      "list", "List ACLs; for a named resource, also the wildcard and prefixed ACLs that match it",
+      "cairn acl list --topic orders", list_rules, {});
   add_json(*list, program);
-  add("allow", "Let a principal do something",
+  add("allow", "Add ACLs that allow a principal to perform operations on a resource",
       "cairn acl allow --principal alice --operation Read --operation Write --topic orders", allow,
       check_whole);
-  add("deny", "Keep a principal from doing something, whatever else allows it",
+  add("deny", "Add ACLs that deny a principal operations on a resource; deny overrides allow",
       "cairn acl deny --principal bob --operation All --topic secrets --prefix", deny, check_whole);
-  add("remove", "Remove the rules that fit", "cairn acl remove --principal alice --topic orders",
-      remove_rules, [](const AclArguments& given) {
+  add("remove", "Remove the ACLs that match the given options",
+      "cairn acl remove --principal alice --topic orders", remove_rules,
+      [](const AclArguments& given) {
         if (given.principal.empty() && !rule_of(given).name) {
-          throw CLI::ValidationError("say which: by --principal, --topic, --group, ...");
+          throw CLI::ValidationError(
+              "specify the ACLs to remove with --principal or a resource option, such as --topic");
         }
       });
-  add("explain", "Whether a principal may do something, and by which rule",
+  add("explain",
+      "Show whether a principal is authorized for an operation, and which ACL decides; exit code 1 "
+      "if it is denied",
       "cairn acl explain --principal alice --operation Write --topic orders", explain, check_whole);
 }
 

@@ -29,8 +29,10 @@ std::string file_name(const std::string& text) {
   };
   const bool good = !text.empty() && text.front() != '.' && std::ranges::all_of(text, fits);
   if (text.starts_with("authority"))
-    return "names that begin with authority are the authority's own";
-  return good ? "" : "letters, digits, '-', '_' and '.' alone";
+    return "names that begin with 'authority' are reserved for the CA's files";
+  return good ? ""
+              : "only letters, digits, '-', '_' and '.' are allowed, and the name must not begin "
+                "with '.'";
 }
 
 Task<int> make_certificate(Session& session, Globals, CertificateArguments arguments) {
@@ -44,9 +46,9 @@ Task<int> make_certificate(Session& session, Globals, CertificateArguments argum
     fmt::print(stderr, "cairn: {}\n", made.error().message());
     co_return 1;
   }
-  say("# {} is known by this certificate until {:%F}.\n", arguments.name, now + valid_for);
-  say("# The authority's key lies beside it in clear text: for first steps and tests, not for\n");
-  say("# machines that others depend on.\n");
+  say("# Certificate for {}; it expires on {:%F}.\n", arguments.name, now + valid_for);
+  say("# The CA's private key is stored unencrypted in the same directory. Use this CA for\n");
+  say("# development and tests only, not in production.\n");
   say("ssl.keystore.type=PEM\nssl.keystore.location={}\n", files.key_store(arguments.name));
   say("ssl.truststore.type=PEM\nssl.truststore.location={}\n", files.trust_store());
   co_return 0;
@@ -57,16 +59,24 @@ Task<int> make_certificate(Session& session, Globals, CertificateArguments argum
 void add_certificate(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<CertificateArguments>();
   auto* command = add_command(
-      app, "certificate", "Make a certificate for TLS, for first steps and tests",
+      app, "certificate",
+      "Create a TLS certificate, signed by a local CA, for development and tests",
       "cairn certificate broker1 --host localhost --host 127.0.0.1 >> server.properties");
-  command->add_option("name", arguments->name, "Whose it is: a broker, a client")
+  command
+      ->add_option(
+          "name", arguments->name,
+          "Name of the broker or client; used as the certificate's common name and file name")
       ->required()
       ->check(file_name);
   command->add_option("--host", arguments->hosts,
-                      "A name or address by which clients reach it; a client needs none");
-  command->add_option("--directory", arguments->directory, "Where it is stored, with its authority")
+                      "Host name or IP address that clients connect to; repeatable; not needed for "
+                      "a client certificate");
+  command
+      ->add_option(
+          "--directory", arguments->directory,
+          "Directory for the certificate and the CA; the CA is created if it does not exist")
       ->capture_default_str();
-  command->add_option("--days", arguments->days, "How long it is valid")
+  command->add_option("--days", arguments->days, "Validity period of the certificate, in days")
       ->check(CLI::Range(1, 3650))
       ->capture_default_str();
   choose(*command, program, arguments, make_certificate,

@@ -56,7 +56,7 @@ Task<Result<security::IssuedCertificate>> CertificateFiles::authority(WallTime n
 
 Task<Result<>> CertificateFiles::issue(security::CertificateWish wish) {
   const auto folder = co_await session_.disk.create_directory(directory_);
-  if (!folder) co_return no_file("make", directory_, folder.error());
+  if (!folder) co_return no_file("create", directory_, folder.error());
   CO_TRY(const auto by, co_await authority(wish.from));
   const auto made = security::issue_certificate(by, wish);
   if (!made) co_return invalid(fmt::format("{}: {}", trust_store(), made.error().message()));

@@ -29,8 +29,8 @@ struct Part {
 
 constexpr Part parts[] = {
     {"user", "--user", "--default-user", "user"},
-    {"client-id", "--client-id", "--default-client-id", "client id"},
-    {"ip", "--ip", "--default-ip", "address"},
+    {"client-id", "--client-id", "--default-client-id", "client ID"},
+    {"ip", "--ip", "--default-ip", "IP address"},
 };
 
 struct QuotaArguments {
@@ -57,7 +57,7 @@ std::string check_key(const std::string& text) {
   }
   const std::string_view key = std::string_view(text).substr(0, text.find('='));
   if (std::ranges::find(all, key) != all.end()) return "";
-  return fmt::format("there is no quota {}; there are {}", key, fmt::join(all, ", "));
+  return fmt::format("unknown quota {}; expected one of {}", key, fmt::join(all, ", "));
 }
 
 std::string check_limit(const std::string& text) {
@@ -115,7 +115,7 @@ std::string whom(const ClientQuota& quota) {
     const auto found = quota.entity.find(part.type);
     if (found == quota.entity.end()) continue;
     names.push_back(found->second ? fmt::format("{} {}", part.what, *found->second)
-                                  : fmt::format("each {} without a quota of its own", part.what));
+                                  : fmt::format("default {}", part.what));
   }
   return fmt::format("{}", fmt::join(names, ", "));
 }
@@ -164,10 +164,10 @@ Task<int> remove_quota(Session& session, Globals globals, QuotaArguments argumen
     co_await admin.stop();
     if (!quotas) co_return report(globals, "read the quotas", quotas.error());
     const auto there = std::ranges::find(*quotas, change.entity, &ClientQuota::entity);
-    if (there == quotas->end()) co_return refuse(whom(change) + ": there is no quota");
+    if (there == quotas->end()) co_return refuse(whom(change) + ": no quota is set");
     for (const auto& [key, limit] : there->limits) change.limits[key] = std::nullopt;
   }
-  const std::string done = whom(change) + ": no such quota any more";
+  const std::string done = whom(change) + ": quota removed";
   co_return co_await alter_quota(session, std::move(globals), std::move(change), "remove the quota",
                                  done);
 }
@@ -175,10 +175,11 @@ Task<int> remove_quota(Session& session, Globals globals, QuotaArguments argumen
 void check_entity(const QuotaArguments& arguments) {
   const ClientQuota quota = quota_of(arguments);
   if (quota.entity.empty()) {
-    throw CLI::ValidationError("say whose: --user, --client-id, --ip, or one of their defaults");
+    throw CLI::ValidationError(
+        "specify --user, --client-id, --ip, or one of their --default-* options");
   }
   if (quota.entity.contains("ip") && quota.entity.size() > 1) {
-    throw CLI::ValidationError("a quota of an address is for no user and no client id");
+    throw CLI::ValidationError("an IP address quota cannot be combined with a user or a client ID");
   }
 }
 
@@ -186,35 +187,43 @@ void check_entity(const QuotaArguments& arguments) {
 
 void add_quota(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<QuotaArguments>();
-  auto* quota = add_command(app, "quota", "How much clients may take of each broker",
-                            "cairn quota set --user alice producer_byte_rate=1048576");
+  auto* quota =
+      add_command(app, "quota", "List, set and remove client quotas, which apply per broker",
+                  "cairn quota set --user alice producer_byte_rate=1048576");
   quota->require_subcommand(1);
-  auto* list = add_command(*quota, "list", "Show them", "cairn quota list");
+  auto* list = add_command(*quota, "list", "List all client quotas", "cairn quota list");
   add_json(*list, program);
   choose(*list, program, arguments, list_quotas);
   const auto about_one = [&](CLI::App* command, Action<QuotaArguments> action) {
     for (std::size_t i = 0; i < std::size(parts); ++i) {
       auto* named = command->add_option(parts[i].option, arguments->names[i],
-                                        fmt::format("Of this {}", parts[i].what));
+                                        fmt::format("Select the quota of this {}", parts[i].what));
       command
           ->add_flag(parts[i].defaults, arguments->defaults[i],
-                     fmt::format("Of each {} without one of its own", parts[i].what))
+                     fmt::format(
+                         "Select the default quota, which applies to each {} without its own quota",
+                         parts[i].what))
           ->excludes(named);
     }
     choose(*command, program, arguments, action, check_entity);
   };
-  auto* set = add_command(*quota, "set", "Limit a client, or change its limits",
-                          "cairn quota set --user alice producer_byte_rate=1048576");
-  set->add_option("LIMIT", arguments->limits,
-                  "producer_byte_rate=, consumer_byte_rate= (bytes a second), request_percentage= "
-                  "(of a thread), controller_mutation_rate= (partitions a second), "
-                  "connection_creation_rate= (of an address)")
+  auto* set =
+      add_command(*quota, "set", "Set or change the quotas of a user, client ID or IP address",
+                  "cairn quota set --user alice producer_byte_rate=1048576");
+  set->add_option(
+         "LIMIT", arguments->limits,
+         "Quotas, each as key=value: producer_byte_rate and consumer_byte_rate (bytes per second), "
+         "request_percentage (percent of one thread), controller_mutation_rate (partitions per "
+         "second), connection_creation_rate (connections per second, for an IP address)")
       ->required()
       ->check(check_limit);
   about_one(set, set_quota);
-  auto* remove = add_command(*quota, "remove", "End limits: those named, or all of the client",
+  auto* remove = add_command(*quota, "remove", "Remove quotas from a user, client ID or IP address",
                              "cairn quota remove --user alice");
-  remove->add_option("QUOTA", arguments->limits, "producer_byte_rate, ...")->check(check_key);
+  remove
+      ->add_option("QUOTA", arguments->limits,
+                   "Quotas to remove, such as producer_byte_rate; default: all")
+      ->check(check_key);
   about_one(remove, remove_quota);
 }
 

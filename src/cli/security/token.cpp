@@ -57,7 +57,7 @@ void print_login(const Globals& globals, const DelegationToken& token) {
     say("{}\n", out.text());
     return;
   }
-  say("# {} of {}, valid until {}; `cairn token renew` prolongs that until {} at most.\n", token.id,
+  say("# Token {} of {} expires at {}; `cairn token renew` can extend it until {}.\n", token.id,
       token.owner, time_text(token.expires), time_text(token.ends));
   say("security.protocol={}\nsasl.mechanism=SCRAM-SHA-512\n",
       globals.security.tls == nullptr ? "SASL_PLAINTEXT" : "SASL_SSL");
@@ -74,7 +74,7 @@ Task<int> create_token(Session& session, Globals globals, TokenArguments argumen
   const auto token =
       co_await admin.create(std::move(owner), arguments.renewers, period_of(arguments));
   co_await admin.stop();
-  if (!token) co_return report(globals, "make a token", token.error());
+  if (!token) co_return report(globals, "create a token", token.error());
   print_login(globals, *token);
   co_return 0;
 }
@@ -111,7 +111,7 @@ Task<Result<Bytes>> find_hmac(TokenAdmin& admin, std::string id) {
   const auto found = std::ranges::find(tokens, id, &DelegationToken::id);
   if (found == tokens.end()) {
     co_return fail(ErrorCode::delegation_token_not_found,
-                   "there is no token of that id to be seen");
+                   "no token with this ID exists, or you are not authorized to describe it");
   }
   co_return std::move(found->hmac);
 }
@@ -137,40 +137,51 @@ Task<int> change_token(Session& session, Globals globals, TokenArguments argumen
 
 Task<int> renew_token(Session& session, Globals globals, TokenArguments arguments) {
   return change_token(session, std::move(globals), std::move(arguments), &TokenAdmin::renew,
-                      "renew");
+                      "renew token");
 }
 Task<int> expire_token(Session& session, Globals globals, TokenArguments arguments) {
   return change_token(session, std::move(globals), std::move(arguments), &TokenAdmin::expire,
-                      "end");
+                      "expire token");
 }
 
 }  // namespace
 
 void add_token(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<TokenArguments>();
-  auto* token = add_command(app, "token", "Delegation tokens, by which others act for a user",
+  auto* token = add_command(app, "token", "Create, list, renew and expire delegation tokens",
                             "cairn token create > client.properties");
   token->require_subcommand(1);
-  auto* create = add_command(*token, "create", "Make one and print how to log in with it",
-                             "cairn token create --renewer scheduler > client.properties");
-  create->add_option("--owner", arguments->owner, "For whom; without it for oneself");
-  create->add_option("--renewer", arguments->renewers, "Who may renew it beside the owner");
-  create->add_option("--hours", arguments->hours, "How long it can be renewed, at most")
+  auto* create = add_command(
+      *token, "create",
+      "Create a delegation token and print the client properties that authenticate with it",
+      "cairn token create --renewer scheduler > client.properties");
+  create->add_option("--owner", arguments->owner,
+                     "User that owns the token; default: the authenticated user");
+  create->add_option("--renewer", arguments->renewers,
+                     "User that may renew the token in addition to the owner; repeatable");
+  create
+      ->add_option("--hours", arguments->hours,
+                   "Maximum lifetime of the token, including renewals, in hours; default: the "
+                   "cluster's limit")
       ->check(positive);
   add_json(*create, program);
   choose(*create, program, arguments, create_token);
-  auto* list = add_command(*token, "list", "Show them, without their secrets", "cairn token list");
+  auto* list = add_command(*token, "list", "List delegation tokens, without their HMACs",
+                           "cairn token list");
   add_json(*list, program);
   choose(*list, program, arguments, list_tokens);
   const auto about_one = [&](CLI::App* command, const char* hours, Action<TokenArguments> action) {
-    command->add_option("ID", arguments->id, "The token, as `cairn token list` has it")->required();
+    command->add_option("ID", arguments->id, "Token ID, as shown by `cairn token list`")
+        ->required();
     command->add_option("--hours", arguments->hours, hours)->check(positive);
     choose(*command, program, arguments, action);
   };
-  about_one(add_command(*token, "renew", "Let one go on", "cairn token renew ID"),
-            "For how long from now on", renew_token);
-  about_one(add_command(*token, "expire", "End one, at once or later", "cairn token expire ID"),
-            "In how many hours; without it at once", expire_token);
+  about_one(add_command(*token, "renew", "Extend the validity of a delegation token",
+                        "cairn token renew ID"),
+            "Hours from now until the token expires; default: the cluster's limit", renew_token);
+  about_one(add_command(*token, "expire", "Expire a delegation token, immediately or after a delay",
+                        "cairn token expire ID"),
+            "Hours from now until the token expires; default: expire immediately", expire_token);
 }
 
 }  // namespace cairn::cli

@@ -49,10 +49,11 @@ Task<Result<std::string>> read_password(Session& session) {
   }
   auto text = decode_text(bytes);
   if (!text)
-    co_return invalid(fmt::format("the password on standard input: {}", text.error().message()));
+    co_return invalid(
+        fmt::format("cannot read the password from standard input: {}", text.error().message()));
   text->erase(std::min(text->find('\n'), text->size()));
   if (text->ends_with('\r')) text->pop_back();
-  if (text->empty()) co_return invalid("no password came on standard input");
+  if (text->empty()) co_return invalid("no password was given on standard input");
   co_return text;
 }
 
@@ -65,7 +66,7 @@ Task<ConfiguredUsers> configured_users(Session& session, Globals globals) {
   co_await admin.stop();
   ConfiguredUsers users;
   const auto warn = [](std::string_view of, const Error& error) {
-    fmt::print(stderr, "cairn: the users in the configuration of {} are not known: {}\n", of,
+    fmt::print(stderr, "cairn: cannot list the users in the configuration of {}: {}\n", of,
                error.message());
   };
   if (!cluster) {
@@ -136,7 +137,7 @@ Task<int> set_user(Session& session, Globals globals, UserArguments arguments) {
     const auto answer = co_await admin.set_password(user_of(name, mechanism), {*password});
     failure = failure_of(globals, "set the password of " + name, answer);
     if (failure != 0) break;
-    say("{} can log in with {}\n", name, mechanism);
+    say("{} can now authenticate with {}\n", name, mechanism);
   }
   co_await admin.stop();
   co_return failure;
@@ -154,7 +155,7 @@ Task<Result<client::Answered>> remove_credentials(AccessAdmin& admin, UserArgume
       outcome = co_await admin.remove_password(user_of(name, mechanism));
       if (outcome && outcome->error == ErrorCode::resource_not_found) continue;
       if (!outcome || outcome->error != ErrorCode::none) co_return outcome;
-      say("{} cannot log in with {} any more\n", name, mechanism);
+      say("{} can no longer authenticate with {}\n", name, mechanism);
       removed = true;
     }
   }
@@ -174,38 +175,43 @@ Task<int> remove_user(Session& session, Globals globals, UserArguments arguments
     const bool is_meant = arguments.mechanism.empty() || arguments.mechanism == login.second;
     if (login.first != name || !is_meant) continue;
     fmt::print(stderr,
-               "cairn: {} can still log in with {} on listener {}: its password is in the brokers' "
-               "sasl.jaas.config. Remove it there\n",
+               "cairn: {} can still authenticate with {} on listener {}: remove its password from "
+               "the brokers' sasl.jaas.config\n",
                name, login.second, fmt::join(listeners, ", "));
     left = 1;
   }
   if (left != 0 && outcome && outcome->error == ErrorCode::resource_not_found) co_return left;
-  co_return std::max(left, failure_of(globals, "remove " + name, outcome));
+  co_return std::max(left, failure_of(globals, "remove user " + name, outcome));
 }
 
 }  // namespace
 
 void add_user(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<UserArguments>();
-  auto* user = add_command(app, "user", "Who logs in with SCRAM or PLAIN", "cairn user list");
+  auto* user = add_command(app, "user",
+                           "List, create and remove users that authenticate with SCRAM or PLAIN",
+                           "cairn user list");
   user->require_subcommand(1);
-  auto* list = add_command(*user, "list", "Show them", "cairn user list");
+  auto* list = add_command(
+      *user, "list", "List users with their SASL mechanisms and where their credentials are stored",
+      "cairn user list");
   add_json(*list, program);
   choose(*list, program, arguments, list_users);
   const auto about_one = [&](CLI::App* command, Action<UserArguments> action) {
-    command->add_option("NAME", arguments->name, "The user")->required();
+    command->add_option("NAME", arguments->name, "User name")->required();
     command
-        ->add_option(
-            "--mechanism", arguments->mechanism,
-            "Only this one; default: all that the user has, and SCRAM-SHA-512 for a new user")
+        ->add_option("--mechanism", arguments->mechanism,
+                     "Change only the credential for this mechanism; default: all of the user's "
+                     "credentials, and SCRAM-SHA-512 for a new user")
         ->check(CLI::IsMember({"SCRAM-SHA-256", "SCRAM-SHA-512"}));
     choose(*command, program, arguments, action);
   };
   about_one(
-      add_command(*user, "set", "Make a user or change the password, read from standard input",
+      add_command(*user, "set",
+                  "Create a user or change its password; the password is read from standard input",
                   "cairn user set alice < password-file"),
       set_user);
-  about_one(add_command(*user, "remove", "Remove a user and close its connections",
+  about_one(add_command(*user, "remove", "Remove a user's credentials and close its connections",
                         "cairn user remove alice"),
             remove_user);
 }

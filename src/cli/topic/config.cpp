@@ -76,8 +76,8 @@ Task<int> get(Session& session, Globals globals, ConfigArguments arguments) {
   for (const auto& key : arguments.keys) {
     if (std::ranges::find(*entries, key, &client::ConfigEntry::name) == entries->end()) {
       co_return report("read " + key, ErrorCode::invalid_config,
-                       "a " + arguments.kind + " has no such key; `cairn config get " + what +
-                           " --all` shows those it has");
+                       "unknown " + arguments.kind + " configuration key; run `cairn config get " +
+                           what + " --all` to list the keys");
     }
   }
   std::ranges::sort(*entries, {}, &client::ConfigEntry::name);
@@ -101,7 +101,7 @@ Task<int> get(Session& session, Globals globals, ConfigArguments arguments) {
   if (globals.json) {
     out.line(json.text());
   } else if (table.empty()) {
-    out.line("nothing differs from the default; --all shows what that is");
+    out.line("all keys have their default values; use --all to show them");
   } else {
     out.buffer() = arguments.documented ? described : table.text();
   }
@@ -123,12 +123,12 @@ Task<int> set(Session& session, Globals globals, ConfigArguments arguments) {
 }
 
 void declare_resource(CLI::App& command, ConfigArguments& arguments) {
-  command.add_option("KIND", arguments.kind, "topic, broker or group")
+  command.add_option("KIND", arguments.kind, "Resource type: topic, broker or group")
       ->required()
       ->check(CLI::IsMember({"topic", "broker", "group"}));
   command
       .add_option("NAME", arguments.name,
-                  "A topic, a broker's id (or `default`, which is all of them) or a group")
+                  "Topic name, broker ID or group ID; the broker ID `default` means all brokers")
       ->required();
 }
 
@@ -136,24 +136,28 @@ void declare_resource(CLI::App& command, ConfigArguments& arguments) {
 
 void add_config(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ConfigArguments>();
-  auto* config = add_command(app, "config", "Read and change settings of topics and brokers",
-                             "cairn config get topic orders");
+  auto* config =
+      add_command(app, "config", "Show and change the configuration of topics, brokers and groups",
+                  "cairn config get topic orders");
   config->require_subcommand(1);
 
-  auto* command = add_command(*config, "get", "Show settings that differ from the default",
+  auto* command = add_command(*config, "get", "Show the configuration of a topic, broker or group",
                               "cairn config get topic orders retention.ms");
   declare_resource(*command, *arguments);
-  command->add_option("KEY", arguments->keys, "Only these");
-  command->add_flag("--all", arguments->all, "Defaults too");
-  command->add_flag("--explain", arguments->documented, "With what each key means");
+  command->add_option("KEY", arguments->keys,
+                      "Keys to show; default: all keys that are not at their default value");
+  command->add_flag("--all", arguments->all, "Also show keys that have their default value");
+  command->add_flag("--explain", arguments->documented, "Show the description of each key");
   add_json(*command, program);
   choose(*command, program, arguments, get);
 
-  command = add_command(*config, "set", "Change settings",
-                        "cairn config set topic orders retention.ms=86400000");
+  command =
+      add_command(*config, "set", "Change the dynamic configuration of a topic, broker or group",
+                  "cairn config set topic orders retention.ms=86400000");
   declare_resource(*command, *arguments);
-  command->add_option("KEY=VALUE", arguments->keys, "Settings")->check(key_value);
-  command->add_option("--unset", arguments->removed, "Keys that go back to their default");
+  command->add_option("KEY=VALUE", arguments->keys, "Configuration keys and their new values")
+      ->check(key_value);
+  command->add_option("--unset", arguments->removed, "Reset this key to its default value");
   choose(*command, program, arguments, set, [](const ConfigArguments& given) {
     if (given.keys.empty() && given.removed.empty()) {
       throw CLI::RequiredError("KEY=VALUE or --unset");

@@ -34,7 +34,7 @@ bool read_assignments(const std::vector<std::string>& texts, client::NewTopic& t
     for (const auto& id : CLI::detail::split(text, ',')) {
       std::int32_t number = 0;
       if (!CLI::detail::lexical_cast(id, number)) {
-        refuse(fmt::format("expected broker ids as 1,2,3, found '{}'", text));
+        refuse(fmt::format("expected broker IDs such as 1,2,3, found '{}'", text));
         return false;
       }
       replicas.emplace_back(number);
@@ -67,16 +67,15 @@ std::string why_no_name(const std::string& name, const TopicArguments& arguments
   const bool is_assignment = name.find_first_not_of("0123456789,") == std::string::npos;
   if (!arguments.assignments.empty() && arguments.names.size() > 1 && is_assignment) {
     return fmt::format(
-        "'{}' stands where a topic's name does: --assign is given again for each partition, as "
-        "--assign {} --assign {}",
+        "'{}' was read as a topic name: repeat --assign for each partition, as in --assign {} "
+        "--assign {}",
         name, arguments.assignments.back(), name);
   }
   const bool legal = !name.empty() && name.size() <= longest && name != "." && name != ".." &&
                      name.find_first_not_of(letters) == std::string::npos;
   if (legal) return "";
-  return fmt::format(
-      "there can be no topic '{}': a name has up to {} letters, digits, '.', '_', '-'", name,
-      longest);
+  return fmt::format("invalid topic name '{}': use 1 to {} letters, digits, '.', '_' and '-'", name,
+                     longest);
 }
 
 Task<int> create(Session& session, Globals globals, TopicArguments arguments) {
@@ -173,10 +172,12 @@ void add_topic(CLI::App& app, Program& program) {
                             "cairn topic list");
   topic->require_subcommand(1);
   const auto names = [&](CLI::App* command) {
-    command->add_option("TOPIC", arguments->names, "Names")->required();
+    command->add_option("TOPIC", arguments->names, "Topic names")->required();
   };
   const auto configs = [&](CLI::App* command) {
-    command->add_option("-c,--config", arguments->configs, "key=value; may be given again")
+    command
+        ->add_option("-c,--config", arguments->configs,
+                     "Set a topic configuration key, as key=value; repeatable")
         ->check(key_value);
   };
 
@@ -184,15 +185,21 @@ void add_topic(CLI::App& app, Program& program) {
                               "cairn topic create orders --partitions 6 -c retention.ms=3600000\n"
                               "  cairn topic create payments --assign 1,2,3 --assign 2,3,1");
   names(command);
-  command->add_option("-p,--partitions", arguments->partitions, "Default: the broker's")
+  command
+      ->add_option("-p,--partitions", arguments->partitions,
+                   "Number of partitions; default: the broker's num.partitions")
       ->check(not_negative);
-  command->add_option("-r,--replicas", arguments->replication_factor, "Default: the broker's")
+  command
+      ->add_option("-r,--replicas", arguments->replication_factor,
+                   "Replication factor; default: the broker's default.replication.factor")
       ->check(not_negative);
   command->add_option("--assign", arguments->assignments,
-                      "Broker ids of a partition, as 1,2,3; given again for each of them");
+                      "Replicas of one partition, as broker IDs such as 1,2,3; repeat for each "
+                      "partition, in order");
   configs(command);
-  command->add_flag("--if-not-exists", arguments->if_absent, "Be content if one exists");
-  command->add_flag("--validate-only", arguments->validate_only, "Ask whether it would be done");
+  command->add_flag("--if-not-exists", arguments->if_absent, "Do not fail if a topic exists");
+  command->add_flag("--validate-only", arguments->validate_only,
+                    "Validate the request without creating the topics");
   choose(*command, program, arguments, create, [](const TopicArguments& given) {
     for (const auto& name : given.names) {
       const std::string why = why_no_name(name, given);
@@ -201,19 +208,21 @@ void add_topic(CLI::App& app, Program& program) {
   });
 
   command = add_command(*topic, "list", "List topics", "cairn topic list --json");
-  command->add_flag("--internal", arguments->internal, "Also those of the cluster itself");
+  command->add_flag("--internal", arguments->internal, "Include internal topics");
   add_json(*command, program);
   choose(*command, program, arguments, list);
 
   add_topic_describe(*topic, program);
 
-  command = add_command(*topic, "alter", "Add partitions, change settings",
+  command = add_command(*topic, "alter", "Add partitions to topics or change their configuration",
                         "cairn topic alter orders --partitions 12 -c retention.bytes=1000000");
   names(command);
-  command->add_option("-p,--partitions", arguments->partitions, "The new total")
+  command
+      ->add_option("-p,--partitions", arguments->partitions,
+                   "New total number of partitions; it can only be increased")
       ->check(not_negative);
   configs(command);
-  command->add_option("--unset", arguments->removed_configs, "Keys that go back to their default");
+  command->add_option("--unset", arguments->removed_configs, "Reset this key to its default value");
   choose(*command, program, arguments, alter, [](const TopicArguments& given) {
     const bool nothing = given.configs.empty() && given.removed_configs.empty();
     if (nothing && given.partitions < 0) {
@@ -221,10 +230,10 @@ void add_topic(CLI::App& app, Program& program) {
     }
   });
 
-  command =
-      add_command(*topic, "delete", "Delete topics and their records", "cairn topic delete orders");
+  command = add_command(*topic, "delete", "Delete topics and all their records",
+                        "cairn topic delete orders");
   names(command);
-  command->add_flag("--if-exists", arguments->if_present, "Be content if one does not exist");
+  command->add_flag("--if-exists", arguments->if_present, "Do not fail if a topic does not exist");
   choose(*command, program, arguments, remove);
 }
 

@@ -88,7 +88,7 @@ Task<std::expected<std::vector<TopicMetadata>, int>> topics_to_describe(
   std::erase_if(*topics, [&](const TopicMetadata& topic) {
     if (topic.error == ErrorCode::none) return false;
     code = report("describe topic " + topic.name, topic.error,
-                  "see `cairn topic list` for those there are");
+                  "run `cairn topic list` to see the existing topics");
     return true;
   });
   co_return *std::move(topics);
@@ -160,7 +160,7 @@ void print_partitions(const Globals& globals, const std::vector<TopicMetadata>& 
   if (globals.json) {
     out.line(json.text());
   } else {
-    out.buffer() = table.empty() ? "no such partition\n" : table.text();
+    out.buffer() = table.empty() ? "no such partitions: none matches the filters\n" : table.text();
   }
 }
 
@@ -170,7 +170,7 @@ Task<int> describe_some(const Globals& globals, Admin& admin, const DescribeArgu
   if (!topics) co_return topics.error();
   Result<std::map<TopicPartition, client::Reassignment>> moves;
   if (arguments.under_replicated) moves = co_await moves_under_way(admin);
-  if (!moves) co_return report(globals, "list the moves under way", moves.error());
+  if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
   Result<std::map<std::string, std::int32_t>> min_isr;
   if (arguments.under_min_isr) {
     std::vector<std::string> names;
@@ -198,15 +198,20 @@ Task<int> describe(Session& session, Globals globals, DescribeArguments argument
 
 void add_topic_describe(CLI::App& topic, Program& program) {
   auto arguments = std::make_shared<DescribeArguments>();
-  auto* command = add_command(topic, "describe", "Show partitions, leaders, replicas and settings",
-                              "cairn topic describe orders\n"
-                              "  cairn topic describe --under-replicated");
-  command->add_option("TOPIC", arguments->names, "Names; with one of the filters default: all");
+  auto* command = add_command(
+      topic, "describe",
+      "Show the partitions, leaders, replicas, ISR and configuration overrides of topics",
+      "cairn topic describe orders\n"
+      "  cairn topic describe --under-replicated");
+  command->add_option(
+      "TOPIC", arguments->names,
+      "Topic names; optional with a filter option, which then applies to all topics");
   command->add_flag("--under-replicated", arguments->under_replicated,
-                    "Only partitions with replicas that are not in sync");
+                    "Show only partitions that have out-of-sync replicas");
   command->add_flag("--under-min-isr", arguments->under_min_isr,
-                    "Only partitions that refuse acks=all");
-  command->add_flag("--unavailable", arguments->unavailable, "Only partitions without a leader");
+                    "Show only partitions with fewer in-sync replicas than min.insync.replicas");
+  command->add_flag("--unavailable", arguments->unavailable,
+                    "Show only partitions without a leader");
   add_json(*command, program);
   choose(*command, program, arguments, describe, [](const DescribeArguments& given) {
     if (given.names.empty() && !given.filters()) throw CLI::RequiredError("TOPIC");

@@ -62,13 +62,13 @@ Task<int> list(Session& session, Globals globals, TransactionArguments arguments
 
 std::string describe_as_text(const client::TransactionDescription& each, std::int64_t now_ms) {
   std::string out = fmt::format(
-      "transactional id {}  state {}  producer {}  epoch {}  coordinator {}  time-out {} s\n",
+      "transactional id {}  state {}  producer {}  epoch {}  coordinator {}  timeout {} s\n",
       each.id, each.state, each.producer, each.epoch, each.coordinator,
       static_cast<double>(each.timeout.count()) / 1000);
   if (each.started != no_timestamp && each.state.starts_with("Complete")) {
-    out += fmt::format("its last transaction began at {}\n", utc_text(each.started));
+    out += fmt::format("last transaction began at {}\n", utc_text(each.started));
   } else if (each.started != no_timestamp) {
-    out += fmt::format("open since {}, {:.0f} s\n", utc_text(each.started),
+    out += fmt::format("open since {} ({:.0f} s)\n", utc_text(each.started),
                        static_cast<double>(now_ms - each.started) / 1000);
   }
   Table table({"TOPIC", ">PARTITION"});
@@ -127,7 +127,7 @@ std::string hanging_as_text(const std::vector<OpenTransaction>& hanging) {
   }
   std::string out = table.text();
   if (!hanging.empty()) {
-    out += fmt::format("To end the first: {}\n", command_to_end(hanging.front()));
+    out += fmt::format("To end the first transaction, run: {}\n", command_to_end(hanging.front()));
   }
   return out;
 }
@@ -184,8 +184,8 @@ Task<int> find_hanging(Session& session, Globals globals, TransactionArguments a
   warn_of_untold(found->untold);
   if (in_doubt == 0) co_return 0;
   fmt::print(stderr,
-             "cairn: {} open transaction{} may be known to a coordinator that does not answer: ask "
-             "again later\n",
+             "cairn: cannot check {} open transaction{} because a coordinator is not responding: "
+             "try again later\n",
              in_doubt, in_doubt == 1 ? "" : "s");
   co_return 1;
 }
@@ -194,40 +194,44 @@ Task<int> find_hanging(Session& session, Globals globals, TransactionArguments a
 
 void warn_of_untold(const client::Untold& untold) {
   for (const auto& [broker, error] : untold) {
-    fmt::print(stderr, "cairn: broker {} does not tell of its transactional ids: {}: {}\n", broker,
+    fmt::print(stderr, "cairn: cannot list the transactional IDs of broker {}: {}: {}\n", broker,
                to_string(error.code), error.message());
   }
 }
 
 void add_transaction(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<TransactionArguments>();
-  auto* transaction = add_command(app, "transaction", "List, describe, find and end transactions",
-                                  "cairn transaction list");
+  auto* transaction = add_command(
+      app, "transaction", "List, describe and abort transactions, and find hanging transactions",
+      "cairn transaction list");
   transaction->require_subcommand(1);
 
-  auto* command = add_command(*transaction, "list", "List transactional ids and their states",
+  auto* command = add_command(*transaction, "list", "List transactional IDs and their states",
                               "cairn transaction list --open-for 60");
   command
       ->add_option("--open-for", arguments->open_for_seconds,
-                   "Only transactions open for more than so many seconds")
+                   "List only transactions that have been open for more than this many seconds")
       ->check(not_negative);
   command->add_option("--match", arguments->pattern,
-                      "Only ids that this regular expression matches as a whole");
+                      "List only transactional IDs that fully match this regular expression");
   add_json(*command, program);
   choose(*command, program, arguments, list);
 
   command = add_command(*transaction, "describe",
-                        "Show the producer, the time-out and the partitions of transactional ids",
+                        "Show the state, producer, timeout and partitions of transactional IDs",
                         "cairn transaction describe billing-1");
-  command->add_option("TRANSACTIONAL_ID", arguments->ids, "Transactional ids")->required();
+  command->add_option("TRANSACTIONAL_ID", arguments->ids, "Transactional IDs to describe")
+      ->required();
   add_json(*command, program);
   choose(*command, program, arguments, describe);
 
-  command = add_command(*transaction, "find-hanging",
-                        "Find transactions that nobody ends, and that hold up readers of committed "
-                        "records",
-                        "cairn transaction find-hanging --topic orders");
-  command->add_option("--topic", arguments->topics, "topic or topic:partition; default: all");
+  command =
+      add_command(*transaction, "find-hanging",
+                  "Find hanging transactions, which stay open and block read_committed consumers",
+                  "cairn transaction find-hanging --topic orders");
+  command->add_option("--topic", arguments->topics,
+                      "Search only this topic, as TOPIC or TOPIC:PARTITION[,PARTITION...]; "
+                      "repeatable; default: all topics");
   add_json(*command, program);
   choose(*command, program, arguments, find_hanging);
 

@@ -36,12 +36,12 @@ std::optional<int> answer_by_state(const client::TransactionDescription& found) 
   if (found.state == "Ongoing") return std::nullopt;
   if (found.state == "PrepareCommit") {
     return decline(fmt::format(
-        "the transaction of '{}' is being committed: that is decided, and cannot be taken back",
+        "the transaction of '{}' is already being committed and can no longer be aborted",
         found.id));
   }
   const bool is_ending = found.state == "PrepareAbort";
-  say("'{}' {}: nothing is done\n", found.id,
-      is_ending ? "is being aborted already" : "has no open transaction");
+  say("'{}' {}: nothing to do\n", found.id,
+      is_ending ? "is already being aborted" : "has no open transaction");
   return 0;
 }
 
@@ -53,17 +53,17 @@ Task<int> abort_by_id(Admin& admin, Globals globals, AbortArguments arguments) {
   const auto& found = described->front();
   if (found.error != ErrorCode::none) co_return report(doing, found.error, found.message);
   if (const auto answer = answer_by_state(found)) co_return *answer;
-  say("The transaction of '{}', open since {}, will be aborted: readers of committed records will "
-      "not see what it wrote to {}.\n"
-      "Producer {} with epoch {}, which uses the id now, will be fenced: it has to be started "
-      "again.\n",
+  say("The transaction of '{}', open since {}, will be aborted: read_committed consumers will not "
+      "see its records in {}.\n"
+      "Producer {} with epoch {}, which currently uses this ID, will be fenced and must be "
+      "restarted.\n",
       found.id, utc_text(found.started), fmt::join(found.partitions, ", "), found.producer,
       found.epoch);
   if (arguments.dry_run) co_return 0;
   const auto owner = co_await admin.end_transaction(arguments.id);
   if (!owner) co_return report(globals, doing, owner.error());
-  say("aborted the transaction of '{}': its next producer begins after epoch {}\n", arguments.id,
-      owner->epoch);
+  say("aborted the transaction of '{}': its next producer will have an epoch above {}\n",
+      arguments.id, owner->epoch);
   co_return 0;
 }
 
@@ -77,16 +77,19 @@ Result<OpenTransaction> choose_open(const OpenTransactions& found, const TopicPa
     } else if (open.fate == Fate::hanging) {
       return open;
     } else if (open.fate == Fate::unknown) {
-      return invalid(fmt::format(
-          "{}, and a coordinator that may know it does not answer: try again when it does",
-          describe_open(open)));
+      return invalid(
+          fmt::format("{}, and a coordinator that may own it is not responding: try again later",
+                      describe_open(open)));
     } else {
-      return invalid(fmt::format("{}, and its coordinator knows it: end it by its id, with {}",
-                                 describe_open(open), command_to_end(open)));
+      return invalid(fmt::format(
+          "{}, and its coordinator still tracks it: abort it by its transactional ID with {}",
+          describe_open(open), command_to_end(open)));
     }
   }
   std::string why = fmt::format("no transaction on {} begins at offset {}", partition, start);
-  if (!others.empty()) why += fmt::format("; open are those at {}", fmt::join(others, ", "));
+  if (!others.empty()) {
+    why += fmt::format("; open transactions begin at {}", fmt::join(others, ", "));
+  }
   return invalid(std::move(why));
 }
 
@@ -101,9 +104,10 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   if (where.empty()) {
     const bool is_there = std::ranges::count(topics->front().partitions, partition.partition,
                                              &client::PartitionMetadata::index) > 0;
-    co_return report(globals, doing,
-                     is_there ? Error{ErrorCode::leader_not_available, "it has no leader now"}
-                              : Error{ErrorCode::unknown_topic_or_partition, "there is none"});
+    co_return report(
+        globals, doing,
+        is_there ? Error{ErrorCode::leader_not_available, "the partition has no leader"}
+                 : Error{ErrorCode::unknown_topic_or_partition, "the partition does not exist"});
   }
   where.begin()->second = {partition};
   const auto found = co_await find_open_transactions(admin, std::move(where));
@@ -113,8 +117,9 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   if (!chosen) co_return decline(chosen.error().message());
   const bool commits = chosen->outcome == machine::Outcome::commit;
   const std::string_view ended = commits ? "committed" : "aborted";
-  say("On {}, {}.\nIt will be {}: readers of committed records will go on, and {} what it wrote "
-      "there.\n",
+  say("On {}, {}.\n"
+      "The transaction will be {}: read_committed consumers will continue and will {} its records "
+      "in this partition.\n",
       partition, describe_open(*chosen), ended, commits ? "see" : "not see");
   if (arguments.dry_run) co_return 0;
   const auto done = co_await admin.end_hanging(partition, chosen->producer, chosen->outcome);
@@ -124,8 +129,7 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
       co_await admin.list_offsets({{partition, latest}}, client::Isolation::read_committed);
   const bool is_known = ends && ends->contains(partition) && ends->at(partition);
   say("{} the transaction at offset {} of {}{}\n", ended, chosen->producer.open_since, partition,
-      is_known ? fmt::format(": committed records are shown up to offset {}",
-                             ends->at(partition)->offset)
+      is_known ? fmt::format(": the last stable offset is now {}", ends->at(partition)->offset)
                : "");
   co_return 0;
 }
@@ -144,7 +148,7 @@ void check_abort(const AbortArguments& given) {
   const bool has_some = !given.topic.empty() || given.partition || given.start_offset;
   if (given.id.empty() ? !has_place : has_some) {
     throw CLI::ValidationError(
-        "abort", "give a transactional id, or --topic, --partition and --start-offset");
+        "abort", "specify either a transactional ID, or --topic, --partition and --start-offset");
   }
 }
 
@@ -152,18 +156,25 @@ void check_abort(const AbortArguments& given) {
 
 void add_transaction_abort(CLI::App& transaction, Program& program) {
   auto arguments = std::make_shared<AbortArguments>();
-  auto* command = add_command(transaction, "abort",
-                              "Abort an open transaction, and fence the producer that has it",
-                              "cairn transaction abort billing-1\n"
-                              "  cairn transaction abort --topic orders --partition 0 "
-                              "--start-offset 17");
-  command->add_option("TRANSACTIONAL_ID", arguments->id, "Whose transaction");
+  auto* command =
+      add_command(transaction, "abort",
+                  "Abort an open transaction and fence its producer, or end a hanging transaction",
+                  "cairn transaction abort billing-1\n"
+                  "  cairn transaction abort --topic orders --partition 0 "
+                  "--start-offset 17");
+  command->add_option("TRANSACTIONAL_ID", arguments->id,
+                      "Transactional ID whose open transaction is aborted");
   command->add_option("--topic", arguments->topic,
-                      "With the two that follow: one that no coordinator knows");
-  command->add_option("--partition", arguments->partition, "Where it hangs")->check(not_negative);
-  command->add_option("--start-offset", arguments->start_offset, "Where it begins")
+                      "Topic of a hanging transaction that no coordinator tracks; requires "
+                      "--partition and --start-offset");
+  command->add_option("--partition", arguments->partition, "Partition of the hanging transaction")
       ->check(not_negative);
-  command->add_flag("-n,--dry-run", arguments->dry_run, "Only say what it would do to whom");
+  command
+      ->add_option("--start-offset", arguments->start_offset,
+                   "First offset of the hanging transaction, as shown by find-hanging")
+      ->check(not_negative);
+  command->add_flag("-n,--dry-run", arguments->dry_run,
+                    "Print the effects without ending the transaction");
   choose(*command, program, arguments, run_abort, check_abort);
 }
 

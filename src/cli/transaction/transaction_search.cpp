@@ -142,22 +142,22 @@ std::string describe_open(const OpenTransaction& open) {
       return fmt::format("{} has a transaction open since {}", who, utc_text(open.owner->started));
     case Fate::overdue:
       return fmt::format(
-          "{} has a transaction open since {}, longer than its time-out of {} s", who,
+          "{} has a transaction open since {}, longer than its timeout of {} s", who,
           utc_text(open.owner->started),
           std::chrono::duration_cast<std::chrono::seconds>(open.owner->timeout).count());
     case Fate::hanging:
       if (open.outcome == machine::Outcome::commit) {
         return fmt::format(
-            "{} committed a transaction whose end is missing here, last written to at {}", who,
-            written);
+            "{} committed a transaction whose commit marker is missing from this partition (last "
+            "write at {})",
+            who, written);
       }
-      return fmt::format(
-          "{} left a transaction open, last written to at {}; no coordinator knows it", who,
-          written);
+      return fmt::format("{} left a transaction open that no coordinator tracks (last write at {})",
+                         who, written);
     case Fate::unknown:
       break;
   }
-  return fmt::format("{} has a transaction open, last written to at {}", who, written);
+  return fmt::format("{} has an open transaction (last write at {})", who, written);
 }
 
 std::string command_to_end(const OpenTransaction& open) {

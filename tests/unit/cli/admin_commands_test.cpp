@@ -24,7 +24,7 @@ Task<> unknown_broker(Desk& desk) {
   EXPECT_EQ(co_await desk.run("config get broker 9"), 1);
   EXPECT_THAT(desk.errors, HasSubstr("broker 9: BROKER_NOT_AVAILABLE"));
   EXPECT_THAT(desk.errors, HasSubstr("cairn cluster info"));
-  EXPECT_THAT(desk.errors, Not(HasSubstr("is it running?")));
+  EXPECT_THAT(desk.errors, Not(HasSubstr("Check that a broker is running")));
 }
 TEST(Config, of_a_broker_that_is_none_says_so) { at_desk(1, unknown_broker); }
 
@@ -53,7 +53,7 @@ Task<> gone_broker(Desk& desk) {
   std::vector<std::int32_t> unregistered;
   desk.stage.cluster.script = with_fenced_broker(unregistered);
   EXPECT_EQ(co_await desk.run("cluster unregister 1"), 2);
-  EXPECT_THAT(desk.errors, HasSubstr("broker 1 serves: stop it first"));
+  EXPECT_THAT(desk.errors, HasSubstr("broker 1 serves clients: stop it first"));
   EXPECT_EQ(co_await desk.run("cluster unregister 4"), 0);
   EXPECT_THAT(unregistered, ::testing::ElementsAre(4));
 }
@@ -127,7 +127,7 @@ Task<> directories(Desk& desk) {
   EXPECT_THAT(all, Not(HasSubstr("at 0\"")));
   EXPECT_TRUE(co_await disk.create_directory("/empty"));
   EXPECT_EQ(co_await desk.run("log dump /empty"), 2);
-  EXPECT_THAT(desk.errors, HasSubstr("/empty has no segment"));
+  EXPECT_THAT(desk.errors, HasSubstr("/empty contains no log segments"));
 }
 TEST(LogDump, of_a_directory_is_that_of_its_segments_in_order) { at_desk(1, directories); }
 

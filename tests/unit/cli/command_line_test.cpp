@@ -140,7 +140,7 @@ TEST(CommandLine, refuses_mistakes_with_exit_code_2) {
 TEST(CommandLine, says_of_a_number_that_it_is_too_large) {
   const auto outcome = run_line({"topic", "create", "t", "--partitions", "99999999999999"});
   EXPECT_EQ(outcome.err.substr(0, outcome.err.find('\n')),
-            "cairn: --partitions = 99999999999999 is no whole number, or too large a one");
+            "cairn: --partitions = 99999999999999 is not an integer or is out of range");
 }
 
 TEST(CommandLine, takes_any_number_of_seconds_for_as_long_as_requests_can_say) {
@@ -162,8 +162,8 @@ TEST(CommandLine, names_the_commands_there_are_and_the_nearest) {
   const auto nested = run_line({"topic", "creat", "x"});
   EXPECT_EQ(nested.exit_code, 2);
   EXPECT_EQ(nested.err,
-            "cairn: there is no command 'cairn topic creat': did you mean 'create'?\n"
-            "  There are create, list, describe, alter, delete.\n");
+            "cairn: unknown command 'cairn topic creat': did you mean 'create'?\n"
+            "  Available commands: create, list, describe, alter, delete.\n");
   const auto first = run_line({"konsume", "x"});
   EXPECT_NE(first.err.find("did you mean 'consume'?"), std::string::npos) << first.err;
   const auto far = run_line({"xyzzy"});
@@ -172,13 +172,14 @@ TEST(CommandLine, names_the_commands_there_are_and_the_nearest) {
 
 TEST(CommandLine, names_the_option_that_was_meant) {
   EXPECT_EQ(run_line({"topic", "create", "x", "--partitons", "3"}).err,
-            "cairn: there is no option '--partitons': did you mean '--partitions'?\n"
+            "cairn: unknown option '--partitons': did you mean '--partitions'?\n"
             "  See `cairn topic create --help`.\n");
   const auto with_value = run_line({"topic", "list", "--bootstrp=host:1"});
   EXPECT_NE(with_value.err.find("did you mean '--bootstrap'?"), std::string::npos)
       << with_value.err;
   EXPECT_EQ(run_line({"--json", "topic", "list"}).err,
-            "cairn: '--json' goes behind 'cairn topic list'\n  See `cairn topic list --help`.\n");
+            "cairn: option '--json' must come after 'cairn topic list'\n"
+            "  See `cairn topic list --help`.\n");
   const auto far = run_line({"topic", "list", "--nonsense"});
   EXPECT_EQ(far.err.find("did you mean"), std::string::npos) << far.err;
 }
