@@ -103,9 +103,10 @@ std::string overview_as_text(Overview& seen) {
       controller == no_broker ? "unknown" : fmt::to_string(controller.value()), seen.topics,
       seen.partitions, if_any("without leader", seen.leaderless),
       if_any("under-replicated", seen.under_replicated));
-  if (!why_unknown.empty())
+  if (!why_unknown.empty()) {
     text += why_unknown +
             "\nThe table shows the last known state; brokers marked silent are unreachable now:\n";
+  }
   return text + table.text();
 }
 

@@ -95,8 +95,9 @@ Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArgum
   if (globals.json) {
     out.line(write_reassignment(done));
   } else {
-    for (const auto& [id, replicas] : done)
+    for (const auto& [id, replicas] : done) {
       out.line(fmt::format("cancelled the reassignment of {}", id));
+    }
     if (chosen.empty()) out.line("nothing to cancel: no matching reassignment is in progress");
   }
   co_return code;

@@ -230,9 +230,10 @@ Task<bool> Starting::await_brokers() {
     co_await session_.shard.clock().sleep_for(look_again);
   }
   co_await admin.stop();
-  if (!all)
+  if (!all) {
     fmt::print(stderr,
                "cairn: the nodes are running, but not all of them have become live brokers\n");
+  }
   co_return all;
 }
 

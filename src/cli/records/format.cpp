@@ -21,9 +21,10 @@ std::int64_t length_of(const record::OptionalBytes& bytes) {
 
 /// Reads the escape that begins at text[at] (a backslash) and moves `at` behind it.
 Result<char> read_escape(std::string_view text, std::size_t& at) {
-  if (at + 1 >= text.size())
+  if (at + 1 >= text.size()) {
     return fail(ErrorCode::invalid_config,
                 "trailing backslash: write \\\\ for a literal backslash");
+  }
   const char kind = text[at + 1];
   at += 2;
   switch (kind) {
