@@ -62,7 +62,7 @@ def a_topic_is_spread_and_widened(cluster, folder):
     places = [p["replicas"] for p in cluster.partitions("moved")]
     assert sorted(sum(places, [])) == [1] * 4 + [2] * 4 + [3] * 4, places
     assert sorted(place[0] for place in places) == [1, 1, 2, 2, 3, 3], places
-    assert "nothing to move" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1,2,3")
+    assert "nothing to reassign" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1,2,3")
     cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1,2,3", "--replication-factor", 3, "--wait")
     assert all(sorted(p["replicas"]) == [1, 2, 3] for p in cluster.partitions("moved"))
     assert sorted(map(int, cluster.cairn("consume", "moved", "--exit").split())) == list(range(1000))
@@ -83,7 +83,7 @@ def moves_come_from_a_file_that_kafka_knows(cluster, folder):
 def a_throttle_ends_with_its_moves(cluster, folder):
     cluster.cairn("cluster", "reassign", "--topic", "moved", "--replication-factor", 1, "--wait")
     said = cluster.cairn("cluster", "reassign", "--topic", "moved", "--replication-factor", 2, "--throttle", "50MB", "--wait")
-    assert "moved 6 partitions" in said, said
+    assert "reassigned 6 partitions" in said, said
     for resource in (("topic", "moved"), ("broker", 1), ("broker", 2), ("broker", 3)):
         assert "throttled" not in cluster.cairn("config", "get", *resource), resource
 
@@ -96,8 +96,8 @@ def features_are_listed_and_changed(cluster, folder):
 
 
 def mistakes_are_refused(cluster, folder):
-    assert "9 does not serve" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1,9", code=2)
-    assert "names fewer" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1", code=2)
+    assert "broker 9 is not available" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1,9", code=2)
+    assert "lists fewer brokers" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--brokers", "1", code=2)
     assert "INVALID_REPLICA_ASSIGNMENT" in cluster.cairn("cluster", "reassign", "--topic", "moved", "--partition", 0,
                                                          "--replicas", "1,9", code=1)
     assert "UNKNOWN_TOPIC" in cluster.cairn("cluster", "reassign", "--topic", "nowhere", "--brokers", "1", code=1)
@@ -120,8 +120,8 @@ def a_move_under_way_is_listed_and_cancelled(cluster, folder):
     assert cluster.json("cluster", "health")["moves"] == 1
     assert "no such partition" in cluster.cairn("topic", "describe", "--under-replicated")
     assert "nothing to cancel" in cluster.cairn("cluster", "reassign", "--cancel", "--topic", "moved")
-    assert "cancelled the move of slow-0" in cluster.cairn("cluster", "reassign", "--cancel", "--topic", "slow")
-    assert "no partition is being moved" in cluster.cairn("cluster", "reassign", "--list")
+    assert "cancelled the reassignment of slow-0" in cluster.cairn("cluster", "reassign", "--cancel", "--topic", "slow")
+    assert "no reassignment is in progress" in cluster.cairn("cluster", "reassign", "--list")
     assert cluster.partitions("slow")[0]["replicas"] == [1]
     for broker in (1, 2):
         cluster.cairn("config", "set", "broker", broker, "--unset", "leader.replication.throttled.rate",
@@ -151,11 +151,11 @@ def leaders_are_elected(cluster, folder):
     cluster.nodes[2].start()
     cluster.cairn("cluster", "health", "--wait", 60)
     said = cluster.cairn("cluster", "elect", "preferred", "--topic", "moved")
-    assert "elected a leader of moved-" in said, said
+    assert "elected a leader for moved-" in said, said
     assert all(p["leader"] == p["replicas"][0] for p in cluster.partitions("moved"))
-    assert "nothing to elect" in cluster.cairn("cluster", "elect", "preferred", "--topic", "moved", "--partition", 0)
+    assert "no election is needed" in cluster.cairn("cluster", "elect", "preferred", "--topic", "moved", "--partition", 0)
     cluster.cairn("cluster", "elect", "preferred", "--all")
-    assert "nothing to elect" in cluster.cairn("cluster", "elect", "unclean", "--topic", "moved")
+    assert "no election is needed" in cluster.cairn("cluster", "elect", "unclean", "--topic", "moved")
 
 
 def main():

@@ -101,7 +101,7 @@ def what_cannot_work_is_told(folder):
     node.settings["sasl.kerberos.principal.to.local.rules"] = "RULE:[1:$1](alice)"
     with running(node):
         code, _, errors = cairn_as(login(folder, module("etl")), node.address, "topic", "list")
-        assert code != 0 and "invalid credentials" in errors and f"makes a name of etl/worker1@{REALM}" in node.log_tail(), errors
+        assert code != 0 and "invalid credentials" in errors and f"local.rules matches etl/worker1@{REALM}" in node.log_tail(), errors
         code, _, errors = cairn_as(login(folder, module("alice"), **{"sasl.kerberos.service.name": "mail"}), node.address, "topic", "list")
         assert code != 0 and "no Kerberos ticket for mail/localhost" in errors, errors
         for token in (b"", b"no ticket", b"\x60\x84\xff\xff\xff\xff"):

@@ -92,7 +92,7 @@ def clients_that_others_wrote_get_in(folder):
         assert "of-java" in cairn_as(properties, node.address, "topic", "list")[1]
         code, _, errors = cairn_as(write_properties(folder / "wrong.properties", provider.login(secret="guess")), node.address,
                                    "topic", "list")
-        assert code != 0 and "HTTP 401, it says invalid_client" in errors and "guess" not in errors, errors
+        assert code != 0 and "HTTP 401, the provider returned the error invalid_client" in errors and "guess" not in errors, errors
 
 
 def each_algorithm_counts_and_each_refusal_has_its_cause_in_the_log(folder):
@@ -103,8 +103,8 @@ def each_algorithm_counts_and_each_refusal_has_its_cause_in_the_log(folder):
             header, _, signature = token.split(".")
             assert not show(node, ".".join([header, provider.mint(sub="admin").split(".")[1], signature])), algorithm
         now = int(time.time())
-        for claims, cause in (({"iss": "other"}, "its issuer is 'other'"), ({"aud": "mail"}, "its audience is none of kafka"),
-                              ({"exp": now - 60}, "it ended"), ({"nbf": now + 600}, "not valid yet")):
+        for claims, cause in (({"iss": "other"}, "its issuer is 'other'"), ({"aud": "mail"}, "its audience is not one of kafka"),
+                              ({"exp": now - 60}, "it expired"), ({"nbf": now + 600}, "not valid yet")):
             token = provider.mint(**claims)
             assert not show(node, token) and cause in node.log_tail(1) and token not in node.log_tail(), claims
         client, lasts = show(node, provider.mint(exp=int(time.time()) + 2))
@@ -121,7 +121,7 @@ def a_node_is_closed_without_keys_and_finds_new_ones(folder):
     with provider:
         of_old_key = provider.mint()
     with running(node):
-        assert "no token gets in" in node.log_tail() and not show(node, of_old_key)
+        assert "all tokens are rejected" in node.log_tail() and not show(node, of_old_key)
         with provider:
             first = provider.mint()
             wait_until(lambda: show(node, first), 10, "the keys")
@@ -160,7 +160,7 @@ def keys_and_tokens_may_be_files(folder):
     with Provider() as provider:
         node = add_listener(Cairn(folder / "files"), f"file:{keys}")
         node.directory.mkdir()
-        for text, cause in ((None, "no such file"), ("<html>", "no JSON Web Key Set")):
+        for text, cause in ((None, "no such file"), ("<html>", "not a JSON Web Key Set")):
             if text:
                 keys.write_text(text)
             refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=20)
@@ -172,7 +172,7 @@ def keys_and_tokens_may_be_files(folder):
     with running(node):
         assert cairn_as(properties, node.address, "topic", "list")[0] == 0
         keys.write_text('{"keys": []}')
-        wait_until(lambda: "refuses the token" in cairn_as(properties, node.address, "topic", "list")[2], 10, "the revocation")
+        wait_until(lambda: "rejected the token" in cairn_as(properties, node.address, "topic", "list")[2], 10, "the revocation")
 
 
 def keeps_its_connection_while_tokens_run_out(node, provider, folder):
@@ -205,7 +205,7 @@ def is_connected_to(descriptor, address):
 def cairn_logs_in_again_at_cairn(folder):
     with Provider() as provider, running(add_listener(Cairn(folder / "again"), f"{provider.url}/keys")) as node:
         keeps_its_connection_while_tokens_run_out(node, provider, folder)
-        assert "run out" not in node.log.read_text()
+        assert "SASL session expired" not in node.log.read_text()
 
 
 def cairn_logs_in_again_at_kafka(folder):

@@ -240,7 +240,7 @@ def unclean(cluster, tools):
     wait_until(lambda: cluster.leader("risky") == 2, PATIENCE, "an unclean leader")
     counted = sum(metric(node, "kafka_controller_controllerstats_uncleanleaderelections_total") for node in cluster.nodes[1:])
     assert counted == 1, counted
-    logged = [node for node in cluster.nodes[1:] if "unclean election" in node.log.read_text(errors="replace")]
+    logged = [node for node in cluster.nodes[1:] if "unclean leader election" in node.log.read_text(errors="replace")]
     assert len(logged) == 1
     start_all([one])
     wait_until(lambda: len(cluster.partition("risky").isrs) == 2, PATIENCE, "all in sync again")

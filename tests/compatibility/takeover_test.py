@@ -225,10 +225,10 @@ class Journey:
         before = self.cairn.log.stat().st_size if self.cairn.log.exists() else 0
         self.cairn.start()
         said = self.cairn.log.read_text()[before:]
-        lines = [line for line in said.splitlines() if "not served by this version" in line]
+        lines = [line for line in said.splitlines() if "features that this version does not implement" in line]
         assert len(lines) == 1 and all(f"{name}={level}" in lines[0] for name, level in self.unserved.items()), said
-        assert "1 ACLs are not looked at: authorizer.class.name is not set" in said, said
-        assert "1 delegation tokens are not looked at: delegation.token.secret.key is not set" in said, said
+        assert "1 ACLs are ignored: authorizer.class.name is not set" in said, said
+        assert "1 delegation tokens are ignored: delegation.token.secret.key is not set" in said, said
         self.say(lines[0])
         for word, kind in (("SCRAM-SHA-256", "users"), ("producer_byte_rate=1000000", "clients")):
             listed = self.tool("configs", "--bootstrap-server", self.cairn.bootstrap, "--describe", "--entity-type", kind)

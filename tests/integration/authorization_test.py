@@ -33,7 +33,7 @@ class People:
 
     def is_refused(self, who, *words, stdin=None):
         code, out, err = self(who, *words, stdin=stdin)
-        assert code != 0 and ("not allowed" in err or "AUTHORIZATION" in err or "uthorization" in err), (who, words, out, err)
+        assert code != 0 and ("not authorized" in err or "AUTHORIZATION" in err or "uthorization" in err), (who, words, out, err)
         return err
 
 
@@ -61,9 +61,9 @@ def rules_open_what_they_name(folder):
         people.is_refused("alice", "topic", "create", "mine")
         people.is_refused("alice", "acl", "list")
         why = people.does("admin", "acl", "explain", "--principal", "alice", "--operation", "Write", "--topic", "orders")
-        assert "ALLOW Write of User:alice from * on the prefix Topic:ord" in why, why
+        assert "ALLOW Write for User:alice from * on the prefix Topic:ord" in why, why
         code, why, _ = people("admin", "acl", "explain", "--principal", "bob", "--operation", "Write", "--topic", "orders")
-        assert code == 1 and "rules for it allow others" in why, why
+        assert code == 1 and "the resource has ACLs, but none allows this request" in why, why
         assert "alice may not Describe Topic:secret" in node.log.read_text()
         node.stop()
         node.start()

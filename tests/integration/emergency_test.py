@@ -106,12 +106,12 @@ def trouble_is_named(nodes):
     print(f"   {said}")
     code, said = command(alive, "cluster", "health")
     assert code == 1 and "controllers 2 and 3 cannot be reached" in said and "broker 2 cannot be reached" in said, said
-    assert "as last known" in said, said
+    assert "last known state" in said, said
     code, said = command(alive, "cluster", "health", "--json")
     seen = json.loads(said)
     assert seen["as_last_known"] and seen["problems"][0]["kind"] == "no_quorum_leader", seen
     code, said = command(alive, "cluster", "info")
-    assert code == 0 and "controller unknown" in said and said.count("silent") == 3 and "As last known" in said, said
+    assert code == 0 and "controller unknown" in said and said.count("silent") == 3 and "last known state" in said, said
     for words in (["topic", "create", "new"], ["cluster", "reassign", "--list"], ["config", "set", "topic", "orders", "retention.ms=5"]):
         code, said = command(alive, "--timeout", 6, *words)
         assert code == 1 and "controllers 2 and 3 cannot be reached" in said, (words, said)
@@ -123,10 +123,10 @@ def records_that_cannot_be_acknowledged(nodes):
     succeed(first, "config", "set", "topic", "orders", "min.insync.replicas=3")
     nodes[2].kill()
     assert "readers" in succeed(first, "--timeout", 20, "group", "list"), "others coordinate what it did"
-    wait_until(lambda: "refuses acks=all" in command(first, "cluster", "health")[1], 30, "the end of acks=all")
+    wait_until(lambda: "rejects acks=all" in command(first, "cluster", "health")[1], 30, "the end of acks=all")
     code, said = command(first, "--timeout", 6, "produce", "orders", given="in vain\n")
     assert code == 1 and "still waiting: NOT_ENOUGH_REPLICAS: orders-" in said, said
-    assert "in sync" in said and "min.insync.replicas 3" in said and "1 of 1 records" in said, said
+    assert ": ISR " in said and "min.insync.replicas 3" in said and "1 of 1 records" in said, said
     succeed(first, "config", "set", "topic", "orders", "--unset", "min.insync.replicas")
     nodes[2].start()
     wait_until(lambda: command(first, "cluster", "health")[0] == 0, 60, "a healthy cluster")
@@ -182,7 +182,7 @@ def two_quorums_refuse(nodes):
     for node in nodes[:2]:
         node.spawn()
     wait_until(lambda: any(node.process.poll() == 1 for node in nodes[:2]), 30, "the end of one of two quorums")
-    assert any("only one can go on" in node.log_tail(3) for node in nodes[:2]), nodes[0].log_tail()
+    assert any("Only one can continue" in node.log_tail(3) for node in nodes[:2]), nodes[0].log_tail()
 
 
 def main():

@@ -36,7 +36,7 @@ def find_coordinator(client, group):
 def records_are_refused_and_the_log_says_so_once(node, client):
     for _ in range(20):
         assert client.produce("fresh", 0, record_batch([b"x"]))[0] == STORAGE_ERROR
-    assert node.log_text().count("is full: produce is refused") == 1
+    assert node.log_text().count("is full: rejecting produce requests") == 1
     assert client.read_all("old") == [(0, b"value")]
 
 
@@ -59,7 +59,7 @@ def topics_are_refused_before_the_headroom_is_gone(node, client):
         assert created < 200, "a full disk takes topic after topic"
     assert code == STORAGE_ERROR, code
     print(f"   {created} topics of 500 partitions fitted into what was set aside")
-    assert node.log_text().count("the disk of the metadata log is full") == 1
+    assert node.log_text().count("the metadata log disk is full") == 1
     assert delete_topic(client, "t0") == 0
     run(CAIRN, "-b", node.bootstrap, "config", "set", "topic", "old", "retention.ms=1000000")
 
@@ -78,7 +78,7 @@ def a_group_gets_an_answer(node, client):
 def all_goes_on_once_there_is_room(node, client):
     wait_until(lambda: client.produce("fresh", 0, record_batch([b"x"]))[0] == 0, 5, "a record taken")
     assert client.create_topic("new") == 0
-    wait_until(lambda: "has room again: produce is taken" in node.log_text(), 30, "the line about the room")
+    wait_until(lambda: "has free space again: accepting produce requests" in node.log_text(), 30, "the line about the room")
     code, generation, _, _, me, _ = join(client, 1, "later")
     assert code == 0 and sync(client, "later", generation, me, [(me, b"mine")]) == (0, b"mine"), code
 

@@ -119,7 +119,7 @@ def logins_and_certificates_come_as_other_images_have_them():
     expect({"ssl.client.auth": "required"}, KAFKA_TLS_CLIENT_AUTH="required")
     expect({"cairn.http.listener": "127.0.0.1:9404"}, CAIRN_ADMIN_PASSWORD="a")
     refused("KAFKA_TLS_UNKNOWN", KAFKA_TLS_UNKNOWN="required")
-    refused("as many users", KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS="c")
+    refused("same number of entries", KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS="c")
     refused("/etc/kafka/jaas.conf", KAFKA_OPTS="-Djava.security.auth.login.config=/etc/kafka/jaas.conf")
     status, text = container("bash", "-c", SECRETS, KAFKA_SSL_KEYSTORE_FILENAME="a.jks", KAFKA_SSL_KEYSTORE_CREDENTIALS="word",
                              KAFKA_OPTS="-Xmx1g -Djava.security.auth.login.config=/tmp/jaas.conf")
@@ -157,8 +157,8 @@ def data_goes_where_a_volume_is():
 
 
 def whose_the_data_is_comes_with_a_remedy():
-    refused("belongs to user 0", "chown -R 12345", volumes=["/var/lib/kafka/data:0"], user=12345)
-    refused("belongs to user 1001", 'user: "1001"', volumes=["/bitnami/kafka/data:1001"])
+    refused("is owned by user 0", "chown -R 12345", volumes=["/var/lib/kafka/data:0"], user=12345)
+    refused("is owned by user 1001", 'user: "1001"', volumes=["/bitnami/kafka/data:1001"])
     expect({"log.dirs": "/bitnami/kafka/data"}, volumes=["/bitnami/kafka/data:1001"], user=1001)
 
 

@@ -69,7 +69,7 @@ def replay_by_a_start(node, disk):
 
 def replay_by_the_tool(node, disk):
     written = fill_and_lose_power(node, disk, "repaired")
-    assert "batches that their segments lack" in log_tool("verify", disk.root)
+    assert "batches that are missing from their segments" in log_tool("verify", disk.root)
     log_tool("repair", "--dry-run", disk.root)
     assert journals(disk) and segment_bytes(disk, "repaired") < written
     assert "batches restored from the journal" in log_tool("repair", disk.root)

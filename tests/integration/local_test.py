@@ -87,7 +87,7 @@ def the_quorum_is_described(local):
 
 
 def another_size_or_port_is_refused(local):
-    assert "holds a cluster of 3 brokers, not 5" in local.run("local", "start", "--brokers", 5, code=2)
+    assert "contains a cluster of 3 brokers, not 5" in local.run("local", "start", "--brokers", 5, code=2)
     assert "ports" in local.run("local", "start", "--port", 19000, code=2)
     assert len(set(local.pids().values())) == 3
 
@@ -142,18 +142,18 @@ def moves_and_elections(local):
     (local.directory / "plan.json").write_text(plan)
     local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--wait")
     assert all(set(p["replicas"]) == {1, 2} for p in local.json("topic", "describe", "moved")[0]["partitions"])
-    assert "nothing to move" in local.run("cluster", "reassign", "--file", local.directory / "plan.json")
+    assert "nothing to reassign" in local.run("cluster", "reassign", "--file", local.directory / "plan.json")
     local.run("cluster", "reassign", "--topic", "moved", "--partition", 1, "--replicas", "3,1", "--wait")
     assert local.json("topic", "describe", "moved")[0]["partitions"][1]["replicas"] == [3, 1]
-    assert "no partition is being moved" in local.run("cluster", "reassign", "--list")
+    assert "no reassignment is in progress" in local.run("cluster", "reassign", "--list")
     assert "nothing to cancel" in local.run("cluster", "reassign", "--cancel")
     local.run("cluster", "reassign", "--topic", "moved", "--partition", 0, "--replicas", "9", code=1)
     local.run("cluster", "health", "--wait", 60)
     local.run("cluster", "elect", "preferred", "--all")
     assert all(p["leader"] == p["replicas"][0]
                for t in local.json("topic", "describe", "orders", "moved") for p in t["partitions"])
-    assert "nothing to elect" in local.run("cluster", "elect", "preferred", "--topic", "orders", "--partition", 0)
-    assert "nothing to elect" in local.run("cluster", "elect", "unclean", "--topic", "orders")
+    assert "no election is needed" in local.run("cluster", "elect", "preferred", "--topic", "orders", "--partition", 0)
+    assert "no election is needed" in local.run("cluster", "elect", "unclean", "--topic", "orders")
     assert "UNKNOWN_TOPIC" in local.run("cluster", "elect", "preferred", "--topic", "nowhere", code=1)
 
 
@@ -203,7 +203,7 @@ def a_node_that_cannot_start_is_quoted_and_the_others_end(local):
     good = config.read_text()
     config.write_text(good + "no.such.key: 1\n")
     said = local.run("local", "start", code=1)
-    assert "node 2 ended before it served" in said and "no.such.key" in said, said
+    assert "node 2 exited before it was ready" in said and "no.such.key" in said, said
     assert not any(local.pids().values())
     config.write_text(good)
 
@@ -214,7 +214,7 @@ def two_starts_at_once_are_one(local):
     said = [process.communicate(timeout=120) for process in both]
     assert 0 in [process.returncode for process in both], said
     for process, (_, errors) in zip(both, said):
-        assert process.returncode == 0 or "another `cairn local` is at work" in errors, errors
+        assert process.returncode == 0 or "locked by another `cairn local` command" in errors, errors
     assert len(set(local.pids().values())) == 3
     local.run("local", "stop")
 
@@ -223,8 +223,8 @@ def what_holds_no_cluster_is_left_alone(local):
     (local.directory.parent / "mine").mkdir()
     (local.directory.parent / "mine/file").write_text("x")
     local.directory = local.directory.parent / "mine"
-    assert "holds no cluster" in local.run("local", "start", "--port", 0, code=2)
-    assert "holds no cluster" in local.run("local", "stop", code=1)
+    assert "does not contain a `cairn local` cluster" in local.run("local", "start", "--port", 0, code=2)
+    assert "contains no local cluster" in local.run("local", "stop", code=1)
     assert os.listdir(local.directory) == ["file"]
     local.directory = local.directory.parent / "cluster"
 

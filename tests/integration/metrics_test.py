@@ -273,7 +273,7 @@ def an_unclean_election_is_counted(cluster):
     alive = [active, follower]
     wait_until(lambda: total(alive, ELECTIONS + "uncleanleaderelections_total") == 1, PATIENCE, "an unclean election")
     decided = cluster.active(alive)
-    assert re.search(r"unclean election.*unclean-0", decided.log.read_text())
+    assert re.search(r"unclean leader election.*unclean-0", decided.log.read_text())
     leader.start(seconds=PATIENCE)
 
 

@@ -189,7 +189,7 @@ def names_that_match_no_client_are_corrected_or_reported(folder):
     address = add_authorizer(node, dora="explorer")
     node.settings["super.users"] += ";User:a,User:b"
     with running(node):
-        assert "super.users: User:a,User:b is one principal; separate principals with semicolons" in node.log.read_text()
+        assert "super.users: User:a,User:b is treated as one principal; separate principals with semicolons" in node.log.read_text()
         dora = write_properties(node.directory / "dora", client_settings("SASL_PLAINTEXT", "PLAIN", user="dora", password="explorer"))
         warnings = {}
         for topic, host in (("by-name", "localhost"), ("by-address", "127.0.0.1")):

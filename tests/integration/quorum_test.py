@@ -124,11 +124,11 @@ def brokers_do_not_follow_a_controller_that_began_anew(directory):
         controller.kill()
         shutil.rmtree(lost)
         controller.start()
-        ends_with_why = "controller 1 has lost metadata that it had"
+        ends_with_why = "controller 1 has lost committed metadata"
         assert broker.process.wait(30) == 1 and ends_with_why in broker.log_tail(), broker.log_tail()
         for _ in range(2):
             broker.spawn()
-            ends_with(broker, "have lost its metadata", kept)
+            ends_with(broker, "have lost their metadata", kept)
         assert not list(kept.glob("*-stray")), list(kept.iterdir())
 
         # As docs/RUNBOOK.md says: from the broker's copy.
@@ -152,7 +152,7 @@ def all_stop_at_once(nodes):
             node.process.send_signal(signal.SIGTERM)
         for node in nodes:
             assert node.process.wait(30) == 0, node.log_tail()
-            assert "its leaderships were not all moved" not in node.log_tail(1000), node.log_tail()
+            assert "timed out moving partition leadership" not in node.log_tail(1000), node.log_tail()
         print(f"all stopped in {time.monotonic() - began:.2f} s")
         start_all(nodes)
     for node in nodes:

@@ -210,9 +210,9 @@ def the_command_shows_what_holds(folder):
         node.start()
         assert "producer" not in quota(node, "list") and "request_percentage" in quota(node, "list")
         for words, why in ((["set", "--user", "a", "producer_byte_rate=1.5"], "fractional"),
-                           (["set", "--user", "a", "bytes=1"], "there is no quota bytes"),
-                           (["set", "producer_byte_rate=1"], "say whose"),
-                           (["remove", "--user", "b"], "there is no quota")):
+                           (["set", "--user", "a", "bytes=1"], "unknown quota bytes"),
+                           (["set", "producer_byte_rate=1"], "specify --user, --client-id, --ip"),
+                           (["remove", "--user", "b"], "no quota is set")):
             refused = subprocess.run([CAIRN, "-b", node.bootstrap, "quota", *words], capture_output=True, text=True, timeout=60)
             assert refused.returncode != 0 and why in refused.stderr, refused
 

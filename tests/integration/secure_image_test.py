@@ -220,7 +220,7 @@ def a_released_cluster_is_upgraded_and_gets_its_node_login(_):
         composition.environment["CAIRN_IMAGE"], composition.command = IMAGE, todays_command
         for index, service in enumerate(BROKERS):
             containers[index], = start_brokers(composition, service)
-            assert inspect(containers[index])["Config"]["Image"] == IMAGE and "the nodes log in as admin" in log_of(containers[index])
+            assert inspect(containers[index])["Config"]["Image"] == IMAGE and "the nodes authenticate as admin" in log_of(containers[index])
             check_it_serves(containers[index])
         run("docker", "exec", containers[0], "rm", f"{OWN_CERTIFICATES}/nodes-log-in-as-admin")
         restart_one_by_one()

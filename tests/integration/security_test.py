@@ -74,9 +74,9 @@ def a_client_that_expects_another_protocol_learns_it(folder):
             code, _, err = cairn_as(properties, at, "topic", "list")
             assert code != 0 and err, (properties, at)
             print("  ", err.strip().splitlines()[0])
-        assert "speaks TLS" in cairn_as(plain, node.ports["SSL"], "topic", "list")[2]
+        assert "the listener uses TLS" in cairn_as(plain, node.ports["SSL"], "topic", "list")[2]
         code, _, err = cairn_as(login, node.bootstrap, "topic", "list")
-        assert "no login" in err, err
+        assert "does not use SASL" in err, err
         node.stop()
 
 
@@ -135,7 +135,7 @@ def a_new_certificate_needs_no_restart(folder):
         reader.terminate()
         reader.wait(10)
         pathlib.Path(node.settings["ssl.keystore.location"]).write_text("no certificate")
-        wait_until(lambda: "certificates in use stay" in node.log_tail(), 15, "the complaint")
+        wait_until(lambda: "keeping the current certificates" in node.log_tail(), 15, "the complaint")
         assert cairn_as(properties, at, "topic", "list")[0] == 0
         node.stop()
 
@@ -226,7 +226,7 @@ def settings_that_cannot_protect_are_refused(folder):
     sasl = {"listeners": "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
             "security.inter.broker.protocol": "SASL_PLAINTEXT"}
     assert "needs a Krb5LoginModule" in refusal(**sasl)
-    assert "names no user" in refusal(**sasl, sasl_enabled_mechanisms="PLAIN")
+    assert "defines no users" in refusal(**sasl, sasl_enabled_mechanisms="PLAIN")
     bad = {"listener.name.sasl_plaintext.plain.sasl.jaas.config": 'a.PlainLoginModule required password="secret"'}
     words = {key: value for key, value in (sasl | {"sasl.enabled.mechanisms": "PLAIN"} | bad).items()}
     done = subprocess.run([CAIRND, *[word for key, value in words.items() for word in ("--override", f"{key}={value}")],

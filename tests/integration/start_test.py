@@ -116,11 +116,11 @@ def a_missing_file_is_named(folder):
 def a_directory_that_cannot_be_used_is_named_with_the_cause(folder):
     (folder / "g").write_text("a file, not a directory")
     for path in (folder / "g", folder / "g/below"):
-        assert f"{path} cannot be made: a file is in its place" in refused(*free(path))
+        assert f"{path} cannot be created: a file exists where a directory is expected" in refused(*free(path))
     line = refused(*free(f"{folder / 'g'},{folder / 'g/below'}"))
-    assert line.count("a file is in its place") == 2, line
+    assert line.count("a file exists where a directory is expected") == 2, line
     line = refused(*free("/proc/cairn"))
-    assert "/proc/cairn cannot be made: " in line, line
+    assert "/proc/cairn cannot be created: " in line, line
 
 
 def a_foreign_directory_is_refused(folder):
@@ -265,7 +265,7 @@ def a_file_is_read_as_its_editor_saved_it(folder):
         (folder / name).write_bytes(text.encode("latin-1"))
         assert f"{name}:3: broker.rack: byte 2 of the value, 0xfc, is not UTF-8" in refused("--config", folder / name)
         (folder / name).write_text("# num.partitions: 5\n")
-        assert f"{name} holds no key" in refused("--config", folder / name)
+        assert f"{name} contains no settings" in refused("--config", folder / name)
 
 
 def variables_of_bitnamis_image_count(folder):
@@ -295,7 +295,7 @@ sasl.oauthbearer.assertion.private.key.passphrase=${{env:VOLUME}}
     found = configured("--config", folder / "elsewhere.properties", VOLUME="/mnt")
     assert (found["log.dirs"], found["node.id"], found["broker.rack"]) == ("/mnt/data", "7", "north"), found
     assert found["sasl.oauthbearer.assertion.private.key.passphrase"] == "[hidden]"
-    assert "the environment has no VOLUME" in refused("--config", folder / "elsewhere.properties")
+    assert "the environment variable VOLUME is not set" in refused("--config", folder / "elsewhere.properties")
 
 
 def a_listener_for_clients_is_enough_for_one_node(folder):

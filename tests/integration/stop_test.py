@@ -76,7 +76,7 @@ def a_stopped_command_delivers_what_it_has(node):
         try:
             give_line(process, f"last {insisting}")
             process.terminate()
-            assert "are acknowledged; ask again" in process.stderr.readline()
+            assert "are acknowledged; interrupt again" in process.stderr.readline()
             if insisting:
                 process.terminate()
                 process.wait(20)  # the broker is still away
@@ -115,7 +115,7 @@ def a_restart_of_all_nodes_is_not_reported_as_a_failure():
         for node in cluster.nodes:
             alarms = [line for line in node.log.read_text().splitlines()
                       if "controlled shutdown failed" in line or "DUPLICATE_BROKER_REGISTRATION" in line
-                      or ("warning fencing" in line and "process has ended" in line)]
+                      or ("warning fencing" in line and "process has exited" in line)]
             assert not alarms, alarms
 
 

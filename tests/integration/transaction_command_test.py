@@ -59,7 +59,7 @@ def transaction_of_an_id(command, producer):
     has(command("transaction", "abort", "pay", "--dry-run"), "will be aborted", "orders-0", f"Producer {id_} with epoch {epoch}")
     assert command.committed("orders") == []
     has(command("transaction", "abort", "pay"), "will be fenced", "aborted the transaction of 'pay'")
-    has(command("transaction", "abort", "pay"), "nothing is done")
+    has(command("transaction", "abort", "pay"), "nothing to do")
     assert command.json("transaction", "describe", "pay")[0]["state"] == "Empty"
     assert command.json("transaction", "list", "--open-for", 0) == []
 
@@ -78,7 +78,7 @@ def transaction_of_nobody(command, producer):
     assert (found["topic"], found["partition"], found["start_offset"], found["producer_id"]) == ("orders", 0, offset, FORGOTTEN)
     assert command.json("transaction", "find-hanging", "--topic", "others") == []
     has(command("transaction", "abort", "--topic", "orders", "--partition", 0, "--start-offset", offset + 1, code=1),
-        f"open are those at {offset}")
+        f"open transactions begin at {offset}")
     has(command("transaction", "abort", "--topic", "orders", "--partition", 0, "--start-offset", offset),
         f"producer {FORGOTTEN}", "will be aborted", "aborted the transaction")
     has(command("cluster", "health"), "healthy")
@@ -100,7 +100,7 @@ def transaction_that_has_ended(command):
                    check=True, timeout=60)
     wait_until(lambda: "CompleteCommit" in command("transaction", "describe", "ended"), 20, "its markers")
     said = command("transaction", "describe", "ended")
-    has(said, "its last transaction began at")
+    has(said, "last transaction began at")
     assert "open since" not in said, said
 
 

@@ -271,7 +271,7 @@ def a_coordinator_that_cannot_load_says_so(node):
     wait_until(lambda: "__consumer_offsets-0 cannot be loaded" in get("/health/ready"), 10, "a word about it")
     assert find("poisoned") == COORDINATOR_NOT_AVAILABLE
     assert 'kafka_server_group_coordinator_metrics_num_partitions{state="failed"} 1' in get("/metrics")
-    assert "a coordinator cannot load" in node.log.read_text()
+    assert "coordinator failed to load, will retry" in node.log.read_text()
 
 
 def main():
