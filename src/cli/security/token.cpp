@@ -57,7 +57,8 @@ void print_login(const Globals& globals, const DelegationToken& token) {
     say("{}\n", out.text());
     return;
   }
-  say("# Token {} of {} expires at {}; `cairn token renew` can extend it until {}.\n", token.id,
+  // Scripts take the token ID from the first word of this comment.
+  say("# {} of {}, valid until {}; `cairn token renew` can extend it until {}.\n", token.id,
       token.owner, time_text(token.expires), time_text(token.ends));
   say("security.protocol={}\nsasl.mechanism=SCRAM-SHA-512\n",
       globals.security.tls == nullptr ? "SASL_PLAINTEXT" : "SASL_SSL");
