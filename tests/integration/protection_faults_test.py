@@ -195,7 +195,7 @@ def names_that_match_no_client_are_corrected_or_reported(folder):
         for topic, host in (("by-name", "localhost"), ("by-address", "127.0.0.1")):
             assert cairn(node, "topic", "create", topic).returncode == 0
             added = cairn(node, "acl", "allow", "--principal", "user:dora", "--host", host, "--operation", "describe", "--topic", topic)
-            assert added.returncode == 0 and added.stdout.startswith(b"User:dora may"), added
+            assert added.returncode == 0 and added.stdout.startswith(b"added ACL: User:dora is allowed"), added
             warnings[host] = added.stderr
         assert b"--host localhost is not an IP address" in warnings["localhost"] and not warnings["127.0.0.1"], warnings
         wait_until(lambda: "by-address" in cairn_as(dora, address, "topic", "list")[1], 10, "the corrected principal's access")
