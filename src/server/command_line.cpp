@@ -5,6 +5,9 @@
 #include <map>
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include <cairn/base/version.hpp>
 
 namespace cairn::server {
 
@@ -19,7 +22,9 @@ std::optional<CommandLine> parse_command_line(int argc, const char* const* argv,
       "A server compatible with Apache Kafka. Without arguments, runs a single node on "
       "127.0.0.1:9092 and stores its data in the user's data directory.",
       "cairnd");
-  app.set_version_flag("--version", "cairnd " CAIRN_VERSION " (protocol of Apache Kafka 4.4.0)");
+  app.set_version_flag(
+      "--version", fmt::format("cairnd {} (protocol of Apache Kafka 4.4.0, commit {})", version(),
+                               build_commit()));
   app.add_option("--config,config", line.config_file,
                  "Configuration file: YAML with Kafka's keys, or a *.properties file")
       ->type_name("FILE");

@@ -155,7 +155,7 @@ void add_config(CLI::App& app, Program& program) {
       add_command(*config, "set", "Change the dynamic configuration of a topic, broker or group",
                   "cairn config set topic orders retention.ms=86400000");
   declare_resource(*command, *arguments);
-  command->add_option("KEY=VALUE", arguments->keys, "Configuration keys and their new values")
+  command->add_option("SETTING", arguments->keys, "Keys and their new values, each as KEY=VALUE")
       ->check(key_value);
   command->add_option("--unset", arguments->removed, "Reset this key to its default value");
   choose(*command, program, arguments, set, [](const ConfigArguments& given) {
