@@ -2,7 +2,7 @@
 # Modules stand in the order of docs/ARCHITECTURE.md: each links only modules above it.
 cmake_minimum_required(VERSION 3.25)
 include(cmake/choose_compiler.cmake)
-project(cairn VERSION 0.1.0 LANGUAGES CXX)
+project(cairn VERSION 0.2.0 LANGUAGES CXX)
 
 option(CAIRN_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(CAIRN_UNITY "Compile sixteen files at once: less than half the work of a first build" ON)
@@ -13,6 +13,8 @@ include(cmake/libraries.cmake)
 include(cmake/modules.cmake)
 
 cairn_module(base LINK fmt::fmt PkgConfig::isal)
+set_source_files_properties(src/base/version.cpp PROPERTIES
+  COMPILE_DEFINITIONS "CAIRN_VERSION=\"${PROJECT_VERSION}\"")
 add_subdirectory(src/generator)
 add_subdirectory(src/protocol)
 cairn_module(record LINK cairn_protocol ZLIB::ZLIB PkgConfig::lz4 PkgConfig::zstd Snappy::snappy)
@@ -36,15 +38,15 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/part.cmake)  # of somebody's program: it gets the client
   return()
 endif()
+include(cmake/commit.cmake)
 cairn_module(controller ASIO LINK cairn_storage cairn_raft cairn_metadata cairn_transport)
 cairn_module(partition ASIO LINK cairn_storage cairn_replication cairn_metadata cairn_transport)
 cairn_module(coordinator ASIO LINK cairn_partition cairn_group cairn_transaction)
 cairn_module(broker ASIO LINK cairn_controller cairn_coordinator cairn_transport PkgConfig::re2)
 cairn_module(http ASIO LINK cairn_runtime)
-cairn_module(server ASIO LINK cairn_broker cairn_http CLI11::CLI11)
-set_source_files_properties(src/server/command_line.cpp PROPERTIES
-  COMPILE_DEFINITIONS "CAIRN_VERSION=\"${PROJECT_VERSION}\"")
-cairn_module(cli ASIO LINK cairn_client cairn_transaction cairn_storage cairn_raft cairn_protocol_json CLI11::CLI11)
+cairn_module(server ASIO LINK cairn_broker cairn_http cairn_commit CLI11::CLI11)
+cairn_module(cli ASIO LINK cairn_client cairn_transaction cairn_storage cairn_raft cairn_protocol_json cairn_commit
+  CLI11::CLI11)
 
 cairn_program(cairnd src/server/main.cpp LINK cairn_server cairn_runtime_asio spdlog::spdlog)
 cairn_program(cairn src/cli/main.cpp LINK cairn_cli cairn_runtime_asio spdlog::spdlog)
@@ -59,3 +61,6 @@ if(CAIRN_TESTS)
 endif()
 add_subdirectory(bench)
 include(cmake/install.cmake)
+if(EXISTS ${PROJECT_SOURCE_DIR}/packaging)  # the Docker build has only the sources
+  include(cmake/package.cmake)
+endif()

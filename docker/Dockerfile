@@ -10,7 +10,10 @@ COPY bench bench
 COPY cmake cmake
 COPY include include
 COPY src src
-RUN cmake --preset release -D CCACHE=OFF && cmake --build --preset release --target cairnd cairn \
+# The commit that --version prints; the build context has no git repository.
+ARG CAIRN_COMMIT=
+RUN cmake --preset release -D CCACHE=OFF -D "CAIRN_COMMIT=$CAIRN_COMMIT" \
+    && cmake --build --preset release --target cairnd cairn \
     && strip build/release/bin/cairnd build/release/bin/cairn
 
 FROM debian:12-slim

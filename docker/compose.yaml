@@ -31,7 +31,7 @@ x-settings: &settings
 services:
   broker-1:
     <<: *node
-    build: {context: .., dockerfile: docker/Dockerfile}
+    build: {context: .., dockerfile: docker/Dockerfile, args: [CAIRN_COMMIT]}
     hostname: broker-1
     environment:
       <<: *settings

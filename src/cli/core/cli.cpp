@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/version.hpp>
 
 #include "aliases.hpp"
 #include "completion.hpp"
@@ -164,7 +165,7 @@ runtime::Task<int> run_with_cluster(Session& session, Globals& globals, Command 
   client::Cluster cluster(session.shard, session.network, globals.client_options());
   const auto reached = co_await cluster.any_peer(cluster.api_deadline());
   if (reached && is_controller(**reached) && !globals.asks_controllers) {
-    const int code = co_await refuse_controller(session, globals, *reached);
+    const int code = co_await refuse_controller(session, *reached);
     co_await cluster.stop();
     co_return code;
   }
@@ -215,7 +216,7 @@ void declare(CLI::App& app, Program& program) {
   app.require_subcommand(1);
   app.fallthrough();
   app.formatter(std::make_shared<HelpFormatter>());  // before commands, which take it over
-  app.set_version_flag("--version", std::string("cairn 0.1.0"));
+  app.set_version_flag("--version", fmt::format("cairn {} (commit {})", version(), build_commit()));
   app.footer(
       "Start with:\n  cairn topic create orders --partitions 3\n"
       "  echo 'k1:first' | cairn produce orders --key-separator :\n"
