@@ -74,6 +74,9 @@ std::string needs_of(const Api& api) {
 void emit_apis(Output& out, std::span<const File> files) {
   out.line("## APIs");
   out.blank();
+  out.line("Some of these APIs are not implemented, and nodes do not advertise them.");
+  out.line("[COMPATIBILITY.md](COMPATIBILITY.md) lists those.");
+  out.blank();
   out.line("| Key | API | Versions | Advertised | Flexible from | Served by | Needs | Routing |");
   out.line("| --- | --- | --- | --- | --- | --- | --- | --- |");
   for (const File& file : files) {
