@@ -21,8 +21,9 @@ endif()
 if(PROJECT_IS_TOP_LEVEL)
   add_compile_options(-Wall -Wextra)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # Designated initializers omit fields on purpose, and a coroutine's frame may hold a lambda.
-    add_compile_options(-Wno-missing-field-initializers -Wno-subobject-linkage)
+    # Designated initializers omit fields on purpose, a coroutine's frame may hold a lambda, and GoogleTest's
+    # assertions contain an else.
+    add_compile_options(-Wno-missing-field-initializers -Wno-subobject-linkage -Wno-dangling-else)
   endif()
   if(CAIRN_TESTS)  # a new warning of a newer compiler must not stop a user's release build
     add_compile_options(-Werror)

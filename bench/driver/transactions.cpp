@@ -97,7 +97,8 @@ class WritingLoop {
     if (!transactional_ && options_.transaction_ms > 0) co_return Result<>{};
     CO_TRY(co_await producer_.flush());
     delivered = now_ns();
-    co_return transactional_ ? co_await producer_.commit() : Result<>{};
+    if (!transactional_) co_return Result<>{};
+    co_return co_await producer_.commit();
   }
 
   runtime::Task<Result<>> send(int records) {

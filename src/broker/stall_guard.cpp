@@ -53,7 +53,8 @@ bool StallGuard::is_over() {
 }
 
 Task<> StallGuard::wait() {
-  while (learning_ && co_await ended_.wait()) {
+  while (learning_) {
+    if (!co_await ended_.wait()) break;
   }
 }
 

@@ -160,7 +160,8 @@ void fill_authorizer(const Values& values, ServerConfig& server) {
                        .super_users = {},
                        .allow_without_rules = values.flag("allow.everyone.if.no.acl.found")};
   // Semicolons: names from certificates have commas.
-  for (const auto user : text::split(values.text("super.users"), ';')) {
+  const std::string super_users = values.text("super.users");
+  for (const auto user : text::split(super_users, ';')) {
     if (!text::trim(user).empty()) server.authorizer.super_users.emplace_back(text::trim(user));
   }
 }

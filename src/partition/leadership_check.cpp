@@ -24,7 +24,8 @@ Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
   while (!gave_up_ && leads()) {
     const bool confirmed = co_await is_confirmed(partition);
     if (confirmed && leads()) co_return Result<>{};
-    gave_up_ = clock_.now() >= deadline || !co_await clock_.sleep_for(pause);
+    const bool paused = clock_.now() < deadline && co_await clock_.sleep_for(pause);
+    gave_up_ = !paused;
     pause = std::min(2 * pause, longest_between_looks);
   }
   co_return fail(ErrorCode::not_leader_or_follower,

@@ -81,7 +81,8 @@ Task<> PartitionTable::adopt_recovered(storage::LogKey key) {
 }
 
 Task<> PartitionTable::begin_change() {
-  while (changing_ && co_await change_ended_.wait()) {
+  while (changing_) {
+    if (!co_await change_ended_.wait()) break;
   }
   changing_ = true;
 }

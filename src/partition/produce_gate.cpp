@@ -4,13 +4,15 @@
 namespace cairn::partition {
 
 runtime::Task<> ProduceGate::wait_open() {
-  while (closed_ && co_await opened_.wait()) {
+  while (closed_) {
+    if (!co_await opened_.wait()) break;
   }
 }
 
 runtime::Task<> ProduceGate::close(runtime::Clock& clock, Instant deadline) {
   closed_ = true;
-  while (inside_ > 0 && closed_ && co_await emptied_.wait_until(clock, deadline)) {
+  while (inside_ > 0 && closed_) {
+    if (!co_await emptied_.wait_until(clock, deadline)) break;
   }
 }
 

@@ -199,7 +199,8 @@ std::vector<BrokerId> BrokerWatch::expected() const {
 }
 
 Task<> BrokerWatch::look_after_brokers() {
-  while (controller_.is_active() && !co_await runtime::cancelled()) {
+  while (controller_.is_active()) {
+    if (co_await runtime::cancelled()) break;
     const auto orders = detector_.look(expected(), now());
     for (const BrokerId id : orders.ask) tasks_.spawn(ask(id));
     for (const auto& lost : orders.lost) tasks_.spawn(fence(lost));

@@ -32,9 +32,11 @@ Task<Asked> ask_provider(ProviderSeams seams, security::ProviderEndpoint endpoin
   const Instant deadline = clock.now() + endpoint.patience;
   HttpTransfer transfer(endpoint, (*tls)->exported(), request);
   std::optional<Asked> asked;
-  do {  // a handshake and the system's CAs take milliseconds, which the shard must not wait for
+  while (true) {
+    // A handshake and loading the system's CAs take milliseconds: too long for the shard's thread.
     co_await seams.disk.compute([&] { asked = transfer.poll(); });
-  } while (!asked && clock.now() < deadline && co_await clock.sleep_for(between_polls));
+    if (asked || clock.now() >= deadline || !co_await clock.sleep_for(between_polls)) break;
+  }
   co_return std::move(asked).value_or(invalid("the request timed out"));
 }
 

@@ -74,7 +74,8 @@ runtime::Task<> truncate_log(RoundPointer round, LogPointer log, Offset to) {
   ++round->cuts;
   round->asked.cut_done = false;
   round->asked.cut = std::min(round->asked.cut, to);
-  while (round->appends > 0 && co_await round->append_ended.wait()) {
+  while (round->appends > 0) {
+    if (!co_await round->append_ended.wait()) break;
   }
   const auto cut = co_await log->truncate_to(to);
   if (cut) {

@@ -64,7 +64,8 @@ Task<> TransactionalWorker::run() {
   Next next = Next::take_over;
   if (copies() && !consumer_.assign(plan_.inputs)) next = Next::leave;
   while (next != Next::leave) {
-    next = next == Next::take_over ? co_await take_over() : co_await transact();
+    const Next after = next == Next::take_over ? co_await take_over() : co_await transact();
+    next = after;
     co_await shard_.clock().sleep_for(plan_.pause);
     if (stage_.stop && next == Next::transaction) break;
   }

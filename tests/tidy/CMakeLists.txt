@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # The lint (tidy.py), its own test, and one tiny source a header: a header must compile alone.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy_self_test COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/self_test.py)
 set_tests_properties(tidy tidy_self_test PROPERTIES LABELS tidy)
 # clang-tidy, ruff and mypy on what has changed lately. Alone, for the first takes all processors: three minutes on
 # two of them if every file has changed.
 add_test(NAME lint COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint)
-set_tests_properties(lint PROPERTIES LABELS tidy SKIP_RETURN_CODE 77 TIMEOUT 900 RUN_SERIAL ON
+set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" SKIP_RETURN_CODE 77 TIMEOUT 900 RUN_SERIAL ON
   ENVIRONMENT CAIRN_BUILD=${PROJECT_BINARY_DIR})
 
 # What they take from others is precompiled; that they include it is a rule of the lint.

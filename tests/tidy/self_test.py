@@ -42,6 +42,19 @@ class Rules(unittest.TestCase):
             self.assertIn("outside world", self.findings(src__storage__a_cpp=SOURCE + line + "\n"), line)
         self.assertIn("keyed by pointer", self.findings(src__storage__a_cpp=SOURCE + "std::map<Node*, int> m;\n"))
 
+    def test_a_conditional_await_stands_only_in_an_if_or_an_initializer(self):
+        for line in ("x = c ? co_await a() : b;", "co_return c ? T{} : co_await b();", "while (c && co_await a()) {}",
+                     "for (; c && co_await a();) {}", "if (f(c || !co_await a())) {}", "p->x = c && co_await a();",
+                     "co_await (c ? a(std::move(x)) : b());"):
+            self.assertIn("unconditionally", self.findings(src__storage__a_cpp=SOURCE + f"f(); {line}\n"), line)
+        for line in ("Result<> x = c ? co_await a() : b;", "if (c && !(d || co_await a())) {}", "if (T x = f(); x && co_await a()) {}",
+                     "auto&& x = co_await a();", "f(c ? 1 : 2, co_await a());", "if (c && d) co_await a();",
+                     "x = co_await a() ? 1 : 2;"):
+            self.assertEqual(self.findings(src__storage__a_cpp=SOURCE + f"f(); {line}\n"), "", line)
+
+    def test_a_range_is_not_part_of_a_temporary(self):
+        self.assertIn("before the loop", self.findings(src__log__a_cpp=SOURCE + "for (auto x : *list(y)) f(x);\n"))
+
     def test_sizes(self):
         self.assertIn("501 lines", self.findings(src__log__a_cpp=SOURCE + "\n" * 500))
         self.assertIn("columns", self.findings(src__log__a_cpp=SOURCE + "x" * 101 + "\n"))

@@ -11,6 +11,7 @@ import pathlib
 import re
 import sys
 
+from awaits import portable_code
 from classes import class_sizes
 from includes import includes
 
@@ -186,7 +187,7 @@ def names(file):
             yield number, f"{match[1]}: macros are ASSERT, TRY, CO_TRY and MUTANT only"
 
 
-PER_FILE = [layers, private_headers, purity, bans, sizes, function_sizes, comments, names]
+PER_FILE = [portable_code, layers, private_headers, purity, bans, sizes, function_sizes, comments, names]
 
 
 def dead_headers(root, files):

@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 
+#include <cairn/base/version.hpp>
 #include <cairn/protocol/header.hpp>
 #include <cairn/protocol/message.hpp>
 #include <cairn/protocol/messages/api_versions.hpp>
@@ -26,7 +27,7 @@ namespace cairn::transport {
 struct PeerOptions {
   std::string client_id = "cairn";
   std::string software_name = "cairn";
-  std::string software_version = "0.1.0";
+  std::string software_version = std::string(version());
   /// Of each half of a dial (connection, ApiVersions); twice as long after each that took longer.
   Duration connect_timeout = std::chrono::seconds(10);
   Duration connect_timeout_limit = std::chrono::seconds(30);

@@ -71,8 +71,8 @@ Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
   CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
   while (!session.stop.is_set() && clock.now() < deadline && (!seen || !judge(*seen).empty())) {
     const auto waits_for = seen ? judge(*seen) : std::vector<Problem>();
-    co_await progress.show(seen ? awaited(waits_for) : "waiting: no response from any broker",
-                           catching_up(waits_for));
+    const std::string line = seen ? awaited(waits_for) : "waiting: no response from any broker";
+    co_await progress.show(line, catching_up(waits_for));
     if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) break;
     seen = co_await look(session, globals, admin);
   }

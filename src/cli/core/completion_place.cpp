@@ -176,7 +176,7 @@ void Walk::add_values(const CLI::Option& option, const std::string& name) {
   }
   if (name == "NAME" && !arguments_.empty()) add_named(arguments_.front());
   if (name == "KEY" || name == "--unset") add_keys(scope(), "");
-  if (name == "KEY=VALUE" || name == "--config") add_keys(scope(), "=");
+  if (name == "SETTING" || name == "--config") add_keys(scope(), "=");
 }
 
 CompletionPlace Walk::finish(std::string begun) {

@@ -122,8 +122,7 @@ Task<int> run_and_explain(Session& session, Globals globals, Command command) {
 }
 
 /// The controller says where brokers are in its refusal to list them.
-Task<int> refuse_controller(Session& session, Globals globals,
-                            std::shared_ptr<transport::Peer> controller) {
+Task<int> refuse_controller(Session& session, std::shared_ptr<transport::Peer> controller) {
   const Instant deadline = session.shard.clock().now() + sign_of_life;
   const auto answer =
       co_await controller->call_by(protocol::DescribeClusterRequest{}, std::nullopt, deadline);

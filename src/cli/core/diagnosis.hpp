@@ -32,7 +32,6 @@ runtime::Task<int> report_silent_quorum(Session& session, Globals globals, Error
 runtime::Task<int> run_and_explain(Session& session, Globals globals, Command command);
 
 /// Of an address that is a controller's: names those of the brokers. Returns 2.
-runtime::Task<int> refuse_controller(Session& session, Globals globals,
-                                     std::shared_ptr<transport::Peer> controller);
+runtime::Task<int> refuse_controller(Session& session, std::shared_ptr<transport::Peer> controller);
 
 }  // namespace cairn::cli

@@ -227,7 +227,8 @@ Task<Result<>> await_broker(Session& session, client::ClientOptions options,
   Result<> outcome;
   for (bool told = false, again = true; again;) {
     const auto reached = co_await cluster.any_peer(cluster.call_deadline());
-    again = !reached && !session.stop.is_set() && co_await cluster.pause(backoff, deadline);
+    again = !reached && !session.stop.is_set();
+    if (again) again = co_await cluster.pause(backoff, deadline);
     if (!reached && !again) outcome = std::unexpected(reached.error());
     if (!again || std::exchange(told, true)) continue;
     complain(fmt::format("WARN Connection to {} could not be established: {}. Trying on.",

@@ -293,8 +293,8 @@ Task<Result<>> Consuming::write_out(Printing& printing) {
   writing.spawn(write(written, ended));
   Result<> stayed;
   bool ending = false;
-  while (stayed &&
-         !co_await ended.wait_until(clock, clock.now() + std::chrono::milliseconds(100))) {
+  while (stayed) {
+    if (co_await ended.wait_until(clock, clock.now() + std::chrono::milliseconds(100))) break;
     if (std::exchange(ending, asked_to_end())) break;
     stayed = co_await stay_in_group(printing);
   }

@@ -49,7 +49,8 @@ std::string check_operation(const std::string& text) {
   return operation_named(text)
              ? ""
              : "expected Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, "
-               "AlterConfigs, ClusterAction, IdempotentWrite or All, found " +
+               "AlterConfigs, ClusterAction, IdempotentWrite, CreateTokens, DescribeTokens, "
+               "TwoPhaseCommit or All, found " +
                    text;
 }
 

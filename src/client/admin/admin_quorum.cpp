@@ -2,6 +2,7 @@
 // Admin: the controllers' quorum, its voters, and the features of the cluster.
 #include <algorithm>
 
+#include <cairn/base/version.hpp>
 #include <cairn/protocol/messages/add_raft_voter.hpp>
 #include <cairn/protocol/messages/api_versions.hpp>
 #include <cairn/protocol/messages/describe_quorum.hpp>
@@ -129,7 +130,7 @@ runtime::Task<Result<Answered>> Admin::remove_voter(BrokerId id, DirectoryId dir
 runtime::Task<Result<std::vector<Feature>>> Admin::describe_features() {
   protocol::ApiVersionsRequest request;
   request.client_software_name = "cairn";
-  request.client_software_version = "0.1.0";
+  request.client_software_version = cairn::version();
   CO_TRY(const auto response, co_await state_->ask(std::move(request)));
   if (response.error_code != ErrorCode::none) {
     co_return std::unexpected(error_of(response.error_code));

@@ -309,10 +309,11 @@ void Processor::State::fail_with(const Result<>& result) {
 runtime::Task<Result<>> Processor::State::take_over() {
   Backoff backoff(consumer_.cluster().options());
   Result<> taken;
-  do {
+  while (true) {
     taken = co_await options_.producer->init_transactions();
-  } while (!taken && !stopping_ && passes(taken.error().code) &&
-           co_await consumer_.cluster().pause(backoff));
+    if (taken || stopping_ || !passes(taken.error().code)) break;
+    if (!co_await consumer_.cluster().pause(backoff)) break;
+  }
   co_return taken;
 }
 

@@ -83,9 +83,11 @@ runtime::Task<bool> Producer::Sender::settle(Instant deadline) {
   wake_.set();
   bool in_time = true;
   while (in_time && busy()) {
-    in_time = deadline == Instant::max()
-                  ? co_await room_.wait()
-                  : co_await room_.wait_until(cluster_.shard().clock(), deadline);
+    if (deadline == Instant::max()) {
+      in_time = co_await room_.wait();
+    } else {
+      in_time = co_await room_.wait_until(cluster_.shard().clock(), deadline);
+    }
   }
   flushing_--;
   co_return in_time;

@@ -231,7 +231,11 @@ runtime::Task<Result<>> Journal::checkpoint() {
     progress_.durable = std::max(progress_.durable, last);
     written_.set();
     while (!pending_.empty() && pending_.front().sequence <= last) pending_.pop_front();
-    done = removes ? co_await remove_file() : co_await file_->set_first_live(last + 1);
+    if (removes) {
+      done = co_await remove_file();
+    } else {
+      done = co_await file_->set_first_live(last + 1);
+    }
     if (!done && !removes) {
       note_write_failure(done.error());
       if (health_.online()) co_return co_await checkpoint();

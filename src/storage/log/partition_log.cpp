@@ -322,7 +322,8 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   // the next start, and hide what the old one goes on to take.
   if (made) {
     auto file = co_await fresh->file(files_.directory(), runtime::OpenMode::create);
-    made = file ? co_await (*file)->truncate(0) : std::unexpected(file.error());
+    made = file ? Result<>() : std::unexpected(file.error());
+    if (made) made = co_await (*file)->truncate(0);
   }
   if (!made) {
     if (runtime::is_no_space(made.error())) co_return made;
@@ -360,9 +361,9 @@ runtime::Task<Result<>> PartitionLog::spill_indexes() {
   }
   if (done && settlement_ == Settlement::behind) {
     const bool settles = idle && !options().preallocate && flushed() == log_end_;
-    done = settles ? co_await settle(Durability::written)
-                   : co_await last.spill(files_.directory(),
-                                         index_durability(last, environment_.limits));
+    const Durability durability = index_durability(last, environment_.limits);
+    if (settles) done = co_await settle(Durability::written);
+    if (!settles) done = co_await last.spill(files_.directory(), durability);
     if (!done && !runtime::is_no_space(done.error())) done = poison(done.error(), "index");
   }
   for (const auto& segment : files_.segments()) {

@@ -223,8 +223,11 @@ runtime::Task<Result<>> Repairer::partition(const PartitionFindings& found, Offs
     std::string file = found.directory + "/" + log::file_name(base, FileKind::segment);
     // One that the segment before it reaches into is no part of this log.
     const bool stale = losses.front().from == 0 && losses.front().first > base;
-    CO_TRY(co_await (stale ? set_aside(std::move(file))
-                           : take_out(std::move(file), std::move(losses))));
+    if (stale) {
+      CO_TRY(co_await set_aside(std::move(file)));
+    } else {
+      CO_TRY(co_await take_out(std::move(file), std::move(losses)));
+    }
   }
   if (found.first_damaged) {
     CO_TRY(co_await recover(found, log_start));

@@ -317,8 +317,10 @@ runtime::Task<Result<>> LogRecovery::finish_recovered(std::shared_ptr<Segment> s
     CO_TRY(auto file, co_await segment->file(files_.directory()));
     CO_TRY(co_await file->truncate(segment->size));
   }
-  as_settled_ = last && indexes == Durability::written &&
-                co_await segment->files_have_indexes(files_.directory());
+  as_settled_ = false;
+  if (last && indexes == Durability::written) {
+    as_settled_ = co_await segment->files_have_indexes(files_.directory());
+  }
   if (as_settled_) co_return Result<>();
   // No room for an index is no reason not to start: it stays in memory.
   const Result<> spilled = co_await segment->spill(files_.directory(), indexes);

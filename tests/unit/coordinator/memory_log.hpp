@@ -76,7 +76,8 @@ class MemoryLog : public CoordinatorLog {
   Offset end() const override { return state_.end; }
 
   runtime::Task<Result<LogPart>> read(Offset from, std::size_t max_bytes) override {
-    while (state_.holds_reads && co_await state_.changed.wait()) {
+    while (state_.holds_reads) {
+      if (!co_await state_.changed.wait()) break;
     }
     std::size_t begin = 0, end = 0;
     Offset next = from;
@@ -91,7 +92,8 @@ class MemoryLog : public CoordinatorLog {
   }
 
   runtime::Task<Result<Offset>> append(MutableBytes batch, record::EpochRule) override {
-    while (state_.holds_appends && co_await state_.changed.wait()) {
+    while (state_.holds_appends) {
+      if (!co_await state_.changed.wait()) break;
     }
     ++state_.appends;
     if (state_.refuses) co_return fail(ErrorCode::kafka_storage_error, "refused");

@@ -66,8 +66,10 @@ Task<> let_go(testing::Seams& s) {
       auto fresh = co_await s.disk.open(s.directory + "/new", OpenMode::create);
       EXPECT_TRUE(co_await (*fresh)->write_at(0, after));
     }
-    EXPECT_TRUE(replaced ? co_await s.disk.rename(s.directory + "/new", s.directory + "/old")
-                         : co_await s.disk.remove(s.directory + "/old"));
+    const Result<> gone = replaced
+                              ? co_await s.disk.rename(s.directory + "/new", s.directory + "/old")
+                              : co_await s.disk.remove(s.directory + "/old");
+    EXPECT_TRUE(gone);
     EXPECT_EQ(*co_await (*old)->read_at(0, back), 6u);
     EXPECT_EQ(as_text(back), "before");
     EXPECT_EQ((co_await s.disk.stat(s.directory + "/old"))->size, replaced ? 5u : 0u);

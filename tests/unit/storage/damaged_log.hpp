@@ -125,7 +125,8 @@ inline std::string name_of(const Case& one) {
 /// Files of the kind; those of the last segment too.
 inline std::vector<std::string> files_of(Stage& stage, const std::string& kind) {
   std::vector<std::string> found;
-  for (const auto& entry : *stage.run(stage.process().disk().list(folder))) {
+  const auto entries = stage.run(stage.process().disk().list(folder));
+  for (const auto& entry : *entries) {
     if (entry.name.ends_with(kind)) found.push_back(folder + "/" + entry.name);
   }
   return found;

@@ -75,7 +75,8 @@ TEST(LogDirectories, begins_anew_where_all_but_hidden_files_were_removed) {
   node.append(node.create());
   node.stop(BrokerEpoch(42));
   runtime::Disk& disk = node.stage.process().disk();
-  for (const auto& entry : *node.stage.run(disk.list("/a"))) {
+  const auto entries = node.stage.run(disk.list("/a"));
+  for (const auto& entry : *entries) {
     if (!entry.name.starts_with('.'))
       ASSERT_TRUE(node.stage.run(disk.remove_all("/a/" + entry.name)));
   }

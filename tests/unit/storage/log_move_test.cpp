@@ -101,7 +101,8 @@ TEST(LogMove, keeps_what_was_flushed_through_power_loss_at_any_step) {
     EXPECT_EQ(moving.node.text("/b/topic-0/partition.metadata") == "(missing)", !in_b);
     finished_before += was_there ? 1 : 0;
     went_on += !was_there && in_b ? 1 : 0;
-    EXPECT_EQ(moving.node.append(moving.log), moving.log->log_end().value() - 1);
+    const auto appended = moving.node.append(moving.log);
+    EXPECT_EQ(appended, moving.log->log_end().value() - 1);
   }
   EXPECT_GT(finished_before, 0);
   EXPECT_GT(went_on, 0);

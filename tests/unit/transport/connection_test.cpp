@@ -72,7 +72,8 @@ Task<> bad_length(Seams& s) {
   limits.connection.max_request_bytes = 100;
   Server server(s, limits);
   Client client = co_await server.connect();
-  co_await client.send({"echo 1", std::string(101, 'x')});
+  const std::vector<std::string> requests{"echo 1", std::string(101, 'x')};
+  co_await client.send(requests);
   EXPECT_EQ(co_await client.receive(), "echo 1");
   EXPECT_EQ(co_await client.receive(), "");
   co_await server.acceptor->stop(1s);

@@ -75,9 +75,10 @@ runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition
       break;
   }
   const Result<Offset> latest_before = partition->latest_offset(bound);
-  CO_TRY(auto hit, timestamp == max_timestamp
-                       ? co_await partition->log().offset_of_max_timestamp()
-                       : co_await partition->log().offset_for_timestamp(timestamp, bound));
+  const auto found = timestamp == max_timestamp
+                         ? co_await partition->log().offset_of_max_timestamp()
+                         : co_await partition->log().offset_for_timestamp(timestamp, bound);
+  CO_TRY(auto hit, found);
   if (hit && hit->offset < partition->log().bound_of(bound)) co_return *hit;
   // Nothing is certain while "latest" has no answer: a consumer could go back (L11).
   CO_TRY(latest_before);

@@ -82,8 +82,8 @@ runtime::Task<bool> has_loaded(Broker& broker, const metadata::Broker& leader, K
     co_return co_await runtime::call_on(broker.shard, there.shard, look);
   }
   OtherCoordinators& others = broker.other_coordinators;
-  co_return of_group ? co_await others.may_serve(leader, std::move(key), deadline)
-                     : co_await others.may_serve_producer(leader, std::move(key), deadline);
+  if (of_group) co_return co_await others.may_serve(leader, std::move(key), deadline);
+  co_return co_await others.may_serve_producer(leader, std::move(key), deadline);
 }
 
 /// A coordinator that loads is mostly ready in a moment: its clients need not look it up again, and
@@ -94,7 +94,7 @@ runtime::Task<Coordinator> find_leader(Broker& broker, const RequestContext& con
                                        std::string key, Instant deadline) {
   constexpr Duration longest_pause = std::chrono::milliseconds(50);
   Duration pause = std::chrono::milliseconds(1);
-  do {
+  while (true) {
     const auto image = broker.image();
     const metadata::Broker* leader = coordinator_of(*image, type, key);
     Coordinator reply = found(leader, context, key);
@@ -102,7 +102,8 @@ runtime::Task<Coordinator> find_leader(Broker& broker, const RequestContext& con
     if (co_await has_loaded(broker, *leader, type, key, deadline)) co_return reply;
     context.let_next_start();
     pause = std::min(2 * pause, longest_pause);
-  } while (broker.now() < deadline && co_await broker.shard.clock().sleep_for(pause));
+    if (broker.now() >= deadline || !co_await broker.shard.clock().sleep_for(pause)) break;
+  }
   co_return unavailable(std::move(key));
 }
 
