@@ -16,47 +16,16 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from cairn_process import CACHE, ROOT, run, wait_until  # noqa: E402
+from cairn_process import ROOT, run, wait_until  # noqa: E402
+from debian_root import RELEASES, archive_of  # noqa: E402
 
-SUITE, MIRROR = "bookworm", "http://deb.debian.org/debian"
-SOURCES = f"""Types: deb
-URIs: {MIRROR}
-Suites: {SUITE} {SUITE}-updates
-Components: main
-Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
-
-Types: deb
-URIs: {MIRROR}-security
-Suites: {SUITE}-security
-Components: main
-Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
-"""
 NOWHERE = "http://127.0.0.1:9"  # what is missing is refused at once, and no registry is asked for it
-LEFT_OUT = ("usr/share/doc", "usr/share/man", "usr/share/locale", "var/cache/apt/archives", "var/lib/apt/lists")
 
 
 def base_images():
     """What the Dockerfile is built of, without the stages that it builds itself."""
     text = (ROOT / "docker/Dockerfile").read_text()
     return sorted(set(re.findall(r"^FROM (\S+)", text, re.M)) - set(re.findall(r"^FROM \S+ AS (\S+)", text, re.M)))
-
-
-def bootstrap(directory):
-    """Debian's slim image, near enough, as a file that is kept for the next time."""
-    kept = CACHE / f"{SUITE}-slim.tar"
-    if kept.exists():
-        return kept
-    root = directory / "root"
-    run("debootstrap", "--variant=minbase", SUITE, root, MIRROR, seconds=900)
-    (root / "etc/apt/sources.list").write_text("")
-    (root / "etc/apt/sources.list.d/debian.sources").write_text(SOURCES)
-    for path in LEFT_OUT:
-        shutil.rmtree(root / path, ignore_errors=True)
-        (root / path).mkdir()
-    CACHE.mkdir(parents=True, exist_ok=True)
-    run("tar", "-C", root, "-cf", directory / "base.tar", ".", seconds=300)
-    shutil.move(directory / "base.tar", kept)
-    return kept
 
 
 @contextlib.contextmanager
@@ -77,7 +46,7 @@ def engine():
         if daemon.poll() is not None:
             sys.exit(f"dockerd ended:\n{(directory / 'log').read_text()[-2000:]}")
         for image in base_images():
-            run("docker", "import", bootstrap(directory), image, env=environment, seconds=300)
+            run("docker", "import", archive_of(RELEASES[12]), image, env=environment, seconds=300)
         yield environment
     finally:
         daemon.terminate()

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A fresh minimal Debian system in a temporary directory, made by debootstrap. Needs root."""
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+from cairn_process import CACHE, run, skip
+
+RELEASES = {12: "bookworm", 13: "trixie"}
+MIRROR = "http://deb.debian.org/debian"
+SOURCES = """Types: deb
+URIs: {mirror}
+Suites: {suite} {suite}-updates
+Components: main
+Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
+
+Types: deb
+URIs: {mirror}-security
+Suites: {suite}-security
+Components: main
+Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
+"""
+LEFT_OUT = ("usr/share/doc", "usr/share/man", "usr/share/locale", "var/cache/apt/archives", "var/lib/apt/lists")
+# Runs in new mount and PID namespaces, so that no mount and no process outlives the command. The root becomes a mount
+# point because tests inside it create mount namespaces of their own.
+ENTER = """mount --bind "$0" "$0" && mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && mount --rbind /sys "$0/sys" &&
+chroot "$0" env -i PATH=/usr/sbin:/usr/bin HOME=/root DEBIAN_FRONTEND=noninteractive bash -euo pipefail -c "$1" """
+
+
+def need_debootstrap():
+    if os.geteuid() != 0 or not shutil.which("debootstrap"):
+        skip("needs root and debootstrap (scripts/install-packages --with-packaging)")
+
+
+def archive_of(suite):
+    """A tar file much like Debian's slim image. It is kept in the test cache."""
+    kept = CACHE / f"{suite}-slim.tar"
+    if kept.exists():
+        return kept
+    with tempfile.TemporaryDirectory(prefix="cairn-debootstrap-") as folder:
+        root = pathlib.Path(folder) / "root"
+        run("debootstrap", "--variant=minbase", suite, root, MIRROR, seconds=900)
+        (root / "etc/apt/sources.list").write_text("")
+        (root / "etc/apt/sources.list.d/debian.sources").write_text(SOURCES.format(mirror=MIRROR, suite=suite))
+        for path in LEFT_OUT:
+            shutil.rmtree(root / path, ignore_errors=True)
+            (root / path).mkdir()
+        CACHE.mkdir(parents=True, exist_ok=True)
+        run("tar", "-C", root, "-cf", root.with_suffix(".tar"), ".", seconds=300)
+        shutil.move(root.with_suffix(".tar"), kept)
+    return kept
+
+
+class Root:
+    def __init__(self, path):
+        self.path = path
+
+    def shell(self, script, seconds=600):
+        """Runs a script as root inside, and returns its output. Its failure is the test's."""
+        done = subprocess.run(["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", ENTER, self.path, script],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              errors="replace", timeout=seconds, check=False)
+        assert done.returncode == 0, f"{script}\nended with {done.returncode}:\n{done.stdout[-8000:]}"
+        return done.stdout
+
+
+@contextlib.contextmanager
+def debian(release):
+    with tempfile.TemporaryDirectory(prefix=f"cairn-debian-{release}-") as folder:
+        run("tar", "-C", folder, "-xf", archive_of(RELEASES[release]), seconds=300)
+        for name in ("etc/resolv.conf", "etc/hosts"):
+            shutil.copyfile(f"/{name}", f"{folder}/{name}")
+        yield Root(pathlib.Path(folder))
