@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Builds the examples with an installed Cairn; DIR is where:
-#   cmake -B build -D CMAKE_CXX_COMPILER=clang++-19 -D CMAKE_PREFIX_PATH=DIR && cmake --build build
+# Builds the examples against the Cairn installed in DIR, with the compiler that built it:
+#   CXX=COMPILER cmake -B build -D CMAKE_PREFIX_PATH=DIR && cmake --build build
 cmake_minimum_required(VERSION 3.25)
 project(cairn_examples LANGUAGES CXX)
 
