@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # One test program a module: tests/unit/MODULE/*.cpp becomes cairn_MODULE_tests.
+# A test with the label `with-clients` or `all` runs only with that option of scripts/test.
 find_package(GTest REQUIRED)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
 include(GoogleTest)
 
 add_library(cairn_chosen_mutant OBJECT support/chosen_mutant.cpp)
@@ -55,7 +57,7 @@ if(CAIRN_MUTANTS)
   set_tests_properties(guards_test PROPERTIES TIMEOUT 120 LABELS unit)
 endif()
 
-foreach(part protocol released_api simulation integration compatibility tidy)
+foreach(part protocol released_api simulation integration compatibility library packages tidy)
   add_subdirectory(${part})
 endforeach()
 if(CAIRN_FUZZERS)

@@ -8,21 +8,21 @@ function(cairn_compatibility_test name)
   endif()
   add_test(NAME ${name}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py ${ARGN})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS compatibility
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS "compatibility;with-clients"
     ENVIRONMENT CAIRN_BUILD=${PROJECT_BINARY_DIR})
 endfunction()
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(name kcat_test kafka_tools_test kafka_names_test transactions_tool_test
     older_clients_test log_dirs_test native_client_test python_clients_test franz_go_test takeover_test reassign_test
     elr_test kill_clients_test transactions_test cluster_commands_test security_clients_test authorization_tools_test
     delegation_tokens_tool_test oauth_test kerberos_test authorizer_test transaction_states_test returned_group_test
-    dead_broker_test)
+    dead_broker_test tutorial_test)
   cairn_compatibility_test(${name})
 endforeach()
-# Skipped unless CAIRN_LONG_TESTS is set.
+# Long comparisons with Kafka.
 foreach(name mixed_durability_test tiered_directory_test quota_clients_test)
   cairn_compatibility_test(${name})
+  set_tests_properties(${name} PROPERTIES LABELS "compatibility;all")
 endforeach()
 add_executable(cairn_parse parse.cpp)
 target_link_libraries(cairn_parse PRIVATE cairn_security)

@@ -32,5 +32,5 @@ foreach(source ${targets})
   file(MAKE_DIRECTORY ${found})
   add_test(NAME ${name} COMMAND ${name} ${found} ${kept} -seed=1 -timeout=10 -rss_limit_mb=2048
     -max_total_time=${CAIRN_FUZZ_SECONDS} -verbosity=0 -print_final_stats=1)
-  set_tests_properties(${name} PROPERTIES TIMEOUT 120 LABELS fuzz)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 120 LABELS "fuzz;with-clients")
 endforeach()

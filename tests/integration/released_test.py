@@ -268,7 +268,7 @@ def examples_are_built_with_the_library_of_today():
     if not changed:
         return
     installed = CAIRND.parents[1] / "installed"
-    compiler = ["-D", "CMAKE_CXX_COMPILER=clang++-19", "-D", f"CMAKE_PREFIX_PATH={installed}"]
+    compiler = ["-D", f"CMAKE_PREFIX_PATH={installed}"]  # CTest sets CXX
     if "dev" in installed.parts:  # sanitized libraries bring their runtime to whoever links them
         compiler += ["-D", "CMAKE_EXE_LINKER_FLAGS=-fsanitize=address,undefined"]
     with tempfile.TemporaryDirectory(prefix="cairn-test-") as build:

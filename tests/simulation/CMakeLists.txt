@@ -21,34 +21,40 @@ target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
 cairn_unite(cairn_simulate 8)
 
-# A simulation needs a processor and nothing else: one runs at a time, behind tests with real processes, which mostly
-# wait and have clocks that run.
+# Simulations yield the CPU to the tests with real processes, which have timeouts.
 function(cairn_simulation name)
   add_test(NAME simulation_${name} COMMAND nice -n 10 ${ARGN})
   # Deep stacks of each allocation cost a tenth of the time.
-  set_tests_properties(simulation_${name} PROPERTIES TIMEOUT 2400 LABELS simulation RESOURCE_LOCK simulation
-    COST 1000 ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3")
+  set_tests_properties(simulation_${name} PROPERTIES TIMEOUT 2400 LABELS simulation
+    ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3")
 endfunction()
 
-# Many seeds at full speed, in a build of their own (preset simulation), and a few with the sanitizers.
-set(simulate ${PROJECT_SOURCE_DIR}/scripts/simulate)
-cairn_simulation(cluster_1 ${simulate} 250 --kind cluster --seconds 15 --twice 50)
-cairn_simulation(cluster_2 ${simulate} 250 --first 251 --kind cluster --seconds 15 --twice 50)
-cairn_simulation(transactions ${simulate} 200 --kind transactions --seconds 15 --twice 50)
-cairn_simulation(quorum ${simulate} 300 --kind quorum --seconds 15 --twice 50)
-cairn_simulation(replicas ${simulate} 300 --kind replicas --seconds 15 --twice 50)
-cairn_simulation(silence ${simulate} 300 --kind silence --seconds 15 --twice 50)
-cairn_simulation(node ${simulate} 100 --twice 20)
-cairn_simulation(storage ${simulate} 1000 --kind storage)
-# 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
-cairn_simulation(storage_races ${simulate} 8 --first 4461 --kind storage)
-foreach(kind cluster transactions quorum replicas silence node storage)
-  cairn_simulation(${kind}_sanitized $<TARGET_FILE:cairn_simulate> --kind ${kind} --seeds 8 --seconds 15 --twice 0)
+# A few seeds of each kind, with the simulator of this build. The first seed runs twice, to check determinism.
+set(simulate $<TARGET_FILE:cairn_simulate>)
+foreach(kind cluster transactions quorum replicas silence node)
+  cairn_simulation(${kind} ${simulate} --kind ${kind} --seeds 12 --seconds 15 --twice 12)
 endforeach()
+cairn_simulation(storage ${simulate} --kind storage --seeds 60)
+# 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
+cairn_simulation(storage_races ${simulate} --kind storage --first 4461 --seeds 8)
+# Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
+cairn_simulation(mutants ${simulate} --most 100 --mutants J1,J6,J7,J10,L27,L28,L29,L32)
 
-# Guards whose absence is found within seconds; the whole table: scripts/simulate --mutants all.
-cairn_simulation(mutants ${simulate} --most 100 --mutants
-  J1,J3,J5,J6,J7,J9,J10,L10,L27,L27-end,L28,L28-rename,L29,L31,L32,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
+# Many seeds at full speed, in a build of their own (preset simulation). Each call may build it, so one runs at a time.
+function(cairn_long_simulation name)
+  cairn_simulation(${name}_long ${PROJECT_SOURCE_DIR}/scripts/simulate ${ARGN})
+  set_tests_properties(simulation_${name}_long PROPERTIES LABELS "simulation;all" RESOURCE_LOCK simulation COST 1000)
+endfunction()
+
+cairn_long_simulation(cluster 500 --kind cluster --seconds 15 --twice 50)
+cairn_long_simulation(transactions 200 --kind transactions --seconds 15 --twice 50)
+foreach(kind quorum replicas silence)
+  cairn_long_simulation(${kind} 300 --kind ${kind} --seconds 15 --twice 50)
+endforeach()
+cairn_long_simulation(node 100 --twice 20)
+cairn_long_simulation(storage 1000 --kind storage)
+cairn_long_simulation(mutants --most 100 --mutants
+  J3,J5,J9,L10,L27-end,L28-rename,L31,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
 
 # Chosen scenarios of whole quorums, each with what must come of it.
 cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.cpp quorum_identity_test.cpp

@@ -16,7 +16,7 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("CAIRN_BUILD", ROOT / "build/dev"))
+BUILD = pathlib.Path(os.environ.get("CAIRN_BUILD", ROOT / "build/test"))
 CAIRND = BUILD / "bin/cairnd"
 CAIRN = BUILD / "bin/cairn"
 CACHE = pathlib.Path(os.environ.get("CAIRN_TEST_CACHE",
@@ -41,7 +41,7 @@ def need_clients(*programs):
 
 def need_long_tests():
     if not os.environ.get("CAIRN_LONG_TESTS"):
-        skip("it is too long for every run (CAIRN_LONG_TESTS=1 runs it)")
+        skip("a long test: scripts/test --all or CAIRN_LONG_TESTS=1 runs it")
 
 
 def go_without(part, why):

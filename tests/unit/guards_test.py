@@ -10,6 +10,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import time
 from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -199,10 +200,18 @@ def with_table(page: str) -> str:
     return re.sub(r"\| Guard \|.*?\n\n", lambda _: table + "\n", page, count=1, flags=re.S)
 
 
-def run(program: pathlib.Path, tests: str, guard: str | None) -> subprocess.CompletedProcess:
+def run(program: pathlib.Path, tests: str, guard: str | None, seconds: float = 120) -> subprocess.CompletedProcess:
     environment = {**os.environ, "CAIRN_MUTANT": guard} if guard else os.environ
     return subprocess.run([program, f"--gtest_filter={tests}", "--gtest_brief=1"], env=environment,
-                          capture_output=True, text=True, timeout=120, check=False)
+                          capture_output=True, text=True, timeout=seconds, check=False)
+
+
+def passes_without(program: pathlib.Path, tests: str, guard: str, seconds: float) -> bool:
+    """Code without a guard may also loop forever, which fails its tests."""
+    try:
+        return run(program, tests, guard, seconds).returncode == 0
+    except subprocess.TimeoutExpired:
+        return False
 
 
 def main() -> int:
@@ -216,10 +225,11 @@ def main() -> int:
         missed.append(f"the table of {PAGE.name} is out of date: run tests/unit/guards_test.py --write")
     for guard, (_, module, tests) in GUARDS.items():
         program = programs[f"cairn_{module}_tests"]
+        began = time.monotonic()
         whole = run(program, tests, None)
         if whole.returncode != 0 or "] 0 tests" in whole.stdout:
             missed.append(f"{guard}: {module} {tests} does not pass with the guard")
-        elif run(program, tests, guard).returncode == 0:
+        elif passes_without(program, tests, guard, seconds=10 + 10 * (time.monotonic() - began)):
             missed.append(f"{guard}: {module} {tests} passes without the guard")
     print("\n".join(missed) or f"tests fail without each of the {len(GUARDS)} guards")
     return 1 if missed else 0

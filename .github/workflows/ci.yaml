@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    container:
+      image: debian:12
+      # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.
+      options: --privileged --init
+    env:
+      CCACHE_DIR: /var/cache/cairn/ccache
+      CAIRN_TEST_CACHE: /var/cache/cairn/tests
+    steps:
+      - name: Install what the checkout and the cache need
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the upgrade tests build earlier releases
+      - uses: actions/cache@v4
+        with:
+          path: /var/cache/cairn
+          key: cairn-${{ github.sha }}
+          restore-keys: cairn-
+      - name: Build and test
+        run: |
+          git config --global --add safe.directory '*'
+          .ci/run
