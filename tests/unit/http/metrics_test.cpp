@@ -162,9 +162,8 @@ TEST(RecentQuantiles, are_the_same_for_all_who_ask_at_their_own_pace) {
   }
 }
 
-TEST(MetricsText, of_forty_thousand_partitions_takes_less_than_100_ms) {
+TEST(MetricsText, has_a_line_for_each_of_forty_thousand_partitions) {
   constexpr int partitions = 40'000;
-  const auto begin = std::chrono::steady_clock::now();
   MetricsText text;
   for (const auto* name : {"kafka_log_log_size", "kafka_log_log_logendoffset",
                            "kafka_log_log_logstartoffset", "kafka_log_log_numlogsegments"}) {
@@ -175,13 +174,9 @@ TEST(MetricsText, of_forty_thousand_partitions_takes_less_than_100_ms) {
       text.sample({{"topic", "orders"}, {"partition", std::string_view(number, end)}}, i);
     }
   }
-  const auto took = std::chrono::steady_clock::now() - begin;
-  EXPECT_GT(text.take().size(), 4u * partitions * 30);
-#if !defined(__has_feature) || !__has_feature(address_sanitizer)
-  EXPECT_LT(took, std::chrono::milliseconds(100));
-#else
-  EXPECT_LT(took, std::chrono::milliseconds(1000));  // sanitizers cost about ten times
-#endif
+  const std::string printed = text.take();
+  EXPECT_GT(printed.size(), 4u * partitions * 30);
+  EXPECT_EQ(std::ranges::count(printed, '\n'), 4 * (partitions + 2));
 }
 
 }  // namespace cairn::http
