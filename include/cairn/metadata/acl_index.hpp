@@ -6,8 +6,8 @@
 #include <span>
 #include <vector>
 
+#include <cairn/base/persistent_map.hpp>
 #include <cairn/metadata/acl.hpp>
-#include <cairn/metadata/persistent_map.hpp>
 #include <cairn/metadata/persistent_trie.hpp>
 #include <cairn/protocol/records/metadata/access_control_entry_record.hpp>
 

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include <cairn/base/ids.hpp>
+#include <cairn/base/persistent_map.hpp>
 #include <cairn/config/describe.hpp>
 #include <cairn/metadata/acl_index.hpp>
-#include <cairn/metadata/persistent_map.hpp>
 #include <cairn/metadata/record.hpp>
 
 namespace cairn::metadata {

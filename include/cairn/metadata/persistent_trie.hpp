@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include <cairn/metadata/owned.hpp>
+#include <cairn/base/owned.hpp>
 
 namespace cairn::metadata {
 

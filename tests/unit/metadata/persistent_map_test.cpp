@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cairn/base/persistent_map.hpp>
 #include <cairn/base/random.hpp>
-#include <cairn/metadata/persistent_map.hpp>
 
 namespace cairn::metadata {
 namespace {

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include <cairn/metadata/owned.hpp>
-#include <cairn/metadata/persistent_iterator.hpp>
+#include <cairn/base/owned.hpp>
+#include <cairn/base/persistent_iterator.hpp>
 
-namespace cairn::metadata {
+namespace cairn {
 
 template <class Key, class Value>
 class PersistentMap {
@@ -238,4 +238,4 @@ class PersistentMap {
   Link root_;
 };
 
-}  // namespace cairn::metadata
+}  // namespace cairn

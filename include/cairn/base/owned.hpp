@@ -5,7 +5,7 @@
 
 #include <memory>
 
-namespace cairn::metadata {
+namespace cairn {
 
 /// What the pointer holds, free to change: itself if nobody else holds it, else a copy. REQUIRES:
 /// it was made non-const.
@@ -19,4 +19,4 @@ T& owned(std::shared_ptr<const T>& held) {
   return const_cast<T&>(*held);
 }
 
-}  // namespace cairn::metadata
+}  // namespace cairn

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace cairn::metadata {
+namespace cairn {
 
 template <class Node>
 class PersistentIterator {
@@ -37,4 +37,4 @@ class PersistentIterator {
   std::vector<const Node*> path_;
 };
 
-}  // namespace cairn::metadata
+}  // namespace cairn
