@@ -107,6 +107,11 @@ std::vector<std::string> ServerConfig::notices() const {
   absent_listeners(*this, lines);
   idle_super_users(*this, lines);
   idle_client_auth(*this, lines);
+  if (!group.consumer.ignored_assignors.empty()) {
+    lines.push_back(fmt::format(
+        "group.consumer.assignors: Java assignors cannot run and are ignored: {}; using {}",
+        join(group.consumer.ignored_assignors), join(group.consumer.assignors)));
+  }
   return lines;
 }
 

@@ -24,6 +24,17 @@ void keep_known_hosts(const raft::Voter* own, std::vector<metadata::Endpoint>& e
   }
 }
 
+void log_inactive_features(const metadata::Image& image) {
+  if (const std::string names = metadata::unserved_features(image); !names.empty()) {
+    logging::warn("ignoring finalized features that this version does not implement: {}", names);
+  }
+  if (image.metadata_version() > 0 && image.feature(metadata::group_version_feature) == 0) {
+    logging::info(
+        "consumer groups (group.protocol=consumer) are disabled; once all nodes are upgraded, "
+        "enable them with `cairn feature upgrade group.version=1`");
+  }
+}
+
 /// What the metadata has and the configuration does not switch on.
 void warn_of_idle(std::size_t count, std::string_view what, std::string_view key) {
   if (count > 0) logging::warn("{} {} are ignored: {} is not set", count, what, key);
@@ -233,9 +244,7 @@ Result<> Controller::Core::check_voters(const raft::VoterSet& voters) const {
 /// What is finalized must be what this software does, or what it knows how to leave alone.
 Result<> Controller::Core::check_features() const {
   const metadata::Image& image = *committed();
-  if (const std::string names = metadata::unserved_features(image); !names.empty()) {
-    logging::warn("ignoring finalized features that this version does not implement: {}", names);
-  }
+  log_inactive_features(image);
   if (!config.authorizer.enabled) warn_of_idle(image.acls.size(), "ACLs", "authorizer.class.name");
   if (!config.tokens.enabled) {
     warn_of_idle(image.tokens.size(), "delegation tokens", "delegation.token.secret.key");

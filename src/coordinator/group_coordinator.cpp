@@ -5,6 +5,7 @@ namespace cairn::coordinator {
 namespace {
 
 group::GroupConfig machine_config(const config::ServerConfig& server) {
+  const config::ConsumerGroupConfig& consumer = server.group.consumer;
   return {.group_min_session_timeout = server.group.min_session_timeout,
           .group_max_session_timeout = server.group.max_session_timeout,
           .group_initial_rebalance_delay = server.group.initial_rebalance_delay,
@@ -12,7 +13,13 @@ group::GroupConfig machine_config(const config::ServerConfig& server) {
           .offset_metadata_max_bytes = server.offsets.metadata_max_bytes,
           .offsets_retention = server.offsets.retention,
           .offsets_retention_check_interval = server.offsets.retention_check_interval,
-          .consumer_session_timeout = server.group.consumer_session_timeout};
+          .consumer_session_timeout = consumer.session_timeout.value,
+          .consumer = {.max_size = consumer.max_size,
+                       .assignors = consumer.assignors,
+                       .may_upgrade = consumer.may_upgrade,
+                       .may_downgrade = consumer.may_downgrade,
+                       .regex_refresh_interval = consumer.regex_refresh_interval,
+                       .fast_rebalance = consumer.fast_rebalance}};
 }
 
 ActorOptions actor_options(const config::ServerConfig& server) {
@@ -49,9 +56,14 @@ ErrorCode coordinator_error(ErrorCode of_log) {
 GroupCoordinator::GroupCoordinator(runtime::Shard& shard, const config::ServerConfig& config)
     : shard_(shard),
       config_(config),
+      machine_config_(machine_config(config)),
       completed_rebalances_(shard.metrics().counter(
           "kafka_server_group_coordinator_metrics_group_completed_rebalance_count",
-          "Completed rebalances of groups coordinated by this broker.")),
+          "Completed rebalances of classic groups coordinated by this broker.")),
+      consumer_rebalances_(shard.metrics().counter(
+          "kafka_server_group_coordinator_metrics_consumer_group_rebalance_count",
+          "Rebalances of consumer groups coordinated by this broker.")),
+      view_(std::make_shared<ImageView>(config)),
       actors_(shard, offsets_topic, actor_options(config)),
       tasks_(shard.context()) {}
 
@@ -69,7 +81,8 @@ runtime::Task<> GroupCoordinator::stop() {
 void GroupCoordinator::on_leading(const std::shared_ptr<partition::Partition>& partition,
                                   Epoch epoch) {
   if (!actors_.is_of_topic(*partition)) return;
-  actors_.lead(partition, epoch, group::GroupMachine(machine_config(config_)));
+  actors_.lead(partition, epoch,
+               group::GroupMachine(machine_config_, view_, &consumer_rebalances_));
 }
 
 void GroupCoordinator::on_resigned(const std::shared_ptr<partition::Partition>& partition) {
@@ -78,12 +91,15 @@ void GroupCoordinator::on_resigned(const std::shared_ptr<partition::Partition>& 
 
 void GroupCoordinator::apply(std::shared_ptr<const metadata::Image> image) {
   std::vector<std::pair<std::string, TopicId>> gone;
+  std::optional<metadata::Changes> changes;
   if (image_ && !actors_.all().empty()) {
-    for (const auto& change : metadata::difference(image_.get(), *image).topics) {
+    changes = metadata::difference(image_.get(), *image);
+    for (const auto& change : changes->topics) {
       if (change.before && !change.after) gone.emplace_back(change.before->name, change.before->id);
     }
   }
   image_ = std::move(image);
+  view_->advance(image_, changes);
   if (gone.empty()) return;
   for (const auto& [index, led] : actors_.all()) {
     led.actor->inform([gone](group::GroupMachine& machine, RequestId, Now now, Random&) {
@@ -113,6 +129,7 @@ const group::GroupMachine::Totals& GroupCoordinator::totals() {
     sum.offsets += part.offsets;
     sum.foreign_records += part.foreign_records;
     for (const auto& [state, count] : part.by_state) sum.by_state[state] += count;
+    for (const auto& [state, count] : part.consumer_groups) sum.consumer_groups[state] += count;
   }
   return sum;
 }
@@ -127,7 +144,32 @@ std::string GroupCoordinator::load_failure() const {
   return why.empty() ? why : "the groups in " + why;
 }
 
+void GroupCoordinator::expose_group_counts(Metrics& metrics) {
+  constexpr auto by_protocol = "kafka_server_group_coordinator_metrics_group_count";
+  constexpr auto help = "Groups coordinated by this broker, by protocol: classic or consumer.";
+  metrics.observe(by_protocol, help, {{"protocol", "classic"}},
+                  [this] { return static_cast<double>(totals().groups); });
+  metrics.observe(by_protocol, help, {{"protocol", "consumer"}}, [this] {
+    std::size_t sum = 0;
+    for (const auto& [state, count] : totals().consumer_groups) sum += count;
+    return static_cast<double>(sum);
+  });
+  using enum group::ConsumerGroupState;
+  for (const auto& [state, label] :
+       {std::pair(empty, "empty"), std::pair(assigning, "assigning"),
+        std::pair(reconciling, "reconciling"), std::pair(stable, "stable")}) {
+    metrics.observe("kafka_server_group_coordinator_metrics_consumer_group_count",
+                    "Consumer groups coordinated by this broker, by state: empty, assigning, "
+                    "reconciling or stable.",
+                    {{"state", label}}, [this, state] {
+                      const auto& counts = totals().consumer_groups;
+                      return counts.contains(state) ? static_cast<double>(counts.at(state)) : 0;
+                    });
+  }
+}
+
 void GroupCoordinator::expose(Metrics& metrics) {
+  expose_group_counts(metrics);
   actors_.expose_load_times(metrics, "kafka_server_group_coordinator_metrics");
   const auto count = [&](const char* state, auto is_in_state) {
     metrics.observe(
@@ -157,7 +199,7 @@ void GroupCoordinator::expose(Metrics& metrics) {
   };
   using enum group::GroupState;
   observe("kafka_coordinator_group_groupmetadatamanager_numgroups",
-          "Groups coordinated by this broker.", [](const Totals& t) { return t.groups; });
+          "Classic groups coordinated by this broker.", [](const Totals& t) { return t.groups; });
   observe("kafka_coordinator_group_groupmetadatamanager_numoffsets", "Committed offsets stored.",
           [](const Totals& t) { return t.offsets; });
   observe("kafka_coordinator_group_groupmetadatamanager_numgroupsempty", "Groups without members.",

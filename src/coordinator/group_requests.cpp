@@ -78,8 +78,8 @@ runtime::Task<protocol::SyncGroupResponse> GroupCoordinator::sync(
     protocol::SyncGroupRequest request) {
   auto actor = actor_for(request.group_id);
   GroupActor::Input input = [request = std::move(request), &rebalances = completed_rebalances_](
-                                Machine& machine, RequestId id, Now, Random&) {
-    Machine::Decision decision = machine.sync(id, request);
+                                Machine& machine, RequestId id, Now now, Random&) {
+    Machine::Decision decision = machine.sync(id, request, now);
     if (!decision.records.empty()) rebalances.add();  // the leader's assignment
     return decision;
   };
@@ -109,6 +109,33 @@ runtime::Task<protocol::LeaveGroupResponse> GroupCoordinator::leave(
   };
   co_return answer_of(
       co_await perform<protocol::LeaveGroupResponse>(actor_for(asked->group_id), std::move(input)));
+}
+
+runtime::Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heartbeat(
+    Caller caller, protocol::ConsumerGroupHeartbeatRequest request) {
+  using Response = protocol::ConsumerGroupHeartbeatResponse;
+  // As in Kafka, a malformed request fails on every broker, not only on the coordinator.
+  const auto valid =
+      group::ConsumerProtocol::check(request, caller.version, machine_config_.consumer);
+  if (!valid) co_return group::heartbeat_failure(valid.error());
+  auto actor = actor_for(request.group_id);
+  GroupActor::Input input = [request = std::move(request), caller = std::move(caller)](
+                                Machine& machine, RequestId id, Now now, Random& random) {
+    return machine.consumer_heartbeat(id, caller, request, now, random);
+  };
+  co_return answer_of(co_await perform<Response>(std::move(actor), std::move(input)));
+}
+
+runtime::Task<protocol::ConsumerGroupDescribeResponse::DescribedGroup>
+GroupCoordinator::describe_consumer(std::string group) {
+  using Described = protocol::ConsumerGroupDescribeResponse::DescribedGroup;
+  if (group.empty()) co_return Described{.error_code = ErrorCode::invalid_group_id};
+  GroupActor::Input input = [group](Machine& machine, RequestId id, Now, Random&) {
+    return machine.describe_consumer(id, group);
+  };
+  Described described = answer_of(co_await perform<Described>(actor_for(group), std::move(input)));
+  described.group_id = group;
+  co_return described;
 }
 
 runtime::Task<protocol::OffsetCommitResponse> GroupCoordinator::commit_offsets(

@@ -22,20 +22,28 @@ std::size_t java_length(std::string_view text) {
 }
 
 template <class Request>
-Committer committer_of(const Request& request, bool in_transaction) {
+Committer committer_of(const Request& request, std::int16_t version) {
   return {request.member_id, request.group_instance_id, request.generation_id_or_member_epoch,
-          in_transaction};
+          std::same_as<Request, protocol::TxnOffsetCommitRequest>, version};
 }
 
 }  // namespace
 
-Result<> GroupMachine::may_commit(const std::string& id, const Committer& who,
+template <class Request>
+Result<> GroupMachine::may_commit(const Request& request, const Committer& who,
                                   ErrorCode if_unknown) const {
   if (who.in_transaction && !who.is_member()) return {};
-  const Group* const group = find(id);
-  if (group) return cairn::group::may_commit(*group, who);
-  if (who.generation < 0) return {};
-  return fail(if_unknown, "the group does not exist");
+  const Group* const group = find(request.group_id);
+  if (!group) return who.generation < 0 ? Result<>() : fail(if_unknown, "the group does not exist");
+  TRY(cairn::group::may_commit(*group, who));
+  const auto* consumer = std::get_if<ConsumerGroup>(group);
+  if (!consumer) return {};
+  for (const auto& topic : request.topics) {
+    for (const auto& partition : topic.partitions) {
+      TRY(consumer->may_commit_partition(who, {topic.topic_id, partition.partition_index}));
+    }
+  }
+  return {};
 }
 
 /// Writes down an offset that is committed. `common`: what all of the request share.
@@ -61,7 +69,7 @@ Decision GroupMachine::commit_offsets(RequestId id, std::int16_t version,
                                       const protocol::OffsetCommitRequest& request, Now now) {
   Decision out;
   const auto valid =
-      may_commit(request.group_id, committer_of(request, false),
+      may_commit(request, committer_of(request, version),
                  version >= first_plain_with_not_found ? ErrorCode::group_id_not_found
                                                        : ErrorCode::illegal_generation);
   CommittedOffset common{.commit_timestamp = to_timestamp(now.wall)};
@@ -83,10 +91,14 @@ Decision GroupMachine::commit_in_transaction(RequestId id, std::int16_t version,
                                              const protocol::TxnOffsetCommitRequest& request,
                                              Now now) {
   Decision out;
-  const auto valid =
-      may_commit(request.group_id, committer_of(request, true),
+  auto valid =
+      may_commit(request, committer_of(request, version),
                  version >= first_transactional_with_not_found ? ErrorCode::group_id_not_found
                                                                : ErrorCode::illegal_generation);
+  if (code_of(valid) == ErrorCode::stale_member_epoch &&
+      version < first_transactional_with_not_found) {
+    valid = fail(ErrorCode::illegal_generation, valid.error());
+  }
   const CommittedOffset common{.commit_timestamp = to_timestamp(now.wall)};
   auto reply = answer_commit<protocol::TxnOffsetCommitResponse>(
       request, [&](const auto& topic, const auto& partition) {

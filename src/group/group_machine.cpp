@@ -14,8 +14,13 @@
 namespace cairn::group {
 namespace {
 
-constexpr std::int16_t consumer_member = 5, streams_member = 19;
+constexpr std::int16_t streams_member = 19;
 constexpr std::int16_t first_of_share_groups = 10, last_of_share_groups = 15;
+
+/// Only the record of a converted consumer group has members and no leader.
+bool is_downgraded(const protocol::GroupMetadataValue& stored) {
+  return !stored.members.empty() && !stored.leader;
+}
 
 }  // namespace
 
@@ -26,9 +31,8 @@ bool DurableGroup::is_share_group() const {
 }
 
 bool DurableGroup::has_foreign_members() const {
-  return std::ranges::any_of(foreign, [](const auto& record) {
-    return record.second == consumer_member || record.second == streams_member;
-  });
+  return std::ranges::any_of(foreign,
+                             [](const auto& record) { return record.second == streams_member; });
 }
 
 // ---- which group ----
@@ -57,7 +61,7 @@ void GroupMachine::appear(const std::string& group, std::int64_t commit_timestam
 
 void GroupMachine::forget_if_empty(const std::string& id) {
   const auto stored = durable_.find(id);
-  if (stored->second.metadata || !stored->second.foreign.empty()) return;
+  if (stored->second.metadata || stored->second.consumer || !stored->second.foreign.empty()) return;
   durable_.erase(stored);
   const ClassicGroup* group = find_classic(id);
   if (offsets_.any_of(id) || !group || !group->is_empty() || !group->pending_joins.empty()) return;
@@ -68,6 +72,10 @@ void GroupMachine::forget_if_empty(const std::string& id) {
 void GroupMachine::remove_foreign(Decision& out, const std::string& id) const {
   const auto found = durable_.find(id);
   if (found == durable_.end()) return;
+  if (const auto& consumer = found->second.consumer) {
+    for (const auto& entry : consumer->deletion())
+      out.records.push_back(consumer_record(id, entry));
+  }
   // Kafka loads no group that ends before its members, whose types are higher.
   for (const auto& [key, type] : std::views::reverse(found->second.foreign)) {
     out.records.push_back({key, std::nullopt});
@@ -102,6 +110,9 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
     // The tombstones of a conversion, just before this record, end a group without offsets.
     if (loaded_ && !tombstone && !find(stored->group)) {
       groups_.emplace(stored->group, ClassicGroup(*stored->value));
+      if (is_downgraded(*stored->value)) {
+        deadlines_.arm({stored->group, DeadlineKind::downgrade, ""}, Instant());
+      }
     }
     durable_[stored->group].metadata = std::move(stored->value);
     if (tombstone) {
@@ -109,6 +120,8 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
       if (group) group->pending_joins.clear();
       forget_if_empty(stored->group);
     }
+  } else if (auto* consumer = std::get_if<ConsumerRecord>(&parsed)) {
+    apply_consumer(std::move(*consumer));
   } else if (const auto* foreign = std::get_if<ForeignGroupRecord>(&parsed)) {
     DurableGroup& group = durable_[foreign->group];
     if (foreign->tombstone) {
@@ -153,6 +166,13 @@ Decision GroupMachine::loaded(Now now) {
                      now.instant + config_.consumer_session_timeout);
       continue;
     }
+    if (stored.consumer && !stored.metadata) {
+      load_consumer(id, *stored.consumer, now);
+      continue;
+    }
+    if (stored.metadata && is_downgraded(*stored.metadata)) {
+      deadlines_.arm({id, DeadlineKind::downgrade, ""}, now.instant);
+    }
     const auto added = groups_.emplace(
         id, stored.metadata ? ClassicGroup(*stored.metadata) : ClassicGroup(now.wall));
     classic_.loaded(out, id, std::get<ClassicGroup>(added.first->second), now);
@@ -170,6 +190,7 @@ Decision GroupMachine::refused(const Decision& decision, ErrorCode why, Now now)
     const DeadlineKey key{"", kind, ""};
     if (deadlines_.armed(key)) deadlines_.arm(key, now.instant + pause);
   }
+  consumer_.refused();
   for (const Record& record : decision.records) {
     const auto parsed = parse_record(record.key, record.value);
     const auto* stored = parsed ? std::get_if<GroupStored>(&*parsed) : nullptr;
@@ -195,6 +216,10 @@ Decision GroupMachine::join(RequestId id, const Caller& caller,
   if (is_unserved(request.group_id)) {
     return refuse(ErrorCode::inconsistent_group_protocol, request.member_id);
   }
+  const ConsumerGroup* const consumer = find_consumer(request.group_id);
+  if (consumer && !consumer->is_empty()) {
+    return consumer_.join(id, caller, request, *consumer, now, random);
+  }
   ClassicGroup* group = find_classic(request.group_id);
   if (group) {
     convert_to_classic(out, request.group_id, now);
@@ -205,15 +230,19 @@ Decision GroupMachine::join(RequestId id, const Caller& caller,
       return refuse(ErrorCode::inconsistent_group_protocol, "");
     }
     // The group exists from here on, whatever becomes of its first rebalance.
+    remove_foreign(out, request.group_id);
     out.records.push_back(group_metadata_record(request.group_id, fresh.stored()));
-    const auto added = groups_.emplace(request.group_id, std::move(fresh));
+    const auto added = groups_.insert_or_assign(request.group_id, std::move(fresh));
     group = &std::get<ClassicGroup>(added.first->second);
   }
   classic_.join(out, id, caller, request, *group, now, random);
   return out;
 }
 
-Decision GroupMachine::sync(RequestId id, const protocol::SyncGroupRequest& request) {
+Decision GroupMachine::sync(RequestId id, const protocol::SyncGroupRequest& request, Now now) {
+  if (const auto* consumer = find_consumer(request.group_id)) {
+    return consumer_.sync(id, request, *consumer, now);
+  }
   Decision out;
   ClassicGroup* group = find_classic(request.group_id);
   if (request.group_id.empty()) {
@@ -227,6 +256,9 @@ Decision GroupMachine::sync(RequestId id, const protocol::SyncGroupRequest& requ
 }
 
 Decision GroupMachine::heartbeat(RequestId id, const protocol::HeartbeatRequest& request, Now now) {
+  if (const auto* consumer = find_consumer(request.group_id)) {
+    return consumer_.heartbeat(id, request, *consumer, now);
+  }
   Decision out;
   protocol::HeartbeatResponse reply;
   const ClassicGroup* group = find_classic(request.group_id);
@@ -241,6 +273,9 @@ Decision GroupMachine::heartbeat(RequestId id, const protocol::HeartbeatRequest&
 }
 
 Decision GroupMachine::leave(RequestId id, const protocol::LeaveGroupRequest& request, Now now) {
+  if (const auto* consumer = find_consumer(request.group_id)) {
+    return consumer_.leave(id, request, *consumer, now);
+  }
   Decision out;
   protocol::LeaveGroupResponse reply;
   ClassicGroup* group = find_classic(request.group_id);
@@ -274,7 +309,7 @@ Decision GroupMachine::delete_group(RequestId id, const std::string& group) cons
   } else {
     offsets_.remove_all(out.records, group);
     remove_foreign(out, group);
-    out.records.push_back(group_metadata_tombstone(group));
+    if (!find_consumer(group)) out.records.push_back(group_metadata_tombstone(group));
   }
   answer_once_stored(out, id, std::move(reply));
   return out;
@@ -290,8 +325,8 @@ GroupMachine::DescribedGroup GroupMachine::describe(const std::string& id,
     to.group_state = "Dead";
     if (version >= first_with_not_found) {
       to.error_code = ErrorCode::group_id_not_found;
-      to.error_message = is_unserved(id) ? fmt::format("Group {} is not a classic group.", id)
-                                         : fmt::format("Group {} not found.", id);
+      to.error_message = find(id) ? fmt::format("Group {} is not a classic group.", id)
+                                  : fmt::format("Group {} not found.", id);
     }
     return to;
   }
@@ -314,6 +349,22 @@ GroupMachine::DescribedGroup GroupMachine::describe(const std::string& id,
 
 namespace {
 
+/// Nothing for a group that is not served.
+std::optional<GroupMachine::ListedGroup> listing_of(const std::string& id, const Group& group) {
+  GroupMachine::ListedGroup listed{.group_id = id};
+  if (const auto* classic = std::get_if<ClassicGroup>(&group)) {
+    listed.protocol_type = classic->protocol_type().value_or("");
+    listed.group_state = to_string(classic->state());
+    listed.group_type = "classic";
+  } else if (const auto* consumer = std::get_if<ConsumerGroup>(&group)) {
+    listed.protocol_type = listed.group_type = "consumer";
+    listed.group_state = to_string(consumer->state());
+  } else {
+    return std::nullopt;
+  }
+  return listed;
+}
+
 bool passes(const std::vector<std::string>& filter, std::string_view name) {
   const auto same_letter = [](char a, char b) {
     const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
@@ -328,17 +379,12 @@ bool passes(const std::vector<std::string>& filter, std::string_view name) {
 
 std::vector<GroupMachine::ListedGroup> GroupMachine::list(
     const std::vector<std::string>& states, const std::vector<std::string>& types) const {
-  constexpr std::string_view type = "classic";
   std::vector<ListedGroup> groups;
-  if (!passes(types, type)) return groups;
   for (const auto& [id, any] : groups_) {
-    const auto* group = std::get_if<ClassicGroup>(&any);
-    if (!group || !passes(states, to_string(group->state()))) continue;
-    ListedGroup& listed = groups.emplace_back();
-    listed.group_id = id;
-    listed.protocol_type = group->protocol_type().value_or("");
-    listed.group_state = to_string(group->state());
-    listed.group_type = type;
+    auto listed = listing_of(id, any);
+    if (listed && passes(types, listed->group_type) && passes(states, listed->group_state)) {
+      groups.push_back(*std::move(listed));
+    }
   }
   return groups;
 }
@@ -347,6 +393,8 @@ GroupMachine::Totals GroupMachine::totals() const {
   Totals totals;
   totals.offsets = offsets_.size();
   for (const auto& [id, any] : groups_) {
+    if (const auto* consumer = std::get_if<ConsumerGroup>(&any))
+      ++totals.consumer_groups[consumer->state()];
     const auto* group = std::get_if<ClassicGroup>(&any);
     if (!group) continue;
     ++totals.groups;

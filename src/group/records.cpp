@@ -53,6 +53,11 @@ Result<ParsedRecord> parse_group_metadata(GroupMetadataKey id, std::optional<Byt
   return parsed;
 }
 
+bool is_consumer_type(std::int16_t type) {
+  return (type >= GroupEpochEntry::type && type <= AssignmentEntry::type) ||
+         type == RegexEntry::type;
+}
+
 /// Whether Kafka has a key of this type; 9 and 18 were never given out.
 bool is_foreign_type(std::int16_t type) {
   return type > GroupMetadataKey::type && type <= last_known_type && type != 9 && type != 18;
@@ -69,6 +74,9 @@ Result<ParsedRecord> parse_record(BytesView key, std::optional<BytesView> value)
   } else if (type == GroupMetadataKey::type) {
     auto id = protocol::decode<GroupMetadataKey>(key, 0);
     if (id) return parse_group_metadata(*std::move(id), value);
+  } else if (is_consumer_type(type)) {
+    TRY(auto record, parse_consumer_record(type, key, value));
+    if (record) return *std::move(record);
   } else if (is_foreign_type(type)) {
     auto group = leading_string(key);
     if (group) return ForeignGroupRecord{*std::move(group), type, !value};

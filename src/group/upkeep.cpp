@@ -5,9 +5,11 @@
 namespace cairn::group {
 
 std::optional<Instant> GroupMachine::next_deadline() const {
-  const auto own = deadlines_.earliest();
-  const auto classic = classic_.next_deadline();
-  return own && classic ? std::min(*own, *classic) : own ? own : classic;
+  std::optional<Instant> earliest = deadlines_.earliest();
+  for (const auto next : {classic_.next_deadline(), consumer_.next_deadline()}) {
+    if (next && (!earliest || *next < *earliest)) earliest = next;
+  }
+  return earliest;
 }
 
 Decision GroupMachine::expire(Now now) {
@@ -16,6 +18,8 @@ Decision GroupMachine::expire(Now now) {
     expire_own(out, *own, now);
   } else if (const auto due = classic_.take_due(now)) {
     if (ClassicGroup* group = find_classic(due->group)) classic_.expire(out, *due, *group, now);
+  } else if (const auto of_consumer = consumer_.take_due(now)) {
+    expire_consumer(out, *of_consumer, now);
   }
   return out;
 }
@@ -23,6 +27,10 @@ Decision GroupMachine::expire(Now now) {
 void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
   if (due.kind == DeadlineKind::retention) return sweep_offsets(out, now);
   if (due.kind == DeadlineKind::deleted_topics) return remove_deleted_topics(out, now);
+  if (due.kind == DeadlineKind::downgrade) {
+    if (ClassicGroup* group = find_classic(due.group)) classic_.adopt(out, due.group, *group, now);
+    return;
+  }
   // The members of an unserved group have left by now.
   groups_.insert_or_assign(due.group, ClassicGroup(now.wall));
   convert_to_classic(out, due.group, now);
@@ -45,6 +53,8 @@ void GroupMachine::sweep_offsets(Decision& out, Now now) {
     if (nothing_left && classic && classic->is_empty() && classic->pending_joins.empty()) {
       remove_foreign(out, id);
       out.records.push_back(group_metadata_tombstone(id));
+    } else if (nothing_left && std::holds_alternative<ConsumerGroup>(group) && is_empty(group)) {
+      remove_foreign(out, id);
     }
   }
   const Duration pause = sweep_cursor_ ? Duration(0) : config_.offsets_retention_check_interval;

@@ -74,6 +74,10 @@ ErrorCode check_features(const Image& image, std::int16_t kraft_version,
     const auto at = ranges.find(name);
     const FeatureRange range = at == ranges.end() ? FeatureRange{} : at->second;
     if (range.contains(level) || may_stay_unserved(name, level)) continue;
+    // In a cluster that Kafka created, earlier Cairn versions run without this feature. Such a
+    // broker must be able to restart during a rolling upgrade.
+    const Broker* before = image.broker(BrokerId(request.broker_id));
+    if (name == group_version_feature && before && !before->features.contains(name)) continue;
     return ErrorCode::unsupported_version;
   }
   const auto kraft = ranges.find(kraft_version_feature);

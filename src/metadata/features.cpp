@@ -18,13 +18,13 @@ constexpr std::array<std::int16_t, 11> levels_with_new_records = {7,  8,  11, 13
 constexpr std::array supported = {
     SupportedFeature{metadata_version_feature, {min_metadata_version, latest_metadata_version}},
     SupportedFeature{elr_feature, {0, 1}},
+    SupportedFeature{group_version_feature, {0, 1}},
     SupportedFeature{kraft_version_feature, {0, 1}},
     SupportedFeature{transaction_version_feature, {0, 2}},
 };
 
 /// What Kafka 4.4.0 can finalize beside what is served: a new cluster of its has all of it.
 constexpr std::array known_to_kafka = {
-    SupportedFeature{"group.version", {0, 1}},
     SupportedFeature{"share.version", {0, 2}},
     SupportedFeature{"streams.version", {0, 1}},
 };
@@ -265,6 +265,7 @@ FeatureDecision update_features(const Image& image, const config::ServerConfig& 
 
 std::vector<Record> bootstrap_records(std::int16_t metadata_version) {
   std::vector<Record> records{feature_record(metadata_version_feature, metadata_version)};
+  if (metadata_version >= 22) records.push_back(feature_record(group_version_feature, 1));
   if (metadata_version >= 24) records.push_back(feature_record(transaction_version_feature, 2));
   if (metadata_version >= 26) records.push_back(feature_record(elr_feature, 1));  // from 4.1 on
   return records;

@@ -119,6 +119,7 @@ Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {
   }
   co_await partitions.apply(image);
   groups.apply(image);
+  groups.configure(*partitions.effective_config());
   transactions.apply(image);
   if (directories.share().is_first()) warn_of_idle_settings(*image);
   broker->publish(std::move(image), partitions.effective_config());

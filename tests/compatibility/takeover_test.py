@@ -46,8 +46,7 @@ class Journey:
     def __init__(self, directory, kraft_version, version):
         self.directory = pathlib.Path(directory)
         self.kraft_version = kraft_version
-        self.unserved = {"group.version": "1", "streams.version": "1",
-                         "share.version": "1" if version == BEFORE else "2"}
+        self.unserved = {"streams.version": "1", "share.version": "1" if version == BEFORE else "2"}
         self.tool = Toolbox(self.directory / "tools.log")
         self.kafka = Kafka(directory, kraft_version, self.tool, version, log_cleaner_backoff_ms=500,
                            log_flush_offset_checkpoint_interval_ms=1000, offsets_topic_num_partitions=16)
@@ -236,7 +235,7 @@ class Journey:
         finalized = self.features()
         assert finalized["metadata.version"] == LEVEL[self.kafka.version], finalized
         assert not self.unserved.keys() & finalized.keys(), finalized
-        assert finalized["kraft.version"] == str(self.kraft_version) and finalized[ELR] == "1", finalized
+        assert finalized["kraft.version"] == str(self.kraft_version) and finalized[ELR] == finalized["group.version"] == "1", finalized
         self.client("check")
         self.go_on_producing()
         self.client("work")

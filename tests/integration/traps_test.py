@@ -44,7 +44,7 @@ def an_unknown_version_of_api_versions_gets_version_0_and_the_range_of_api_versi
 def produce_is_advertised_from_0_and_what_is_not_served_is_not_advertised(node):
     code, ranges = ranges_of(Client(node.bootstrap).call(API_VERSIONS, 0, b""))
     assert code == 0 and ranges[PRODUCE] == (0, 13) and ranges[11] == (0, 9), ranges
-    for key in (4, 5, 6, 7, 68, 69, 71, 72, 76, 78, 88):
+    for key in (4, 5, 6, 7, 71, 72, 76, 78, 88):
         assert key not in ranges, f"API {key} is advertised"
 
 
@@ -64,7 +64,7 @@ def api_versions_names_the_features(node):
         names[name] = struct.unpack(">hh", finalized.take(4))
         finalized.tags()
     assert names["metadata.version"][0] == 33, names
-    assert names["transaction.version"] == (2, 2) and "group.version" not in names, names
+    assert names["transaction.version"] == (2, 2) and names["group.version"] == (1, 1) and "share.version" not in names, names
 
 
 def a_bad_software_name_is_an_invalid_request(node):

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <cairn/base/ids.hpp>
+#include <cairn/config/consumer_group_config.hpp>
 #include <cairn/config/settings.hpp>
 #include <cairn/config/topic_config.hpp>
 
@@ -147,7 +148,7 @@ struct OffsetsConfig {
 struct GroupCoordinatorConfig {
   Milliseconds min_session_timeout, max_session_timeout, initial_rebalance_delay;
   std::int32_t max_size;
-  Milliseconds consumer_session_timeout;  // of groups of the newer protocol (KIP-848)
+  ConsumerGroupConfig consumer;
 };
 
 struct TransactionConfig {

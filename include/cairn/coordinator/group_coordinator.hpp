@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <cairn/config/server_config.hpp>
+#include <cairn/coordinator/image_view.hpp>
 #include <cairn/coordinator/led_actors.hpp>
 #include <cairn/group/group_machine.hpp>
 #include <cairn/metadata/image.hpp>
@@ -43,6 +44,14 @@ class GroupCoordinator : public partition::PartitionListener {
   void on_resigned(const std::shared_ptr<partition::Partition>& partition) override;
   /// Each image in order, after the partitions have applied it: offsets of deleted topics go.
   void apply(std::shared_ptr<const metadata::Image> image);
+  /// The configuration with the dynamic settings of the last image.
+  void configure(const config::ServerConfig& effective) { view_->configure(effective); }
+
+  bool has_consumer_groups() const { return view_->has_consumer_groups(); }
+  runtime::Task<protocol::ConsumerGroupHeartbeatResponse> consumer_heartbeat(
+      Caller caller, protocol::ConsumerGroupHeartbeatRequest request);
+  runtime::Task<protocol::ConsumerGroupDescribeResponse::DescribedGroup> describe_consumer(
+      std::string group);
 
   /// Whether this broker coordinates the group and has loaded its partition.
   bool is_ready_for(std::string_view group) const;
@@ -85,10 +94,14 @@ class GroupCoordinator : public partition::PartitionListener {
   /// Added up once for all who ask in one turn of the shard: a scrape asks for each number.
   const group::GroupMachine::Totals& totals();
   runtime::Task<> forget_totals();
+  void expose_group_counts(Metrics& metrics);
 
   runtime::Shard& shard_;
   const config::ServerConfig& config_;
+  const group::GroupConfig machine_config_;
   Counter& completed_rebalances_;
+  Counter& consumer_rebalances_;
+  std::shared_ptr<ImageView> view_;
   std::shared_ptr<const metadata::Image> image_;  // null before the first
   Actors actors_;
   std::optional<group::GroupMachine::Totals> totals_;

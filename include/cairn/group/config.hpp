@@ -6,10 +6,21 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
+#include <string>
+#include <vector>
 
 namespace cairn::group {
 
 using Milliseconds = std::chrono::milliseconds;
+
+/// Of consumer groups (KIP-848). Settings that a group can override come from the ClusterView.
+struct ConsumerConfig {
+  std::int32_t max_size = std::numeric_limits<std::int32_t>::max();
+  std::vector<std::string> assignors{"uniform", "range"};  // not empty; the first is the default
+  bool may_upgrade = true, may_downgrade = true;           // group.consumer.migration.policy
+  Milliseconds regex_refresh_interval{600'000};
+  bool fast_rebalance = true;  // cairn.group.consumer.fast.rebalance.enable
+};
 
 struct GroupConfig {
   Milliseconds group_min_session_timeout{6'000};
@@ -21,6 +32,7 @@ struct GroupConfig {
   Milliseconds offsets_retention_check_interval{600'000};
   Milliseconds consumer_session_timeout{45'000};
   Milliseconds new_member_join_timeout{300'000};  // Kafka's constant: a first join nobody waits for
+  ConsumerConfig consumer = {};
 };
 
 }  // namespace cairn::group

@@ -13,6 +13,9 @@ enum class DeadlineKind {
   session,         // of a member, or of a member id given out and not used yet
   join,            // the rebalance must go on without those who have not rejoined
   sync,            // members of the new generation must have asked for their assignment
+  revocation,      // a member of a consumer group must have released its revoked partitions
+  assignment,      // the targets of a consumer group are to be computed
+  downgrade,       // a classic group that was a consumer group is to rebalance; the machine's
   retention,       // a sweep for expired offsets; the machine's, not a group's
   deleted_topics,  // offsets of deleted topics are to be removed; the machine's
 };

@@ -7,7 +7,10 @@
 #include <string>
 #include <variant>
 
+#include <cairn/base/result.hpp>
 #include <cairn/machine/decision.hpp>
+#include <cairn/protocol/messages/consumer_group_describe.hpp>
+#include <cairn/protocol/messages/consumer_group_heartbeat.hpp>
 #include <cairn/protocol/messages/delete_groups.hpp>
 #include <cairn/protocol/messages/heartbeat.hpp>
 #include <cairn/protocol/messages/join_group.hpp>
@@ -24,11 +27,13 @@ using machine::Now, machine::RequestId, machine::When;
 /// The marker is in the log, and what it decided counts.
 struct TransactionEnded {};
 
-using Reply = std::variant<protocol::JoinGroupResponse, protocol::SyncGroupResponse,
-                           protocol::HeartbeatResponse, protocol::LeaveGroupResponse,
-                           protocol::OffsetCommitResponse, protocol::OffsetDeleteResponse,
-                           protocol::DeleteGroupsResponse::DeletableGroupResult,
-                           protocol::TxnOffsetCommitResponse, TransactionEnded>;
+using Reply =
+    std::variant<protocol::JoinGroupResponse, protocol::SyncGroupResponse,
+                 protocol::HeartbeatResponse, protocol::LeaveGroupResponse,
+                 protocol::OffsetCommitResponse, protocol::OffsetDeleteResponse,
+                 protocol::DeleteGroupsResponse::DeletableGroupResult,
+                 protocol::TxnOffsetCommitResponse, protocol::ConsumerGroupHeartbeatResponse,
+                 protocol::ConsumerGroupDescribeResponse::DescribedGroup, TransactionEnded>;
 using Decision = machine::Decision<Reply>;
 
 /// Once what the decision writes is committed; at once if it writes nothing.
@@ -36,11 +41,16 @@ inline void answer_once_stored(Decision& out, RequestId to, Reply reply) {
   out.answer(to, std::move(reply), out.records.empty() ? When::at_once : When::once_committed);
 }
 
+inline protocol::ConsumerGroupHeartbeatResponse heartbeat_failure(const Error& error) {
+  return {.error_code = error.code, .error_message = error.message()};
+}
+
 /// The client of a request, and the version that it speaks.
 struct Caller {
   std::string client_id;
   std::string client_host;  // "127.0.0.1"
   std::int16_t version = 0;
+  std::optional<std::string> principal = {};  // nothing: no ACL applies to the client
 };
 
 /// Who commits offsets. A member names itself and its generation; an administrator, or a consumer
@@ -50,6 +60,7 @@ struct Committer {
   const std::optional<std::string>& instance_id;
   std::int32_t generation;
   bool in_transaction;
+  std::int16_t version;  // of the request
 
   bool is_member() const { return generation >= 0 || !member_id.empty() || instance_id; }
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A group of any protocol, and what its committed offsets ask of it. Each protocol's group answers
-// in its own way: classic/group.hpp, and below those that are not served.
+// in its own way: classic/group.hpp, consumer/group.hpp, and below those that are not served.
 #pragma once
 
 #include <optional>
@@ -8,11 +8,12 @@
 #include <variant>
 
 #include <cairn/group/classic/group.hpp>
+#include <cairn/group/consumer/group.hpp>
 #include <cairn/group/decision.hpp>
 
 namespace cairn::group {
 
-/// A consumer, share or streams group with members, as Kafka left it in a log that was taken over.
+/// A share or streams group with members, as Kafka left it in a log that was taken over.
 /// Its offsets can be read and nothing else: the members cannot be heard here.
 class UnservedGroup {
  public:
@@ -26,7 +27,7 @@ class UnservedGroup {
   bool is_subscribed(std::string_view) const { return true; }
 };
 
-using Group = std::variant<ClassicGroup, UnservedGroup>;
+using Group = std::variant<ClassicGroup, ConsumerGroup, UnservedGroup>;
 
 inline bool is_empty(const Group& group) {
   return std::visit([](const auto& of) { return of.is_empty(); }, group);

@@ -6,12 +6,12 @@
 // actor, which executes each Decision before it brings the next input.
 //
 // The machine finds the group of a request; what becomes of it is for the group's protocol
-// (classic/protocol.hpp) and, for offsets, OffsetTable. Error codes and answers are Kafka's.
+// (classic/protocol.hpp, consumer/protocol.hpp) and, for offsets, OffsetTable. Error codes and
+// answers are Kafka's. A consumer group is durable as a whole, members included.
 //
-// KIP-848, share and streams groups are not served: their records are counted and kept, their group
-// ids refused. One of KIP-848 or streams without members is an empty classic group with its
-// offsets; its records go when a member joins. Members of one cannot be heard here: they have left
-// once a session is over.
+// Share and streams groups are not served: their records are counted and kept, their group ids
+// refused. A streams group without members is an empty classic group with its offsets; its records
+// go when a member joins. Its members cannot be heard here: they have left once a session is over.
 #pragma once
 
 #include <deque>
@@ -22,9 +22,11 @@
 #include <utility>
 #include <vector>
 
+#include <cairn/base/metrics.hpp>
 #include <cairn/base/random.hpp>
 #include <cairn/group/classic/protocol.hpp>
 #include <cairn/group/config.hpp>
+#include <cairn/group/consumer/protocol.hpp>
 #include <cairn/group/deadlines.hpp>
 #include <cairn/group/decision.hpp>
 #include <cairn/group/group.hpp>
@@ -39,6 +41,7 @@ namespace cairn::group {
 /// What the records of a group add up to, but for its offsets.
 struct DurableGroup {
   std::optional<protocol::GroupMetadataValue> metadata;
+  std::optional<ConsumerGroup> consumer;  // a leftover if there is `metadata` too
   std::map<Bytes, std::int16_t> foreign;  // live keys of groups that are not served
 
   bool is_share_group() const;
@@ -56,7 +59,13 @@ class GroupMachine {
   using DescribedGroup = protocol::DescribeGroupsResponse::DescribedGroup;
   using FetchedGroup = OffsetTable::FetchedGroup;
 
-  explicit GroupMachine(const GroupConfig& config) : config_(config), classic_(config) {}
+  /// `consumer_rebalances`, if given, outlives the machine.
+  explicit GroupMachine(const GroupConfig& config, std::shared_ptr<const ClusterView> cluster = {},
+                        Counter* consumer_rebalances = nullptr)
+      : config_(config),
+        classic_(config),
+        consumer_(config, std::move(cluster)),
+        consumer_rebalances_(consumer_rebalances) {}
 
   // ---- durable state
   /// Folds one record in. CORRUPT_MESSAGE stops the load.
@@ -76,10 +85,14 @@ class GroupMachine {
   Decision loaded(Now now);
   Decision join(RequestId id, const Caller& caller, const protocol::JoinGroupRequest& request,
                 Now now, Random& random);
-  Decision sync(RequestId id, const protocol::SyncGroupRequest& request);
+  Decision sync(RequestId id, const protocol::SyncGroupRequest& request, Now now);
   Decision heartbeat(RequestId id, const protocol::HeartbeatRequest& request, Now now);
   /// Versions below 3 name one member: it stands in `members` here too.
   Decision leave(RequestId id, const protocol::LeaveGroupRequest& request, Now now);
+  Decision consumer_heartbeat(RequestId id, const Caller& caller,
+                              const ConsumerProtocol::Request& request, Now now, Random& random);
+  /// An input rather than a question, because it responds once the state is committed.
+  Decision describe_consumer(RequestId id, const std::string& group) const;
   /// Topics carry name and id both; the caller has checked that they exist.
   Decision commit_offsets(RequestId id, std::int16_t version,
                           const protocol::OffsetCommitRequest& request, Now now);
@@ -100,9 +113,7 @@ class GroupMachine {
   // ---- questions
   /// By the records below `end`, which lies behind all that were loaded or called committed().
   FetchedGroup fetch_offsets(const OffsetTable::AskedGroup& request, Offset end = behind_all,
-                             Stability wanted = Stability::committed) const {
-    return offsets_.fetch(request, end, wanted);
-  }
+                             Stability wanted = Stability::committed) const;
   Offset offsets_changed_at(std::string_view group) const { return offsets_.changed_at(group); }
   DescribedGroup describe(const std::string& group, std::int16_t version) const;
   /// Filters in any case of letters; an empty one lets everything pass.
@@ -114,6 +125,7 @@ class GroupMachine {
     std::size_t offsets = 0;
     std::size_t foreign_records = 0;
     std::map<GroupState, std::size_t> by_state;
+    std::map<ConsumerGroupState, std::size_t> consumer_groups;  // not part of `groups`
   };
   Totals totals() const;
 
@@ -130,8 +142,16 @@ class GroupMachine {
   /// The same, with an empty classic group in their place.
   void convert_to_classic(Decision& out, const std::string& id, Now now) const;
 
+  // consumer_groups.cpp
+  const ConsumerGroup* find_consumer(std::string_view group) const;
+  void apply_consumer(ConsumerRecord record);
+  void load_consumer(const std::string& id, const ConsumerGroup& group, Now now);
+  void expire_consumer(Decision& out, const DeadlineKey& due, Now now);
+  Result<Draft> draft_for(const ConsumerProtocol::Request& request, Now now) const;
+
   // commits.cpp
-  Result<> may_commit(const std::string& group, const Committer& who, ErrorCode if_unknown) const;
+  template <class Request>
+  Result<> may_commit(const Request& request, const Committer& who, ErrorCode if_unknown) const;
   template <class Topic, class Partition>
   ErrorCode take_offset(Decision& out, const std::string& group, const Topic& topic,
                         const Partition& partition, CommittedOffset common) const;
@@ -146,6 +166,8 @@ class GroupMachine {
   OffsetTable offsets_;
   std::map<std::string, Group, std::less<>> groups_;  // since the load
   ClassicProtocol classic_;
+  ConsumerProtocol consumer_;
+  Counter* consumer_rebalances_;
   std::deque<std::pair<Offset, std::string>> assigned_;  // groups, by records yet to be committed
   Deadlines deadlines_;  // of offsets, and of members that cannot be heard
   std::map<std::string, TopicId, std::less<>> deleted_topics_;  // whose offsets still stand

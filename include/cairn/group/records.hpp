@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The records of `__consumer_offsets` as Kafka writes them: the key is an int16 type and a key
 // message, the value an int16 version and a value message; no value is a tombstone. Types that are
-// not served here (consumer, share and streams groups) are named, so that they can be counted and
+// not served here (share and streams groups) are named, so that they can be counted and
 // kept.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
+#include <cairn/group/consumer/records.hpp>
 #include <cairn/machine/decision.hpp>
 #include <cairn/protocol/records/group/group_metadata_value.hpp>
 
@@ -57,7 +58,8 @@ struct UnknownRecord {
   std::int16_t type;
 };
 
-using ParsedRecord = std::variant<OffsetCommitted, GroupStored, ForeignGroupRecord, UnknownRecord>;
+using ParsedRecord =
+    std::variant<OffsetCommitted, GroupStored, ConsumerRecord, ForeignGroupRecord, UnknownRecord>;
 
 /// CORRUPT_MESSAGE if the value of a known key is malformed or newer than we are: the load must
 /// stop there, for what it says of the group is not to be forgotten.

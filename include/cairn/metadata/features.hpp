@@ -17,6 +17,7 @@ namespace cairn::metadata {
 inline constexpr std::string_view metadata_version_feature = "metadata.version";
 inline constexpr std::string_view kraft_version_feature = "kraft.version";
 inline constexpr std::string_view elr_feature = "eligible.leader.replicas.version";
+inline constexpr std::string_view group_version_feature = "group.version";
 inline constexpr std::string_view transaction_version_feature = "transaction.version";
 inline constexpr std::int16_t min_metadata_version = 7;      // 3.3-IV3
 inline constexpr std::int16_t latest_metadata_version = 33;  // 4.4-IV2
@@ -36,7 +37,7 @@ FeatureRange supported_range(std::string_view feature);
 bool may_stay_unserved(std::string_view feature, std::int16_t level);
 /// Whether every registered broker can serve the level.
 bool all_brokers_support(const Image& image, std::string_view feature, std::int16_t level);
-/// What of an image is kept and not served, for people: "group.version=1, share.version=1"; empty
+/// What of an image is kept and not served, for people: "share.version=1, streams.version=1"; empty
 /// if all is served.
 std::string unserved_features(const Image& image);
 

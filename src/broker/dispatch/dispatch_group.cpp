@@ -11,6 +11,7 @@ std::span<const Route> group_routes() {
       routes_of<FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest, HeartbeatRequest,
                 LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest, OffsetDeleteRequest,
                 DescribeGroupsRequest, ListGroupsRequest, DeleteGroupsRequest,
+                ConsumerGroupHeartbeatRequest, ConsumerGroupDescribeRequest,
                 AddPartitionsToTxnRequest, AddOffsetsToTxnRequest, EndTxnRequest,
                 WriteTxnMarkersRequest, TxnOffsetCommitRequest>();
   return slice;

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include <cairn/coordinator/group_features.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/protocol/api_table.hpp>
 
@@ -55,6 +56,13 @@ ErrorCode check_destination(const Broker& broker, const RequestContext& context,
   const bool is_here =
       request.cluster_id == broker.cluster_id && request.node_id == broker.node_id().value();
   return is_here ? ErrorCode::none : ErrorCode::rebootstrap_required;
+}
+
+/// Clients choose the consumer protocol if they see its APIs, and then cannot fall back.
+bool is_disabled(const Broker& broker, protocol::ApiKey key) {
+  using enum protocol::ApiKey;
+  return (key == consumer_group_heartbeat || key == consumer_group_describe) &&
+         !coordinator::has_consumer_groups(broker.config.group.consumer, *broker.image());
 }
 
 void add_features(ApiVersionsResponse& response, const Broker& broker, std::int16_t version) {
@@ -111,6 +119,7 @@ runtime::Task<ApiVersionsResponse> handle(Broker& broker, const RequestContext& 
   for (const Route& route : routes()) {
     const protocol::ApiEntry& api = protocol::api_entry(route.key);
     if (!is_served(api, context.caller.on_controller_listener)) continue;
+    if (is_disabled(broker, api.key)) continue;
     const protocol::VersionRange versions = broker.offered(api);
     if (versions.min <= versions.max) response.api_keys.push_back(range_of(api.key, versions));
   }

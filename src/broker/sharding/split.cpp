@@ -302,6 +302,16 @@ void merge(DescribeGroupsResponse& to, DescribeGroupsResponse from) {
   take(to.groups, from.groups);
 }
 
+Parts<ConsumerGroupDescribeRequest> split(ConsumerGroupDescribeRequest request,
+                                          const ShardOwners& owners) {
+  return divide_keys(std::move(request), &ConsumerGroupDescribeRequest::group_ids, owners,
+                     [&](const std::string& group) { return owners.of_group(group); });
+}
+
+void merge(ConsumerGroupDescribeResponse& to, ConsumerGroupDescribeResponse from) {
+  take(to.groups, from.groups);
+}
+
 Parts<DeleteGroupsRequest> split(DeleteGroupsRequest request, const ShardOwners& owners) {
   return divide_keys(std::move(request), &DeleteGroupsRequest::groups_names, owners,
                      [&](const std::string& group) { return owners.of_group(group); });
@@ -404,6 +414,10 @@ void restore_order(OffsetFetchResponse& response, const RequestOrder& order) {
 }
 
 void restore_order(DescribeGroupsResponse& response, const RequestOrder& order) {
+  arrange(response.groups, order);
+}
+
+void restore_order(ConsumerGroupDescribeResponse& response, const RequestOrder& order) {
   arrange(response.groups, order);
 }
 

@@ -10,6 +10,8 @@
 #include <cairn/protocol/messages/add_offsets_to_txn.hpp>
 #include <cairn/protocol/messages/add_partitions_to_txn.hpp>
 #include <cairn/protocol/messages/alter_replica_log_dirs.hpp>
+#include <cairn/protocol/messages/consumer_group_describe.hpp>
+#include <cairn/protocol/messages/consumer_group_heartbeat.hpp>
 #include <cairn/protocol/messages/delete_groups.hpp>
 #include <cairn/protocol/messages/delete_records.hpp>
 #include <cairn/protocol/messages/describe_groups.hpp>
@@ -76,6 +78,8 @@ Parts<protocol::OffsetFetchRequest> split(protocol::OffsetFetchRequest request,
                                           const ShardOwners& owners);
 Parts<protocol::DescribeGroupsRequest> split(protocol::DescribeGroupsRequest request,
                                              const ShardOwners& owners);
+Parts<protocol::ConsumerGroupDescribeRequest> split(protocol::ConsumerGroupDescribeRequest request,
+                                                    const ShardOwners& owners);
 Parts<protocol::DeleteGroupsRequest> split(protocol::DeleteGroupsRequest request,
                                            const ShardOwners& owners);
 Parts<protocol::DescribeTransactionsRequest> split(protocol::DescribeTransactionsRequest request,
@@ -84,6 +88,8 @@ Parts<protocol::AddPartitionsToTxnRequest> split(protocol::AddPartitionsToTxnReq
                                                  const ShardOwners& owners);
 void merge(protocol::OffsetFetchResponse& to, protocol::OffsetFetchResponse from);
 void merge(protocol::DescribeGroupsResponse& to, protocol::DescribeGroupsResponse from);
+void merge(protocol::ConsumerGroupDescribeResponse& to,
+           protocol::ConsumerGroupDescribeResponse from);
 void merge(protocol::DeleteGroupsResponse& to, protocol::DeleteGroupsResponse from);
 void merge(protocol::DescribeTransactionsResponse& to, protocol::DescribeTransactionsResponse from);
 void merge(protocol::AddPartitionsToTxnResponse& to, protocol::AddPartitionsToTxnResponse from);
@@ -108,6 +114,7 @@ void restore_order(protocol::DescribeProducersResponse& response, const RequestO
 void restore_order(protocol::AlterReplicaLogDirsResponse& response, const RequestOrder& order);
 void restore_order(protocol::OffsetFetchResponse& response, const RequestOrder& order);
 void restore_order(protocol::DescribeGroupsResponse& response, const RequestOrder& order);
+void restore_order(protocol::ConsumerGroupDescribeResponse& response, const RequestOrder& order);
 void restore_order(protocol::DeleteGroupsResponse& response, const RequestOrder& order);
 void restore_order(protocol::DescribeTransactionsResponse& response, const RequestOrder& order);
 void restore_order(protocol::AddPartitionsToTxnResponse& response, const RequestOrder& order);

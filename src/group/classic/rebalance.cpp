@@ -17,6 +17,26 @@ void ClassicProtocol::loaded(Decision& out, const std::string& id, ClassicGroup&
   }
 }
 
+void ClassicProtocol::adopt(Decision& out, const std::string& id, ClassicGroup& group, Now now) {
+  loaded(out, id, group, now);
+  if (group.state() != GroupState::stable) return;
+  prepare_rebalance(out, id, group, now, "the group was converted from a consumer group");
+}
+
+void ClassicProtocol::interrupt(Decision& out, const std::string& id, ClassicGroup& group,
+                                Now now) {
+  for (const auto& [member_id, unused] : group.members()) {
+    Member& member = *group.find(member_id);
+    if (const auto join = group.take_join(member)) {
+      out.answer(*join, join_refused(ErrorCode::rebalance_in_progress, member_id));
+    }
+    if (const auto sync = std::exchange(member.awaiting_sync, std::nullopt)) {
+      out.answer(*sync, sync_refused(ErrorCode::rebalance_in_progress));
+    }
+    arm_session(id, member_id, now, member.session_timeout);
+  }
+}
+
 void ClassicProtocol::forget(const std::string& id) { cancel_group(deadlines_, id); }
 
 void ClassicProtocol::expire(Decision& out, const DeadlineKey& due, ClassicGroup& group, Now now) {

@@ -203,7 +203,7 @@ Task<> features(Seams& s) {
   auto image = std::make_shared<metadata::Image>();
   image->offset = Offset{42};
   image->features.set("metadata.version", 30);
-  image->features.set("group.version", 1);        // kept for Kafka: a promise we do not make
+  image->features.set("share.version", 1);        // kept for Kafka: a promise we do not make
   image->features.set("transaction.version", 2);  // nor do all brokers make this one
   image->brokers.set(BrokerId(2), {});
   fixture.broker.publish(image, fixture.broker.effective_config());

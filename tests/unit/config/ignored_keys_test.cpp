@@ -12,6 +12,9 @@ namespace cairn::config {
 namespace {
 
 constexpr const char* harmless_keys = R"(
+# Assignments are always computed on the coordinator's shard.
+consumer.assignor.offload.enable group.consumer.assignor.offload.enable
+
 # Tiered storage: a tiered topic is never led or followed, and its directory is refused.
 follower.fetch.last.tiered.offset.enable local.retention.bytes local.retention.ms
 log.local.retention.bytes log.local.retention.ms log.remote.copy.lag.bytes log.remote.copy.lag.ms
@@ -34,17 +37,9 @@ remote.log.storage.system.enable remote.storage.enable
 
 # APIs that are not advertised (newer group protocols, two-phase commit, client telemetry):
 # clients are refused.
-consumer.assignment.interval.ms consumer.assignor.offload.enable consumer.heartbeat.interval.ms
-consumer.session.timeout.ms errors.deadletterqueue.auto.create.topics.enable
+errors.deadletterqueue.auto.create.topics.enable
 errors.deadletterqueue.copy.record.enable errors.deadletterqueue.group.enable
 errors.deadletterqueue.topic.name errors.deadletterqueue.topic.name.prefix
-group.consumer.assignment.interval.ms group.consumer.assignor.offload.enable
-group.consumer.assignors group.consumer.heartbeat.interval.ms
-group.consumer.max.assignment.interval.ms group.consumer.max.heartbeat.interval.ms
-group.consumer.max.session.timeout.ms group.consumer.max.size group.consumer.migration.policy
-group.consumer.min.assignment.interval.ms group.consumer.min.heartbeat.interval.ms
-group.consumer.min.session.timeout.ms group.consumer.regex.refresh.interval.ms
-group.consumer.session.timeout.ms group.coordinator.rebalance.protocols
 group.share.assignment.interval.ms group.share.assignor.offload.enable group.share.assignors
 group.share.delivery.count.limit group.share.dlq.manager.class.name
 group.share.heartbeat.interval.ms group.share.initialize.retry.interval.ms

@@ -36,7 +36,7 @@ socket.receive.buffer.bytes socket.send.buffer.bytes
 
 /// Or for a batch, a segment or a group in a partition. One shard owns each.
 constexpr const char* limits_per_partition = R"(
-flush.messages group.max.size index.interval.bytes internal.segment.bytes
+flush.messages group.consumer.max.size group.max.size index.interval.bytes internal.segment.bytes
 log.cleaner.min.cleanable.ratio log.flush.interval.messages log.index.interval.bytes
 log.index.size.max.bytes log.retention.bytes log.segment.bytes max.decompressed.message.bytes
 max.message.bytes message.max.bytes metadata.log.max.record.bytes.between.snapshots

@@ -67,10 +67,11 @@ TEST(Options, add_only_documented_keys_of_our_own) {
   EXPECT_EQ(own,
             (std::vector<std::string>{
                 "allow.everyone.if.no.acl.found", "cairn.audit.log", "cairn.cluster.id",
-                "cairn.data.shards", "cairn.hanging.transactions.end", "cairn.http.listener",
-                "cairn.journal.max.bytes", "cairn.max.connections.before.login.per.ip",
-                "cairn.scram.allowed.users", "cairn.scram.initial.users",
-                "cairn.scram.initial.users.created", "cairn.scram.node.logins", "super.users"}));
+                "cairn.data.shards", "cairn.group.consumer.fast.rebalance.enable",
+                "cairn.hanging.transactions.end", "cairn.http.listener", "cairn.journal.max.bytes",
+                "cairn.max.connections.before.login.per.ip", "cairn.scram.allowed.users",
+                "cairn.scram.initial.users", "cairn.scram.initial.users.created",
+                "cairn.scram.node.logins", "super.users"}));
 }
 
 TEST(Options, pass_their_own_defaults) {

@@ -5,8 +5,8 @@
 namespace cairn::group::testing {
 namespace foreign_groups_test {
 
-constexpr std::int16_t consumer_group = 3, consumer_member = 5, consumer_target = 6,
-                       consumer_assignment = 8, share_group = 11;
+constexpr std::int16_t streams_group = 17, streams_member = 19, streams_target = 20,
+                       streams_assignment = 22, share_group = 11;
 
 /// A World that loads a log with an offset of group "k" and records of these types.
 World left_by_kafka(std::initializer_list<std::int16_t> types) {
@@ -26,7 +26,7 @@ World left_by_kafka(std::initializer_list<std::int16_t> types) {
 ErrorCode join(World& world) { return world.joined(world.join("k", {}))->error_code; }
 
 TEST(ForeignGroups, without_members_are_taken_over_by_classic_ones_and_keep_their_offsets) {
-  World world = left_by_kafka({consumer_group, consumer_target});
+  World world = left_by_kafka({streams_group, streams_target});
   EXPECT_EQ(world.state("k"), "Empty");
   EXPECT_EQ(world.machine.totals().foreign_records, 2u) << "Kafka may still get them back";
   world.stable_group("k");
@@ -37,13 +37,13 @@ TEST(ForeignGroups, without_members_are_taken_over_by_classic_ones_and_keep_thei
 }
 
 TEST(ForeignGroups, without_members_can_be_deleted) {
-  World world = left_by_kafka({consumer_group, consumer_target});
+  World world = left_by_kafka({streams_group, streams_target});
   EXPECT_EQ(world.delete_group("k"), ErrorCode::none);
   EXPECT_TRUE(world.machine.is_blank());
 }
 
 TEST(ForeignGroups, with_members_are_free_once_a_session_is_over) {
-  World world = left_by_kafka({consumer_group, consumer_member, consumer_assignment});
+  World world = left_by_kafka({streams_group, streams_member, streams_assignment});
   EXPECT_EQ(join(world), ErrorCode::inconsistent_group_protocol);
   EXPECT_EQ(world.delete_group("k"), ErrorCode::non_empty_group);
   world.advance(45s);
@@ -51,14 +51,14 @@ TEST(ForeignGroups, with_members_are_free_once_a_session_is_over) {
   for (const Record& record : world.records()) {
     if (!record.value) gone.push_back(load_big_endian<std::int16_t>(record.key.data()));
   }
-  const std::vector<std::int16_t> expected = {consumer_assignment, consumer_member, consumer_group};
+  const std::vector<std::int16_t> expected = {streams_assignment, streams_member, streams_group};
   EXPECT_EQ(gone, expected) << "Kafka loads no group that ends before its members";
   EXPECT_EQ(join(world), ErrorCode::member_id_required);
   EXPECT_EQ(world.offset("k"), 7);
 }
 
 TEST(ForeignGroups, that_could_not_be_removed_are_removed_at_the_next_join) {
-  World world = left_by_kafka({consumer_group, consumer_member});
+  World world = left_by_kafka({streams_group, streams_member});
   world.refuse_appends = true;
   world.advance(45s);
   world.refuse_appends = false;

@@ -57,7 +57,7 @@ TEST(SyncGroup, refuses_strangers_old_generations_and_other_protocols) {
   request.member_id = id;
   request.protocol_type = "connect";
   const auto asked = world.next_id();
-  world.execute(world.machine.sync(asked, request));
+  world.execute(world.machine.sync(asked, request, world.now));
   EXPECT_EQ(world.assignment(asked), "(INCONSISTENT_GROUP_PROTOCOL)");
 }
 

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,18 +16,18 @@
 
 namespace cairn::group::testing {
 
-using protocol::JoinGroupResponse;
-using protocol::SyncGroupResponse;
+using protocol::JoinGroupResponse, protocol::SyncGroupResponse;
 
 class World {
  public:
-  explicit World(GroupConfig config = {}) : config(config), machine(config) {
+  explicit World(GroupConfig config = {}, std::shared_ptr<const ClusterView> cluster = {})
+      : config(config), cluster(cluster), machine(config, cluster) {
     execute(machine.loaded(now));
   }
 
   // ---- inputs; each returns the id under which its answer is found
   RequestId join(const std::string& group, const Joiner& joiner) {
-    const JoinGroupRequest request = join_request(group, joiner);
+    const auto request = join_request(group, joiner);
     const RequestId id = next_id();
     execute(machine.join(id, {joiner.client_id, "10.0.0.1", joiner.version}, request, now, random));
     return id;
@@ -48,7 +47,7 @@ class World {
       one.assignment = to_bytes(text);
     }
     const RequestId id = next_id();
-    execute(machine.sync(id, request));
+    execute(machine.sync(id, request, now));
     return id;
   }
 
@@ -119,7 +118,7 @@ class World {
 
   /// kill -9 and restart: only the records are left.
   void crash() {
-    GroupMachine reborn(config);
+    GroupMachine reborn(config, cluster);
     replay(reborn);
     EXPECT_TRUE(reborn.durable() == machine.durable()) << "durable state is the fold of records";
     EXPECT_TRUE(reborn.offsets() == machine.offsets());
@@ -229,6 +228,7 @@ class World {
 
   RequestId next_id() { return RequestId{++last_id}; }
   GroupConfig config;
+  std::shared_ptr<const ClusterView> cluster;
   GroupMachine machine;
   std::vector<machine::Writes> log;
   Offset end{0};

@@ -63,6 +63,19 @@ struct Brokers : ::testing::Test {
   }
 };
 
+TEST_F(Brokers, without_group_version_may_return_to_a_cluster_that_has_it_but_not_join_one) {
+  const auto of_earlier_version = [](int id, std::uint64_t incarnation) {
+    auto request = registration(id, incarnation);
+    std::erase_if(request.features, [](const auto& has) { return has.name == "group.version"; });
+    return request;
+  };
+  ASSERT_EQ(enrol(of_earlier_version(1, 1)).error_code, ErrorCode::none);
+  cluster.image.features.set("group.version", 1);
+  fence(1);
+  EXPECT_EQ(enrol(of_earlier_version(1, 2)).error_code, ErrorCode::none);
+  EXPECT_EQ(enrol(of_earlier_version(2, 1)).error_code, ErrorCode::unsupported_version);
+}
+
 TEST_F(Brokers, a_new_broker_is_fenced_until_it_has_caught_up) {
   const auto answer = enrol(registration(1));
   EXPECT_EQ(answer.broker_epoch, 50) << "the end of the log when it was handled";
@@ -325,19 +338,17 @@ TEST_F(Features, refuses_levels_nobody_supports) {
   const auto decided = ask("metadata.version", 34);
   EXPECT_EQ(decided.decision.response.error_code, ErrorCode::invalid_update_version);
   EXPECT_TRUE(decided.decision.records.empty());
-  EXPECT_EQ(ask("group.version", 1).decision.response.error_code,
+  EXPECT_EQ(ask("share.version", 1).decision.response.error_code,
             ErrorCode::invalid_update_version);
 }
 
 /// What a new cluster of Kafka 4.4.0 finalizes beside what is served here.
-const std::map<std::string, std::int16_t> of_kafka = {
-    {"group.version", 1}, {"share.version", 2}, {"streams.version", 1}};
+const std::map<std::string, std::int16_t> of_kafka = {{"share.version", 2}, {"streams.version", 1}};
 
 TEST_F(Features, of_a_cluster_that_was_taken_over_stay_and_bind_nobody) {
   EXPECT_EQ(unserved_features(cluster.image), "");
   for (const auto& [name, level] : of_kafka) cluster.image.features.set(name, level);
-  EXPECT_EQ(unserved_features(cluster.image),
-            "group.version=1, share.version=2, streams.version=1");
+  EXPECT_EQ(unserved_features(cluster.image), "share.version=2, streams.version=1");
   std::map<std::string, std::int16_t> kept;
   SnapshotSource snapshot(std::make_shared<const Image>(cluster.image));
   for (auto records = snapshot.next(100); !records.empty(); records = snapshot.next(100)) {
@@ -349,15 +360,15 @@ TEST_F(Features, of_a_cluster_that_was_taken_over_stay_and_bind_nobody) {
     }
   }
   EXPECT_EQ(kept, of_kafka);
-  EXPECT_EQ(ask("group.version", 1, 1).decision.response.error_code,
+  EXPECT_EQ(ask("streams.version", 1, 1).decision.response.error_code,
             ErrorCode::invalid_update_version);
   EXPECT_EQ(ask("share.version", 0, 2).decision.response.error_code, ErrorCode::none)
       << "an operator may still lower what nobody serves";
 }
 
 TEST_F(Features, beyond_those_of_kafka_may_not_stay) {
-  EXPECT_TRUE(may_stay_unserved("group.version", 1));
-  EXPECT_FALSE(may_stay_unserved("group.version", 2));
+  EXPECT_TRUE(may_stay_unserved("streams.version", 1));
+  EXPECT_FALSE(may_stay_unserved("streams.version", 2));
   EXPECT_FALSE(may_stay_unserved("some.version", 1));
   EXPECT_FALSE(may_stay_unserved("metadata.version", 33)) << "is served";
   EXPECT_FALSE(may_stay_unserved("metadata.version", 34));
@@ -396,8 +407,9 @@ TEST_F(Features, of_a_new_cluster_have_what_they_need) {
   EXPECT_TRUE(supports_elr(cluster.image));
   EXPECT_EQ(cluster.image.overrides(ResourceType::broker, "")->at("min.insync.replicas"), "1");
   EXPECT_EQ(cluster.image.feature(transaction_version_feature), 2);
-  EXPECT_EQ(first_records(bootstrap_records(25), cluster.server).size(), 2u) << "before 4.1";
-  EXPECT_EQ(first_records(bootstrap_records(23), cluster.server).size(), 1u) << "before 4.0";
+  EXPECT_EQ(first_records(bootstrap_records(25), cluster.server).size(), 3u) << "before 4.1";
+  EXPECT_EQ(first_records(bootstrap_records(21), cluster.server).size(), 1u) << "before 4.0";
+  EXPECT_EQ(cluster.image.feature(group_version_feature), 1);
 }
 
 TEST_F(Features, a_downgrade_must_be_meant_and_must_lose_nothing) {

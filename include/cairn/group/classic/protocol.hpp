@@ -42,6 +42,10 @@ class ClassicProtocol {
   /// A record of the group is applied, or the log has refused it.
   void stored() { replaced_.reset(); }
   void refused(Decision& out, const std::string& id, ClassicGroup& group, Now now);
+  /// Rebalances a group that was converted from a consumer group.
+  void adopt(Decision& out, const std::string& id, ClassicGroup& group, Now now);
+  /// Makes the members that wait for a response rejoin: the group becomes a consumer group.
+  void interrupt(Decision& out, const std::string& id, ClassicGroup& group, Now now);
   /// The group is gone.
   void forget(const std::string& id);
 

@@ -10,14 +10,11 @@ namespace cairn::broker {
 runtime::Task<protocol::DescribeGroupsResponse> handle(Broker& broker,
                                                        const RequestContext& context,
                                                        protocol::DescribeGroupsRequest request) {
-  // A bit for each ACL operation on a group: READ 3, DELETE 6, DESCRIBE 8, DESCRIBE_CONFIGS 10,
-  // ALTER_CONFIGS 11. Without an authorizer everyone may do all of them.
-  constexpr std::int32_t all_operations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
   protocol::DescribeGroupsResponse reply;
   for (const std::string& group : request.groups) {
     auto described = broker.groups.describe(group, context.version);
     if (request.include_authorized_operations && described.error_code == ErrorCode::none) {
-      described.authorized_operations = all_operations;
+      described.authorized_operations = all_group_operations;
     }
     reply.groups.push_back(std::move(described));
   }

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cairn/broker/broker.hpp>
+#include <cairn/protocol/messages/consumer_group_describe.hpp>
+#include <cairn/protocol/messages/consumer_group_heartbeat.hpp>
 #include <cairn/protocol/messages/delete_groups.hpp>
 #include <cairn/protocol/messages/describe_groups.hpp>
 #include <cairn/protocol/messages/find_coordinator.hpp>
@@ -42,5 +44,13 @@ runtime::Task<protocol::ListGroupsResponse> handle(Broker& broker, const Request
                                                    protocol::ListGroupsRequest request);
 runtime::Task<protocol::DeleteGroupsResponse> handle(Broker& broker, const RequestContext& context,
                                                      protocol::DeleteGroupsRequest request);
+runtime::Task<protocol::ConsumerGroupHeartbeatResponse> handle(
+    Broker& broker, const RequestContext& context, protocol::ConsumerGroupHeartbeatRequest request);
+runtime::Task<protocol::ConsumerGroupDescribeResponse> handle(
+    Broker& broker, const RequestContext& context, protocol::ConsumerGroupDescribeRequest request);
+
+/// A bit for each ACL operation on a group: READ 3, DELETE 6, DESCRIBE 8, DESCRIBE_CONFIGS 10,
+/// ALTER_CONFIGS 11. Without an authorizer everyone may do all of them.
+inline constexpr std::int32_t all_group_operations = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 }  // namespace cairn::broker

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // OffsetFetch (key 9), versions 1-10. 2: null topics mean all, an error for the whole; 5: leader
-// epoch; 7: require_stable; 8: several groups; 9: member id and epoch of KIP-848 groups, which are
-// not served; 10: topics by id.
+// epoch; 7: require_stable; 8: several groups; 9: member id and epoch of consumer groups
+// (KIP-848); 10: topics by id.
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "group.hpp"

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// What consumer groups read from the cluster metadata: topics and per-group configuration. The
+// coordinator implements it over the current image, and changes it only between two inputs of a
+// machine. Shared by the machines of a shard.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <cairn/base/result.hpp>
+#include <cairn/group/config.hpp>
+#include <cairn/group/decision.hpp>
+
+namespace cairn::group {
+
+struct TopicSize {
+  TopicId id;
+  std::int32_t partitions = 0;
+};
+
+/// The settings that a group's own configuration can override.
+struct GroupTimes {
+  Milliseconds session_timeout{45'000};
+  Milliseconds heartbeat_interval{5'000};
+  bool heartbeat_interval_is_set = false;  // by the operator, for the broker or the group
+  Milliseconds assignment_interval{1'000};
+};
+
+class ClusterView {
+ public:
+  virtual ~ClusterView() = default;
+
+  virtual std::optional<TopicSize> topic(std::string_view name) const = 0;
+  /// Empty if no topic has this ID.
+  virtual std::string_view name_of(const TopicId& id) const = 0;
+  /// A metadata offset that changes whenever a topic is created or deleted, or gains partitions.
+  virtual std::int64_t topics_offset() const = 0;
+  /// The sorted names that match the whole RE2 expression and that the caller may describe.
+  /// INVALID_REGULAR_EXPRESSION.
+  virtual Result<std::vector<std::string>> match(const std::string& regex,
+                                                 const Caller& caller) const = 0;
+  virtual GroupTimes times_of(std::string_view group) const = 0;
+};
+
+}  // namespace cairn::group
