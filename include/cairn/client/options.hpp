@@ -66,6 +66,10 @@ enum class OffsetReset : std::uint8_t { earliest, latest, none };
 enum class Isolation : std::int8_t { read_uncommitted = 0, read_committed = 1 };
 using group::AssignorKind;
 
+/// With `consumer` (KIP-848) the broker assigns the partitions and sets the session timeout and the
+/// heartbeat interval. The consumer falls back to `classic` if the broker does not offer it.
+enum class GroupProtocol : std::uint8_t { classic, consumer };
+
 struct ConsumerOptions {
   OffsetReset offset_reset = OffsetReset::latest;     // auto.offset.reset
   Isolation isolation = Isolation::read_uncommitted;  // isolation.level
@@ -86,6 +90,8 @@ struct ConsumerOptions {
   Duration max_poll_interval = minutes(5);     // max.poll.interval.ms, and the rebalance's
   bool auto_commit = true;                     // enable.auto.commit
   Duration auto_commit_interval = seconds(5);  // auto.commit.interval.ms
+  GroupProtocol group_protocol = GroupProtocol::classic;  // group.protocol
+  std::optional<std::string> remote_assignor = {};        // group.remote.assignor
 };
 
 }  // namespace cairn::client

@@ -48,6 +48,14 @@ Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& s
   }
 }
 
+Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
+  const auto features = co_await admin.describe_features();
+  status.consumer_groups_disabled =
+      features && std::ranges::any_of(*features, [](const auto& one) {
+        return one.name == "group.version" && one.level == 0 && one.max_supported > 0;
+      });
+}
+
 /// Looks for transactions, too, where nothing else is wrong.
 Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
   auto seen = co_await look_at(session, globals, admin);
@@ -80,6 +88,7 @@ Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
   if (seen && seen->open.empty() && !judge(*seen).empty()) {
     co_await add_open_transactions(admin, *seen);
   }
+  if (seen && judge(*seen).empty()) co_await add_disabled_features(admin, *seen);
   co_await admin.stop();
   if (!seen) co_return report(globals, "check the cluster's health", seen.error());
   if (seen->is_as_last_known()) {

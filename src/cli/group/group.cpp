@@ -4,6 +4,7 @@
 
 #include <cairn/client/admin.hpp>
 
+#include "consumer_group.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "group_reset.hpp"
@@ -91,7 +92,9 @@ std::string describe_as_text(const client::GroupDescription& group, const Rows& 
       fmt::format("group {}  state {}  members {}  lag {}  coordinator {}{}{}\n", group.id,
                   group.state, group.members.size(), total, group.coordinator,
                   group.assignor.empty() ? "" : "  assignor ", group.assignor);
+  if (group.epoch) out += epochs_as_text(group);
   if (!table.empty()) out += table.text();
+  if (group.epoch && !group.members.empty()) return out + members_as_text(group);
   for (const auto& member : group.members) {
     if (member.partitions.empty()) {
       out += fmt::format("idle member {}  host {}\n", member.member_id, member.host);
@@ -110,11 +113,14 @@ void describe_as_json(Json& json, const client::GroupDescription& group, const R
   };
   json.begin_object().field("group", group.id).field("state", group.state);
   json.field("protocol_type", group.protocol_type).field("assignor", group.assignor);
+  add_epochs(json, group);
   json.field("coordinator", group.coordinator.value()).key("members").begin_array();
   for (const auto& member : group.members) {
     json.begin_object().field("member_id", member.member_id).key("instance_id");
     member.instance_id ? json.value(*member.instance_id) : json.null();
-    json.field("client_id", member.client_id).field("host", member.host).end_object();
+    json.field("client_id", member.client_id).field("host", member.host);
+    if (group.epoch) add_progress(json, member);
+    json.end_object();
   }
   json.end_array().key("partitions").begin_array();
   for (const auto& [partition, row] : rows) {

@@ -210,6 +210,10 @@ Result<client::ConsumerOptions> consumer_options(const Properties& properties) {
   if (const std::string* rack = read.find("client.rack")) options.rack = *rack;
   if (const std::string* group = read.find("group.id")) options.group_id = *group;
   if (const std::string* id = read.find("group.instance.id")) options.group_instance_id = *id;
+  read.choice<client::GroupProtocol>(
+      "group.protocol", options.group_protocol,
+      {{"classic", client::GroupProtocol::classic}, {"consumer", client::GroupProtocol::consumer}});
+  if (const std::string* name = read.find("group.remote.assignor")) options.remote_assignor = *name;
   read.time("session.timeout.ms", options.session_timeout);
   read.time("heartbeat.interval.ms", options.heartbeat_interval);
   read.time("max.poll.interval.ms", options.max_poll_interval);

@@ -38,7 +38,8 @@ Places places_behind(const std::vector<client::PolledRecords>& polled, std::size
 bool is_between_generations(const Result<>& committed) {
   using enum ErrorCode;
   const auto code = code_of(committed);
-  return code == rebalance_in_progress || code == illegal_generation || code == unknown_member_id;
+  return code == rebalance_in_progress || code == illegal_generation || code == unknown_member_id ||
+         code == stale_member_epoch;
 }
 
 class Consuming {

@@ -24,6 +24,18 @@ std::expected<std::string, std::string> any_of(const std::vector<std::string>& p
   return any;
 }
 
+/// Null if the assignors suit the group protocol.
+const char* why_wrong_assignors(const ConsumeArguments& arguments) {
+  const auto& names = arguments.assignors;
+  if (arguments.group_protocol == "classic") {
+    const bool has_uniform = std::ranges::find(names, "uniform") != names.end();
+    return has_uniform ? "--assignor uniform requires --group-protocol consumer" : nullptr;
+  }
+  if (names.empty() || (names.size() == 1 && (names[0] == "uniform" || names[0] == "range")))
+    return nullptr;
+  return "with --group-protocol consumer, --assignor must be uniform or range, given once";
+}
+
 client::ConsumerOptions options_of(const ConsumeArguments& arguments, const StartPoint& start) {
   client::ConsumerOptions options;
   options.group_id = arguments.group;
@@ -36,6 +48,11 @@ client::ConsumerOptions options_of(const ConsumeArguments& arguments, const Star
                                                          : client::Isolation::read_uncommitted;
   options.session_timeout = duration_of(arguments.session_seconds);
   options.heartbeat_interval = std::min(options.heartbeat_interval, options.session_timeout / 3);
+  if (arguments.group_protocol == "consumer") {
+    options.group_protocol = client::GroupProtocol::consumer;
+    if (!arguments.assignors.empty()) options.remote_assignor = arguments.assignors.front();
+    return options;
+  }
   if (!arguments.assignors.empty()) options.assignors.clear();
   for (const auto& name : arguments.assignors) {
     options.assignors.push_back(*group::assignor_named(name));
@@ -67,6 +84,7 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
     return std::unexpected(
         "--partition and --group are mutually exclusive: the group assigns the partitions");
   }
+  if (const char* why = why_wrong_assignors(*this)) return std::unexpected(why);
   using Kind = StartPoint::Kind;
   if (!group.empty() && begin->kind != Kind::beginning && begin->kind != Kind::end) {
     return std::unexpected(
@@ -121,10 +139,18 @@ void ConsumeArguments::declare(CLI::App& command) {
   command.add_option("--instance-id", instance_id,
                      "Static member ID within the group (group.instance.id)");
   command
-      .add_option("--assignor", assignors,
-                  "Partition assignment strategy of the group; repeatable, in order of preference; "
-                  "default: range")
-      ->check(CLI::IsMember({"range", "roundrobin", "sticky", "cooperative-sticky"}));
+      .add_option(
+          "--assignor", assignors,
+          "Partition assignment strategy of the group; classic protocol: repeatable, in order of "
+          "preference, default range; consumer protocol: uniform or range, default chosen by the "
+          "broker")
+      ->check(CLI::IsMember({"range", "roundrobin", "sticky", "cooperative-sticky", "uniform"}));
+  command
+      .add_option("--group-protocol", group_protocol,
+                  "Rebalance protocol (group.protocol); consumer falls back to classic if the "
+                  "broker does not offer it")
+      ->check(CLI::IsMember({"classic", "consumer"}))
+      ->capture_default_str();
   command
       .add_option("--commit", commit,
                   "When to commit offsets with --group: after printing (at least once), before "
@@ -133,7 +159,7 @@ void ConsumeArguments::declare(CLI::App& command) {
       ->capture_default_str();
   command
       .add_option("--session-timeout", session_seconds,
-                  "Session timeout of the group member, in seconds")
+                  "Session timeout of the group member, in seconds; classic protocol only")
       ->check(positive)
       ->capture_default_str();
 }

@@ -39,6 +39,7 @@ struct ConsumeArguments {
   std::string isolation = "uncommitted";
   std::string group;
   std::optional<std::string> instance_id;
+  std::string group_protocol = "classic";
   std::vector<std::string> assignors;
   std::string commit = "after";
   double session_seconds = 45;

@@ -7,8 +7,8 @@
 #include <re2/re2.h>
 
 #include "fetcher.hpp"
+#include "group_membership.hpp"
 #include "list_offsets.hpp"
-#include "membership.hpp"
 
 namespace cairn::client {
 
@@ -33,7 +33,7 @@ class Consumer::State {
   Cluster& cluster() { return cluster_; }
   Positions& positions() { return positions_; }
   const ReadFailures& failures() const { return failures_; }
-  const Membership* membership() const { return membership_ ? &*membership_ : nullptr; }
+  const GroupMembership* membership() const { return membership_.get(); }
 
  private:
   void start();
@@ -65,8 +65,8 @@ class Consumer::State {
   runtime::TaskGroup tasks_;
   ReadFailures failures_;
   Fetcher fetcher_;
-  std::optional<Membership> membership_;  // while subscribed
-  std::vector<std::string> topics_;       // subscribed
+  std::unique_ptr<GroupMembership> membership_;  // while subscribed
+  std::vector<std::string> topics_;              // subscribed
   std::unique_ptr<re2::RE2> pattern_;
   std::uint64_t matched_version_ = 0;  // of the metadata the pattern was matched with
   RebalanceListener* listener_ = nullptr;

@@ -16,51 +16,38 @@
 #include <cairn/protocol/messages/join_group.hpp>
 
 #include "coordinator_link.hpp"
-#include "group_offsets.hpp"
+#include "group_membership.hpp"
 
 namespace cairn::client {
 
-class Membership {
+class Membership : public GroupMembership {
  public:
-  struct Joined {
-    std::vector<TopicPartition> partitions;
-  };
-
   /// `changed` is set whenever what the functions below say may have changed.
   Membership(CoordinatorLink& link, const ConsumerOptions& options, runtime::Event& changed);
 
-  bool cooperative() const { return cooperative_; }
-  GroupMetadata identity() const;
-  std::string member_id() const { return member_id_; }
-  std::int32_t generation() const { return generation_; }
+  bool cooperative() const override { return cooperative_; }
+  GroupMetadata identity() const override;
+  std::string member_id() const override { return member_id_; }
+  std::int32_t generation() const override { return generation_; }
 
-  bool wants_join() const { return wants_join_ && state_ != State::joining; }
-  bool stable() const { return state_ == State::stable; }
-  /// Stable, its assignment taken, and nothing known that makes it join again.
-  bool settled() const { return stable() && !joined_ && !wants_join_ && !lost_; }
-  void request_join(const char* reason);
+  bool wants_join() const override { return wants_join_ && state_ != State::joining; }
+  bool stable() const override { return state_ == State::stable; }
+  bool settled() const override { return stable() && !joined_ && !wants_join_ && !lost_; }
+  void request_join(const char* reason) override;
+  void begin_join(std::vector<std::string> topics, std::vector<TopicPartition> owned) override;
 
-  /// Starts a join with this subscription; `owned` is what the member still has.
-  void begin_join(std::vector<std::string> topics, std::vector<TopicPartition> owned);
-  /// The assignment of a finished join, once.
-  std::optional<Joined> take_joined();
-  /// Set when the group has gone on without us: what we had may be another's by now.
-  bool take_lost();
-  /// What does not pass: fenced, not allowed, inconsistent.
-  std::optional<Error> take_failure();
+  std::optional<Joined> take_joined() override;
+  /// Other members get the revoked partitions once this one has joined again without them.
+  void applied(const std::vector<TopicPartition>& revoked) override {
+    if (!revoked.empty()) request_join("partitions were revoked");
+  }
+  bool take_lost() override;
+  std::optional<Error> take_failure() override;
 
-  /// The application polled: heartbeats go on for another max.poll.interval.ms.
-  void polled(Instant now) { last_poll_ = now; }
-  /// Leader only: the topics whose partition counts its last assignment rests on have changed.
-  bool counts_changed() const;
-
-  /// An answer elsewhere (commit) to this identity said that the membership is no more, or must
-  /// rejoin.
-  void noticed(const GroupMetadata& by, ErrorCode code);
-
-  /// Leaves the group, in the middle of a join too, and ends the tasks. A static member only goes
-  /// quiet: its place is kept for the session's time.
-  runtime::Task<> close(Instant deadline);
+  void polled(Instant now) override { last_poll_ = now; }
+  bool counts_changed() const override;
+  void noticed(const GroupMetadata& by, ErrorCode code) override;
+  runtime::Task<> close(Instant deadline) override;
 
  private:
   enum class State : std::uint8_t { unjoined, joining, stable };

@@ -16,7 +16,7 @@ namespace {
 bool commits_later(ErrorCode code) {
   using enum ErrorCode;
   return passes(code) || code == rebalance_in_progress || code == illegal_generation ||
-         code == unknown_member_id;
+         code == unknown_member_id || code == stale_member_epoch;
 }
 
 /// What aborts a transaction, and may be over when its records are processed again.
@@ -30,7 +30,6 @@ bool begins_again(ErrorCode code) {
     case out_of_order_sequence_number:
     case unknown_producer_id:
     case group_id_not_found:
-    case stale_member_epoch:
       return true;
     default:
       return commits_later(code);

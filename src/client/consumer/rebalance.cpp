@@ -7,6 +7,8 @@
 
 #include "consumer_state.hpp"
 #include "errors.hpp"
+#include "heartbeat_membership.hpp"
+#include "membership.hpp"
 
 namespace cairn::client {
 
@@ -17,6 +19,30 @@ std::vector<TopicPartition> difference(const std::set<TopicPartition>& from,
   std::vector<TopicPartition> out;
   std::ranges::set_difference(from, without, std::back_inserter(out));
   return out;
+}
+
+std::unique_ptr<GroupMembership> new_membership(CoordinatorLink& link,
+                                                const ConsumerOptions& options,
+                                                runtime::Event& changed) {
+  std::unique_ptr<GroupMembership> membership;
+  if (options.group_protocol == GroupProtocol::consumer) {
+    membership = std::make_unique<HeartbeatMembership>(link, options, changed);
+  } else {
+    membership = std::make_unique<Membership>(link, options, changed);
+  }
+  membership->polled(link.cluster().now());
+  return membership;
+}
+
+/// Changes the options if the failure means that the broker does not offer the consumer protocol.
+bool falls_back_to_classic(ConsumerOptions& options, const Error& failure) {
+  if (failure.code != ErrorCode::unsupported_version ||
+      options.group_protocol != GroupProtocol::consumer)
+    return false;
+  logging::info("group={} uses the classic protocol: the broker does not offer consumer groups",
+                options.group_id);
+  options.group_protocol = GroupProtocol::classic;
+  return true;
 }
 
 }  // namespace
@@ -56,11 +82,8 @@ Result<> Consumer::State::subscribe_any(RebalanceListener* listener) {
     return fail(ErrorCode::invalid_config, "partition.assignment.strategy lists no assignor");
   }
   listener_ = listener;
-  if (!membership_) {
-    membership_.emplace(link_, options_, activity_);
-  } else {
-    membership_->request_join("the subscription changed");
-  }
+  if (membership_) membership_->request_join("the subscription changed");
+  if (!membership_) membership_ = new_membership(link_, options_, activity_);
   return {};
 }
 
@@ -69,11 +92,13 @@ runtime::Task<Result<>> Consumer::State::tend_membership() {
   if (membership_->take_lost()) co_await drop_lost();
   if (const auto failure = membership_->take_failure()) {
     if (failure->code == ErrorCode::fenced_instance_id) co_await drop_lost();
-    co_return std::unexpected(*failure);
+    if (!falls_back_to_classic(options_, *failure)) co_return std::unexpected(*failure);
+    co_await membership_->close(cluster_.call_deadline());
+    membership_ = new_membership(link_, options_, activity_);
   }
   if (pattern_) match_pattern();
   if (membership_->counts_changed()) membership_->request_join("partitions were added or removed");
-  if (auto joined = membership_->take_joined()) {
+  while (auto joined = membership_->take_joined()) {
     co_await apply_assignment({joined->partitions.begin(), joined->partitions.end()});
   }
   const bool has_topics = !pattern_ || matched_version_ > 0;
@@ -119,10 +144,10 @@ runtime::Task<> Consumer::State::apply_assignment(std::set<TopicPartition> to) {
     for (const auto& partition : revoked) positions_.find(partition)->revoking = true;
     co_await commit_before_revoking();
     if (listener_) co_await listener_->revoked(revoked);
-    membership_->request_join("partitions were revoked");
   }
   for (const auto& partition : to) cluster_.follow(partition.topic);
   positions_.assign(to);
+  membership_->applied(revoked);
   logging::debug("group={} assigned={} added={} revoked={}", options_.group_id, to.size(),
                  added.size(), revoked.size());
   if (listener_) co_await listener_->assigned(added);

@@ -9,20 +9,24 @@
 #include <cairn/group/group_machine.hpp>
 #include <cairn/log/epoch_cache.hpp>
 #include <cairn/protocol/messages/fetch.hpp>
-#include <cairn/protocol/messages/find_coordinator.hpp>
 #include <cairn/protocol/messages/list_offsets.hpp>
 #include <cairn/record/builder.hpp>
 
+#include "../group/listed_topics.hpp"
 #include "fake_cluster.hpp"
+#include "fake_coordinator.hpp"
 
 namespace cairn::client::testing {
+
+using group::testing::ListedTopics;
+using Heartbeat = protocol::ConsumerGroupHeartbeatRequest;
 
 class FakeGroup {
  public:
   static constexpr const char* id = "readers";
 
   FakeGroup(runtime::Shard& shard, FakeCluster& cluster)
-      : machine(config()), shard_(shard), cluster_(cluster), tasks_(shard.context()) {
+      : machine(config(), topics), shard_(shard), cluster_(cluster), tasks_(shard.context()) {
     cluster.slow_script = [this](Asked asked) { return serve(asked); };
     execute(machine.loaded(now()));
     tasks_.spawn(expire());
@@ -32,6 +36,7 @@ class FakeGroup {
     co_await tasks_.join();
   }
 
+  std::shared_ptr<ListedTopics> topics = std::make_shared<ListedTopics>();
   group::GroupMachine machine;
   std::vector<std::int64_t> fetched_from;  // offsets asked for, of all partitions
 
@@ -102,23 +107,29 @@ class FakeGroup {
   runtime::Task<std::optional<Reply>> serve(Asked asked) {
     const auto request_id = next_id();
     const auto version = asked.version;
+    const group::Caller caller{"test", "memory", version};
     switch (asked.key) {
       case protocol::ApiKey::find_coordinator:
-        co_return find_coordinator(version);
+        co_return this_coordinator(id, version);
       case protocol::ApiKey::join_group: {
         const auto request = protocol::decode<protocol::JoinGroupRequest>(asked.body, version);
-        execute(machine.join(request_id, {"test", "memory", version}, *request, now(), random_));
+        execute(machine.join(request_id, caller, *request, now(), random_));
         co_return co_await answer_of<protocol::JoinGroupResponse>(request_id, version);
       }
       case protocol::ApiKey::sync_group: {
         const auto request = protocol::decode<protocol::SyncGroupRequest>(asked.body, version);
-        execute(machine.sync(request_id, *request));
+        execute(machine.sync(request_id, *request, now()));
         co_return co_await answer_of<protocol::SyncGroupResponse>(request_id, version);
       }
       case protocol::ApiKey::heartbeat: {
         const auto request = protocol::decode<protocol::HeartbeatRequest>(asked.body, version);
         execute(machine.heartbeat(request_id, *request, now()));
         co_return co_await answer_of<protocol::HeartbeatResponse>(request_id, version);
+      }
+      case protocol::ApiKey::consumer_group_heartbeat: {
+        const auto request = protocol::decode<Heartbeat>(asked.body, version);
+        execute(machine.consumer_heartbeat(request_id, caller, *request, now(), random_));
+        co_return co_await answer_of<Heartbeat::Response>(request_id, version);
       }
       case protocol::ApiKey::leave_group: {
         const auto request = protocol::decode<protocol::LeaveGroupRequest>(asked.body, version);
@@ -146,13 +157,6 @@ class FakeGroup {
       default:
         co_return std::nullopt;
     }
-  }
-
-  static Reply find_coordinator(std::int16_t version) {
-    protocol::FindCoordinatorResponse response;
-    response.coordinators.push_back(
-        {.key = id, .node_id = 1, .host = "memory", .port = FakeCluster::port});
-    return answer(response, version);
   }
 
   Reply list_offsets(const Asked& asked) {
