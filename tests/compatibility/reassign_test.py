@@ -231,7 +231,8 @@ def unclean(cluster, tools):
     create(cluster, "risky", [[1, 2]])
     one, two, _ = cluster.nodes
     two.kill()
-    wait_until(lambda: list(cluster.partition("risky").isrs) == [1], PATIENCE, "an ISR of one")
+    # The broker that responds may not know the new topic yet.
+    wait_until(lambda: (risky := cluster.partition("risky")) and list(risky.isrs) == [1], PATIENCE, "an ISR of one")
     one.kill()
     start_all([two])
     wait_until(lambda: cluster.leader("risky") == -1, PATIENCE, "no leader")
