@@ -5,7 +5,7 @@ cmake_minimum_required(VERSION 3.25)
 project(cairn_examples LANGUAGES CXX)
 
 find_package(Cairn REQUIRED)
-foreach(name producer group_consumer exactly_once asio_program)
+foreach(name producer group_consumer share_consumer exactly_once asio_program)
   add_executable(${name} ${name}.cpp)
   target_link_libraries(${name} PRIVATE Cairn::client)
 endforeach()

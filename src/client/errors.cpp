@@ -120,6 +120,10 @@ const char* meaning_of(ErrorCode code) {
       return "the broker's disk is full or has failed: check the broker's log";
     case non_empty_group:
       return "the group still has members: stop them first";
+    case invalid_record_state:
+      return "the member does not hold the record: its lock may have expired";
+    case share_session_limit_reached:
+      return "the broker has reached group.share.max.share.sessions";
     case group_id_not_found:
       return "the group does not exist";
     case transactional_id_not_found:

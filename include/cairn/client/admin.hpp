@@ -60,8 +60,8 @@ struct GroupMember {
   std::optional<std::string> instance_id;
   std::string client_id;
   std::string host;
-  Partitions partitions;                   // empty if the protocol type is not "consumer"
-  std::optional<std::int32_t> epoch = {};  // of a group of the consumer protocol (KIP-848)
+  Partitions partitions;                   // empty for other classic protocol types
+  std::optional<std::int32_t> epoch = {};  // of a consumer, share or streams group
   Partitions target = {};                  // what it shall have there
 };
 
@@ -74,7 +74,7 @@ struct GroupDescription {
   std::string assignor;
   BrokerId coordinator = no_broker;
   std::vector<GroupMember> members;
-  std::optional<std::int32_t> epoch = {};             // of a group of the consumer protocol
+  std::optional<std::int32_t> epoch = {};             // nothing for a classic group
   std::optional<std::int32_t> assignment_epoch = {};  // for which the targets were computed
 };
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
-#include <cairn/protocol/messages/consumer_group_describe.hpp>
 #include <cairn/protocol/messages/delete_groups.hpp>
 #include <cairn/protocol/messages/describe_groups.hpp>
 #include <cairn/protocol/messages/list_groups.hpp>
@@ -9,6 +8,7 @@
 
 #include "admin_state.hpp"
 #include "consumer/group_offsets.hpp"
+#include "group_types.hpp"
 
 namespace cairn::client {
 
@@ -82,40 +82,6 @@ GroupDescription to_description(const protocol::DescribeGroupsResponse::Describe
   return out;
 }
 
-Partitions partitions_in(const protocol::ConsumerGroupDescribeResponse::Assignment& told) {
-  Partitions partitions;
-  for (const auto& topic : told.topic_partitions) {
-    for (const std::int32_t partition : topic.partitions) {
-      partitions.push_back({topic.topic_name, PartitionIndex(partition)});
-    }
-  }
-  return partitions;
-}
-
-/// Of a group of the consumer protocol (KIP-848).
-GroupDescription to_description(
-    const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group) {
-  GroupDescription out;
-  out.id = group.group_id;
-  out.state = group.group_state;
-  out.protocol_type = group::consumer_protocol_type;
-  out.assignor = group.assignor_name;
-  out.epoch = group.group_epoch;
-  out.assignment_epoch = group.assignment_epoch;
-  for (const auto& member : group.members) {
-    GroupMember& described = out.members.emplace_back();
-    described.member_id = member.member_id;
-    described.instance_id = member.instance_id;
-    described.client_id = member.client_id;
-    described.host = member.client_host;
-    described.epoch = member.member_epoch;
-    described.partitions = partitions_in(member.assignment);
-    described.target = partitions_in(member.target_assignment);
-  }
-  std::ranges::sort(out.members, {}, &GroupMember::member_id);
-  return out;
-}
-
 }  // namespace
 
 runtime::Task<Result<std::vector<GroupDescription>>> Admin::describe_groups(
@@ -133,12 +99,8 @@ runtime::Task<Result<std::vector<GroupDescription>>> Admin::describe_groups(
     CO_TRY(auto response, co_await state_->ask_coordinator(id, std::move(request), error_in));
     for (const auto& group : response.groups) out.push_back(to_description(group));
     if (error_in(response) == ErrorCode::group_id_not_found) {
-      protocol::ConsumerGroupDescribeRequest newer;  // it may be of the other protocol
-      newer.group_ids.push_back(id);
-      const auto found = co_await state_->ask_coordinator(id, std::move(newer), error_in);
-      if (found && !found->groups.empty() && error_in(*found) == ErrorCode::none) {
-        out.back() = to_description(found->groups.front());
-      }
+      auto found = co_await describe_newer_type(*state_, id);
+      if (found) out.back() = *std::move(found);
     }
     if (!response.groups.empty()) out.back().coordinator = coordinator;
   }

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// The records in flight of a share partition.
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include <cairn/base/random.hpp>
+#include <cairn/share/delivery_window.hpp>
+
+namespace cairn::share {
+namespace delivery_window_test {
+
+using namespace std::chrono_literals;
+using enum AcknowledgeType;
+using Ranges = std::vector<AcquiredRange>;
+
+AcquiredRange range(int first, int last, std::int16_t count) {
+  return {Offset(first), Offset(last), count};
+}
+
+/// A log of `end` records in batches of `batch_size`.
+struct Queue {
+  explicit Queue(int end, int batch_size, DeliveryRules rules = {})
+      : window({.start = Offset(0)}, no_offset, rules), end(end) {
+    for (int first = 0; first < end; first += batch_size) {
+      log.push_back({Offset(first), Offset(first + batch_size - 1)});
+    }
+  }
+  Ranges fetch(const char* member, std::int64_t records = 500, bool is_strict = false) {
+    return window.acquire(member, window.next_offset(), log, {records, is_strict}, now);
+  }
+  ErrorCode acknowledge(const char* member, Offset first, Offset last, AcknowledgeType type) {
+    const std::array one{Acknowledgement{first, last, type}};
+    return code_of(window.acknowledge(member, one, now));
+  }
+  ErrorCode acknowledge(const char* member, int first, int last, AcknowledgeType type) {
+    return acknowledge(member, Offset(first), Offset(last), type);
+  }
+
+  DeliveryWindow window;
+  Offset end;
+  std::vector<LogBatch> log;
+  Instant now{};
+};
+
+TEST(DeliveryWindow, rounds_up_to_a_batch_unless_the_limit_is_strict) {
+  Queue queue(30, 10);
+  EXPECT_EQ(queue.fetch("a", 3), Ranges{range(0, 9, 1)});
+  EXPECT_EQ(queue.fetch("b", 3, true), Ranges{range(10, 12, 1)});
+  EXPECT_EQ(queue.fetch("a", 1), Ranges{range(13, 19, 1)});
+}
+
+TEST(DeliveryWindow, applies_the_acknowledgements_of_a_partition_together_or_not_at_all) {
+  Queue queue(20, 10);
+  queue.fetch("a", 10);
+  queue.fetch("b", 10);
+  const std::array both{Acknowledgement{Offset(0), Offset(9)},
+                        Acknowledgement{Offset(10), Offset(10)}};
+  EXPECT_EQ(code_of(queue.window.acknowledge("a", both, {})), ErrorCode::invalid_record_state);
+  EXPECT_EQ(queue.window.version(), 0u);
+  EXPECT_EQ(queue.acknowledge("b", 10, 20, accept), ErrorCode::invalid_request);
+  EXPECT_EQ(queue.acknowledge("b", 10, 19, accept), ErrorCode::none);
+  EXPECT_EQ(queue.window.changes_since(0).complete_count, 10);
+  EXPECT_EQ(queue.acknowledge("a", 0, 9, accept), ErrorCode::none);
+  EXPECT_EQ(queue.window.start(), Offset(20));
+}
+
+TEST(DeliveryWindow, releases_an_expired_lock_unless_it_was_renewed_S1) {
+  Queue queue(2, 2);
+  queue.fetch("a");
+  queue.now += 20s;
+  EXPECT_EQ(queue.acknowledge("a", 1, 1, renew), ErrorCode::none);
+  EXPECT_EQ(queue.window.version(), 0u) << "a renewal is not stored";
+  EXPECT_EQ(queue.window.expire_locks(queue.now += 10s), 1);
+  EXPECT_EQ(queue.acknowledge("a", 0, 0, accept), ErrorCode::invalid_record_state);
+  EXPECT_EQ(queue.fetch("b"), Ranges{range(0, 0, 2)});
+  EXPECT_EQ(queue.window.next_expiry(), queue.now + 20s);
+}
+
+TEST(DeliveryWindow, archives_only_the_bad_record_of_a_batch_S2) {
+  for (const int bad : {0, 137, 499}) {
+    Queue queue(500, 500);
+    std::int64_t accepted = 0;
+    for (Ranges ranges = queue.fetch("a"); !ranges.empty(); ranges = queue.fetch("a")) {
+      const bool fails = std::ranges::any_of(ranges, [bad](const AcquiredRange& one) {
+        return one.first <= Offset(bad) && Offset(bad) <= one.last;
+      });
+      for (const AcquiredRange& one : ranges) {
+        ASSERT_EQ(queue.acknowledge("a", one.first, one.last, fails ? release : accept),
+                  ErrorCode::none);
+        accepted += fails ? 0 : one.last - one.first + 1;
+      }
+    }
+    EXPECT_EQ(accepted, 499);
+    EXPECT_EQ(queue.window.start(), Offset(500));
+  }
+}
+
+TEST(DeliveryWindow, keeps_a_dead_letter_until_it_is_archived_also_after_a_load_S11) {
+  Queue queue(2, 2, {.has_dead_letters = true});
+  queue.fetch("a");
+  queue.acknowledge("a", 0, 0, reject);
+  queue.acknowledge("a", 1, 1, accept);
+  DeliveryWindow loaded(queue.window.changes_since(0), no_offset, {});
+  ASSERT_TRUE(loaded.next_dead_letters());
+  EXPECT_TRUE(loaded.next_dead_letters()->was_rejected);
+  EXPECT_EQ(loaded.acquirable(queue.end), 0);
+  loaded.archive(Offset(0), Offset(0));
+  EXPECT_EQ(loaded.start(), Offset(2));
+}
+
+TEST(DeliveryWindow, follows_the_log_start_without_taking_locks_away_S13) {
+  Queue queue(30, 10);
+  queue.fetch("a", 10);
+  queue.window.skip_to(Offset(25));
+  EXPECT_EQ(queue.window.changes_since(0).complete_count, 15);
+  EXPECT_EQ(queue.acknowledge("a", 0, 9, release), ErrorCode::none);
+  queue.window.skip_to(Offset(25));
+  EXPECT_EQ(queue.window.changes_since(0).complete_count, 0);
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(25, 29, 1)});
+}
+
+TEST(DeliveryWindow, skips_gaps_and_batches_without_records_for_consumers) {
+  Queue queue(0, 1);
+  queue.log = {{Offset(5), Offset(6)}, {Offset(7), Offset(8), true}, {Offset(9), Offset(9)}};
+  EXPECT_EQ(queue.fetch("a"), (Ranges{range(5, 6, 1), range(9, 9, 1)}));
+  EXPECT_EQ(queue.window.start(), Offset(5));
+}
+
+TEST(DeliveryWindow, gives_each_member_an_equal_part_and_does_not_wait_for_a_slow_one) {
+  Queue queue(10'000, 5'000);
+  for (int member = 0; member < 10; ++member) {
+    ASSERT_EQ(queue.window.acquirable(queue.end, 10), 200);
+    queue.fetch(member == 0 ? "slow" : "fast", 200, true);
+  }
+  EXPECT_EQ(queue.window.acquirable(queue.end, 10), 0);
+  queue.acknowledge("fast", 200, 1'999, accept);
+  EXPECT_EQ(queue.window.acquirable(queue.end, 10), 200);
+  queue.window.configure({.is_fair = false});
+  EXPECT_EQ(queue.window.acquirable(queue.end), 0);
+}
+
+TEST(DeliveryWindow, is_restored_from_its_changes_without_losing_or_repeating_a_record) {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    Random random(seed);
+    Queue queue(300, 10);
+    ShareState stored{.start = Offset(0)};
+    std::uint64_t version = 0;
+    std::set<Offset> finished;
+    while (queue.window.start() < queue.end) {
+      for (const AcquiredRange& one : queue.fetch("a", random.between(1, 30), random.chance(0.5))) {
+        ASSERT_LE(one.delivery_count, 5);
+        for (Offset offset = one.first; offset <= one.last; ++offset) {
+          ASSERT_FALSE(finished.contains(offset)) << seed;
+          const bool accepts = random.chance(0.6);
+          ASSERT_EQ(queue.acknowledge("a", offset, offset, accepts ? accept : release),
+                    ErrorCode::none);
+          if (accepts || one.delivery_count == 5) finished.insert(offset);
+        }
+      }
+      const ShareState changes = queue.window.changes_since(version);
+      stored.batches.insert(stored.batches.end(), changes.batches.begin(), changes.batches.end());
+      stored = {.start = changes.start, .batches = merge_batches(stored.batches, changes.start)};
+      if (random.chance(0.2)) queue.window = DeliveryWindow(stored, no_offset, {});
+      version = queue.window.version();
+    }
+    EXPECT_EQ(finished.size(), 300u) << seed;
+  }
+}
+
+}  // namespace delivery_window_test
+}  // namespace cairn::share
