@@ -50,10 +50,13 @@ Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& s
 
 Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
   const auto features = co_await admin.describe_features();
-  status.consumer_groups_disabled =
-      features && std::ranges::any_of(*features, [](const auto& one) {
-        return one.name == "group.version" && one.level == 0 && one.max_supported > 0;
-      });
+  if (!features) co_return;
+  for (const auto& one : *features) {
+    const bool is_group_type =
+        one.name == "group.version" || one.name == "share.version" || one.name == "streams.version";
+    if (!is_group_type || one.level > 0 || one.max_supported == 0) continue;
+    status.disabled_group_features.push_back(fmt::format("{}={}", one.name, one.max_supported));
+  }
 }
 
 /// Looks for transactions, too, where nothing else is wrong.

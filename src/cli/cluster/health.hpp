@@ -42,7 +42,7 @@ struct ClusterStatus {
   /// for a sign of life in vain.
   Silent silent;
   std::multimap<BrokerId, std::string> security_problems;
-  bool consumer_groups_disabled = false;  // by the feature level; not a problem
+  std::vector<std::string> disabled_group_features;  // as "share.version=2"; not a problem
 
   bool is_as_last_known() const;
 };

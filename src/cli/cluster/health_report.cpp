@@ -118,10 +118,11 @@ std::string health_as_text(const ClusterStatus& status, const std::vector<Proble
     out += fmt::format("  broker {}: certificate {} expires on {:%F %R} UTC\n", broker,
                        facts.subject, facts.expires);
   }
-  if (status.consumer_groups_disabled) {
-    out +=
-        "  Consumer groups (group.protocol=consumer) are disabled. Once all nodes are upgraded, "
-        "run `cairn feature upgrade group.version=1`.\n";
+  if (!status.disabled_group_features.empty()) {
+    out += fmt::format(
+        "  Some group types are disabled. Once all nodes are upgraded, run `cairn feature upgrade "
+        "{}`.\n",
+        fmt::join(status.disabled_group_features, " "));
   }
   const std::span others(rest, problems.end());
   const bool shortens = detail == Detail::ten && std::ssize(others) > few;
@@ -141,7 +142,11 @@ std::string health_as_json(const ClusterStatus& status, const std::vector<Proble
   json.field("partitions", partitions_of(status));
   json.field("moves", static_cast<std::int64_t>(status.moves.size()));
   json.field("as_last_known", status.is_as_last_known());
-  if (status.consumer_groups_disabled) json.field("consumer_groups_disabled", true);
+  if (!status.disabled_group_features.empty()) {
+    json.key("disabled_group_features").begin_array();
+    for (const std::string& feature : status.disabled_group_features) json.value(feature);
+    json.end_array();
+  }
   json.key("ending_certificates").begin_array();
   for (const auto& [broker, facts] : status.ending) {
     json.begin_object().field("broker", broker.value()).field("subject", facts.subject);

@@ -37,9 +37,14 @@ void add_partition_list(Json& json, const char* name, const client::Partitions& 
 
 }  // namespace
 
-std::string epochs_as_text(const client::GroupDescription& group) {
-  return fmt::format("type consumer  group epoch {}  assignment epoch {}\n", *group.epoch,
-                     *group.assignment_epoch);
+std::string summary_as_text(const client::GroupDescription& group, std::int64_t lag) {
+  std::string text =
+      fmt::format("group {}  state {}  members {}  lag {}  coordinator {}{}{}\n", group.id,
+                  group.state, group.members.size(), lag, group.coordinator,
+                  group.assignor.empty() ? "" : "  assignor ", group.assignor);
+  if (!group.epoch) return text;
+  return text + fmt::format("type {}  group epoch {}  assignment epoch {}\n", group.protocol_type,
+                            *group.epoch, *group.assignment_epoch);
 }
 
 std::string members_as_text(const client::GroupDescription& group) {
@@ -54,16 +59,27 @@ std::string members_as_text(const client::GroupDescription& group) {
   return table.text();
 }
 
-void add_epochs(Json& json, const client::GroupDescription& group) {
-  json.field("type", std::string_view(group.epoch ? "consumer" : "classic"));
-  if (!group.epoch) return;
-  json.field("epoch", *group.epoch).field("assignment_epoch", *group.assignment_epoch);
-}
-
-void add_progress(Json& json, const client::GroupMember& member) {
-  json.field("epoch", *member.epoch);
-  add_partition_list(json, "to_release", partitions_missing_in(member.partitions, member.target));
-  add_partition_list(json, "to_receive", partitions_missing_in(member.target, member.partitions));
+void begin_group(Json& json, const client::GroupDescription& group) {
+  json.begin_object().field("group", group.id).field("state", group.state);
+  json.field("protocol_type", group.protocol_type).field("assignor", group.assignor);
+  json.field("type", group.epoch ? group.protocol_type : std::string("classic"));
+  if (group.epoch)
+    json.field("epoch", *group.epoch).field("assignment_epoch", *group.assignment_epoch);
+  json.field("coordinator", group.coordinator.value()).key("members").begin_array();
+  for (const auto& member : group.members) {
+    json.begin_object().field("member_id", member.member_id).key("instance_id");
+    member.instance_id ? json.value(*member.instance_id) : json.null();
+    json.field("client_id", member.client_id).field("host", member.host);
+    if (group.epoch) {
+      json.field("epoch", *member.epoch);
+      add_partition_list(json, "to_release",
+                         partitions_missing_in(member.partitions, member.target));
+      add_partition_list(json, "to_receive",
+                         partitions_missing_in(member.target, member.partitions));
+    }
+    json.end_object();
+  }
+  json.end_array();
 }
 
 }  // namespace cairn::cli

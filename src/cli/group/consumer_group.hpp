@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `cairn group describe` adds for a group of the consumer protocol (KIP-848): its epochs, and
-// how far each member is from its target assignment.
+// What `cairn group describe` shows of a group of any type: its state, its epochs, and how far each
+// member is from its target assignment.
 #pragma once
 
 #include <cairn/client/admin.hpp>
@@ -9,12 +9,12 @@
 
 namespace cairn::cli {
 
-/// REQUIRES, for both: the group has epochs.
-std::string epochs_as_text(const client::GroupDescription& group);
+/// The lines above the tables.
+std::string summary_as_text(const client::GroupDescription& group, std::int64_t lag);
+/// REQUIRES: the group has epochs.
 std::string members_as_text(const client::GroupDescription& group);
 
-/// Adds the group's type to the open object, and its epochs if it has any.
-void add_epochs(Json& json, const client::GroupDescription& group);
-void add_progress(Json& json, const client::GroupMember& member);
+/// Opens the group's object, and adds all fields but its partitions.
+void begin_group(Json& json, const client::GroupDescription& group);
 
 }  // namespace cairn::cli

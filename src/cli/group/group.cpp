@@ -8,6 +8,7 @@
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "group_reset.hpp"
+#include "share_group.hpp"
 
 namespace cairn::cli {
 
@@ -22,6 +23,7 @@ struct GroupArguments {
   std::string to;
   std::optional<std::int64_t> by;
   bool dry_run = false;
+  bool is_share = false;
 };
 
 /// A partition of a group: where it stands, and who reads it.
@@ -88,11 +90,7 @@ std::string describe_as_text(const client::GroupDescription& group, const Rows& 
                row.member ? row.member->instance_id.value_or(row.member->member_id) : "-",
                row.member ? row.member->host : "-"});
   }
-  std::string out =
-      fmt::format("group {}  state {}  members {}  lag {}  coordinator {}{}{}\n", group.id,
-                  group.state, group.members.size(), total, group.coordinator,
-                  group.assignor.empty() ? "" : "  assignor ", group.assignor);
-  if (group.epoch) out += epochs_as_text(group);
+  std::string out = summary_as_text(group, total);
   if (!table.empty()) out += table.text();
   if (group.epoch && !group.members.empty()) return out + members_as_text(group);
   for (const auto& member : group.members) {
@@ -111,18 +109,8 @@ void describe_as_json(Json& json, const client::GroupDescription& group, const R
   const auto offset = [](const std::optional<Offset>& value) {
     return value ? std::optional(value->value()) : std::nullopt;
   };
-  json.begin_object().field("group", group.id).field("state", group.state);
-  json.field("protocol_type", group.protocol_type).field("assignor", group.assignor);
-  add_epochs(json, group);
-  json.field("coordinator", group.coordinator.value()).key("members").begin_array();
-  for (const auto& member : group.members) {
-    json.begin_object().field("member_id", member.member_id).key("instance_id");
-    member.instance_id ? json.value(*member.instance_id) : json.null();
-    json.field("client_id", member.client_id).field("host", member.host);
-    if (group.epoch) add_progress(json, member);
-    json.end_object();
-  }
-  json.end_array().key("partitions").begin_array();
+  begin_group(json, group);
+  json.key("partitions").begin_array();
   for (const auto& [partition, row] : rows) {
     json.begin_object().field("topic", partition.topic);
     json.field("partition", partition.partition.value());
@@ -136,8 +124,24 @@ void describe_as_json(Json& json, const client::GroupDescription& group, const R
   json.end_array().end_object();
 }
 
+/// Adds the group to `json` and to `text`.
+Task<Result<>> describe_one(Admin& admin, client::ShareAdmin& shares,
+                            const client::GroupDescription& group, Json& json, std::string& text) {
+  if (is_share_group(group)) {
+    CO_TRY(const auto offsets, co_await shares.offsets(group.id));
+    add_share_group(json, group, offsets);
+    text += share_group_as_text(group, offsets);
+  } else {
+    CO_TRY(const auto rows, co_await read_rows(admin, group));
+    describe_as_json(json, group, rows);
+    text += describe_as_text(group, rows);
+  }
+  co_return Result<>{};
+}
+
 Task<int> describe(Session& session, Globals globals, GroupArguments arguments) {
   Admin admin(session.shard, session.network, globals.client_options());
+  client::ShareAdmin shares(session.shard, session.network, globals.client_options());
   int code = 0;
   Printer out;
   Json json;
@@ -150,16 +154,12 @@ Task<int> describe(Session& session, Globals globals, GroupArguments arguments) 
       code = report("describe group " + group.id, group.error, group.message);
       continue;
     }
-    auto rows = co_await read_rows(admin, group);
-    if (!rows) {
-      code = report(globals, "read the offsets of group " + group.id, rows.error());
-    } else if (globals.json) {
-      describe_as_json(json, group, *rows);
-    } else {
-      out.buffer() += describe_as_text(group, *rows);
-    }
+    const auto described = co_await describe_one(admin, shares, group, json, out.buffer());
+    if (!described)
+      code = report(globals, "read the offsets of group " + group.id, described.error());
   }
   co_await admin.stop();
+  co_await shares.stop();
   json.end_array();
   if (globals.json) out.buffer() = json.text() + '\n';
   co_return code;
@@ -182,11 +182,11 @@ Task<int> remove(Session& session, Globals globals, GroupArguments arguments) {
 }
 
 /// Those that are named; else what is committed.
-Task<Result<client::Partitions>> partitions_to_reset(Admin& admin, std::string group,
+Task<Result<client::Partitions>> partitions_to_reset(Admin& admin,
+                                                     const client::CommittedOffsets& committed,
                                                      std::vector<std::string> topics) {
   if (!topics.empty()) co_return co_await partitions_named(admin, std::move(topics));
   client::Partitions out;
-  CO_TRY(const auto committed, co_await admin.group_offsets(group));
   for (const auto& [partition, offset] : committed) out.push_back(partition);
   if (out.empty()) {
     co_return fail(ErrorCode::resource_not_found,
@@ -215,12 +215,23 @@ void print_plan(const Globals& globals, const client::CommittedOffsets& before,
   out.buffer() = globals.json ? json.text() + '\n' : table.text();
 }
 
-Task<Result<>> reset_one(Admin& admin, Globals globals, GroupArguments arguments, ResetGoal goal,
-                         std::string group) {
-  CO_TRY(auto partitions, co_await partitions_to_reset(admin, group, arguments.topics));
-  CO_TRY(const auto before, co_await admin.group_offsets(group));
+Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globals,
+                         GroupArguments arguments, ResetGoal goal, std::string group) {
+  CO_TRY(auto before, co_await admin.group_offsets(group));
+  if (before.empty() && !arguments.is_share) {
+    const std::vector<std::string> ids{group};
+    const auto described = co_await admin.describe_groups(ids);
+    arguments.is_share = described && !described->empty() && is_share_group(described->front());
+  }
+  if (arguments.is_share) {
+    CO_TRY(before, co_await start_offsets(shares, group));
+  }
+  CO_TRY(auto partitions, co_await partitions_to_reset(admin, before, arguments.topics));
+  std::erase_if(before, [](const auto& entry) { return entry.second.offset == no_offset; });
   CO_TRY(const auto after, co_await reset_targets(admin, partitions, before, goal));
-  if (!arguments.dry_run) {
+  if (!arguments.dry_run && arguments.is_share) {
+    CO_TRY(co_await set_start_offsets(shares, group, after));
+  } else if (!arguments.dry_run) {
     CO_TRY(const auto outcome, co_await admin.alter_group_offsets(group, after));
     for (const auto& [partition, code] : outcome) {
       if (code == ErrorCode::unknown_member_id) {
@@ -239,12 +250,14 @@ Task<int> reset(Session& session, Globals globals, GroupArguments arguments) {
   const auto to = StartPoint::parse(arguments.by ? "beginning" : arguments.to);
   const ResetGoal goal{.by = arguments.by, .to = *to};
   Admin admin(session.shard, session.network, globals.client_options());
+  client::ShareAdmin shares(session.shard, session.network, globals.client_options());
   int code = 0;
   for (const auto& group : arguments.groups) {
-    const auto done = co_await reset_one(admin, globals, arguments, goal, group);
+    const auto done = co_await reset_one(admin, shares, globals, arguments, goal, group);
     if (!done) code = report(globals, "reset group " + group, done.error());
   }
   co_await admin.stop();
+  co_await shares.stop();
   co_return code;
 }
 
@@ -252,11 +265,12 @@ Task<int> reset(Session& session, Globals globals, GroupArguments arguments) {
 
 void add_group(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<GroupArguments>();
-  auto* group = add_command(app, "group", "List, describe, reset and delete consumer groups",
+  auto* group = add_command(app, "group",
+                            "List, describe, reset and delete consumer, share and streams groups",
                             "cairn group list");
   group->require_subcommand(1);
   const auto names = [&](CLI::App* command) {
-    command->add_option("GROUP", arguments->groups, "Consumer group IDs")->required();
+    command->add_option("GROUP", arguments->groups, "Group IDs")->required();
   };
 
   auto* command = add_command(*group, "list", "List groups with their state, type and coordinator",
@@ -264,16 +278,14 @@ void add_group(CLI::App& app, Program& program) {
   add_json(*command, program);
   choose(*command, program, arguments, list);
 
-  command = add_command(*group, "describe",
-                        "Show the members, committed offsets and lag of consumer groups",
+  command = add_command(*group, "describe", "Show the members, offsets and lag of groups",
                         "cairn group describe billing");
   names(command);
   add_json(*command, program);
   choose(*command, program, arguments, describe);
 
-  command = add_command(
-      *group, "reset", "Reset the committed offsets of consumer groups that have no active members",
-      "cairn group reset billing --topic orders --to @2026-01-31T12:00:00Z");
+  command = add_command(*group, "reset", "Reset the offsets of groups that have no active members",
+                        "cairn group reset billing --topic orders --to @2026-01-31T12:00:00Z");
   names(command);
   command->add_option("--topic", arguments->topics,
                       "Topic to reset, as TOPIC or TOPIC:PARTITION[,PARTITION...]; repeatable; "
@@ -290,6 +302,8 @@ void add_group(CLI::App& app, Program& program) {
       ->add_option("--by", arguments->by,
                    "Shift the committed offsets by this amount; a negative value moves them back")
       ->excludes(to);
+  command->add_flag("--share", arguments->is_share,
+                    "Create the group as a share group if it does not exist");
   command->add_flag("--dry-run", arguments->dry_run,
                     "Print the new offsets without committing them");
   add_json(*command, program);
@@ -297,7 +311,7 @@ void add_group(CLI::App& app, Program& program) {
     if (given.to.empty() && !given.by) throw CLI::RequiredError("--to or --by");
   });
 
-  command = add_command(*group, "delete", "Delete consumer groups that have no active members",
+  command = add_command(*group, "delete", "Delete groups that have no active members",
                         "cairn group delete billing");
   names(command);
   choose(*command, program, arguments, remove);

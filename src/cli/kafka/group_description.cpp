@@ -185,6 +185,10 @@ Task<Result<>> describe_groups(Admin& admin, Given given, std::vector<std::strin
   const auto described = co_await admin.describe_groups(groups);
   if (!described) co_return invalid(exception_text(described.error().code));
   for (const auto& group : *described) {
+    if (group.epoch && group.protocol_type != "consumer") {
+      co_return invalid(exception_text(ErrorCode::group_id_not_found,
+                                       fmt::format("Group {} is not a consumer group.", group.id)));
+    }
     if (group.error == ErrorCode::none) continue;
     const bool is_absent = group.error == ErrorCode::group_id_not_found;
     co_return invalid(exception_text(

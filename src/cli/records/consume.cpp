@@ -401,10 +401,10 @@ Task<int> consume(Session& session, Globals globals, ConsumeArguments arguments,
 
 void add_consume(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ConsumeArguments>();
-  auto* command =
-      add_command(app, "consume",
-                  "Consume records and print them, standalone or as a member of a consumer group",
-                  "cairn consume orders --exit -f '%t/%p@%o %k: %s\\n'");
+  auto* command = add_command(app, "consume",
+                              "Consume records and print them, standalone or as a member of a "
+                              "consumer group or share group",
+                              "cairn consume orders --exit -f '%t/%p@%o %k: %s\\n'");
   arguments->declare(*command);
   add_json(*command, program);
   command->callback([&program, arguments] {
@@ -422,7 +422,8 @@ void add_consume(CLI::App& app, Program& program) {
     program.chosen = [&program, arguments, plan = *plan](Session& session) {
       auto client_options = program.globals.client_options();
       client_options.metadata_max_age = std::chrono::seconds(10);  // somebody watches
-      return consume(session, program.globals, *arguments, plan, std::move(client_options));
+      const auto run = arguments->share.empty() ? consume : consume_share;
+      return run(session, program.globals, *arguments, plan, std::move(client_options));
     };
   });
 }

@@ -60,6 +60,27 @@ client::ConsumerOptions options_of(const ConsumeArguments& arguments, const Star
   return options;
 }
 
+void declare_share_options(CLI::App& command, ConsumeArguments& arguments) {
+  auto* share = command.add_option(
+      "--share", arguments.share,
+      "Consume as a member of this share group; --offset applies only to topics that are new to "
+      "the group");
+  share->check(
+      [](const std::string& id) { return std::string(id.empty() ? "the group ID is empty" : ""); });
+  for (const char* other :
+       {"--group", "--regex", "--partition", "--exit", "--isolation", "--instance-id", "--assignor",
+        "--group-protocol", "--commit", "--session-timeout"}) {
+    share->excludes(other);
+  }
+  command
+      .add_option("--ack", arguments.acknowledge,
+                  "How to acknowledge each printed record with --share: accept it, release it for "
+                  "another delivery, or reject it")
+      ->check(CLI::IsMember({"accept", "release", "reject"}))
+      ->needs(share)
+      ->capture_default_str();
+}
+
 }  // namespace
 
 std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
@@ -94,6 +115,8 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
   if (!group.empty() && commit != "never") {
     plan.commit = commit == "before" ? CommitWhen::before_output : CommitWhen::after_output;
   }
+  if (acknowledge == "release") plan.acknowledge = client::Acknowledge::release;
+  if (acknowledge == "reject") plan.acknowledge = client::Acknowledge::reject;
   plan.options = options_of(*this, *begin);
   return plan;
 }
@@ -162,6 +185,7 @@ void ConsumeArguments::declare(CLI::App& command) {
                   "Session timeout of the group member, in seconds; classic protocol only")
       ->check(positive)
       ->capture_default_str();
+  declare_share_options(command, *this);
 }
 
 }  // namespace cairn::cli

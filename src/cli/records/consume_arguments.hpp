@@ -8,6 +8,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include <cairn/client/share_consumer.hpp>
+
 #include "format.hpp"
 
 namespace cairn::cli {
@@ -25,6 +27,7 @@ struct ConsumePlan {
   CommitWhen commit = CommitWhen::never;
   client::ConsumerOptions options;
   std::optional<Duration> idle_limit;  // end when no record has come for so long
+  client::Acknowledge acknowledge = client::Acknowledge::accept;  // in a share group
 };
 
 struct ConsumeArguments {
@@ -43,6 +46,8 @@ struct ConsumeArguments {
   std::vector<std::string> assignors;
   std::string commit = "after";
   double session_seconds = 45;
+  std::string share;
+  std::string acknowledge = "accept";
 
   void declare(CLI::App& command);
   /// Else why they make no sense.
