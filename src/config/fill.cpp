@@ -152,7 +152,7 @@ void fill_group(const Values& values, ServerConfig& server) {
   group.max_session_timeout = values.ms("group.max.session.timeout.ms");
   group.initial_rebalance_delay = values.ms("group.initial.rebalance.delay.ms");
   group.max_size = values.int32("group.max.size");
-  group.consumer = consumer_group_config(values, server);
+  group.consumer = consumer_group_config(values);
 }
 
 void fill_authorizer(const Values& values, ServerConfig& server) {

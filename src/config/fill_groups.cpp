@@ -17,20 +17,11 @@ std::string built_in_assignor(const std::string& name) {
 
 }  // namespace
 
-ConsumerGroupConfig consumer_group_config(const Values& values, const ServerConfig& server) {
-  const auto bounded = [&values](const std::string& name) {
-    return ConsumerGroupConfig::Bounded{values.ms("group.consumer." + name),
-                                        values.ms("group.consumer.min." + name),
-                                        values.ms("group.consumer.max." + name)};
-  };
+ConsumerGroupConfig consumer_group_config(const Values& values) {
   const auto protocols = values.list("group.coordinator.rebalance.protocols");
   const std::string policy = text::lower(values.text("group.consumer.migration.policy"));
   ConsumerGroupConfig config{
       .enabled = std::ranges::find(protocols, "consumer") != protocols.end(),
-      .session_timeout = bounded("session.timeout.ms"),
-      .heartbeat_interval = bounded("heartbeat.interval.ms"),
-      .assignment_interval = bounded("assignment.interval.ms"),
-      .heartbeat_interval_is_set = server.settings.contains("group.consumer.heartbeat.interval.ms"),
       .max_size = values.int32("group.consumer.max.size"),
       .assignors = {},
       .ignored_assignors = {},

@@ -48,7 +48,7 @@ class Values {
   const ServerConfig& server_;
 };
 
-ConsumerGroupConfig consumer_group_config(const Values& values, const ServerConfig& server);
+ConsumerGroupConfig consumer_group_config(const Values& values);
 /// Fills every typed field but the listeners from the values in force.
 void fill(ServerConfig& server);
 /// Keys whose values could not be read: what would follow from them is no problem of its own.

@@ -32,15 +32,18 @@ Committer committer_of(const Request& request, std::int16_t version) {
 template <class Request>
 Result<> GroupMachine::may_commit(const Request& request, const Committer& who,
                                   ErrorCode if_unknown) const {
-  if (who.in_transaction && !who.is_member()) return {};
   const Group* const group = find(request.group_id);
+  if (who.in_transaction && !who.is_member() && !std::get_if<ShareGroup>(group)) return {};
   if (!group) return who.generation < 0 ? Result<>() : fail(if_unknown, "the group does not exist");
   TRY(cairn::group::may_commit(*group, who));
   const auto* consumer = std::get_if<ConsumerGroup>(group);
-  if (!consumer) return {};
+  const auto* streams = std::get_if<StreamsGroup>(group);
+  if (!consumer && !streams) return {};
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
-      TRY(consumer->may_commit_partition(who, {topic.topic_id, partition.partition_index}));
+      const std::int32_t index = partition.partition_index;
+      TRY(consumer ? consumer->may_commit_partition(who, {topic.topic_id, index})
+                   : streams->may_commit_partition(who, topic.name, index));
     }
   }
   return {};
@@ -123,7 +126,7 @@ Decision GroupMachine::delete_offsets(RequestId id,
   Decision out;
   protocol::OffsetDeleteResponse reply;
   const Group* const group = find(request.group_id);
-  if (!group) {
+  if (!group || std::holds_alternative<ShareGroup>(*group)) {
     reply.error_code = ErrorCode::group_id_not_found;
   } else if (!offsets_may_be_deleted(*group)) {
     reply.error_code = ErrorCode::non_empty_group;  // the members may work by these offsets

@@ -1,24 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The part of GroupMachine that keeps consumer groups (KIP-848): their records, the requests that
 // find or create one, and their deadlines.
-#include <fmt/format.h>
-
 #include <cairn/base/log.hpp>
 #include <cairn/group/group_machine.hpp>
 
 #include "consumer/draft.hpp"
+#include "heartbeat_rules.hpp"
 
 namespace cairn::group {
-namespace {
-
-std::unexpected<Error> no_consumer_group(std::string_view id, const Group* found) {
-  // Kafka's tools print these texts.
-  return fail(ErrorCode::group_id_not_found, "there is no such consumer group",
-              fmt::format("Group {:.30000} {}.", id,
-                          found != nullptr ? "is not a consumer group" : "not found"));
-}
-
-}  // namespace
 
 const ConsumerGroup* GroupMachine::find_consumer(std::string_view group) const {
   return std::get_if<ConsumerGroup>(find(group));
@@ -44,12 +33,12 @@ void GroupMachine::apply_consumer(ConsumerRecord record) {
   if (!durable.consumer) durable.consumer = ConsumerGroup();
   const std::int32_t epoch_before = durable.consumer->epoch().epoch;
   durable.consumer->apply(std::move(record.entry));
-  if (!tombstone) durable.metadata.reset();  // its tombstone may be compacted (KAFKA-20254)
+  if (!tombstone) durable.keep_only<ConsumerGroup>();
   // A classic join replaces an empty consumer group before the tombstones are applied.
   if (!loaded_ || (tombstone && !find_consumer(id))) return;
   if (find_classic(id)) classic_.forget(id);
-  if (consumer_rebalances_ && durable.consumer->epoch().epoch > epoch_before) {
-    consumer_rebalances_->add();
+  if (rebalances_.consumer && durable.consumer->epoch().epoch > epoch_before) {
+    rebalances_.consumer->add();
   }
   groups_.insert_or_assign(id, *durable.consumer);
 }
@@ -95,14 +84,14 @@ Decision GroupMachine::consumer_heartbeat(RequestId id, const Caller& caller,
 Result<Draft> GroupMachine::draft_for(const ConsumerProtocol::Request& request, Now now) const {
   const std::string& id = request.group_id;
   if (const ConsumerGroup* group = find_consumer(id)) return consumer_.open(id, *group, now);
-  if (request.member_epoch != joining_epoch || is_unserved(id)) {
-    return no_consumer_group(id, find(id));
+  if (request.member_epoch != joining_epoch || (find(id) && !find_classic(id))) {
+    return no_such_group(id, "consumer", find(id) != nullptr);
   }
   Draft draft = consumer_.open(id, ConsumerGroup(), now);
   const ClassicGroup* classic = find_classic(id);
   if (classic == nullptr) return draft;
   Decision leftovers;
-  remove_foreign(leftovers, id);
+  remove_newer_types(leftovers, id);
   for (Record& record : leftovers.records) draft.write_other(std::move(record));
   draft.write_other(group_metadata_tombstone(id));
   if (!classic->members().empty()) {
@@ -117,7 +106,7 @@ Decision GroupMachine::describe_consumer(RequestId id, const std::string& group_
     out.answer(id, consumer_.describe(group_id, *group), When::once_committed);
     return out;
   }
-  const Error error = no_consumer_group(group_id, find(group_id)).error();
+  const Error error = no_such_group(group_id, "consumer", find(group_id) != nullptr).error();
   out.answer(id,
              ConsumerProtocol::DescribedGroup{
                  .error_code = error.code, .error_message = error.message(), .group_id = group_id});
@@ -127,7 +116,10 @@ Decision GroupMachine::describe_consumer(RequestId id, const std::string& group_
 GroupMachine::FetchedGroup GroupMachine::fetch_offsets(const OffsetTable::AskedGroup& request,
                                                        Offset end, Stability wanted) const {
   const ConsumerGroup* group = find_consumer(request.group_id);
-  const auto allowed = group != nullptr ? consumer_.may_fetch(*group, request) : Result<>();
+  auto allowed = group != nullptr ? consumer_.may_fetch(*group, request) : Result<>();
+  if (const auto* streams = std::get_if<StreamsGroup>(find(request.group_id))) {
+    allowed = streams->may_fetch(request.member_id, request.member_epoch);
+  }
   if (allowed) return offsets_.fetch(request, end, wanted);
   return {.group_id = request.group_id, .error_code = allowed.error().code};
 }

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The machine's durable state, its life after a load, the requests of members, and what it says of
-// its groups.
+// The machine's durable state, its life after a load, and the requests of members.
 #include <algorithm>
-#include <ranges>
-
-#include <fmt/format.h>
 
 #include <cairn/base/log.hpp>
 #include <cairn/group/group_machine.hpp>
@@ -14,8 +10,38 @@
 namespace cairn::group {
 namespace {
 
-constexpr std::int16_t streams_member = 19;
-constexpr std::int16_t first_of_share_groups = 10, last_of_share_groups = 15;
+class NoTopics : public ClusterView {
+ public:
+  std::optional<TopicSize> topic(std::string_view) const override { return std::nullopt; }
+  std::string_view name_of(const TopicId&) const override { return {}; }
+  std::int64_t topics_offset() const override { return 0; }
+  Result<std::vector<std::string>> match(const std::string&, const Caller&) const override {
+    return {};
+  }
+  GroupTimes times_of(std::string_view) const override { return {}; }
+  config::ShareGroupSettings share_settings(std::string_view) const override { return {}; }
+  config::StreamsGroupSettings streams_settings(std::string_view) const override { return {}; }
+};
+
+std::shared_ptr<const ClusterView> or_no_topics(const std::shared_ptr<const ClusterView>& cluster) {
+  return cluster ? cluster : std::make_shared<NoTopics>();
+}
+
+void append_tombstones(std::vector<Record>& records, const std::string& id,
+                       const DurableGroup& group) {
+  if (group.consumer) {
+    for (const auto& entry : group.consumer->deletion())
+      records.push_back(consumer_record(id, entry));
+  }
+  if (group.share) group.share->remove(id, records);
+  if (group.streams) group.streams->remove(id, records);
+}
+
+/// A classic member may join a consumer group, and may replace an empty streams group.
+bool rejects_classic_members(const Group* group) {
+  const auto* const streams = std::get_if<StreamsGroup>(group);
+  return std::get_if<ShareGroup>(group) || (streams && !streams->is_empty());
+}
 
 /// Only the record of a converted consumer group has members and no leader.
 bool is_downgraded(const protocol::GroupMetadataValue& stored) {
@@ -24,16 +50,14 @@ bool is_downgraded(const protocol::GroupMetadataValue& stored) {
 
 }  // namespace
 
-bool DurableGroup::is_share_group() const {
-  return std::ranges::any_of(foreign, [](const auto& record) {
-    return record.second >= first_of_share_groups && record.second <= last_of_share_groups;
-  });
-}
-
-bool DurableGroup::has_foreign_members() const {
-  return std::ranges::any_of(foreign,
-                             [](const auto& record) { return record.second == streams_member; });
-}
+GroupMachine::GroupMachine(const GroupConfig& config, std::shared_ptr<const ClusterView> cluster,
+                           RebalanceCounters rebalances)
+    : config_(config),
+      classic_(config),
+      consumer_(config, or_no_topics(cluster)),
+      share_(or_no_topics(cluster)),
+      streams_(or_no_topics(cluster), config),
+      rebalances_(rebalances) {}
 
 // ---- which group ----
 
@@ -51,17 +75,13 @@ const ClassicGroup* GroupMachine::find_classic(std::string_view group) const {
   return std::get_if<ClassicGroup>(find(group));
 }
 
-bool GroupMachine::is_unserved(std::string_view group) const {
-  return std::get_if<UnservedGroup>(find(group)) != nullptr;
-}
-
 void GroupMachine::appear(const std::string& group, std::int64_t commit_timestamp) {
   if (loaded_) groups_.try_emplace(group, ClassicGroup(from_timestamp(commit_timestamp)));
 }
 
 void GroupMachine::forget_if_empty(const std::string& id) {
   const auto stored = durable_.find(id);
-  if (stored->second.metadata || stored->second.consumer || !stored->second.foreign.empty()) return;
+  if (stored->second != DurableGroup()) return;
   durable_.erase(stored);
   const ClassicGroup* group = find_classic(id);
   if (offsets_.any_of(id) || !group || !group->is_empty() || !group->pending_joins.empty()) return;
@@ -69,23 +89,15 @@ void GroupMachine::forget_if_empty(const std::string& id) {
   classic_.forget(id);
 }
 
-void GroupMachine::remove_foreign(Decision& out, const std::string& id) const {
+void GroupMachine::remove_newer_types(Decision& out, const std::string& id) const {
   const auto found = durable_.find(id);
-  if (found == durable_.end()) return;
-  if (const auto& consumer = found->second.consumer) {
-    for (const auto& entry : consumer->deletion())
-      out.records.push_back(consumer_record(id, entry));
-  }
-  // Kafka loads no group that ends before its members, whose types are higher.
-  for (const auto& [key, type] : std::views::reverse(found->second.foreign)) {
-    out.records.push_back({key, std::nullopt});
-  }
+  if (found != durable_.end()) append_tombstones(out.records, id, found->second);
 }
 
 /// Kafka lists a group only if its last group record is no tombstone, whatever offsets it has.
 void GroupMachine::convert_to_classic(Decision& out, const std::string& id, Now now) const {
   const std::size_t before = out.records.size();
-  remove_foreign(out, id);
+  remove_newer_types(out, id);
   if (out.records.size() == before) return;
   protocol::GroupMetadataValue empty = ClassicGroup(now.wall).stored();
   empty.protocol_type = "consumer";
@@ -122,15 +134,12 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
     }
   } else if (auto* consumer = std::get_if<ConsumerRecord>(&parsed)) {
     apply_consumer(std::move(*consumer));
-  } else if (const auto* foreign = std::get_if<ForeignGroupRecord>(&parsed)) {
-    DurableGroup& group = durable_[foreign->group];
-    if (foreign->tombstone) {
-      group.foreign.erase(to_bytes(key));
-      forget_if_empty(foreign->group);
-    } else {
-      group.foreign[to_bytes(key)] = foreign->type;
-    }
+  } else if (auto* share = std::get_if<RecordOf<ShareGroup>>(&parsed)) {
+    apply_recorded(std::move(*share));
+  } else if (auto* streams = std::get_if<RecordOf<StreamsGroup>>(&parsed)) {
+    apply_recorded(std::move(*streams));
   } else {
+    ++unknown_records_;
     logging::warn("skipped a record whose key has no group ID type={} offset={}",
                   std::get<UnknownRecord>(parsed).type, at.offset);
   }
@@ -154,27 +163,31 @@ void GroupMachine::committed(Offset end, Now now) {
   offsets_.committed(end);
 }
 
+namespace {
+
+void load_recorded(auto& groups, auto& protocol, const std::string& id, const auto& group,
+                   Now now) {
+  groups.emplace(id, group);
+  protocol.start_timers(id, group, now);
+}
+
+}  // namespace
+
 Decision GroupMachine::loaded(Now now) {
   Decision out;
   loaded_ = true;
   offsets_.loaded();
   for (const auto& [id, stored] : durable_) {
-    if (stored.is_foreign()) {
-      groups_.emplace(id, UnservedGroup());
-      if (stored.is_share_group()) continue;
-      deadlines_.arm({id, DeadlineKind::session, ""},
-                     now.instant + config_.consumer_session_timeout);
+    if (!stored.metadata) {
+      if (stored.consumer) load_consumer(id, *stored.consumer, now);
+      if (stored.share) load_recorded(groups_, share_, id, *stored.share, now);
+      if (stored.streams) load_recorded(groups_, streams_, id, *stored.streams, now);
       continue;
     }
-    if (stored.consumer && !stored.metadata) {
-      load_consumer(id, *stored.consumer, now);
-      continue;
-    }
-    if (stored.metadata && is_downgraded(*stored.metadata)) {
+    if (is_downgraded(*stored.metadata)) {
       deadlines_.arm({id, DeadlineKind::downgrade, ""}, now.instant);
     }
-    const auto added = groups_.emplace(
-        id, stored.metadata ? ClassicGroup(*stored.metadata) : ClassicGroup(now.wall));
+    const auto added = groups_.emplace(id, ClassicGroup(*stored.metadata));
     classic_.loaded(out, id, std::get<ClassicGroup>(added.first->second), now);
   }
   for (const std::string& id : offsets_.groups()) groups_.try_emplace(id, ClassicGroup(now.wall));
@@ -191,6 +204,7 @@ Decision GroupMachine::refused(const Decision& decision, ErrorCode why, Now now)
     if (deadlines_.armed(key)) deadlines_.arm(key, now.instant + pause);
   }
   consumer_.refused();
+  share_.refused();
   for (const Record& record : decision.records) {
     const auto parsed = parse_record(record.key, record.value);
     const auto* stored = parsed ? std::get_if<GroupStored>(&*parsed) : nullptr;
@@ -213,7 +227,7 @@ Decision GroupMachine::join(RequestId id, const Caller& caller,
   };
   const ErrorCode wrong = classic_.check(request);
   if (wrong != ErrorCode::none) return refuse(wrong, request.member_id);
-  if (is_unserved(request.group_id)) {
+  if (rejects_classic_members(find(request.group_id))) {
     return refuse(ErrorCode::inconsistent_group_protocol, request.member_id);
   }
   const ConsumerGroup* const consumer = find_consumer(request.group_id);
@@ -230,7 +244,7 @@ Decision GroupMachine::join(RequestId id, const Caller& caller,
       return refuse(ErrorCode::inconsistent_group_protocol, "");
     }
     // The group exists from here on, whatever becomes of its first rebalance.
-    remove_foreign(out, request.group_id);
+    remove_newer_types(out, request.group_id);
     out.records.push_back(group_metadata_record(request.group_id, fresh.stored()));
     const auto added = groups_.insert_or_assign(request.group_id, std::move(fresh));
     group = &std::get<ClassicGroup>(added.first->second);
@@ -302,106 +316,18 @@ Decision GroupMachine::delete_group(RequestId id, const std::string& group) cons
   protocol::DeleteGroupsResponse::DeletableGroupResult reply;
   reply.group_id = group;
   const Group* const found = find(group);
+  const auto* const share = std::get_if<ShareGroup>(found);
   if (!found) {
     reply.error_code = ErrorCode::group_id_not_found;
-  } else if (!is_empty(*found)) {
+  } else if (!is_empty(*found) || (share && share_.has_state(*share))) {
     reply.error_code = ErrorCode::non_empty_group;
   } else {
     offsets_.remove_all(out.records, group);
-    remove_foreign(out, group);
-    if (!find_consumer(group)) out.records.push_back(group_metadata_tombstone(group));
+    remove_newer_types(out, group);
+    if (find_classic(group)) out.records.push_back(group_metadata_tombstone(group));
   }
   answer_once_stored(out, id, std::move(reply));
   return out;
-}
-
-GroupMachine::DescribedGroup GroupMachine::describe(const std::string& id,
-                                                    std::int16_t version) const {
-  constexpr std::int16_t first_with_not_found = 6;
-  DescribedGroup to;
-  to.group_id = id;
-  const ClassicGroup* group = find_classic(id);
-  if (!group) {
-    to.group_state = "Dead";
-    if (version >= first_with_not_found) {
-      to.error_code = ErrorCode::group_id_not_found;
-      to.error_message = find(id) ? fmt::format("Group {} is not a classic group.", id)
-                                  : fmt::format("Group {} not found.", id);
-    }
-    return to;
-  }
-  const bool stable = group->state() == GroupState::stable;
-  to.group_state = to_string(group->state());
-  to.protocol_type = group->protocol_type().value_or("");
-  if (stable) to.protocol_data = group->protocol().value_or("");
-  for (const auto& [member_id, member] : group->members()) {
-    auto& described = to.members.emplace_back();
-    described.member_id = member_id;
-    described.group_instance_id = member.instance_id;
-    described.client_id = member.client_id;
-    described.client_host = member.client_host;
-    const Bytes* metadata = stable ? member.metadata(to.protocol_data) : nullptr;
-    if (metadata) described.member_metadata = *metadata;
-    if (!group->assignment_logged_at) described.member_assignment = member.assignment;
-  }
-  return to;
-}
-
-namespace {
-
-/// Nothing for a group that is not served.
-std::optional<GroupMachine::ListedGroup> listing_of(const std::string& id, const Group& group) {
-  GroupMachine::ListedGroup listed{.group_id = id};
-  if (const auto* classic = std::get_if<ClassicGroup>(&group)) {
-    listed.protocol_type = classic->protocol_type().value_or("");
-    listed.group_state = to_string(classic->state());
-    listed.group_type = "classic";
-  } else if (const auto* consumer = std::get_if<ConsumerGroup>(&group)) {
-    listed.protocol_type = listed.group_type = "consumer";
-    listed.group_state = to_string(consumer->state());
-  } else {
-    return std::nullopt;
-  }
-  return listed;
-}
-
-bool passes(const std::vector<std::string>& filter, std::string_view name) {
-  const auto same_letter = [](char a, char b) {
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-    return lower(a) == lower(b);
-  };
-  return filter.empty() || std::ranges::any_of(filter, [&](const std::string& wanted) {
-           return std::ranges::equal(wanted, name, same_letter);
-         });
-}
-
-}  // namespace
-
-std::vector<GroupMachine::ListedGroup> GroupMachine::list(
-    const std::vector<std::string>& states, const std::vector<std::string>& types) const {
-  std::vector<ListedGroup> groups;
-  for (const auto& [id, any] : groups_) {
-    auto listed = listing_of(id, any);
-    if (listed && passes(types, listed->group_type) && passes(states, listed->group_state)) {
-      groups.push_back(*std::move(listed));
-    }
-  }
-  return groups;
-}
-
-GroupMachine::Totals GroupMachine::totals() const {
-  Totals totals;
-  totals.offsets = offsets_.size();
-  for (const auto& [id, any] : groups_) {
-    if (const auto* consumer = std::get_if<ConsumerGroup>(&any))
-      ++totals.consumer_groups[consumer->state()];
-    const auto* group = std::get_if<ClassicGroup>(&any);
-    if (!group) continue;
-    ++totals.groups;
-    ++totals.by_state[group->state()];
-  }
-  for (const auto& [id, stored] : durable_) totals.foreign_records += stored.foreign.size();
-  return totals;
 }
 
 }  // namespace cairn::group

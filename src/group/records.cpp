@@ -15,19 +15,9 @@ using protocol::OffsetCommitKey;
 using protocol::OffsetCommitValue;
 
 constexpr std::int16_t legacy_offset_commit_type = 0;
-constexpr std::int16_t last_known_type = 23;
 constexpr std::int16_t group_metadata_value_version = 3;
 constexpr std::int16_t offset_commit_value_version = 4;
 constexpr std::int16_t offset_commit_value_version_with_expiry = 1;
-
-/// The first field of every group key is the group id.
-Result<std::string> leading_string(BytesView bytes) {
-  TRY(const auto length, take_prefix(bytes));
-  if (length < 0 || static_cast<std::size_t>(length) > bytes.size()) {
-    return fail(ErrorCode::corrupt_message, "the group ID in a group record is truncated");
-  }
-  return std::string(as_text(bytes.first(static_cast<std::size_t>(length))));
-}
 
 Result<ParsedRecord> parse_offset_commit(OffsetCommitKey id, std::optional<BytesView> value) {
   OffsetCommitted parsed{
@@ -58,11 +48,6 @@ bool is_consumer_type(std::int16_t type) {
          type == RegexEntry::type;
 }
 
-/// Whether Kafka has a key of this type; 9 and 18 were never given out.
-bool is_foreign_type(std::int16_t type) {
-  return type > GroupMetadataKey::type && type <= last_known_type && type != 9 && type != 18;
-}
-
 }  // namespace
 
 Result<ParsedRecord> parse_record(BytesView key, std::optional<BytesView> value) {
@@ -77,9 +62,12 @@ Result<ParsedRecord> parse_record(BytesView key, std::optional<BytesView> value)
   } else if (is_consumer_type(type)) {
     TRY(auto record, parse_consumer_record(type, key, value));
     if (record) return *std::move(record);
-  } else if (is_foreign_type(type)) {
-    auto group = leading_string(key);
-    if (group) return ForeignGroupRecord{*std::move(group), type, !value};
+  } else if (ShareGroup::has_type(type)) {
+    TRY(auto record, ShareGroup::parse<ShareGroup>(type, key, value));
+    if (record) return *std::move(record);
+  } else if (StreamsGroup::has_type(type)) {
+    TRY(auto record, StreamsGroup::parse<StreamsGroup>(type, key, value));
+    if (record) return *std::move(record);
   }
   return UnknownRecord{type};
 }

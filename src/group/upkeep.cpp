@@ -6,7 +6,8 @@ namespace cairn::group {
 
 std::optional<Instant> GroupMachine::next_deadline() const {
   std::optional<Instant> earliest = deadlines_.earliest();
-  for (const auto next : {classic_.next_deadline(), consumer_.next_deadline()}) {
+  for (const auto next : {classic_.next_deadline(), consumer_.next_deadline(),
+                          share_.next_deadline(), streams_.next_deadline()}) {
     if (next && (!earliest || *next < *earliest)) earliest = next;
   }
   return earliest;
@@ -20,6 +21,10 @@ Decision GroupMachine::expire(Now now) {
     if (ClassicGroup* group = find_classic(due->group)) classic_.expire(out, *due, *group, now);
   } else if (const auto of_consumer = consumer_.take_due(now)) {
     expire_consumer(out, *of_consumer, now);
+  } else if (const auto of_share = share_.take_due(now)) {
+    out.records = share_.expire(*of_share, find(of_share->group), now);
+  } else if (const auto of_streams = streams_.take_due(now)) {
+    out.records = streams_.expire(*of_streams, find(of_streams->group), now);
   }
   return out;
 }
@@ -27,13 +32,7 @@ Decision GroupMachine::expire(Now now) {
 void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
   if (due.kind == DeadlineKind::retention) return sweep_offsets(out, now);
   if (due.kind == DeadlineKind::deleted_topics) return remove_deleted_topics(out, now);
-  if (due.kind == DeadlineKind::downgrade) {
-    if (ClassicGroup* group = find_classic(due.group)) classic_.adopt(out, due.group, *group, now);
-    return;
-  }
-  // The members of an unserved group have left by now.
-  groups_.insert_or_assign(due.group, ClassicGroup(now.wall));
-  convert_to_classic(out, due.group, now);
+  if (ClassicGroup* group = find_classic(due.group)) classic_.adopt(out, due.group, *group, now);
 }
 
 /// One stride of the sweep: groups in order, until the batch is full or all have been seen.
@@ -43,6 +42,10 @@ void GroupMachine::sweep_offsets(Decision& out, Now now) {
   for (; next != groups_.end(); ++next) {
     const auto& [id, group] = *next;
     if (offsets_.pending().any_of(id)) continue;  // what its transactions decide comes first
+    if (const auto* share = std::get_if<ShareGroup>(&group)) {  // it never expires
+      share_.remove_deleted_topics(id, *share, out.records);
+      continue;
+    }
     const bool nothing_left =
         offsets_.remove_expired(out.records, id, group, now.wall, config_.offsets_retention);
     if (out.records.size() >= OffsetTable::most_removed_at_once) {
@@ -51,10 +54,10 @@ void GroupMachine::sweep_offsets(Decision& out, Now now) {
     }
     const ClassicGroup* const classic = std::get_if<ClassicGroup>(&group);
     if (nothing_left && classic && classic->is_empty() && classic->pending_joins.empty()) {
-      remove_foreign(out, id);
+      remove_newer_types(out, id);
       out.records.push_back(group_metadata_tombstone(id));
-    } else if (nothing_left && std::holds_alternative<ConsumerGroup>(group) && is_empty(group)) {
-      remove_foreign(out, id);
+    } else if (nothing_left && !classic && is_empty(group)) {
+      remove_newer_types(out, id);
     }
   }
   const Duration pause = sweep_cursor_ ? Duration(0) : config_.offsets_retention_check_interval;

@@ -30,7 +30,6 @@ struct GroupConfig {
   std::int32_t offset_metadata_max_bytes = 4'096;
   Milliseconds offsets_retention{std::chrono::minutes(10'080)};
   Milliseconds offsets_retention_check_interval{600'000};
-  Milliseconds consumer_session_timeout{45'000};
   Milliseconds new_member_join_timeout{300'000};  // Kafka's constant: a first join nobody waits for
   ConsumerConfig consumer = {};
 };

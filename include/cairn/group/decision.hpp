@@ -4,19 +4,26 @@
 // the coordinator module, which executes it.
 #pragma once
 
+#include <map>
 #include <string>
 #include <variant>
 
 #include <cairn/base/result.hpp>
+#include <cairn/group/consumer/partition_set.hpp>
 #include <cairn/machine/decision.hpp>
 #include <cairn/protocol/messages/consumer_group_describe.hpp>
 #include <cairn/protocol/messages/consumer_group_heartbeat.hpp>
+#include <cairn/protocol/messages/create_topics.hpp>
 #include <cairn/protocol/messages/delete_groups.hpp>
 #include <cairn/protocol/messages/heartbeat.hpp>
 #include <cairn/protocol/messages/join_group.hpp>
 #include <cairn/protocol/messages/leave_group.hpp>
 #include <cairn/protocol/messages/offset_commit.hpp>
 #include <cairn/protocol/messages/offset_delete.hpp>
+#include <cairn/protocol/messages/share_group_describe.hpp>
+#include <cairn/protocol/messages/share_group_heartbeat.hpp>
+#include <cairn/protocol/messages/streams_group_describe.hpp>
+#include <cairn/protocol/messages/streams_group_heartbeat.hpp>
 #include <cairn/protocol/messages/sync_group.hpp>
 #include <cairn/protocol/messages/txn_offset_commit.hpp>
 
@@ -27,13 +34,38 @@ using machine::Now, machine::RequestId, machine::When;
 /// The marker is in the log, and what it decided counts.
 struct TransactionEnded {};
 
-using Reply =
-    std::variant<protocol::JoinGroupResponse, protocol::SyncGroupResponse,
-                 protocol::HeartbeatResponse, protocol::LeaveGroupResponse,
-                 protocol::OffsetCommitResponse, protocol::OffsetDeleteResponse,
-                 protocol::DeleteGroupsResponse::DeletableGroupResult,
-                 protocol::TxnOffsetCommitResponse, protocol::ConsumerGroupHeartbeatResponse,
-                 protocol::ConsumerGroupDescribeResponse::DescribedGroup, TransactionEnded>;
+/// What the share coordinators must do for a share group (share/protocol.hpp).
+struct ShareStateWork {
+  enum class Kind : std::uint8_t { initialize, remove };
+  using Offsets = std::map<PartitionId, Offset>;
+
+  std::string group{};
+  Kind kind = Kind::initialize;
+  std::int32_t state_epoch = 0;
+  Offsets offsets{};  // the partitions, each with its start offset or no_offset; empty: no work
+};
+
+struct ShareHeartbeat {
+  protocol::ShareGroupHeartbeatResponse response;
+  ShareStateWork work{};
+};
+
+struct StreamsHeartbeat {
+  protocol::StreamsGroupHeartbeatResponse response;
+  /// The broker creates these internal topics with the client's permissions.
+  std::vector<protocol::CreateTopicsRequest::CreatableTopic> missing_topics{};
+  std::int32_t interval_after_failure_ms = 0;  // the heartbeat interval if it cannot
+};
+
+/// An Error is a request of a share group or streams group that was rejected.
+using Reply = std::variant<
+    protocol::JoinGroupResponse, protocol::SyncGroupResponse, protocol::HeartbeatResponse,
+    protocol::LeaveGroupResponse, protocol::OffsetCommitResponse, protocol::OffsetDeleteResponse,
+    protocol::DeleteGroupsResponse::DeletableGroupResult, protocol::TxnOffsetCommitResponse,
+    protocol::ConsumerGroupHeartbeatResponse,
+    protocol::ConsumerGroupDescribeResponse::DescribedGroup, TransactionEnded, ShareHeartbeat,
+    ShareStateWork, protocol::ShareGroupDescribeResponse::DescribedGroup, StreamsHeartbeat,
+    protocol::StreamsGroupDescribeResponse::DescribedGroup, Error>;
 using Decision = machine::Decision<Reply>;
 
 /// Once what the decision writes is committed; at once if it writes nothing.

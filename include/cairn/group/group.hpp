@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A group of any protocol, and what its committed offsets ask of it. Each protocol's group answers
-// in its own way: classic/group.hpp, consumer/group.hpp, and below those that are not served.
+// in its own way: see group.hpp in classic/, consumer/, share/ and streams/.
 #pragma once
 
 #include <optional>
@@ -10,24 +10,12 @@
 #include <cairn/group/classic/group.hpp>
 #include <cairn/group/consumer/group.hpp>
 #include <cairn/group/decision.hpp>
+#include <cairn/group/share/group.hpp>
+#include <cairn/group/streams/group.hpp>
 
 namespace cairn::group {
 
-/// A share or streams group with members, as Kafka left it in a log that was taken over.
-/// Its offsets can be read and nothing else: the members cannot be heard here.
-class UnservedGroup {
- public:
-  bool is_empty() const { return false; }
-  Result<> may_commit(const Committer&) const {
-    return fail(ErrorCode::unknown_member_id, "the group's protocol is not supported");
-  }
-  bool offsets_may_expire() const { return false; }
-  bool offsets_may_be_deleted() const { return false; }
-  std::optional<std::int64_t> empty_since() const { return std::nullopt; }
-  bool is_subscribed(std::string_view) const { return true; }
-};
-
-using Group = std::variant<ClassicGroup, ConsumerGroup, UnservedGroup>;
+using Group = std::variant<ClassicGroup, ConsumerGroup, ShareGroup, StreamsGroup>;
 
 inline bool is_empty(const Group& group) {
   return std::visit([](const auto& of) { return of.is_empty(); }, group);

@@ -5,13 +5,9 @@
 // the inputs below and starts from the records after loaded(). Owned by the coordinator module's
 // actor, which executes each Decision before it brings the next input.
 //
-// The machine finds the group of a request; what becomes of it is for the group's protocol
-// (classic/protocol.hpp, consumer/protocol.hpp) and, for offsets, OffsetTable. Error codes and
-// answers are Kafka's. A consumer group is durable as a whole, members included.
-//
-// Share and streams groups are not served: their records are counted and kept, their group ids
-// refused. A streams group without members is an empty classic group with its offsets; its records
-// go when a member joins. Its members cannot be heard here: they have left once a session is over.
+// The machine finds the group of a request. The group's protocol (protocol.hpp in classic/,
+// consumer/, share/ and streams/) decides on it, and OffsetTable on offsets. Error codes and
+// responses are Kafka's. All groups but classic ones are durable as a whole, members included.
 #pragma once
 
 #include <deque>
@@ -32,6 +28,8 @@
 #include <cairn/group/group.hpp>
 #include <cairn/group/offset_table.hpp>
 #include <cairn/group/records.hpp>
+#include <cairn/group/share/protocol.hpp>
+#include <cairn/group/streams/protocol.hpp>
 #include <cairn/machine/state_machine.hpp>
 #include <cairn/protocol/messages/describe_groups.hpp>
 #include <cairn/protocol/messages/list_groups.hpp>
@@ -41,14 +39,28 @@ namespace cairn::group {
 /// What the records of a group add up to, but for its offsets.
 struct DurableGroup {
   std::optional<protocol::GroupMetadataValue> metadata;
-  std::optional<ConsumerGroup> consumer;  // a leftover if there is `metadata` too
-  std::map<Bytes, std::int16_t> foreign;  // live keys of groups that are not served
+  // At most one of these exists. It is a leftover if there is `metadata` too.
+  std::optional<ConsumerGroup> consumer;
+  std::optional<ShareGroup> share;
+  std::optional<StreamsGroup> streams;
 
-  bool is_share_group() const;
-  bool has_foreign_members() const;
-  bool is_foreign() const { return is_share_group() || has_foreign_members(); }
+  /// Compaction may have removed the tombstones of the group's previous type (KAFKA-20254).
+  template <class G>
+  void keep_only() {
+    metadata.reset();
+    if constexpr (!std::same_as<G, ConsumerGroup>) consumer.reset();
+    if constexpr (!std::same_as<G, ShareGroup>) share.reset();
+    if constexpr (!std::same_as<G, StreamsGroup>) streams.reset();
+  }
 
   bool operator==(const DurableGroup&) const = default;
+};
+
+/// Each counter is null or outlives the machine.
+struct RebalanceCounters {
+  Counter* consumer = nullptr;
+  Counter* share = nullptr;
+  Counter* streams = nullptr;
 };
 
 class GroupMachine {
@@ -59,13 +71,9 @@ class GroupMachine {
   using DescribedGroup = protocol::DescribeGroupsResponse::DescribedGroup;
   using FetchedGroup = OffsetTable::FetchedGroup;
 
-  /// `consumer_rebalances`, if given, outlives the machine.
+  /// Without a view, the cluster has no topics.
   explicit GroupMachine(const GroupConfig& config, std::shared_ptr<const ClusterView> cluster = {},
-                        Counter* consumer_rebalances = nullptr)
-      : config_(config),
-        classic_(config),
-        consumer_(config, std::move(cluster)),
-        consumer_rebalances_(consumer_rebalances) {}
+                        RebalanceCounters rebalances = {});
 
   // ---- durable state
   /// Folds one record in. CORRUPT_MESSAGE stops the load.
@@ -93,6 +101,12 @@ class GroupMachine {
                               const ConsumerProtocol::Request& request, Now now, Random& random);
   /// An input rather than a question, because it responds once the state is committed.
   Decision describe_consumer(RequestId id, const std::string& group) const;
+  /// The requests of share groups go to their protocol, with the result of find().
+  ShareProtocol& share() { return share_; }
+  /// Responds with StreamsHeartbeat. A join replaces an empty classic group.
+  Decision streams_heartbeat(RequestId id, const Caller& caller,
+                             const StreamsProtocol::Request& request, Now now);
+  const StreamsProtocol& streams() const { return streams_; }
   /// Topics carry name and id both; the caller has checked that they exist.
   Decision commit_offsets(RequestId id, std::int16_t version,
                           const protocol::OffsetCommitRequest& request, Now now);
@@ -111,6 +125,8 @@ class GroupMachine {
   Decision refused(const Decision& decision, ErrorCode why, Now now);
 
   // ---- questions
+  /// Null if there is none.
+  const Group* find(std::string_view group) const;
   /// By the records below `end`, which lies behind all that were loaded or called committed().
   FetchedGroup fetch_offsets(const OffsetTable::AskedGroup& request, Offset end = behind_all,
                              Stability wanted = Stability::committed) const;
@@ -123,22 +139,21 @@ class GroupMachine {
   struct Totals {
     std::size_t groups = 0;
     std::size_t offsets = 0;
-    std::size_t foreign_records = 0;
+    std::size_t foreign_records = 0;  // skipped at the load, because their type is unknown
     std::map<GroupState, std::size_t> by_state;
-    std::map<ConsumerGroupState, std::size_t> consumer_groups;  // not part of `groups`
+    std::map<ConsumerGroupState, std::size_t> consumer_groups;             // not part of `groups`
+    std::map<std::string_view, std::size_t> share_groups, streams_groups;  // by state; the same
   };
   Totals totals() const;
 
  private:
-  const Group* find(std::string_view group) const;
   ClassicGroup* find_classic(std::string_view group);
   const ClassicGroup* find_classic(std::string_view group) const;
-  bool is_unserved(std::string_view group) const;
   /// An offset makes a group where there was none.
   void appear(const std::string& group, std::int64_t commit_timestamp);
   void forget_if_empty(const std::string& group);
-  /// Tombstones for the records of another protocol.
-  void remove_foreign(Decision& out, const std::string& group) const;
+  /// Tombstones for the records of a consumer, share or streams group.
+  void remove_newer_types(Decision& out, const std::string& group) const;
   /// The same, with an empty classic group in their place.
   void convert_to_classic(Decision& out, const std::string& id, Now now) const;
 
@@ -148,6 +163,13 @@ class GroupMachine {
   void load_consumer(const std::string& id, const ConsumerGroup& group, Now now);
   void expire_consumer(Decision& out, const DeadlineKey& due, Now now);
   Result<Draft> draft_for(const ConsumerProtocol::Request& request, Now now) const;
+
+  // recorded_groups.cpp
+  void apply_recorded(RecordOf<ShareGroup> record);
+  void apply_recorded(RecordOf<StreamsGroup> record);
+  template <class G, class Protocol>
+  void apply_recorded(RecordOf<G> record, std::optional<G> DurableGroup::* field,
+                      Protocol& protocol, Counter* rebalances);
 
   // commits.cpp
   template <class Request>
@@ -167,9 +189,12 @@ class GroupMachine {
   std::map<std::string, Group, std::less<>> groups_;  // since the load
   ClassicProtocol classic_;
   ConsumerProtocol consumer_;
-  Counter* consumer_rebalances_;
+  ShareProtocol share_;
+  StreamsProtocol streams_;
+  RebalanceCounters rebalances_;
+  std::size_t unknown_records_ = 0;
   std::deque<std::pair<Offset, std::string>> assigned_;  // groups, by records yet to be committed
-  Deadlines deadlines_;  // of offsets, and of members that cannot be heard
+  Deadlines deadlines_;                                  // of offsets and of downgrades
   std::map<std::string, TopicId, std::less<>> deleted_topics_;  // whose offsets still stand
   std::optional<std::string> sweep_cursor_;  // the group the retention sweep goes on behind
   bool loaded_ = false;

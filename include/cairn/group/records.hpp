@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The records of `__consumer_offsets` as Kafka writes them: the key is an int16 type and a key
-// message, the value an int16 version and a value message; no value is a tombstone. Types that are
-// not served here (share and streams groups) are named, so that they can be counted and
-// kept.
+// message, the value an int16 version and a value message; no value is a tombstone.
 #pragma once
 
 #include <string>
@@ -13,6 +11,8 @@
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/group/consumer/records.hpp>
+#include <cairn/group/share/group.hpp>
+#include <cairn/group/streams/group.hpp>
 #include <cairn/machine/decision.hpp>
 #include <cairn/protocol/records/group/group_metadata_value.hpp>
 
@@ -44,13 +44,6 @@ struct GroupStored {
   std::optional<protocol::GroupMetadataValue> value;  // nothing: the tombstone
 };
 
-/// A record of a known kind of group that is not served: kept in the log, not interpreted.
-struct ForeignGroupRecord {
-  std::string group;
-  std::int16_t type;
-  bool tombstone;
-};
-
 /// Its key names nothing that we know: there is no group whose state it could change.
 struct UnknownRecord {
   static constexpr std::int16_t no_type = -1;  // a key too short for one
@@ -58,8 +51,8 @@ struct UnknownRecord {
   std::int16_t type;
 };
 
-using ParsedRecord =
-    std::variant<OffsetCommitted, GroupStored, ConsumerRecord, ForeignGroupRecord, UnknownRecord>;
+using ParsedRecord = std::variant<OffsetCommitted, GroupStored, ConsumerRecord,
+                                  RecordOf<ShareGroup>, RecordOf<StreamsGroup>, UnknownRecord>;
 
 /// CORRUPT_MESSAGE if the value of a known key is malformed or newer than we are: the load must
 /// stop there, for what it says of the group is not to be forgotten.

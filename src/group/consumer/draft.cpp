@@ -6,12 +6,10 @@
 #include <cairn/base/log.hpp>
 #include <cairn/group/consumer/server_assignor.hpp>
 
+#include "heartbeat_rules.hpp"
+
 namespace cairn::group {
 namespace {
-
-/// Half of the default max.message.bytes, which limits a batch of `__consumer_offsets`.
-constexpr std::size_t most_target_bytes_at_once = 512 << 10;
-constexpr std::size_t record_overhead = 12;
 
 /// The sorted indexes into `topics` of those that exist and that the member subscribes to.
 std::vector<std::size_t> subscription_indexes(const ConsumerGroup& group,
@@ -179,10 +177,7 @@ void Draft::raise_epoch(std::string_view requester) {
 }
 
 Milliseconds Draft::until_assignment() const {
-  const Milliseconds elapsed(to_timestamp(now_.wall) - group_.target_epoch().timestamp);
-  // A negative time means that the previous coordinator's clock is ahead of this one's.
-  if (elapsed < Milliseconds(0) || elapsed >= times_.assignment_interval) return Milliseconds(0);
-  return times_.assignment_interval - elapsed;
+  return until_next_assignment(group_.target_epoch().timestamp, times_.assignment_interval, now_);
 }
 
 void Draft::assign_if_due() {
@@ -200,7 +195,7 @@ void Draft::assign_if_due() {
     // The target epoch stays, so the next computation writes the remaining targets.
     if (bytes > most_target_bytes_at_once) return;
     write(TargetEntry{member_id, std::move(target)});
-    bytes += records_.back().key.size() + records_.back().value->size() + record_overhead;
+    bytes += bytes_in_batch(records_.back());
   }
   write(TargetEpochEntry{"", TargetEpoch{group_.epoch().epoch, to_timestamp(now_.wall)}});
 }

@@ -4,29 +4,12 @@
 namespace cairn::group {
 namespace {
 
-constexpr std::int16_t first_commit_with_member_epoch = 9;
-
 template <class Key>
 void add_count(PersistentMap<Key, std::size_t>& counts, const Key& key, int by) {
   std::size_t* const count = counts.own(key);
   if (count == nullptr) return counts.set(key, 1);
   *count += static_cast<std::size_t>(by);
   if (*count == 0) counts.erase(key);
-}
-
-template <class Value>
-void set_or_erase(ConsumerGroup::ByName<Value>& map, std::string key, std::optional<Value> value) {
-  value ? map.set(std::move(key), *std::move(value)) : map.erase(key);
-}
-
-template <class Map>
-bool same_entries(const Map& a, const Map& b) {
-  if (a.size() != b.size()) return false;
-  for (const auto& [key, value] : a) {
-    const auto* other = b.find(key);
-    if (other == nullptr || *other != value) return false;
-  }
-  return true;
 }
 
 /// The epoch at which the member received the partition; null if it does not hold it.
@@ -167,17 +150,9 @@ const MemberAssignment& ConsumerGroup::assignment(std::string_view member) const
 
 Result<const MemberProfile*> ConsumerGroup::validate(
     std::string_view member, const std::optional<std::string>& instance_id) const {
-  if (instance_id) {
-    const std::string* current = static_member(*instance_id);
-    if (current == nullptr) {
-      return fail(ErrorCode::unknown_member_id, "No member has this group.instance.id.");
-    }
-    if (*current != member) {
-      return fail(ErrorCode::fenced_instance_id, "Another member now uses this group.instance.id.");
-    }
-  }
+  TRY(validate_instance(static_members_, member, instance_id));
   if (const MemberProfile* found = members_.find(member)) return found;
-  return fail(ErrorCode::unknown_member_id, "The group has no member with this ID.");
+  return unknown_member();
 }
 
 std::set<std::string_view> ConsumerGroup::subscribed_topics() const {

@@ -8,6 +8,7 @@
 #include <cairn/group/consumer/protocol.hpp>
 
 #include "draft.hpp"
+#include "heartbeat_rules.hpp"
 #include "reconcile.hpp"
 
 namespace cairn::group {
@@ -15,28 +16,16 @@ namespace {
 
 using HeartbeatRequest = ConsumerProtocol::Request;
 
-constexpr Milliseconds interval_in_rebalance{250}, interval_of_small_group{1'000};
 /// The gap between the two keeps the interval from alternating; the Java client logs each change.
 constexpr std::size_t becomes_large_above = 1'200, becomes_small_at = 1'000;
-
-bool is_blank(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) <= ' '; });
-}
 
 /// Null if the request is well-formed.
 const char* why_malformed(const HeartbeatRequest& request, std::int16_t version) {
   const std::int32_t epoch = request.member_epoch;
   const bool needs_id = version >= 1 || epoch > 0 || epoch == leaving_epoch;
   if (needs_id && is_blank(request.member_id)) return "MemberId is empty.";
-  if (is_blank(request.group_id)) return "GroupId is empty.";
-  if (request.instance_id && is_blank(*request.instance_id)) return "InstanceId is empty.";
-  if (request.rack_id && is_blank(*request.rack_id)) return "RackId is empty.";
-  if (epoch < static_leaving_epoch) return "MemberEpoch is below -2.";
-  if (epoch == static_leaving_epoch && !request.instance_id) {
-    return "MemberEpoch -2 requires an InstanceId.";
-  }
+  if (const char* why = why_malformed_membership(request)) return why;
   if (epoch != joining_epoch) return nullptr;
-  if (request.rebalance_timeout_ms == -1) return "A join requires RebalanceTimeoutMs.";
   if (!request.topic_partitions || !request.topic_partitions->empty()) {
     return "A join requires an empty list of TopicPartitions.";
   }
@@ -59,9 +48,7 @@ Result<> check_epoch(const MemberAssignment& member, std::int32_t epoch,
   const auto is_assigned = [&](const PartitionId& one) { return member.assigned.contains(one); };
   const bool is_previous = epoch < member.epoch && epoch == member.previous_epoch;
   if (is_previous && owned && std::ranges::all_of(*owned, is_assigned)) return {};
-  return fail(ErrorCode::fenced_member_epoch, "the member epoch is not the current one",
-              fmt::format("The member epoch is {}, not {}. Release all partitions and rejoin.",
-                          member.epoch, epoch));
+  return fenced_member(member.epoch, epoch);
 }
 
 /// Null fields of a heartbeat mean "unchanged".
@@ -154,11 +141,7 @@ Result<> ConsumerProtocol::admit(Draft& draft, const std::string& member_id, con
       request.instance_id ? group.static_member(*request.instance_id) : nullptr;
   if (holder == nullptr || *holder == member_id) return {};
   const bool has_left = group.assignment(*holder).epoch == static_leaving_epoch;
-  if (!has_left && !group.members().find(*holder)->classic) {
-    return fail(ErrorCode::unreleased_instance_id,
-                "Another member uses this group.instance.id. Stop it, or wait until its session "
-                "timeout has expired.");
-  }
+  if (!has_left && !group.members().find(*holder)->classic) return unreleased_instance();
   draft.replace_member(std::string(*holder), member_id);
   return {};
 }

@@ -8,24 +8,13 @@
 #include <cairn/group/consumer/protocol.hpp>
 
 #include "draft.hpp"
+#include "heartbeat_rules.hpp"
 #include "reconcile.hpp"
 
 namespace cairn::group {
 namespace {
 
-constexpr Milliseconds retry_after_rejected_write{1'000};
 constexpr Milliseconds shortest_regex_refresh{1'000};
-
-class NoTopics : public ClusterView {
- public:
-  std::optional<TopicSize> topic(std::string_view) const override { return std::nullopt; }
-  std::string_view name_of(const TopicId&) const override { return {}; }
-  std::int64_t topics_offset() const override { return 0; }
-  Result<std::vector<std::string>> match(const std::string&, const Caller&) const override {
-    return {};
-  }
-  GroupTimes times_of(std::string_view) const override { return {}; }
-};
 
 const char* removal_reason(DeadlineKind kind) {
   switch (kind) {
@@ -56,8 +45,7 @@ protocol::ConsumerGroupDescribeResponse::Assignment described_partitions(
 }  // namespace
 
 ConsumerProtocol::ConsumerProtocol(GroupConfig config, std::shared_ptr<const ClusterView> cluster)
-    : config_(std::move(config)),
-      cluster_(cluster ? std::move(cluster) : std::make_shared<NoTopics>()) {}
+    : config_(std::move(config)), cluster_(std::move(cluster)) {}
 
 Draft ConsumerProtocol::open(const std::string& id, ConsumerGroup group, Now now) const {
   return {id, std::move(group), config_.consumer, *cluster_, now};
@@ -116,9 +104,7 @@ Result<> ConsumerProtocol::check_size(const ConsumerGroup& group, std::string_vi
   if (group.members().size() < static_cast<std::size_t>(config_.consumer.max_size)) return {};
   if (group.members().contains(member_id)) return {};
   if (instance_id && group.static_member(*instance_id)) return {};  // KAFKA-20601
-  return fail(ErrorCode::group_max_size_reached, "the group is full",
-              fmt::format("The group has reached group.consumer.max.size, which is {}.",
-                          config_.consumer.max_size));
+  return full_group("consumer", config_.consumer.max_size);
 }
 
 /// As in Kafka, all expressions of the group are matched with the ACLs of the requesting member.

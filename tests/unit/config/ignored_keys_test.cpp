@@ -35,46 +35,18 @@ remote.log.reader.threads remote.log.storage.manager.class.name
 remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix
 remote.log.storage.system.enable remote.storage.enable
 
-# APIs that are not advertised (newer group protocols, two-phase commit, client telemetry):
-# clients are refused.
-errors.deadletterqueue.auto.create.topics.enable
-errors.deadletterqueue.copy.record.enable errors.deadletterqueue.group.enable
-errors.deadletterqueue.topic.name errors.deadletterqueue.topic.name.prefix
-group.share.assignment.interval.ms group.share.assignor.offload.enable group.share.assignors
-group.share.delivery.count.limit group.share.dlq.manager.class.name
-group.share.heartbeat.interval.ms group.share.initialize.retry.interval.ms
-group.share.max.assignment.interval.ms group.share.max.delivery.count.limit
-group.share.max.heartbeat.interval.ms group.share.max.partition.max.record.locks
-group.share.max.record.lock.duration.ms group.share.max.session.timeout.ms
-group.share.max.share.sessions group.share.max.size group.share.min.assignment.interval.ms
-group.share.min.delivery.count.limit group.share.min.heartbeat.interval.ms
-group.share.min.partition.max.record.locks group.share.min.record.lock.duration.ms
-group.share.min.session.timeout.ms group.share.partition.max.record.locks
-group.share.persister.class.name group.share.record.lock.duration.ms group.share.session.timeout.ms
-group.streams.acceptable.recovery.lag group.streams.assignment.interval.ms
-group.streams.assignor.offload.enable group.streams.assignors group.streams.heartbeat.interval.ms
-group.streams.initial.rebalance.delay.ms group.streams.max.assignment.interval.ms
-group.streams.max.heartbeat.interval.ms group.streams.max.session.timeout.ms group.streams.max.size
-group.streams.max.standby.replicas group.streams.max.warmup.replicas
-group.streams.min.assignment.interval.ms group.streams.min.heartbeat.interval.ms
-group.streams.min.session.timeout.ms group.streams.min.task.offset.interval.ms
-group.streams.num.standby.replicas group.streams.num.warmup.replicas
-group.streams.rack.aware.assignment.tags group.streams.session.timeout.ms
-group.streams.task.offset.interval.ms group.streams.topology.description.plugin.class interval.ms
-match metrics share.assignment.interval.ms share.assignor.offload.enable share.auto.offset.reset
+# Java plug-ins and threads of share and streams groups. Each type has one built-in assignor, and
+# Kafka 4.4.0 assigns no warm-up tasks either.
+group.share.assignor.offload.enable group.share.assignors group.share.dlq.manager.class.name
+group.share.persister.class.name group.streams.assignor.offload.enable group.streams.assignors
+group.streams.max.warmup.replicas group.streams.num.warmup.replicas
+group.streams.topology.description.plugin.class share.assignor.offload.enable
 share.coordinator.append.linger.ms share.coordinator.cached.buffer.max.bytes
-share.coordinator.cold.partition.snapshot.interval.ms share.coordinator.load.buffer.size
-share.coordinator.snapshot.update.records.per.snapshot
-share.coordinator.state.topic.compression.codec share.coordinator.state.topic.min.isr
-share.coordinator.state.topic.num.partitions share.coordinator.state.topic.prune.interval.ms
-share.coordinator.state.topic.replication.factor share.coordinator.state.topic.segment.bytes
-share.coordinator.threads share.coordinator.write.timeout.ms share.delivery.count.limit
-share.fetch.purgatory.purge.interval.requests share.heartbeat.interval.ms share.isolation.level
-share.partition.max.record.locks share.record.lock.duration.ms share.renew.acknowledge.enable
-share.session.timeout.ms streams.acceptable.recovery.lag streams.assignment.interval.ms
-streams.assignor.name streams.assignor.offload.enable streams.heartbeat.interval.ms
-streams.initial.rebalance.delay.ms streams.num.standby.replicas streams.num.warmup.replicas
-streams.rack.aware.assignment.tags streams.session.timeout.ms streams.task.offset.interval.ms
+share.coordinator.threads share.fetch.purgatory.purge.interval.requests streams.assignor.name
+streams.assignor.offload.enable streams.num.warmup.replicas
+
+# APIs that are not advertised (two-phase commit, client telemetry): clients are refused.
+interval.ms match metrics
 telemetry.max.bytes transaction.two.phase.commit.enable unstable.api.versions.enable
 unstable.feature.versions.enable
 

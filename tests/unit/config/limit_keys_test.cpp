@@ -21,6 +21,7 @@ max.connection.creation.rate max.connections max.connections.per.ip
 max.incremental.fetch.session.cache.slots num.recovery.threads.per.data.dir producer_byte_rate
 queued.max.request.bytes quota.window.num replica.alter.log.dirs.io.max.bytes.per.second
 request_percentage socket.listen.backlog.size cairn.journal.max.bytes
+group.share.max.share.sessions
 )";
 
 /// For the whole request or response, however many shards work on it.
@@ -45,6 +46,13 @@ min.insync.replicas offset.metadata.max.bytes offsets.load.buffer.size offsets.t
 replica.fetch.max.bytes retention.bytes segment.bytes segment.index.bytes
 transaction.state.log.load.buffer.size transaction.state.log.min.isr
 transaction.state.log.segment.bytes
+group.share.delivery.count.limit group.share.max.delivery.count.limit
+group.share.max.partition.max.record.locks group.share.max.size group.share.min.delivery.count.limit
+group.share.min.partition.max.record.locks group.share.partition.max.record.locks
+group.streams.max.size group.streams.max.standby.replicas share.coordinator.load.buffer.size
+share.coordinator.snapshot.update.records.per.snapshot share.coordinator.state.topic.min.isr
+share.coordinator.state.topic.segment.bytes share.delivery.count.limit
+share.partition.max.record.locks
 )";
 
 /// Ids, levels, defaults for new topics, and degrees of parallelism that bound nothing.
@@ -54,6 +62,10 @@ default.replication.factor node.id num.partitions num.replica.fetchers
 offsets.topic.compression.codec offsets.topic.num.partitions offsets.topic.replication.factor
 sasl.login.refresh.window.factor transaction.state.log.num.partitions
 transaction.state.log.replication.factor
+group.streams.acceptable.recovery.lag group.streams.num.standby.replicas
+share.coordinator.state.topic.compression.codec share.coordinator.state.topic.num.partitions
+share.coordinator.state.topic.replication.factor streams.acceptable.recovery.lag
+streams.num.standby.replicas
 )";
 
 bool is_amount(const Option& option) {

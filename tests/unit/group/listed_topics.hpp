@@ -45,8 +45,12 @@ class ListedTopics : public ClusterView {
     return names;
   }
   GroupTimes times_of(std::string_view) const override { return times; }
+  config::ShareGroupSettings share_settings(std::string_view) const override { return share; }
+  config::StreamsGroupSettings streams_settings(std::string_view) const override { return streams; }
 
   GroupTimes times;
+  config::ShareGroupSettings share;
+  config::StreamsGroupSettings streams;
   std::set<std::pair<std::string, std::string>> denied;  // principal and topic
 
  private:

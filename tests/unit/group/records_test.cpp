@@ -94,12 +94,12 @@ TEST(GroupRecords, a_malformed_key_names_no_group) {
   EXPECT_EQ(std::get<UnknownRecord>(*parse_record(BytesView(record.key).first(5), {})).type, 1);
 }
 
-TEST(GroupRecords, unknown_types_are_told_from_known_ones_that_are_not_served) {
+TEST(GroupRecords, unknown_types_are_told_from_known_ones) {
   const auto key = [](std::uint8_t type) {
     return Bytes{std::byte{0}, std::byte{type}, std::byte{0}, std::byte{1}, std::byte{'k'}};
   };
-  const Bytes streams = key(19), unused = key(9), future = key(99);
-  EXPECT_EQ(std::get<ForeignGroupRecord>(*parse_record(streams, {})).group, "k");
+  const Bytes streams = key(17), unused = key(9), future = key(99);
+  EXPECT_EQ(std::get<RecordOf<StreamsGroup>>(*parse_record(streams, {})).group, "k");
   EXPECT_EQ(std::get<UnknownRecord>(*parse_record(unused, {})).type, 9);
   EXPECT_EQ(std::get<UnknownRecord>(*parse_record(future, {})).type, 99);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What consumer groups read from the cluster metadata: topics and per-group configuration. The
+// What groups read from the cluster metadata: topics and per-group configuration. The
 // coordinator implements it over the current image, and changes it only between two inputs of a
 // machine. Shared by the machines of a shard.
 #pragma once
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <cairn/base/result.hpp>
+#include <cairn/config/group_settings.hpp>
 #include <cairn/group/config.hpp>
 #include <cairn/group/decision.hpp>
 
@@ -42,6 +43,8 @@ class ClusterView {
   virtual Result<std::vector<std::string>> match(const std::string& regex,
                                                  const Caller& caller) const = 0;
   virtual GroupTimes times_of(std::string_view group) const = 0;
+  virtual config::ShareGroupSettings share_settings(std::string_view group) const = 0;
+  virtual config::StreamsGroupSettings streams_settings(std::string_view group) const = 0;
 };
 
 }  // namespace cairn::group

@@ -12,11 +12,13 @@
 
 #include <set>
 
-#include <cairn/base/persistent_map.hpp>
 #include <cairn/group/consumer/records.hpp>
 #include <cairn/group/decision.hpp>
+#include <cairn/group/member_maps.hpp>
 
 namespace cairn::group {
+
+inline constexpr std::int16_t first_commit_with_member_epoch = 9;  // a version of OffsetCommit
 
 enum class ConsumerGroupState { empty, assigning, reconciling, stable };
 

@@ -28,7 +28,6 @@ class ConsumerProtocol {
   using Response = protocol::ConsumerGroupHeartbeatResponse;
   using DescribedGroup = protocol::ConsumerGroupDescribeResponse::DescribedGroup;
 
-  /// Without a view, the cluster has no topics.
   ConsumerProtocol(GroupConfig config, std::shared_ptr<const ClusterView> cluster);
 
   Draft open(const std::string& id, ConsumerGroup group, Now now) const;

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// The assignor of share groups. Every partition of a subscribed topic goes to at least one of its
+// subscribers, and every subscriber gets at least one partition. A pure function.
+#pragma once
+
+#include <vector>
+
+#include <cairn/group/consumer/partition_set.hpp>
+
+namespace cairn::group {
+
+/// Partitions, and the indexes of the members that subscribe to all of them.
+struct SharePool {
+  PartitionSet partitions;
+  std::vector<std::size_t> members;
+};
+
+enum class Sharing {
+  least,  // as in Kafka: a partition is shared only if there are more members than partitions
+  fair,   // each partition has at least two members, and all of them in a small group
+};
+
+/// One result for each of the `members`.
+std::vector<PartitionSet> assign_shares(const std::vector<SharePool>& pools, std::size_t members,
+                                        Sharing sharing);
+
+}  // namespace cairn::group

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// One decision about a share group or a streams group in progress: the records to write, and a copy
+// of the group with those records applied. A request that fails discards it. Owned by the function
+// that decides.
+#pragma once
+
+#include <cairn/base/log.hpp>
+#include <cairn/group/recorded_group.hpp>
+
+#include "heartbeat_rules.hpp"
+
+namespace cairn::group {
+
+template <class G>
+class RecordedDraft {
+ public:
+  RecordedDraft(std::string id, G group, Now now)
+      : id_(std::move(id)), group_(std::move(group)), now_(now) {}
+
+  const std::string& id() const { return id_; }
+  const G& group() const { return group_; }
+  Now now() const { return now_; }
+  std::vector<machine::Record> take_records() { return std::move(records_); }
+  /// The response waits for all earlier records too, because it may repeat what they say.
+  Decision finish(RequestId id, Reply response) {
+    Decision out;
+    out.records = take_records();
+    out.answer(id, std::move(response), When::once_committed);
+    return out;
+  }
+
+  template <class Value>
+  void write(Value value, const std::string& member = "") {
+    add(Stored<Value>{member, std::move(value)});
+  }
+  void remove_member(const std::string& member) {
+    add(Stored<typename G::Assignment>{member, {}});
+    add(Stored<typename G::Target>{member, {}});
+    add(Stored<typename G::Profile>{member, {}});
+  }
+
+  /// Writes `metadata` with the next epoch. `member` and `reason` are for the log.
+  void raise_epoch(typename G::Metadata metadata, std::string_view member,
+                   std::string_view reason) {
+    metadata.epoch = group_.epoch() + 1;
+    write(std::move(metadata));
+    // The next member of an empty group does not wait for the assignment interval (KAFKA-20442).
+    if (group_.is_empty()) write(typename G::TargetEpoch{.assignment_epoch = group_.epoch()});
+    logging::info("group {} is rebalancing epoch={} members={} member={} reason={}", id_,
+                  group_.epoch(), group_.members().size(), member, reason);
+  }
+  bool is_assignment_due(Milliseconds interval) const {
+    const std::int64_t last = group_.target_epoch().assignment_timestamp;
+    return group_.needs_targets() && until_next_assignment(last, interval, now_).count() == 0;
+  }
+  /// `targets` are in the order of the members. A `timestamp` of 0 allows the next ones at once.
+  void set_targets(std::vector<typename G::Target> targets, std::int64_t timestamp) {
+    const G before = group_;
+    std::size_t bytes = 0;
+    auto next = targets.begin();
+    for (const auto& [member, unused] : before.members()) {
+      auto& target = *next++;
+      if (before.has_target(member) && before.target(member) == target) continue;
+      // The target epoch stays, so the next computation writes the remaining targets.
+      if (bytes > most_target_bytes_at_once) return;
+      write(std::move(target), member);
+      bytes += bytes_in_batch(records_.back());
+    }
+    write(typename G::TargetEpoch{.assignment_epoch = group_.epoch(),
+                                  .assignment_timestamp = timestamp});
+  }
+
+ private:
+  void add(typename G::Entry entry) {
+    records_.push_back(G::encode(id_, entry));
+    group_.apply(std::move(entry));
+  }
+
+  std::string id_;
+  G group_;
+  Now now_;
+  std::vector<machine::Record> records_;
+};
+
+/// A decision that only responds with the error.
+inline Decision rejection(RequestId id, const Error& error) {
+  Decision out;
+  out.answer(id, error);
+  return out;
+}
+
+}  // namespace cairn::group

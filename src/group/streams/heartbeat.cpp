@@ -1,0 +1,452 @@
+// SPDX-License-Identifier: Apache-2.0
+// StreamsGroupHeartbeat: a member joins with its topology, reports its tasks, or leaves.
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include <cairn/group/streams/protocol.hpp>
+
+#include "recorded_draft.hpp"
+#include "streams/reconcile.hpp"
+
+namespace cairn::group {
+
+/// One request in progress.
+struct StreamsProtocol::Heartbeat {
+  const Caller& caller;
+  const Request& request;
+  const config::StreamsGroupSettings settings;
+  const StreamsGroup before;
+  StreamsDraft draft;
+  std::optional<Tasks> owned{};
+  std::shared_ptr<const ConfiguredTopology> configured{};
+  bool replaces_member = false;
+};
+
+namespace {
+
+using StreamsRequest = StreamsProtocol::Request;
+using StreamsResponse = protocol::StreamsGroupHeartbeatResponse;
+using TaskDraft = RecordedDraft<StreamsGroup>;
+
+constexpr std::int16_t first_with_missing_tags = 1;
+constexpr std::size_t largest_small_streams_group = 1'000;
+
+bool has_duplicates(const std::optional<std::vector<StreamsRequest::TaskOffset>>& offsets) {
+  if (!offsets) return false;
+  std::set<std::pair<std::string_view, std::int32_t>> tasks;
+  for (const auto& one : *offsets) tasks.emplace(one.subtopology_id, one.partition);
+  return tasks.size() != offsets->size();
+}
+
+/// Null if the request is well-formed.
+const char* why_malformed(const StreamsRequest& request) {
+  if (is_blank(request.member_id)) return "MemberId is empty.";
+  if (const char* why = why_malformed_membership(request)) return why;
+  const auto& active = request.active_tasks;
+  if (!active != !request.standby_tasks || !active != !request.warmup_tasks) {
+    return "ActiveTasks, StandbyTasks and WarmupTasks must be all null or all present.";
+  }
+  if (has_duplicates(request.task_offsets) || has_duplicates(request.task_end_offsets)) {
+    return "TaskOffsets or TaskEndOffsets has a task twice.";
+  }
+  if (request.member_epoch != joining_epoch) {
+    return request.topology ? "Only a join may have a Topology." : nullptr;
+  }
+  if (!active || !active->empty() || !request.standby_tasks->empty() ||
+      !request.warmup_tasks->empty()) {
+    return "A join requires empty lists of tasks.";
+  }
+  return request.topology ? nullptr : "A join requires a Topology.";
+}
+
+std::optional<Tasks> owned_tasks(const StreamsRequest& request) {
+  if (!request.active_tasks) return std::nullopt;
+  Tasks tasks;
+  add_task_rows(tasks, *request.active_tasks, TaskRole::active);
+  add_task_rows(tasks, *request.standby_tasks, TaskRole::standby);
+  add_task_rows(tasks, *request.warmup_tasks, TaskRole::warmup);
+  return tasks;
+}
+
+bool reports_all(const Tasks& owned, const Tasks& assigned) {
+  return owned.size() == assigned.size() &&
+         std::ranges::all_of(assigned, [&](const auto& task) { return has_task(owned, task); });
+}
+
+/// The previous epoch passes if the response with the current one was lost.
+Result<> check_epoch(const StreamsGroup::Assignment& member, std::int32_t epoch,
+                     const std::optional<Tasks>& owned) {
+  if (epoch == member.member_epoch) return {};
+  const Tasks assigned = assigned_tasks(member);
+  const auto is_assigned = [&](const auto& task) { return has_task(assigned, task); };
+  const bool is_previous = epoch < member.member_epoch && epoch == member.previous_member_epoch;
+  if (is_previous && owned && std::ranges::all_of(*owned, is_assigned)) return {};
+  return fenced_member(member.member_epoch, epoch);
+}
+
+/// Returns whether the member takes the place of a static member that has left.
+Result<bool> admit_streams_member(TaskDraft& draft, const StreamsRequest& request,
+                                  const std::optional<Tasks>& owned, std::int32_t max_size) {
+  const StreamsGroup group = draft.group();
+  const std::string& id = request.member_id;
+  if (request.member_epoch != joining_epoch) {
+    TRY(group.validate(id, request.instance_id));
+    TRY(check_epoch(group.assignment(id), request.member_epoch, owned));
+    return false;
+  }
+  const std::string* holder =
+      request.instance_id ? group.static_member(*request.instance_id) : nullptr;
+  if (holder == nullptr) {
+    const bool is_full = std::cmp_greater_equal(group.members().size(), max_size);
+    if (is_full && !group.members().contains(id)) return full_group("streams", max_size);
+  }
+  if (holder == nullptr || *holder == id) return false;
+  StreamsGroup::Assignment assignment = group.assignment(*holder);
+  if (assignment.member_epoch != static_leaving_epoch) return unreleased_instance();
+  assignment.member_epoch = assignment.previous_member_epoch = joining_epoch;
+  draft.remove_member(*holder);
+  draft.write(*group.members().find(*holder), id);
+  draft.write(group.target(*holder), id);
+  draft.write(std::move(assignment), id);
+  return true;
+}
+
+/// Null fields of a heartbeat mean "unchanged".
+StreamsGroup::Profile updated_profile(const StreamsGroup::Profile* old, const Caller& caller,
+                                      const StreamsRequest& request) {
+  StreamsGroup::Profile profile =
+      old ? *old : StreamsGroup::Profile{.instance_id = std::nullopt, .rack_id = std::nullopt};
+  if (request.instance_id) profile.instance_id = request.instance_id;
+  if (request.rack_id) profile.rack_id = request.rack_id;
+  if (request.rebalance_timeout_ms != -1) {
+    profile.rebalance_timeout_ms = request.rebalance_timeout_ms;
+  }
+  if (request.topology) profile.topology_epoch = request.topology->epoch;
+  if (request.process_id) profile.process_id = *request.process_id;
+  if (request.member_epoch == joining_epoch) profile.user_endpoint.reset();
+  if (const auto& endpoint = request.user_endpoint) {
+    profile.user_endpoint = {.host = endpoint->host, .port = endpoint->port};
+  }
+  if (request.client_tags) {
+    profile.client_tags.clear();
+    for (const auto& tag : *request.client_tags) {
+      profile.client_tags.push_back({.key = tag.key, .value = tag.value});
+    }
+    std::ranges::sort(profile.client_tags, {}, &StreamsGroup::Profile::KeyValue::key);
+  }
+  profile.client_id = caller.client_id;
+  profile.client_host = "/" + caller.client_host;
+  return profile;
+}
+
+/// Returns the reason for a rebalance; null if there is none. A static member keeps its tasks when
+/// it restarts, unless its place in the application changed.
+const char* update_streams_member(TaskDraft& draft, const Caller& caller,
+                                  const StreamsRequest& request) {
+  const StreamsGroup group = draft.group();
+  const StreamsGroup::Profile* const old = group.members().find(request.member_id);
+  const StreamsGroup::Profile next = updated_profile(old, caller, request);
+  if (old && *old == next) return nullptr;
+  draft.write(next, request.member_id);
+  if (!old) return "it joined";
+  const auto placement = [](const StreamsGroup::Profile& of) {
+    return std::tie(of.topology_epoch, of.rack_id, of.process_id, of.client_tags, of.user_endpoint);
+  };
+  return next.instance_id && placement(*old) == placement(next) ? nullptr : "its metadata changed";
+}
+
+Result<> check_owned(const Tasks& owned, const ConfiguredTopology& configured) {
+  for (const auto& [task, use] : owned) {
+    const auto part = configured.subtopologies.find(task.subtopology);
+    if (part != configured.subtopologies.end() && task.partition >= 0 &&
+        task.partition < part->second.tasks) {
+      continue;
+    }
+    return fail(
+        ErrorCode::invalid_request, "the task does not exist",
+        fmt::format("The topology has no task {:.250}_{}.", task.subtopology, task.partition));
+  }
+  return {};
+}
+
+/// The group's record as it should be, without a new epoch.
+StreamsGroup::Metadata current_metadata(const StreamsGroup& group,
+                                        const ConfiguredTopology& configured,
+                                        const config::StreamsGroupSettings& settings) {
+  StreamsGroup::Metadata metadata = group.metadata();
+  metadata.metadata_hash = configured.metadata_hash;
+  metadata.validated_topology_epoch = configured.problem ? -1 : group.topology().epoch;
+  auto& configs = metadata.last_assignment_configs.emplace();
+  configs.push_back(
+      {.key = "num.standby.replicas", .value = fmt::to_string(settings.standby_replicas)});
+  if (!settings.rack_aware_tags.empty()) {
+    configs.push_back({.key = "rack.aware.assignment.tags",
+                       .value = fmt::to_string(fmt::join(settings.rack_aware_tags, ","))});
+  }
+  return metadata;
+}
+
+std::vector<StreamsResponse::TopicPartition> partitions_of_tasks(
+    const std::vector<StreamsGroup::Assignment::TaskIds>& rows,
+    const ConfiguredTopology& topology) {
+  std::vector<StreamsResponse::TopicPartition> partitions;
+  for (const auto& row : rows) {
+    const auto part = topology.subtopologies.find(row.subtopology_id);
+    if (part == topology.subtopologies.end()) continue;
+    for (const auto& [topic, count] : part->second.sources) {
+      partitions.push_back({.topic = topic, .partitions = row.partitions});
+      std::erase_if(partitions.back().partitions, [count](auto index) { return index >= count; });
+    }
+  }
+  return partitions;
+}
+
+/// For interactive queries.
+std::vector<StreamsResponse::EndpointToPartitions> endpoints_of(
+    const StreamsGroup& group, const ConfiguredTopology& topology) {
+  std::vector<StreamsResponse::EndpointToPartitions> endpoints;
+  for (const auto& [id, profile] : group.members()) {
+    if (!profile.user_endpoint) continue;
+    const StreamsGroup::Assignment& tasks = group.assignment(id);
+    endpoints.push_back({.user_endpoint = {.host = profile.user_endpoint->host,
+                                           .port = profile.user_endpoint->port},
+                         .active_partitions = partitions_of_tasks(tasks.active_tasks, topology),
+                         .standby_partitions = partitions_of_tasks(tasks.standby_tasks, topology)});
+  }
+  return endpoints;
+}
+
+std::optional<StatusEntry> missing_tags(const StreamsGroup::Profile& member,
+                                        std::vector<std::string> required) {
+  for (const auto& tag : member.client_tags) std::erase(required, tag.key);
+  if (required.empty()) return std::nullopt;
+  return status_entry(StreamsStatus::missing_client_tags,
+                      fmt::format("The member lacks these tags of "
+                                  "streams.rack.aware.assignment.tags: {}. Set client.tag.NAME.",
+                                  fmt::join(required, ", ")));
+}
+
+}  // namespace
+
+Result<> StreamsProtocol::check(const Request& request) {
+  if (const char* why = why_malformed(request)) return fail(ErrorCode::invalid_request, why);
+  return request.topology ? check_topology(stored_topology(*request.topology)) : Result<>();
+}
+
+Decision StreamsProtocol::heartbeat(RequestId id, const Caller& caller, const Request& request,
+                                    const Group* found, Now now) {
+  const StreamsGroup* const known = std::get_if<StreamsGroup>(found);
+  if (!known && (found || request.member_epoch != joining_epoch)) {
+    return rejection(id, no_such_group(request.group_id, "streams", found != nullptr).error());
+  }
+  const StreamsGroup group = known ? *known : StreamsGroup();
+  Heartbeat beat{caller,
+                 request,
+                 cluster_->streams_settings(request.group_id),
+                 group,
+                 StreamsDraft(request.group_id, group, now),
+                 owned_tasks(request)};
+  auto reply = request.member_epoch < joining_epoch ? leave(beat) : decide(beat);
+  return reply ? beat.draft.finish(id, *std::move(reply)) : rejection(id, reply.error());
+}
+
+Result<StreamsHeartbeat> StreamsProtocol::decide(Heartbeat& beat) {
+  StreamsDraft& draft = beat.draft;
+  const Request& request = beat.request;
+  const config::MembershipSettings& membership = beat.settings.membership;
+  TRY(beat.replaces_member, admit_streams_member(draft, request, beat.owned, membership.max_size));
+  const char* reason = update_streams_member(draft, beat.caller, request);
+  TRY(configure(beat));
+  if (beat.owned && !beat.configured->problem) {
+    TRY(check_owned(*beat.owned, *beat.configured));
+  }
+  note_report(beat);
+  auto metadata = current_metadata(draft.group(), *beat.configured, beat.settings);
+  if (reason || metadata != draft.group().metadata()) {
+    draft.raise_epoch(std::move(metadata), request.member_id,
+                      reason ? reason : "the topology's topics or the group's settings changed");
+  }
+  const bool is_delayed = draft.now().instant < soft_[draft.id()].delayed_until;
+  if (!is_delayed && draft.is_assignment_due(membership.assignment_interval)) {
+    assign(draft, beat.settings);
+  }
+  TRY(advance_member(beat));
+  return respond(beat);
+}
+
+/// Stores the first topology, and compares the group's topology with the cluster's topics.
+Result<> StreamsProtocol::configure(Heartbeat& beat) const {
+  const StreamsGroup& group = beat.draft.group();
+  const bool is_new = !group.has_details();
+  if (beat.request.topology) {
+    Topology topology = stored_topology(*beat.request.topology);
+    if (is_new) {
+      beat.draft.write(std::move(topology));
+    } else if (topology.epoch >= group.topology().epoch &&
+               !is_same_topology(std::move(topology), group.topology())) {
+      return fail(ErrorCode::invalid_request,
+                  "The topology differs from the group's, and cannot be updated. Use a new "
+                  "application.id, or stop all instances and delete the group.");
+    }
+  }
+  const auto soft = soft_.find(beat.draft.id());
+  if (!is_new && soft != soft_.end() && soft->second.configured &&
+      soft->second.topics_offset == cluster_->topics_offset()) {
+    beat.configured = soft->second.configured;
+    return {};
+  }
+  TRY(auto configured, configure_topology(group.topology(), *cluster_));
+  beat.configured = std::make_shared<const ConfiguredTopology>(std::move(configured));
+  return {};
+}
+
+void StreamsProtocol::note_report(Heartbeat& beat) {
+  const Request& request = beat.request;
+  SoftState& soft = soft_[beat.draft.id()];
+  soft.configured = beat.configured;
+  soft.topics_offset = cluster_->topics_offset();
+  const Instant now = beat.draft.now().instant;
+  if (beat.before.is_empty() && now >= soft.delayed_until) {
+    soft.delayed_until = now + beat.settings.initial_rebalance_delay;
+  }
+  if (request.shutdown_application && !soft.shutdown_requester) {
+    soft.shutdown_requester = request.member_id;
+  }
+  // Only offsets of tasks that exist are kept, which bounds their number.
+  const auto keep = [&](const auto& reported, std::vector<Request::TaskOffset>& kept) {
+    kept = reported;
+    std::erase_if(kept, [&](const Request::TaskOffset& one) {
+      return !check_owned({{{one.subtopology_id, one.partition}, {}}}, *beat.configured);
+    });
+  };
+  if (request.task_offsets) keep(*request.task_offsets, soft.offsets[request.member_id].positions);
+  if (request.task_end_offsets)
+    keep(*request.task_end_offsets, soft.offsets[request.member_id].ends);
+}
+
+Result<> StreamsProtocol::advance_member(Heartbeat& beat) {
+  StreamsDraft& draft = beat.draft;
+  const std::string& member_id = beat.request.member_id;
+  TRY(auto next, reconcile_tasks(draft.group(), member_id, beat.owned));
+  deadlines_.arm({draft.id(), DeadlineKind::session, member_id},
+                 draft.now().instant + beat.settings.membership.session_timeout);
+  if (!next) return {};
+  draft.write(*std::move(next), member_id);
+  arm_revocation(draft.id(), draft.group(), member_id, draft.now());
+  return {};
+}
+
+StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
+  const Request& request = beat.request;
+  const StreamsGroup& group = beat.draft.group();
+  const StreamsGroup::Profile& profile = *group.members().find(request.member_id);
+  const StreamsGroup::Assignment& old = beat.before.assignment(request.member_id);
+  const StreamsGroup::Assignment& next = group.assignment(request.member_id);
+  SoftState& soft = soft_[beat.draft.id()];
+  const auto in_ms = [](Milliseconds time) { return static_cast<std::int32_t>(time.count()); };
+  StreamsHeartbeat reply{
+      .response = {.member_id = request.member_id,
+                   .member_epoch = next.member_epoch,
+                   .heartbeat_interval_ms = in_ms(heartbeat_interval(beat)),
+                   .task_offset_interval_ms = in_ms(beat.settings.task_offset_interval),
+                   .acceptable_recovery_lag = beat.settings.acceptable_recovery_lag},
+      .missing_topics = beat.configured->missing_topics,
+      .interval_after_failure_ms = in_ms(beat.settings.membership.heartbeat_interval)};
+  StreamsResponse& response = reply.response;
+
+  const bool changed = &old != &next && tasks_in(old) != tasks_in(next);
+  // A client reports its tasks again after a lost response, which may have had new ones.
+  const bool is_behind = request.member_epoch != old.member_epoch ||
+                         (beat.owned && !changed && !reports_all(*beat.owned, tasks_in(next)));
+  if (request.member_epoch == joining_epoch || changed || is_behind) {
+    set_tasks<StreamsResponse::TaskIds>(response, tasks_in(next));
+  }
+  const StreamsGroup::Profile* const old_profile = beat.before.members().find(request.member_id);
+  const bool has_moved = old_profile ? old_profile->user_endpoint != profile.user_endpoint
+                                     : profile.user_endpoint || beat.replaces_member;
+  if (has_moved || (changed && profile.user_endpoint)) ++soft.endpoint_epoch;
+  response.endpoint_information_epoch = soft.endpoint_epoch;
+  if (soft.endpoint_epoch != request.endpoint_information_epoch) {
+    response.partitions_by_user_endpoint = endpoints_of(group, *beat.configured);
+  }
+
+  std::vector<StatusEntry>& status = *response.status;
+  if (profile.topology_epoch < group.topology().epoch) {
+    status.push_back(
+        status_entry(StreamsStatus::stale_topology,
+                     fmt::format("The member has topology epoch {}, and the group has {}.",
+                                 profile.topology_epoch, group.topology().epoch)));
+  }
+  if (group.needs_targets()) {
+    const bool is_initial = beat.draft.now().instant < soft.delayed_until;
+    status.push_back(status_entry(
+        StreamsStatus::assignment_delayed,
+        fmt::format("The assignment waits for streams.{}.",
+                    is_initial ? "initial.rebalance.delay.ms" : "assignment.interval.ms")));
+  }
+  if (beat.configured->problem) status.push_back(*beat.configured->problem);
+  if (soft.shutdown_requester) {
+    status.push_back(status_entry(
+        StreamsStatus::shutdown_application,
+        fmt::format("The member {:.250} has failed and requests that the application shuts down.",
+                    *soft.shutdown_requester)));
+  }
+  // Older clients fail on a status that they do not know (KAFKA-20744).
+  auto tags = missing_tags(profile, beat.settings.rack_aware_tags);
+  if (tags && beat.caller.version >= first_with_missing_tags) status.push_back(*std::move(tags));
+  return reply;
+}
+
+/// The client logs each response that has a status, so a member that must wait is told to return
+/// when the wait is over.
+Milliseconds StreamsProtocol::heartbeat_interval(const Heartbeat& beat) const {
+  const config::MembershipSettings& membership = beat.settings.membership;
+  const Milliseconds configured = membership.heartbeat_interval;
+  const StreamsGroup& group = beat.draft.group();
+  const Now now = beat.draft.now();
+  if (!fast_rebalance_) return configured;
+  if (!beat.configured->missing_topics.empty()) return std::min(configured, interval_in_rebalance);
+  if (beat.configured->problem) return configured;
+  if (group.needs_targets()) {
+    const Instant delayed_until = soft_.find(beat.draft.id())->second.delayed_until;
+    const Milliseconds wait =
+        std::max({std::chrono::ceil<Milliseconds>(delayed_until - now.instant),
+                  until_next_assignment(group.target_epoch().assignment_timestamp,
+                                        membership.assignment_interval, now),
+                  interval_in_rebalance});
+    return std::min(configured, wait);
+  }
+  if (TaskState(group.assignment(beat.request.member_id).state) != TaskState::stable) {
+    return std::min(configured, interval_in_rebalance);
+  }
+  const bool is_small = group.members().size() <= largest_small_streams_group;
+  return is_small && !membership.heartbeat_interval_is_set
+             ? std::min(configured, interval_of_small_group)
+             : configured;
+}
+
+Result<StreamsHeartbeat> StreamsProtocol::leave(Heartbeat& beat) {
+  const Request& request = beat.request;
+  StreamsDraft& draft = beat.draft;
+  TRY(draft.group().validate(request.member_id, request.instance_id));
+  auto& requester = soft_[draft.id()].shutdown_requester;
+  if (request.shutdown_application && !requester) requester = request.member_id;
+  if (request.member_epoch == leaving_epoch) {
+    remove_member(draft, request.member_id, "it left");
+  } else {
+    // The tasks are reserved for the member's successor until the session timeout expires.
+    const StreamsGroup::Assignment& current = draft.group().assignment(request.member_id);
+    Tasks tasks = assigned_tasks(current);
+    for (auto& [task, use] : tasks) use.since = 0;
+    StreamsGroup::Assignment reserved{.member_epoch = static_leaving_epoch,
+                                      .previous_member_epoch = current.previous_member_epoch,
+                                      .state = current.state};
+    set_tasks<StreamsGroup::Assignment::TaskIds>(reserved, tasks);
+    draft.write(std::move(reserved), request.member_id);
+  }
+  return StreamsHeartbeat{
+      .response = {.member_id = request.member_id, .member_epoch = request.member_epoch}};
+}
+
+}  // namespace cairn::group

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+// Share groups and streams groups in the group coordinator. Their responses are compared with
+// Kafka's in tests/compatibility/share_streams_states_test.py.
+#include <cairn/group/share/assignor.hpp>
+#include <cairn/group/streams/assignor.hpp>
+
+#include "listed_topics.hpp"
+#include "world.hpp"
+
+namespace cairn::group::testing {
+namespace share_and_streams_test {
+
+class NewerGroups : public ::testing::Test {
+ protected:
+  NewerGroups() {
+    topics->set("t", 4);
+    topics->streams.initial_rebalance_delay = 0ms;
+  }
+
+  ShareHeartbeat share(const std::string& member, std::int32_t epoch) {
+    const ShareProtocol::Request request{.group_id = "g",
+                                         .member_id = member,
+                                         .member_epoch = epoch,
+                                         .subscribed_topic_names = std::vector<std::string>{"t"}};
+    const RequestId id = world.next_id();
+    world.execute(
+        world.machine.share().heartbeat(id, {}, request, world.machine.find("g"), world.now));
+    return *world.answer<ShareHeartbeat>(id);
+  }
+  void finish(const ShareStateWork& work, const PartitionSet& failed = {}) {
+    world.execute(world.machine.share().finish(world.next_id(), work, failed,
+                                               world.machine.find("g"), world.now));
+  }
+
+  struct Thread {
+    std::int32_t epoch = 0;
+    Tasks tasks;
+  };
+  /// Members whose IDs begin with the same letter share a process.
+  void streams(const std::string& member, Thread& thread) {
+    StreamsProtocol::Request request{.group_id = "g",
+                                     .member_id = member,
+                                     .member_epoch = thread.epoch,
+                                     .rebalance_timeout_ms = 60'000,
+                                     .process_id = member.substr(0, 1)};
+    set_tasks<StreamsProtocol::Request::TaskIds>(request, thread.tasks);
+    if (thread.epoch == 0) {
+      request.topology.emplace().subtopologies.push_back(
+          {.subtopology_id = "0",
+           .source_topics = {"t"},
+           .state_changelog_topics = {{.name = "log"}}});
+    }
+    const RequestId id = world.next_id();
+    world.execute(world.machine.streams_heartbeat(id, {}, request, world.now));
+    const auto reply = world.answer<StreamsHeartbeat>(id);
+    ASSERT_TRUE(reply);
+    for (const auto& topic : reply->missing_topics) topics->set(topic.name, topic.num_partitions);
+    thread.epoch = reply->response.member_epoch;
+    if (!reply->response.active_tasks) return;
+    thread.tasks.clear();
+    add_task_rows(thread.tasks, *reply->response.active_tasks, TaskRole::active);
+    add_task_rows(thread.tasks, *reply->response.standby_tasks, TaskRole::standby);
+  }
+
+  std::shared_ptr<ListedTopics> topics = std::make_shared<ListedTopics>();
+  World world{{}, topics};
+};
+
+TEST_F(NewerGroups, share_partitions_are_initialized_once_and_then_assigned_at_once_S5) {
+  const ShareHeartbeat first = share("a", 0);
+  EXPECT_EQ(first.work.offsets.size(), 4u);
+  EXPECT_EQ(first.response.heartbeat_interval_ms, 250);
+  EXPECT_TRUE(share("b", 0).work.offsets.empty());
+  finish(first.work);
+  EXPECT_EQ(from_rows(share("a", 2).response.assignment->topic_partitions).size(), 4u);
+}
+
+TEST_F(NewerGroups, share_partitions_that_are_added_start_at_zero_and_failed_ones_are_retried_S9) {
+  const ShareStateWork failed = share("a", 0).work;
+  finish(failed, {failed.offsets.begin()->first});
+  world.advance(1s);
+  const ShareStateWork work = share("a", 0).work;
+  EXPECT_EQ(work.offsets, failed.offsets);
+  EXPECT_EQ(work.offsets.begin()->second, no_offset);
+  finish(work);
+  world.crash();
+  topics->set("t", 5);
+  const ShareStateWork::Offsets added{{{topics->topic("t")->id, 4}, Offset(0)}};
+  EXPECT_EQ(share("a", 0).work.offsets, added);
+}
+
+TEST_F(NewerGroups, share_group_is_deleted_only_after_its_members_and_its_state) {
+  finish(share("a", 0).work);
+  world.crash();
+  world.advance(45s);
+  EXPECT_EQ(world.machine.list({"empty"}, {"share"}).size(), 1u);
+  EXPECT_EQ(world.delete_group("g"), ErrorCode::non_empty_group);
+  const RequestId id = world.next_id();
+  world.execute(
+      world.machine.share().delete_all_offsets(id, "g", world.machine.find("g"), world.now));
+  finish(*world.answer<ShareStateWork>(id));
+  EXPECT_EQ(world.delete_group("g"), ErrorCode::none);
+  EXPECT_TRUE(world.machine.is_blank());
+}
+
+TEST(ShareAssignor, gives_a_partition_all_members_of_a_small_group_and_two_of_a_large_one) {
+  const auto most_per_member = [](std::size_t size, Sharing sharing) {
+    SharePool pool;
+    for (std::size_t i = 0; i < size; ++i) {
+      pool.partitions.push_back({{}, static_cast<std::int32_t>(i)});
+      pool.members.push_back(i);
+    }
+    return std::ranges::max(assign_shares({pool}, size, sharing), {}, &PartitionSet::size).size();
+  };
+  EXPECT_EQ(most_per_member(8, Sharing::least), 1u);
+  EXPECT_EQ(most_per_member(8, Sharing::fair), 8u);
+  EXPECT_EQ(most_per_member(200, Sharing::fair), 2u);
+}
+
+TEST_F(NewerGroups,
+       streams_task_is_never_active_twice_or_twice_in_a_process_and_all_get_an_owner_T1) {
+  topics->streams.standby_replicas = 1;
+  const std::vector<std::string> names{"a1", "a2", "b1", "b2", "c1"};
+  std::map<std::string, Thread> threads;
+  const auto beat = [&](const std::string& name) {
+    streams(name, threads[name]);
+    std::set<std::pair<std::string, TaskId>> places;
+    for (const auto& [member, thread] : threads) {
+      for (const auto& [task, use] : thread.tasks) {
+        ASSERT_TRUE(places.emplace(member.substr(0, 1), task).second);
+        ASSERT_TRUE(use.role != TaskRole::active || places.emplace("active", task).second);
+      }
+    }
+  };
+  for (int step = 0; step < 1'000; ++step) {
+    const std::string& name = names[world.random.below(names.size())];
+    if (world.random.chance(0.05)) threads.erase(name);  // it restarts without its tasks
+    if (world.random.chance(0.02)) world.crash();
+    beat(name);
+    world.advance(100ms);
+    if (step == 500) topics->streams.standby_replicas = 2;
+  }
+  for (int round = 0; round < 5; ++round, world.advance(1s)) std::ranges::for_each(names, beat);
+  std::size_t tasks = 0;
+  for (const auto& [member, thread] : threads) tasks += thread.tasks.size();
+  EXPECT_EQ(tasks, 12u);
+  EXPECT_EQ(world.machine.list({"stable"}, {"streams"}).size(), 1u);
+}
+
+TEST_F(NewerGroups,
+       streams_group_and_classic_group_replace_each_other_while_empty_and_keep_offsets) {
+  ASSERT_EQ(world.commit("g", {.offset = 7}), ErrorCode::none);
+  Thread thread;
+  streams("a", thread);
+  EXPECT_EQ(world.joined(world.join("g", {}))->error_code, ErrorCode::inconsistent_group_protocol);
+  world.crash();
+  world.advance(45s);
+  world.stable_group("g");
+  world.crash();
+  EXPECT_EQ(world.state("g"), "Stable");
+  EXPECT_EQ(world.offset("g"), 7);
+}
+
+TEST(TaskAssignor, moves_only_what_a_new_member_needs_and_spreads_standby_tasks_over_tags) {
+  ConfiguredTopology topology;
+  topology.subtopologies["0"] = {.tasks = 12, .is_stateful = true, .sources = {}};
+  std::vector<TaskAssignee> members{{"p", {"east"}}, {"q", {"east"}}, {"r", {"west"}}};
+  const std::vector<Tasks> before = assign_tasks(topology, members, 1);
+  EXPECT_EQ(before[2].size(), 12u) << "every task is in both zones";
+  for (std::size_t i = 0; i < members.size(); ++i) members[i].target = before[i];
+  EXPECT_EQ(assign_tasks(topology, members, 1), before);
+  members.push_back({"s", {"west"}});
+  const std::vector<Tasks> after = assign_tasks(topology, members, 0);
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    EXPECT_EQ(after[i].size(), 3u);
+    for (const auto& [task, use] : after[i]) EXPECT_EQ(before[i].at(task), use);
+  }
+}
+
+}  // namespace share_and_streams_test
+}  // namespace cairn::group::testing
