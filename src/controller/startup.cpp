@@ -25,14 +25,12 @@ void keep_known_hosts(const raft::Voter* own, std::vector<metadata::Endpoint>& e
 }
 
 void log_inactive_features(const metadata::Image& image) {
-  if (const std::string names = metadata::unserved_features(image); !names.empty()) {
-    logging::warn("ignoring finalized features that this version does not implement: {}", names);
-  }
-  if (image.metadata_version() > 0 && image.feature(metadata::group_version_feature) == 0) {
-    logging::info(
-        "consumer groups (group.protocol=consumer) are disabled; once all nodes are upgraded, "
-        "enable them with `cairn feature upgrade group.version=1`");
-  }
+  const std::string levels = metadata::disabled_group_features(image);
+  if (image.metadata_version() == 0 || levels.empty()) return;
+  logging::info(
+      "some group types are disabled; once all nodes are upgraded, enable them with `cairn feature "
+      "upgrade {}`",
+      levels);
 }
 
 /// What the metadata has and the configuration does not switch on.
@@ -251,7 +249,7 @@ Result<> Controller::Core::check_features() const {
   }
   for (const auto& [name, level] : image.features) {
     const metadata::FeatureRange range = metadata::supported_range(name);
-    if (range.contains(level) || metadata::may_stay_unserved(name, level)) continue;
+    if (range.contains(level)) continue;
     logging::error("feature {} is finalized at level {}, this version supports {} to {}", name,
                    level, range.min, range.max);
     return fail(ErrorCode::unsupported_version,

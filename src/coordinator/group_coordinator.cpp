@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <ranges>
+
+#include <fmt/ranges.h>
+
 #include <cairn/coordinator/group_coordinator.hpp>
 
 namespace cairn::coordinator {
@@ -13,7 +17,6 @@ group::GroupConfig machine_config(const config::ServerConfig& server) {
           .offset_metadata_max_bytes = server.offsets.metadata_max_bytes,
           .offsets_retention = server.offsets.retention,
           .offsets_retention_check_interval = server.offsets.retention_check_interval,
-          .consumer_session_timeout = consumer.session_timeout.value,
           .consumer = {.max_size = consumer.max_size,
                        .assignors = consumer.assignors,
                        .may_upgrade = consumer.may_upgrade,
@@ -28,6 +31,12 @@ ActorOptions actor_options(const config::ServerConfig& server) {
   options.commit_timeout = server.offsets.commit_timeout;
   options.codec = static_cast<record::Codec>(server.offsets.topic_compression_codec);
   return options;
+}
+
+Counter& rebalance_counter(Metrics& metrics, std::string_view type) {
+  return metrics.counter(
+      fmt::format("kafka_server_group_coordinator_metrics_{}_group_rebalance_count", type),
+      fmt::format("Rebalances of {} groups coordinated by this broker.", type));
 }
 
 }  // namespace
@@ -60,9 +69,9 @@ GroupCoordinator::GroupCoordinator(runtime::Shard& shard, const config::ServerCo
       completed_rebalances_(shard.metrics().counter(
           "kafka_server_group_coordinator_metrics_group_completed_rebalance_count",
           "Completed rebalances of classic groups coordinated by this broker.")),
-      consumer_rebalances_(shard.metrics().counter(
-          "kafka_server_group_coordinator_metrics_consumer_group_rebalance_count",
-          "Rebalances of consumer groups coordinated by this broker.")),
+      rebalances_{&rebalance_counter(shard.metrics(), "consumer"),
+                  &rebalance_counter(shard.metrics(), "share"),
+                  &rebalance_counter(shard.metrics(), "streams")},
       view_(std::make_shared<ImageView>(config)),
       actors_(shard, offsets_topic, actor_options(config)),
       tasks_(shard.context()) {}
@@ -81,8 +90,7 @@ runtime::Task<> GroupCoordinator::stop() {
 void GroupCoordinator::on_leading(const std::shared_ptr<partition::Partition>& partition,
                                   Epoch epoch) {
   if (!actors_.is_of_topic(*partition)) return;
-  actors_.lead(partition, epoch,
-               group::GroupMachine(machine_config_, view_, &consumer_rebalances_));
+  actors_.lead(partition, epoch, group::GroupMachine(machine_config_, view_, rebalances_));
 }
 
 void GroupCoordinator::on_resigned(const std::shared_ptr<partition::Partition>& partition) {
@@ -130,6 +138,8 @@ const group::GroupMachine::Totals& GroupCoordinator::totals() {
     sum.foreign_records += part.foreign_records;
     for (const auto& [state, count] : part.by_state) sum.by_state[state] += count;
     for (const auto& [state, count] : part.consumer_groups) sum.consumer_groups[state] += count;
+    for (const auto& [state, count] : part.share_groups) sum.share_groups[state] += count;
+    for (const auto& [state, count] : part.streams_groups) sum.streams_groups[state] += count;
   }
   return sum;
 }
@@ -145,27 +155,43 @@ std::string GroupCoordinator::load_failure() const {
 }
 
 void GroupCoordinator::expose_group_counts(Metrics& metrics) {
+  using Totals = group::GroupMachine::Totals;
   constexpr auto by_protocol = "kafka_server_group_coordinator_metrics_group_count";
-  constexpr auto help = "Groups coordinated by this broker, by protocol: classic or consumer.";
+  constexpr auto help =
+      "Groups coordinated by this broker, by protocol: classic, consumer, share or streams.";
   metrics.observe(by_protocol, help, {{"protocol", "classic"}},
                   [this] { return static_cast<double>(totals().groups); });
-  metrics.observe(by_protocol, help, {{"protocol", "consumer"}}, [this] {
-    std::size_t sum = 0;
-    for (const auto& [state, count] : totals().consumer_groups) sum += count;
-    return static_cast<double>(sum);
-  });
+  const auto expose_type = [&]<class State>(const char* type,
+                                            std::map<State, std::size_t> Totals::* counts,
+                                            const std::map<std::string, State>& states) {
+    metrics.observe(by_protocol, help, {{"protocol", type}}, [this, counts] {
+      std::size_t sum = 0;
+      for (const auto& [state, count] : totals().*counts) sum += count;
+      return static_cast<double>(sum);
+    });
+    for (const auto& [label, state] : states) {
+      metrics.observe(fmt::format("kafka_server_group_coordinator_metrics_{}_group_count", type),
+                      fmt::format("Groups of type {} coordinated by this broker, by state: {}.",
+                                  type, fmt::join(std::views::keys(states), ", ")),
+                      {{"state", label}}, [this, counts, state] {
+                        const auto& all = totals().*counts;
+                        return all.contains(state) ? static_cast<double>(all.at(state)) : 0;
+                      });
+    }
+  };
   using enum group::ConsumerGroupState;
-  for (const auto& [state, label] :
-       {std::pair(empty, "empty"), std::pair(assigning, "assigning"),
-        std::pair(reconciling, "reconciling"), std::pair(stable, "stable")}) {
-    metrics.observe("kafka_server_group_coordinator_metrics_consumer_group_count",
-                    "Consumer groups coordinated by this broker, by state: empty, assigning, "
-                    "reconciling or stable.",
-                    {{"state", label}}, [this, state] {
-                      const auto& counts = totals().consumer_groups;
-                      return counts.contains(state) ? static_cast<double>(counts.at(state)) : 0;
-                    });
-  }
+  expose_type("consumer", &Totals::consumer_groups,
+              {{"empty", empty},
+               {"assigning", assigning},
+               {"reconciling", reconciling},
+               {"stable", stable}});
+  expose_type("share", &Totals::share_groups, {{"empty", "Empty"}, {"stable", "Stable"}});
+  expose_type("streams", &Totals::streams_groups,
+              {{"empty", "Empty"},
+               {"not_ready", "NotReady"},
+               {"assigning", "Assigning"},
+               {"reconciling", "Reconciling"},
+               {"stable", "Stable"}});
 }
 
 void GroupCoordinator::expose(Metrics& metrics) {
@@ -212,7 +238,7 @@ void GroupCoordinator::expose(Metrics& metrics) {
   observe("kafka_coordinator_group_groupmetadatamanager_numgroupsstable",
           "Groups whose members have their assignments.", in(stable));
   observe("kafka_coordinator_group_groupmetadatamanager_numforeignrecords",
-          "Records of unsupported group types, which are retained but not used.",
+          "Records of unknown types that were skipped when the coordinator loaded.",
           [](const Totals& t) { return t.foreign_records; });
 }
 

@@ -56,6 +56,14 @@ Machine::FetchedGroup fetch_refused(const std::string& group, ErrorCode why) {
 
 }  // namespace
 
+runtime::Task<Result<group::Reply>> GroupCoordinator::decide_any(std::string group, Input input) {
+  CO_TRY(const ActorPtr actor, actor_for(group));
+  Result<group::Reply> reply = co_await actor->perform(std::move(input));
+  if (!reply) co_return fail(coordinator_error(reply.error().code), reply.error());
+  if (const Error* rejection = std::get_if<Error>(&*reply)) co_return std::unexpected(*rejection);
+  co_return reply;
+}
+
 runtime::Task<protocol::JoinGroupResponse> GroupCoordinator::join(
     Caller caller, protocol::JoinGroupRequest request) {
   auto actor = actor_for(request.group_id);
@@ -124,18 +132,6 @@ runtime::Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consum
     return machine.consumer_heartbeat(id, caller, request, now, random);
   };
   co_return answer_of(co_await perform<Response>(std::move(actor), std::move(input)));
-}
-
-runtime::Task<protocol::ConsumerGroupDescribeResponse::DescribedGroup>
-GroupCoordinator::describe_consumer(std::string group) {
-  using Described = protocol::ConsumerGroupDescribeResponse::DescribedGroup;
-  if (group.empty()) co_return Described{.error_code = ErrorCode::invalid_group_id};
-  GroupActor::Input input = [group](Machine& machine, RequestId id, Now, Random&) {
-    return machine.describe_consumer(id, group);
-  };
-  Described described = answer_of(co_await perform<Described>(actor_for(group), std::move(input)));
-  described.group_id = group;
-  co_return described;
 }
 
 runtime::Task<protocol::OffsetCommitResponse> GroupCoordinator::commit_offsets(

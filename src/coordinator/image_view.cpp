@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include <cairn/coordinator/group_features.hpp>
 #include <cairn/coordinator/image_view.hpp>
 #include <cairn/metadata/authorizer.hpp>
 
@@ -17,31 +15,34 @@ bool changes_partitions(const metadata::TopicChange& change) {
          change.before->partition_count() != change.after->partition_count();
 }
 
-/// A group's own value, limited to this broker's bounds, which may have changed since it was set.
-group::Milliseconds time_of(const config::Overrides& overrides, std::string_view key,
-                            const config::ConsumerGroupConfig::Bounded& broker) {
-  const auto own = overrides.find(key);
-  if (own == overrides.end()) return broker.value;
-  const std::string text = config::canonical(*config::find(config::Scope::group, key), own->second);
-  std::int64_t ms = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), ms).ec != std::errc()) {
-    return broker.value;
-  }
-  return std::max(broker.min, std::min(group::Milliseconds(ms), broker.max));
+group::GroupTimes consumer_times(const config::ServerConfig& server, const config::Overrides& own) {
+  const config::MembershipSettings settings = config::consumer_group_settings(server, own);
+  return {.session_timeout = settings.session_timeout,
+          .heartbeat_interval = settings.heartbeat_interval,
+          .heartbeat_interval_is_set = settings.heartbeat_interval_is_set,
+          .assignment_interval = settings.assignment_interval};
 }
 
 }  // namespace
 
 void ImageView::advance(std::shared_ptr<const metadata::Image> image,
                         const std::optional<metadata::Changes>& changes) {
+  if (!image->configs.same_as(image_->configs)) forget_settings();
   image_ = std::move(image);
   if (!changes || std::ranges::any_of(changes->topics, changes_partitions)) {
     topics_offset_ = image_->offset;
   }
 }
 
-bool ImageView::has_consumer_groups() const {
-  return coordinator::has_consumer_groups(settings_, *image_);
+void ImageView::configure(std::shared_ptr<const config::ServerConfig> effective) {
+  if (effective != config_) forget_settings();
+  config_ = std::move(effective);
+}
+
+void ImageView::forget_settings() {
+  times_.clear();
+  share_settings_.clear();
+  streams_settings_.clear();
 }
 
 std::optional<group::TopicSize> ImageView::topic(std::string_view name) const {
@@ -65,7 +66,7 @@ Result<std::vector<std::string>> ImageView::match(const std::string& regex,
   }
   const auto may_describe = [&](const std::string& topic) {
     return !caller.principal ||
-           metadata::judge(authorizer_, *image_,
+           metadata::judge(config_->authorizer, *image_,
                            {.principal = *caller.principal, .host = caller.client_host},
                            metadata::AclOperation::describe, metadata::AclResource::topic, topic)
                .allowed;
@@ -77,16 +78,25 @@ Result<std::vector<std::string>> ImageView::match(const std::string& regex,
   return names;
 }
 
-group::GroupTimes ImageView::times_of(std::string_view group) const {
-  constexpr std::string_view heartbeat_key = "consumer.heartbeat.interval.ms";
+template <class Settings, class Parse>
+const Settings& ImageView::settings_of(std::string_view group, Parsed<Settings>& parsed,
+                                       Parse parse) const {
   const auto own = image_->overrides(metadata::ResourceType::group, group);
-  return {
-      .session_timeout = time_of(*own, "consumer.session.timeout.ms", settings_.session_timeout),
-      .heartbeat_interval = time_of(*own, heartbeat_key, settings_.heartbeat_interval),
-      .heartbeat_interval_is_set =
-          settings_.heartbeat_interval_is_set || own->contains(heartbeat_key),
-      .assignment_interval =
-          time_of(*own, "consumer.assignment.interval.ms", settings_.assignment_interval)};
+  const std::string_view key = own->empty() ? "" : group;
+  if (const auto found = parsed.find(key); found != parsed.end()) return found->second;
+  return parsed.emplace(key, parse(*config_, *own)).first->second;
+}
+
+group::GroupTimes ImageView::times_of(std::string_view group) const {
+  return settings_of(group, times_, consumer_times);
+}
+
+config::ShareGroupSettings ImageView::share_settings(std::string_view group) const {
+  return settings_of(group, share_settings_, config::share_group_settings);
+}
+
+config::StreamsGroupSettings ImageView::streams_settings(std::string_view group) const {
+  return settings_of(group, streams_settings_, config::streams_group_settings);
 }
 
 }  // namespace cairn::coordinator

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/coordinator/lost_brokers.hpp>
 #include <cairn/coordinator/marker_sender.hpp>
 #include <cairn/protocol/messages/write_txn_markers.hpp>
 
@@ -31,11 +32,6 @@ bool is_done(ErrorCode error) {
   }
 }
 
-/// It leads nothing any more, or has begun another life.
-bool is_lost(const metadata::Broker& before, const metadata::Broker* now) {
-  return !now || now->epoch != before.epoch || (now->fenced && !before.fenced);
-}
-
 }  // namespace
 
 /// A broker that fell silent has taken a marker and never answers: the call to it is given up, so
@@ -43,10 +39,7 @@ bool is_lost(const metadata::Broker& before, const metadata::Broker* now) {
 void MarkerSender::apply(std::shared_ptr<const metadata::Image> image) {
   const auto before = std::exchange(image_, std::move(image));
   moved_.set();
-  if (!before) return;
-  for (const auto& [id, broker] : before->brokers) {
-    if (is_lost(broker, image_->broker(id))) brokers_.give_up(id);
-  }
+  if (before) give_up_lost_brokers(brokers_, *before, *image_);
 }
 
 /// What one leader is asked for, and what is left of it.

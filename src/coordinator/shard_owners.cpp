@@ -2,6 +2,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/shard_owners.hpp>
+#include <cairn/coordinator/share_coordinator.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
 #include <cairn/machine/placement.hpp>
 
@@ -22,6 +23,10 @@ int ShardOwners::of_group(std::string_view group) const {
 
 int ShardOwners::of_transaction(std::string_view transactional_id) const {
   return of_coordinator(transactions_topic, transactional_id);
+}
+
+int ShardOwners::of_share_state(std::string_view coordinator_key) const {
+  return of_coordinator(share_state_topic, coordinator_key);
 }
 
 int ShardOwners::of_coordinator(std::string_view topic, std::string_view id) const {

@@ -61,8 +61,7 @@ ErrorCode check_directories(const Image& image,
   return ErrorCode::none;
 }
 
-/// The ranges must contain every level that is finalized and that this process, which decides, can
-/// answer for itself: what it merely keeps for Kafka, no broker needs here.
+/// The ranges must contain every level that is finalized.
 ErrorCode check_features(const Image& image, std::int16_t kraft_version,
                          const protocol::BrokerRegistrationRequest& request) {
   std::map<std::string, FeatureRange, std::less<>> ranges;
@@ -73,11 +72,13 @@ ErrorCode check_features(const Image& image, std::int16_t kraft_version,
   for (const auto& [name, level] : image.features) {
     const auto at = ranges.find(name);
     const FeatureRange range = at == ranges.end() ? FeatureRange{} : at->second;
-    if (range.contains(level) || may_stay_unserved(name, level)) continue;
-    // In a cluster that Kafka created, earlier Cairn versions run without this feature. Such a
+    if (range.contains(level)) continue;
+    // In a cluster that Kafka created, earlier Cairn versions run without these features. Such a
     // broker must be able to restart during a rolling upgrade.
     const Broker* before = image.broker(BrokerId(request.broker_id));
-    if (name == group_version_feature && before && !before->features.contains(name)) continue;
+    const bool is_group_type = name == group_version_feature || name == share_version_feature ||
+                               name == streams_version_feature;
+    if (is_group_type && before && !before->features.contains(name)) continue;
     return ErrorCode::unsupported_version;
   }
   const auto kraft = ranges.find(kraft_version_feature);

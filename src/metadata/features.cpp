@@ -20,13 +20,9 @@ constexpr std::array supported = {
     SupportedFeature{elr_feature, {0, 1}},
     SupportedFeature{group_version_feature, {0, 1}},
     SupportedFeature{kraft_version_feature, {0, 1}},
+    SupportedFeature{share_version_feature, {0, 2}},
+    SupportedFeature{streams_version_feature, {0, 1}},
     SupportedFeature{transaction_version_feature, {0, 2}},
-};
-
-/// What Kafka 4.4.0 can finalize beside what is served: a new cluster of its has all of it.
-constexpr std::array known_to_kafka = {
-    SupportedFeature{"share.version", {0, 2}},
-    SupportedFeature{"streams.version", {0, 1}},
 };
 
 enum class Upgrade : std::int8_t {
@@ -172,12 +168,6 @@ FeatureRange supported_range(std::string_view feature) {
   return at == supported.end() ? FeatureRange{} : at->range;
 }
 
-bool may_stay_unserved(std::string_view feature, std::int16_t level) {
-  if (supported_range(feature).contains(level)) return false;
-  const auto at = std::ranges::find(known_to_kafka, feature, &SupportedFeature::name);
-  return at != known_to_kafka.end() && at->range.contains(level);
-}
-
 bool all_brokers_support(const Image& image, std::string_view feature, std::int16_t level) {
   for (const auto& [id, broker] : image.brokers) {
     const auto range = broker.features.find(feature);
@@ -186,13 +176,13 @@ bool all_brokers_support(const Image& image, std::string_view feature, std::int1
   return true;
 }
 
-std::string unserved_features(const Image& image) {
-  std::string names;
-  for (const auto& [name, level] : image.features) {
-    if (!may_stay_unserved(name, level)) continue;
-    names += fmt::format("{}{}={}", names.empty() ? "" : ", ", name, level);
+std::string disabled_group_features(const Image& image) {
+  std::string levels;
+  for (const auto name : {group_version_feature, share_version_feature, streams_version_feature}) {
+    if (image.feature(name) > 0) continue;
+    levels += fmt::format("{}{}={}", levels.empty() ? "" : " ", name, supported_range(name).max);
   }
-  return names;
+  return levels;
 }
 
 RecordVersions record_versions(std::int16_t level) {
@@ -268,6 +258,10 @@ std::vector<Record> bootstrap_records(std::int16_t metadata_version) {
   if (metadata_version >= 22) records.push_back(feature_record(group_version_feature, 1));
   if (metadata_version >= 24) records.push_back(feature_record(transaction_version_feature, 2));
   if (metadata_version >= 26) records.push_back(feature_record(elr_feature, 1));  // from 4.1 on
+  if (metadata_version >= 28) {
+    records.push_back(feature_record(share_version_feature, metadata_version >= 31 ? 2 : 1));
+  }
+  if (metadata_version >= 29) records.push_back(feature_record(streams_version_feature, 1));
   return records;
 }
 

@@ -12,6 +12,15 @@ std::size_t bytes_wanted(const ReadOffer& offer) {
 
 }  // namespace
 
+void limit_records(std::vector<ReadOffer>& offers, std::int64_t max_records) {
+  std::ranges::sort(offers, {}, &ReadOffer::rank);
+  for (ReadOffer& offer : offers) {
+    offer.records = std::min(offer.records, max_records);
+    max_records -= offer.records;
+  }
+  std::erase_if(offers, [](const ReadOffer& offer) { return offer.records <= 0; });
+}
+
 ReadBudget::ReadBudget(std::vector<ReadOffer> offers, std::size_t sources)
     : offers_(std::move(offers)), sources_(sources) {
   std::ranges::sort(offers_, {}, &ReadOffer::rank);
@@ -62,7 +71,8 @@ void ReadBudget::plan(ReadRound& round, std::size_t max_bytes) {
                          .index = offer.index,
                          .position = next_++,
                          .max_bytes = max_bytes,
-                         .is_first = spent_ == 0 && round.reads.empty()});
+                         .is_first = spent_ == 0 && round.reads.empty(),
+                         .max_records = offer.records});
 }
 
 /// Logs grow while the reads are on their way, so the unused budget is shared among them.

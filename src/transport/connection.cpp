@@ -60,6 +60,7 @@ Task<> Connection::run() {
     }
   }
   close();
+  session_->on_close();
 }
 
 /// Returns when all requests are answered; false: the connection ends.

@@ -45,13 +45,21 @@ class GroupCoordinator : public partition::PartitionListener {
   /// Each image in order, after the partitions have applied it: offsets of deleted topics go.
   void apply(std::shared_ptr<const metadata::Image> image);
   /// The configuration with the dynamic settings of the last image.
-  void configure(const config::ServerConfig& effective) { view_->configure(effective); }
+  void configure(std::shared_ptr<const config::ServerConfig> effective) {
+    view_->configure(std::move(effective));
+  }
+  const ImageView& view() const { return *view_; }
 
-  bool has_consumer_groups() const { return view_->has_consumer_groups(); }
+  using Input = Actor<group::GroupMachine>::Input;
+  /// Runs `input` on the group's machine, and returns its response or why the request was rejected.
+  template <class Response>
+  runtime::Task<Result<Response>> decide(std::string group, Input input) {
+    CO_TRY(group::Reply reply, co_await decide_any(std::move(group), std::move(input)));
+    co_return std::get<Response>(std::move(reply));
+  }
+
   runtime::Task<protocol::ConsumerGroupHeartbeatResponse> consumer_heartbeat(
       Caller caller, protocol::ConsumerGroupHeartbeatRequest request);
-  runtime::Task<protocol::ConsumerGroupDescribeResponse::DescribedGroup> describe_consumer(
-      std::string group);
 
   /// Whether this broker coordinates the group and has loaded its partition.
   bool is_ready_for(std::string_view group) const;
@@ -90,6 +98,7 @@ class GroupCoordinator : public partition::PartitionListener {
   using GroupActor = Actors::Actor;
   using ActorPtr = Actors::ActorPtr;
 
+  runtime::Task<Result<group::Reply>> decide_any(std::string group, Input input);
   Result<ActorPtr> actor_for(std::string_view group) const;
   /// Added up once for all who ask in one turn of the shard: a scrape asks for each number.
   const group::GroupMachine::Totals& totals();
@@ -100,7 +109,7 @@ class GroupCoordinator : public partition::PartitionListener {
   const config::ServerConfig& config_;
   const group::GroupConfig machine_config_;
   Counter& completed_rebalances_;
-  Counter& consumer_rebalances_;
+  const group::RebalanceCounters rebalances_;
   std::shared_ptr<ImageView> view_;
   std::shared_ptr<const metadata::Image> image_;  // null before the first
   Actors actors_;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The current metadata image and broker configuration of a data shard, as consumer groups read
+// The current metadata image and broker configuration of a data shard, as groups read
 // them. Owner: GroupCoordinator, which shares it with its machines.
 #pragma once
 
+#include <map>
 #include <memory>
 
 #include <cairn/config/server_config.hpp>
@@ -14,14 +15,12 @@ namespace cairn::coordinator {
 class ImageView : public group::ClusterView {
  public:
   explicit ImageView(const config::ServerConfig& config)
-      : authorizer_(config.authorizer), settings_(config.group.consumer) {}
+      : config_(std::make_shared<const config::ServerConfig>(config)) {}
 
   /// `changes` leads from the previous image to this one; nothing if it was not computed.
   void advance(std::shared_ptr<const metadata::Image> image,
                const std::optional<metadata::Changes>& changes);
-  void configure(const config::ServerConfig& effective) { settings_ = effective.group.consumer; }
-  /// Whether group.version is finalized and the broker's configuration allows the protocol.
-  bool has_consumer_groups() const;
+  void configure(std::shared_ptr<const config::ServerConfig> effective);
 
   std::optional<group::TopicSize> topic(std::string_view name) const override;
   std::string_view name_of(const TopicId& id) const override;
@@ -29,10 +28,22 @@ class ImageView : public group::ClusterView {
   Result<std::vector<std::string>> match(const std::string& regex,
                                          const group::Caller& caller) const override;
   group::GroupTimes times_of(std::string_view group) const override;
+  config::ShareGroupSettings share_settings(std::string_view group) const override;
+  config::StreamsGroupSettings streams_settings(std::string_view group) const override;
 
  private:
-  const config::AuthorizerConfig& authorizer_;
-  config::ConsumerGroupConfig settings_;
+  /// Parsed settings by group ID. All groups without their own configuration share the empty ID.
+  template <class Settings>
+  using Parsed = std::map<std::string, Settings, std::less<>>;
+
+  template <class Settings, class Parse>
+  const Settings& settings_of(std::string_view group, Parsed<Settings>& parsed, Parse parse) const;
+  void forget_settings();
+
+  std::shared_ptr<const config::ServerConfig> config_;
+  mutable Parsed<group::GroupTimes> times_;
+  mutable Parsed<config::ShareGroupSettings> share_settings_;
+  mutable Parsed<config::StreamsGroupSettings> streams_settings_;
   std::shared_ptr<const metadata::Image> image_ = std::make_shared<metadata::Image>();
   Offset topics_offset_ = no_offset;
 };

@@ -25,6 +25,7 @@ class ShardOwners {
   int of(const TopicId& topic, PartitionIndex partition) const;
   int of_group(std::string_view group) const;
   int of_transaction(std::string_view transactional_id) const;
+  int of_share_state(std::string_view coordinator_key) const;
 
  private:
   int of_coordinator(std::string_view topic, std::string_view id) const;

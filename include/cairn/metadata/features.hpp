@@ -18,6 +18,8 @@ inline constexpr std::string_view metadata_version_feature = "metadata.version";
 inline constexpr std::string_view kraft_version_feature = "kraft.version";
 inline constexpr std::string_view elr_feature = "eligible.leader.replicas.version";
 inline constexpr std::string_view group_version_feature = "group.version";
+inline constexpr std::string_view share_version_feature = "share.version";
+inline constexpr std::string_view streams_version_feature = "streams.version";
 inline constexpr std::string_view transaction_version_feature = "transaction.version";
 inline constexpr std::int16_t min_metadata_version = 7;      // 3.3-IV3
 inline constexpr std::int16_t latest_metadata_version = 33;  // 4.4-IV2
@@ -31,15 +33,11 @@ std::span<const SupportedFeature> supported_features();
 /// The range of one; 0-0 if it is not in the list.
 FeatureRange supported_range(std::string_view feature);
 
-/// Whether a level that Kafka 4.4.0 finalizes and this process does not serve may stay as it is in
-/// a cluster that was taken over: the record is kept, clients are not told of it, and nobody needs
-/// to support it. Levels beyond 4.4.0's, and of features it does not know, may not.
-bool may_stay_unserved(std::string_view feature, std::int16_t level);
 /// Whether every registered broker can serve the level.
 bool all_brokers_support(const Image& image, std::string_view feature, std::int16_t level);
-/// What of an image is kept and not served, for people: "share.version=1, streams.version=1"; empty
-/// if all is served.
-std::string unserved_features(const Image& image);
+/// The features of consumer, share and streams groups that are at level 0, each with its highest
+/// level: "share.version=2 streams.version=1".
+std::string disabled_group_features(const Image& image);
 
 /// The record versions that a metadata.version writes.
 struct RecordVersions {

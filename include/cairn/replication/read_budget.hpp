@@ -27,6 +27,7 @@ struct ReadOffer {
   std::size_t index = 0;        // how the source finds it
   std::uint64_t available = 0;  // an estimate that is never too low
   std::size_t limit = 0;        // the request's limit for the partition
+  std::int64_t records = 0;     // that a ShareFetch could acquire
 };
 
 struct PlannedRead {
@@ -34,8 +35,9 @@ struct PlannedRead {
   std::size_t index = 0;
   std::size_t position = 0;  // among the reads of the request
   std::size_t max_bytes = 0;
-  bool is_first = false;  // returns one batch even if it exceeds max_bytes
-  std::size_t bytes = 0;  // set by the source
+  bool is_first = false;         // returns one batch even if it exceeds max_bytes
+  std::size_t bytes = 0;         // set by the source
+  std::int64_t max_records = 0;  // of a ShareFetch
 };
 
 struct ReadRound {
@@ -45,6 +47,9 @@ struct ReadRound {
   /// In the last round: what each source may read of data that has arrived since its offers.
   std::size_t spare = 0;
 };
+
+/// Divides `max_records` among the offers in order of rank, and removes those that get none.
+void limit_records(std::vector<ReadOffer>& offers, std::int64_t max_records);
 
 class ReadBudget {
  public:

@@ -338,40 +338,18 @@ TEST_F(Features, refuses_levels_nobody_supports) {
   const auto decided = ask("metadata.version", 34);
   EXPECT_EQ(decided.decision.response.error_code, ErrorCode::invalid_update_version);
   EXPECT_TRUE(decided.decision.records.empty());
-  EXPECT_EQ(ask("share.version", 1).decision.response.error_code,
+  EXPECT_EQ(ask("share.version", 3).decision.response.error_code,
             ErrorCode::invalid_update_version);
 }
 
-/// What a new cluster of Kafka 4.4.0 finalizes beside what is served here.
-const std::map<std::string, std::int16_t> of_kafka = {{"share.version", 2}, {"streams.version", 1}};
-
-TEST_F(Features, of_a_cluster_that_was_taken_over_stay_and_bind_nobody) {
-  EXPECT_EQ(unserved_features(cluster.image), "");
-  for (const auto& [name, level] : of_kafka) cluster.image.features.set(name, level);
-  EXPECT_EQ(unserved_features(cluster.image), "share.version=2, streams.version=1");
-  std::map<std::string, std::int16_t> kept;
-  SnapshotSource snapshot(std::make_shared<const Image>(cluster.image));
-  for (auto records = snapshot.next(100); !records.empty(); records = snapshot.next(100)) {
-    for (const Record& record : records) {
-      const auto* feature = std::get_if<protocol::FeatureLevelRecord>(&record.body);
-      if (feature && feature->name != "metadata.version") {
-        kept[feature->name] = feature->feature_level;
-      }
-    }
-  }
-  EXPECT_EQ(kept, of_kafka);
-  EXPECT_EQ(ask("streams.version", 1, 1).decision.response.error_code,
-            ErrorCode::invalid_update_version);
-  EXPECT_EQ(ask("share.version", 0, 2).decision.response.error_code, ErrorCode::none)
-      << "an operator may still lower what nobody serves";
-}
-
-TEST_F(Features, beyond_those_of_kafka_may_not_stay) {
-  EXPECT_TRUE(may_stay_unserved("streams.version", 1));
-  EXPECT_FALSE(may_stay_unserved("streams.version", 2));
-  EXPECT_FALSE(may_stay_unserved("some.version", 1));
-  EXPECT_FALSE(may_stay_unserved("metadata.version", 33)) << "is served";
-  EXPECT_FALSE(may_stay_unserved("metadata.version", 34));
+TEST_F(Features, of_group_types_are_named_while_they_are_disabled) {
+  cluster.image.features.set("group.version", 1);
+  cluster.image.features.set("share.version", 0);
+  cluster.image.features.set("streams.version", 0);
+  EXPECT_EQ(disabled_group_features(cluster.image), "share.version=2 streams.version=1");
+  cluster.image.features.set("share.version", 1);
+  cluster.image.features.set("streams.version", 1);
+  EXPECT_EQ(disabled_group_features(cluster.image), "");
 }
 
 TEST_F(Features, eligible_leader_replicas_need_a_minimum_that_the_controller_knows) {

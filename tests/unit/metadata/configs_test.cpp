@@ -186,9 +186,9 @@ TEST_F(Configs, without_effect_are_named_once_where_they_hold) {
   const Image known = cluster.image;
   alter(ResourceType::topic, "t", {{"retention.ms", Op::set, "10"}});
   EXPECT_EQ(news(&known), "");
-  alter(ResourceType::group, "g", {{"share.session.timeout.ms", Op::set, "46000"}});
-  alter(ResourceType::group, "h", {{"share.session.timeout.ms", Op::set, "46000"}});
-  EXPECT_EQ(news(&known), "share.session.timeout.ms (group g and 1 more)");
+  alter(ResourceType::group, "g", {{"share.assignor.offload.enable", Op::set, "false"}});
+  alter(ResourceType::group, "h", {{"share.assignor.offload.enable", Op::set, "false"}});
+  EXPECT_EQ(news(&known), "share.assignor.offload.enable (group g and 1 more)");
 }
 
 TEST_F(Configs, the_old_request_replaces_everything) {
