@@ -50,6 +50,11 @@ void DataSide::connect(controller::Controller& controller, std::string cluster_i
   partitions.add_listener(transactions);
   broker = std::make_unique<broker::Broker>(
       broker_parts(seams.shard, to_brokers, controller, cluster_id));
+  shares = std::make_unique<broker::Shares>(*broker, to_brokers);
+  broker->shares = shares.get();
+  shares->coordinator().start();
+  shares->expose(seams.shard.metrics());
+  partitions.add_listener(shares->coordinator());
   transactions.start([this] { return broker->producer_ids.next(*broker); });
 }
 
@@ -119,7 +124,8 @@ Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {
   }
   co_await partitions.apply(image);
   groups.apply(image);
-  groups.configure(*partitions.effective_config());
+  groups.configure(partitions.effective_config());
+  shares->apply(image);
   transactions.apply(image);
   if (directories.share().is_first()) warn_of_idle_settings(*image);
   broker->publish(std::move(image), partitions.effective_config());
@@ -155,6 +161,7 @@ void DataSide::look_after_clients() {
 }
 
 Task<> DataSide::stop_coordinators() {
+  if (shares) co_await shares->stop();
   co_await transactions.stop();
   co_await groups.stop();
 }

@@ -11,6 +11,7 @@
 
 #include <cairn/broker/broker.hpp>
 #include <cairn/broker/listener_service.hpp>
+#include <cairn/broker/shares.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/marker_writer.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
@@ -73,6 +74,7 @@ struct DataSide {
   coordinator::MarkerWriter markers;
   coordinator::TransactionCoordinator transactions;
   std::unique_ptr<broker::Broker> broker;                    // null before connect()
+  std::unique_ptr<broker::Shares> shares;                    // the same
   std::unique_ptr<transport::RequestMemory> request_memory;  // null on the shard that accepts
   std::vector<std::unique_ptr<broker::ListenerService>> services;
   std::vector<std::unique_ptr<transport::ConnectionHost>> hosts;

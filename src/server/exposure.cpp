@@ -225,7 +225,10 @@ Task<http::Readiness> readiness_of(Exposed exposed) {
     co_return http::Readiness{.why = "the node is stopping"};
   // One partition's groups are no reason to take a whole broker out of service.
   http::Readiness readiness{.ready = true, .why = ""};
-  auto ask = [](const DataSide& side) { return side.groups.load_failure(); };
+  auto ask = [](const DataSide& side) {
+    const std::string why = side.groups.load_failure();
+    return why.empty() && side.shares ? side.shares->coordinator().load_failure() : why;
+  };
   const auto failures = co_await runtime::call_on_each(exposed.data, exposed.shards, ask);
   for (const std::string& why : failures) {
     if (readiness.why.empty()) readiness.why = why;

@@ -51,6 +51,8 @@ class Controller;
 
 namespace cairn::broker {
 
+class Shares;
+
 class Broker {
  public:
   /// A node without the broker role has them too, empty.
@@ -119,6 +121,7 @@ class Broker {
   /// Those of all data shards of the node, in their order: each is used on its own shard alone.
   std::vector<Broker*> shards{this};
   transport::RequestMemory* request_memory = nullptr;  // once it serves clients
+  Shares* shares = nullptr;  // of this shard; null outside the data shards of a node
   /// What clients took by their quotas, over all data shards: those of the first one.
   runtime::NamedRates client_rates;
   /// The node's fetch sessions are in the cache of the first data shard.

@@ -60,6 +60,7 @@ struct ConnectionState {
   std::shared_ptr<ProduceOrder> produce_order;      // null before the first produce that crosses
   std::shared_ptr<NodeFetchSession> fetch_session;  // the last one used; saves a cache lookup
   replication::FetchGather gather;
+  std::uint64_t share_connection = 0;  // names it in share sessions; 0 before it opens one
 };
 
 /// What the connection lends to a request until it is answered, on the shard of the handler.

@@ -206,6 +206,16 @@ AuditEvents acts_of(const OffsetDeleteRequest& request) {
     return fmt::format("group {:.250}: {}", request.group_id, topic.name);
   });
 }
+AuditEvents acts_of(const AlterShareGroupOffsetsRequest& request) {
+  return act_for_each(request.topics, [&](const auto& topic) {
+    return fmt::format("group {:.250}: {}", request.group_id, topic.topic_name);
+  });
+}
+AuditEvents acts_of(const DeleteShareGroupOffsetsRequest& request) {
+  return act_for_each(request.topics, [&](const auto& topic) {
+    return fmt::format("group {:.250}: {}", request.group_id, topic.topic_name);
+  });
+}
 
 AuditEvents acts_of(const ElectLeadersRequest& request) {
   const std::string kind = request.election_type == 0 ? "preferred" : "unclean";

@@ -41,7 +41,8 @@ template <class Request>
 concept Administrative =
     (std::ranges::any_of(Request::needs, changes_something) &&
      !std::same_as<Request, protocol::DescribeClusterRequest>) ||
-    IsOneOf<Request, protocol::RenewDelegationTokenRequest, protocol::ExpireDelegationTokenRequest>;
+    IsOneOf<Request, protocol::RenewDelegationTokenRequest, protocol::ExpireDelegationTokenRequest,
+            protocol::AlterShareGroupOffsetsRequest>;
 
 /// What is asked for, in a few words each.
 using AuditEvents = std::vector<std::string>;
@@ -60,6 +61,8 @@ AuditEvents acts_of(const protocol::RenewDelegationTokenRequest& request);
 AuditEvents acts_of(const protocol::ExpireDelegationTokenRequest& request);
 AuditEvents acts_of(const protocol::DeleteGroupsRequest& request);
 AuditEvents acts_of(const protocol::OffsetDeleteRequest& request);
+AuditEvents acts_of(const protocol::AlterShareGroupOffsetsRequest& request);
+AuditEvents acts_of(const protocol::DeleteShareGroupOffsetsRequest& request);
 AuditEvents acts_of(const protocol::ElectLeadersRequest& request);
 AuditEvents acts_of(const protocol::AlterPartitionReassignmentsRequest& request);
 AuditEvents acts_of(const protocol::AlterReplicaLogDirsRequest& request);

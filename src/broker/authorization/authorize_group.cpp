@@ -85,11 +85,13 @@ std::function<void(std::vector<Result>&)> permit_offsets(
 
 PermitFor<FindCoordinatorRequest> authorize(const Access& access, FindCoordinatorRequest& request,
                                             std::int16_t version) {
-  constexpr std::int8_t of_transactions = 1;
+  constexpr std::int8_t of_transactions = 1, of_share_partitions = 2;
   constexpr std::int16_t first_with_several = 4;
   const bool of_group = request.key_type != of_transactions;
-  const ErrorCode code = of_group ? group_denied : id_denied;
+  const bool for_brokers = request.key_type == of_share_partitions;
+  const ErrorCode code = for_brokers ? cluster_denied : of_group ? group_denied : id_denied;
   const auto may_see = [&](const std::string& key) {
+    if (for_brokers) return access.may_on_cluster(AclOperation::cluster_action);
     return of_group ? may_use_group<FindCoordinatorRequest>(access, key)
                     : may_use_id<FindCoordinatorRequest>(access, key);
   };

@@ -51,6 +51,7 @@
 #include <cairn/protocol/messages/vote.hpp>
 
 #include "permits_of_clients.hpp"
+#include "permits_of_group_types.hpp"
 #include "permits_of_tokens.hpp"
 
 namespace cairn::broker {

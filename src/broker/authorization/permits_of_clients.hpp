@@ -7,8 +7,6 @@
 #include <cairn/protocol/messages/add_offsets_to_txn.hpp>
 #include <cairn/protocol/messages/add_partitions_to_txn.hpp>
 #include <cairn/protocol/messages/alter_replica_log_dirs.hpp>
-#include <cairn/protocol/messages/consumer_group_describe.hpp>
-#include <cairn/protocol/messages/consumer_group_heartbeat.hpp>
 #include <cairn/protocol/messages/delete_groups.hpp>
 #include <cairn/protocol/messages/delete_records.hpp>
 #include <cairn/protocol/messages/describe_groups.hpp>
@@ -86,10 +84,6 @@ PermitFor<protocol::OffsetDeleteRequest> authorize(const Access& access,
 PermitFor<protocol::DescribeGroupsRequest> authorize(const Access& access,
                                                      protocol::DescribeGroupsRequest& request,
                                                      std::int16_t version);
-PermitFor<protocol::ConsumerGroupHeartbeatRequest> authorize(
-    const Access& access, protocol::ConsumerGroupHeartbeatRequest& request, std::int16_t version);
-PermitFor<protocol::ConsumerGroupDescribeRequest> authorize(
-    const Access& access, protocol::ConsumerGroupDescribeRequest& request, std::int16_t version);
 PermitFor<protocol::ListGroupsRequest> authorize(const Access& access,
                                                  protocol::ListGroupsRequest& request,
                                                  std::int16_t version);

@@ -18,8 +18,8 @@ bool detail::failed(const protocol::ProduceResponse& response) {
 std::span<const Route> routes() {
   static const std::vector<Route> all = [] {
     std::vector<Route> found;
-    for (const auto slice :
-         {session_routes(), data_routes(), group_routes(), admin_routes(), quorum_routes()}) {
+    for (const auto slice : {session_routes(), data_routes(), group_routes(),
+                             share_and_streams_routes(), admin_routes(), quorum_routes()}) {
       found.insert(found.end(), slice.begin(), slice.end());
     }
     std::ranges::sort(found, {}, &Route::key);

@@ -17,7 +17,7 @@
 
 #include "authorization/audit.hpp"
 #include "authorization/permits.hpp"
-#include "quota/client_quotas.hpp"
+#include "quota/fetch_quota.hpp"
 #include "sharding/scatter_gather.hpp"
 
 namespace cairn::broker {
@@ -58,6 +58,7 @@ const Route* find_route(std::int16_t key);
 std::span<const Route> session_routes();
 std::span<const Route> data_routes();
 std::span<const Route> group_routes();
+std::span<const Route> share_and_streams_routes();
 std::span<const Route> admin_routes();
 std::span<const Route> quorum_routes();
 
@@ -97,29 +98,6 @@ inline bool counts(const Broker& broker, const RequestContext& context, bool fro
   if (protocol::api_entry(context.api_key).cluster_action) return false;
   return !from_follower || !(broker.config.authorizer.enabled ||
                              context.caller.listener == broker.config.inter_broker_listener_name);
-}
-
-template <class Request>
-void bound(Request&, RequestResources&, Instant) {}
-inline void bound(protocol::FetchRequest& request, RequestResources& lent, Instant now) {
-  const ClientQuotas& account = lent.charge->account;
-  lent.over_quota = account.exceeds_fetch_quota(now);
-  if (lent.over_quota) request.max_wait_ms = 0;
-  const std::size_t most = account.most_fetched();
-  if (static_cast<std::size_t>(std::max(request.max_bytes, 0)) > most) {
-    request.max_bytes = static_cast<std::int32_t>(most);
-  }
-}
-
-/// Other connections may have used up a shared quota while this fetch waited or read.
-template <class Response>
-void withhold(Response&, RequestResources&, Instant) {}
-inline void withhold(protocol::FetchResponse& response, RequestResources& lent, Instant now) {
-  if (!lent.over_quota && !lent.charge->account.exceeds_fetch_quota(now)) return;
-  lent.charge->note_withheld();
-  for (auto& topic : response.responses) {
-    for (auto& partition : topic.partitions) partition.records.emplace();
-  }
 }
 
 template <class Response>

@@ -58,11 +58,27 @@ ErrorCode check_destination(const Broker& broker, const RequestContext& context,
   return is_here ? ErrorCode::none : ErrorCode::rebootstrap_required;
 }
 
-/// Clients choose the consumer protocol if they see its APIs, and then cannot fall back.
+/// Clients choose a group protocol if they see its APIs, and then cannot fall back.
 bool is_disabled(const Broker& broker, protocol::ApiKey key) {
   using enum protocol::ApiKey;
-  return (key == consumer_group_heartbeat || key == consumer_group_describe) &&
-         !coordinator::has_consumer_groups(broker.config.group.consumer, *broker.image());
+  switch (key) {
+    case consumer_group_heartbeat:
+    case consumer_group_describe:
+      return !coordinator::has_consumer_groups(broker.config, *broker.image());
+    case streams_group_heartbeat:
+    case streams_group_describe:
+      return !coordinator::has_streams_groups(broker.config, *broker.image());
+    case share_group_heartbeat:
+    case share_group_describe:
+    case share_fetch:
+    case share_acknowledge:
+    case describe_share_group_offsets:
+    case alter_share_group_offsets:
+    case delete_share_group_offsets:
+      return !coordinator::has_share_groups(*broker.image());
+    default:
+      return false;
+  }
 }
 
 void add_features(ApiVersionsResponse& response, const Broker& broker, std::int16_t version) {
@@ -82,8 +98,8 @@ void add_features(ApiVersionsResponse& response, const Broker& broker, std::int1
     finalized.min_version_level = finalized.max_version_level = level;
   };
   // A client takes a finalized level for a promise of all brokers (transaction.version 2:
-  // transactions as of KIP-890). What we only keep for Kafka, or what a broker that is still to be
-  // upgraded does not serve, it must not see.
+  // transactions as of KIP-890). It must not see a level that a broker which is still to be
+  // upgraded does not serve.
   for (const auto& [name, level] : image->features) {
     const bool is_served = metadata::supported_range(name).contains(level) &&
                            (name == metadata::metadata_version_feature ||

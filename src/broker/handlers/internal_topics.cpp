@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/config/group_settings.hpp>
 
 #include "forward.hpp"
 
@@ -56,17 +57,33 @@ Topic auto_created_topic(const config::ServerConfig& config, const std::string& 
     set(topic, "min.insync.replicas", std::to_string(config.transaction.topic_min_isr));
     set(topic, "segment.bytes", std::to_string(config.transaction.topic_segment_bytes));
     set(topic, "unclean.leader.election.enable", "false");
+  } else if (name == "__share_group_state") {
+    const config::ShareBrokerSettings share = config::share_broker_settings(config);
+    topic.num_partitions = share.topic_partitions;
+    topic.replication_factor =
+        internal_replicas(config, "share.coordinator.state.topic.replication.factor",
+                          share.topic_replication_factor, brokers);
+    set(topic, "compression.type", "producer");
+    set(topic, "cleanup.policy", "delete");
+    set(topic, "min.insync.replicas", std::to_string(share.topic_min_isr));
+    set(topic, "segment.bytes", std::to_string(share.topic_segment_bytes));
+    set(topic, "retention.ms", "-1");
   }
   return topic;
 }
 
 runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names) {
-  constexpr Duration patience = std::chrono::seconds(2);
-  protocol::CreateTopicsRequest creation;
+  std::vector<Topic> topics;
   const std::size_t brokers = broker.image()->brokers.size();
   for (const std::string& name : names) {
-    creation.topics.push_back(auto_created_topic(broker.config, name, brokers));
+    topics.push_back(auto_created_topic(broker.config, name, brokers));
   }
+  return create_as_broker(broker, std::move(topics));
+}
+
+runtime::Task<> create_as_broker(Broker& broker, std::vector<Topic> topics) {
+  constexpr Duration patience = std::chrono::seconds(2);
+  protocol::CreateTopicsRequest creation{.topics = std::move(topics)};
   RequestContext context;
   context.api_key = protocol::CreateTopicsRequest::api_key;
   context.version = protocol::CreateTopicsRequest::versions.max;

@@ -19,5 +19,8 @@ protocol::CreateTopicsRequest::CreatableTopic auto_created_topic(const config::S
 /// After it the newest image has them, save those that the controller could not create. A client
 /// waits for the answer to another question meanwhile, so not for long.
 runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names);
+/// The same for topics that the caller has described.
+runtime::Task<> create_as_broker(Broker& broker,
+                                 std::vector<protocol::CreateTopicsRequest::CreatableTopic> topics);
 
 }  // namespace cairn::broker

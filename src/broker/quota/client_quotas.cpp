@@ -105,7 +105,8 @@ void QuotaUsage::open(Broker& broker, protocol::ApiKey api) {
 
 Duration QuotaUsage::close(Broker& broker, protocol::ApiKey api, std::size_t response_bytes) {
   ClientQuotas::Usage usage{.worked = broker.now() - begun_ - times_.waited, .withheld = withheld_};
-  if (api == protocol::ApiKey::fetch) usage.fetched = response_bytes;
+  if (api == protocol::ApiKey::fetch || api == protocol::ApiKey::share_fetch)
+    usage.fetched = response_bytes;
   const Duration left = holds_next_back() ? free_at_ - broker.now() : Duration::zero();
   return std::max(left, account.charge(broker, usage));
 }

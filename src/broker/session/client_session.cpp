@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client_session.hpp"
 
+#include <cairn/broker/shares.hpp>
+
 #include "frame_key.hpp"
 #include "handlers/elections.hpp"
 #include "handlers/session.hpp"
@@ -44,6 +46,11 @@ bool ClientSession::may_overlap(const transport::Frame& request) const {
       return asks_for_all(request.bytes);
     case protocol::ApiKey::add_partitions_to_txn:  // brokers send those of many producers
     case protocol::ApiKey::write_txn_markers:
+    case protocol::ApiKey::initialize_share_group_state:
+    case protocol::ApiKey::read_share_group_state:
+    case protocol::ApiKey::write_share_group_state:
+    case protocol::ApiKey::delete_share_group_state:
+    case protocol::ApiKey::read_share_group_state_summary:
       return true;
     case protocol::ApiKey::metadata:
     case protocol::ApiKey::find_coordinator:
@@ -57,6 +64,10 @@ bool ClientSession::may_go_ahead(const transport::Frame& request) const {
   if (kept_.produce_order == nullptr || (login_ && !login_->is_done())) return false;
   return kept_.produce_order->crossed_lately() &&
          key_of(request.bytes) == protocol::ApiKey::produce;
+}
+
+void ClientSession::on_close() {
+  if (kept_.share_connection != 0) service_->broker().shares->disconnect(kept_.share_connection);
 }
 
 RequestContext ClientSession::context_of(const protocol::RequestHeader& header) const {

@@ -44,6 +44,7 @@ class ClientSession : public transport::Session {
   bool may_go_ahead(const transport::Frame& request) const override;
   runtime::Task<transport::Reply> serve(transport::Frame request,
                                         runtime::Latch& next_may_start) override;
+  void on_close() override;
   std::optional<int> better_shard() const override {
     return kept_.preference.better_than(service_->broker().share.index);
   }

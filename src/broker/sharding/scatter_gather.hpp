@@ -151,6 +151,11 @@ runtime::Task<typename Request::Response> answer(Broker& broker, const RequestCo
   if constexpr (std::same_as<Request, protocol::FetchRequest>) {
     // Its handler sends reads to the shards, not sub-requests (scattered_read.hpp).
     static_assert(Request::routing == protocol::Routing::partition);
+  } else if constexpr (Request::routing == protocol::Routing::share_state ||
+                       Request::api_key == protocol::ApiKey::share_fetch ||
+                       Request::api_key == protocol::ApiKey::share_acknowledge) {
+    // Their handlers route each partition, because a share session spans all shards.
+    static_assert(!Splittable<Request>);
   } else if constexpr (std::same_as<Request, protocol::ProduceRequest>) {
     if (broker.shards.size() > 1) return produce_in_parts(broker, context, std::move(request));
   } else if constexpr (Request::routing == protocol::Routing::connection) {

@@ -143,6 +143,7 @@ runtime::Task<> ScatteredRead::read(ReadLimit limit) {
       offers.push_back(offer);
     }
   }
+  if (limit.max_records) replication::limit_records(offers, *limit.max_records);
   replication::ReadBudget budget(std::move(offers), links_.size());
   for (;;) {
     // Other responses are read meanwhile, so the memory left for this one changes with each wait.

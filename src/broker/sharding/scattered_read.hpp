@@ -68,9 +68,10 @@ struct ReadWait {
 
 struct ReadLimit {
   std::size_t max_bytes = 0;
-  transport::AnswerMemory* memory = nullptr;  // charged before each round; may be null
-  bool ignores_memory = false;                // it is charged, but does not limit the response
-  bool reads_nothing = false;                 // not even a first batch
+  transport::AnswerMemory* memory = nullptr;     // charged before each round; may be null
+  bool ignores_memory = false;                   // it is charged, but does not limit the response
+  bool reads_nothing = false;                    // not even a first batch
+  std::optional<std::int64_t> max_records = {};  // of a ShareFetch
 };
 
 class ScatteredRead {

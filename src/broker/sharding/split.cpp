@@ -312,6 +312,36 @@ void merge(ConsumerGroupDescribeResponse& to, ConsumerGroupDescribeResponse from
   take(to.groups, from.groups);
 }
 
+Parts<ShareGroupDescribeRequest> split(ShareGroupDescribeRequest request,
+                                       const ShardOwners& owners) {
+  return divide_keys(std::move(request), &ShareGroupDescribeRequest::group_ids, owners,
+                     [&](const std::string& group) { return owners.of_group(group); });
+}
+
+void merge(ShareGroupDescribeResponse& to, ShareGroupDescribeResponse from) {
+  take(to.groups, from.groups);
+}
+
+Parts<StreamsGroupDescribeRequest> split(StreamsGroupDescribeRequest request,
+                                         const ShardOwners& owners) {
+  return divide_keys(std::move(request), &StreamsGroupDescribeRequest::group_ids, owners,
+                     [&](const std::string& group) { return owners.of_group(group); });
+}
+
+void merge(StreamsGroupDescribeResponse& to, StreamsGroupDescribeResponse from) {
+  take(to.groups, from.groups);
+}
+
+Parts<DescribeShareGroupOffsetsRequest> split(DescribeShareGroupOffsetsRequest request,
+                                              const ShardOwners& owners) {
+  return divide_keys(std::move(request), &DescribeShareGroupOffsetsRequest::groups, owners,
+                     [&](const auto& group) { return owners.of_group(group.group_id); });
+}
+
+void merge(DescribeShareGroupOffsetsResponse& to, DescribeShareGroupOffsetsResponse from) {
+  take(to.groups, from.groups);
+}
+
 Parts<DeleteGroupsRequest> split(DeleteGroupsRequest request, const ShardOwners& owners) {
   return divide_keys(std::move(request), &DeleteGroupsRequest::groups_names, owners,
                      [&](const std::string& group) { return owners.of_group(group); });
@@ -418,6 +448,18 @@ void restore_order(DescribeGroupsResponse& response, const RequestOrder& order) 
 }
 
 void restore_order(ConsumerGroupDescribeResponse& response, const RequestOrder& order) {
+  arrange(response.groups, order);
+}
+
+void restore_order(ShareGroupDescribeResponse& response, const RequestOrder& order) {
+  arrange(response.groups, order);
+}
+
+void restore_order(StreamsGroupDescribeResponse& response, const RequestOrder& order) {
+  arrange(response.groups, order);
+}
+
+void restore_order(DescribeShareGroupOffsetsResponse& response, const RequestOrder& order) {
   arrange(response.groups, order);
 }
 

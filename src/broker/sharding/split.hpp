@@ -17,6 +17,7 @@
 #include <cairn/protocol/messages/describe_groups.hpp>
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/protocol/messages/describe_producers.hpp>
+#include <cairn/protocol/messages/describe_share_group_offsets.hpp>
 #include <cairn/protocol/messages/describe_transactions.hpp>
 #include <cairn/protocol/messages/end_txn.hpp>
 #include <cairn/protocol/messages/heartbeat.hpp>
@@ -31,6 +32,8 @@
 #include <cairn/protocol/messages/offset_fetch.hpp>
 #include <cairn/protocol/messages/offset_for_leader_epoch.hpp>
 #include <cairn/protocol/messages/produce.hpp>
+#include <cairn/protocol/messages/share_group_describe.hpp>
+#include <cairn/protocol/messages/streams_group_describe.hpp>
 #include <cairn/protocol/messages/sync_group.hpp>
 #include <cairn/protocol/messages/txn_offset_commit.hpp>
 #include <cairn/protocol/messages/write_txn_markers.hpp>
@@ -80,6 +83,12 @@ Parts<protocol::DescribeGroupsRequest> split(protocol::DescribeGroupsRequest req
                                              const ShardOwners& owners);
 Parts<protocol::ConsumerGroupDescribeRequest> split(protocol::ConsumerGroupDescribeRequest request,
                                                     const ShardOwners& owners);
+Parts<protocol::ShareGroupDescribeRequest> split(protocol::ShareGroupDescribeRequest request,
+                                                 const ShardOwners& owners);
+Parts<protocol::StreamsGroupDescribeRequest> split(protocol::StreamsGroupDescribeRequest request,
+                                                   const ShardOwners& owners);
+Parts<protocol::DescribeShareGroupOffsetsRequest> split(
+    protocol::DescribeShareGroupOffsetsRequest request, const ShardOwners& owners);
 Parts<protocol::DeleteGroupsRequest> split(protocol::DeleteGroupsRequest request,
                                            const ShardOwners& owners);
 Parts<protocol::DescribeTransactionsRequest> split(protocol::DescribeTransactionsRequest request,
@@ -90,6 +99,10 @@ void merge(protocol::OffsetFetchResponse& to, protocol::OffsetFetchResponse from
 void merge(protocol::DescribeGroupsResponse& to, protocol::DescribeGroupsResponse from);
 void merge(protocol::ConsumerGroupDescribeResponse& to,
            protocol::ConsumerGroupDescribeResponse from);
+void merge(protocol::ShareGroupDescribeResponse& to, protocol::ShareGroupDescribeResponse from);
+void merge(protocol::StreamsGroupDescribeResponse& to, protocol::StreamsGroupDescribeResponse from);
+void merge(protocol::DescribeShareGroupOffsetsResponse& to,
+           protocol::DescribeShareGroupOffsetsResponse from);
 void merge(protocol::DeleteGroupsResponse& to, protocol::DeleteGroupsResponse from);
 void merge(protocol::DescribeTransactionsResponse& to, protocol::DescribeTransactionsResponse from);
 void merge(protocol::AddPartitionsToTxnResponse& to, protocol::AddPartitionsToTxnResponse from);
@@ -115,6 +128,10 @@ void restore_order(protocol::AlterReplicaLogDirsResponse& response, const Reques
 void restore_order(protocol::OffsetFetchResponse& response, const RequestOrder& order);
 void restore_order(protocol::DescribeGroupsResponse& response, const RequestOrder& order);
 void restore_order(protocol::ConsumerGroupDescribeResponse& response, const RequestOrder& order);
+void restore_order(protocol::ShareGroupDescribeResponse& response, const RequestOrder& order);
+void restore_order(protocol::StreamsGroupDescribeResponse& response, const RequestOrder& order);
+void restore_order(protocol::DescribeShareGroupOffsetsResponse& response,
+                   const RequestOrder& order);
 void restore_order(protocol::DeleteGroupsResponse& response, const RequestOrder& order);
 void restore_order(protocol::DescribeTransactionsResponse& response, const RequestOrder& order);
 void restore_order(protocol::AddPartitionsToTxnResponse& response, const RequestOrder& order);

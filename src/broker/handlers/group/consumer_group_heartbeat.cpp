@@ -2,6 +2,7 @@
 // ConsumerGroupHeartbeat (key 68), versions 0-1. 1: regular expressions, and the client chooses the
 // member ID (KIP-1082).
 #include <cairn/coordinator/group_coordinator.hpp>
+#include <cairn/coordinator/group_features.hpp>
 
 #include "group.hpp"
 
@@ -10,7 +11,7 @@ namespace cairn::broker {
 runtime::Task<protocol::ConsumerGroupHeartbeatResponse> handle(
     Broker& broker, const RequestContext& context,
     protocol::ConsumerGroupHeartbeatRequest request) {
-  if (!broker.groups.has_consumer_groups()) {
+  if (!coordinator::has_consumer_groups(broker.config, *broker.image())) {
     co_return group::heartbeat_failure(
         {ErrorCode::unsupported_version,
          "Consumer groups are disabled. They require the feature group.version=1, and consumer in "

@@ -3,32 +3,41 @@
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "group.hpp"
+#include "handlers/share/share.hpp"
+#include "handlers/side_by_side.hpp"
 
 namespace cairn::broker {
 namespace {
 
 using DeletedGroup = protocol::DeleteGroupsResponse::DeletableGroupResult;
 
-runtime::Task<> delete_group(coordinator::GroupCoordinator& groups, std::string group,
-                             DeletedGroup& answer) {
-  answer = co_await groups.delete_group(std::move(group));
+/// Does nothing unless it is a share group without members.
+runtime::Task<Result<>> delete_share_state(Broker& broker, std::string group) {
+  coordinator::GroupCoordinator::Input input =
+      [group](group::GroupMachine& machine, machine::RequestId id, machine::Now now, Random&) {
+        return machine.share().delete_all_offsets(id, group, machine.find(group), now);
+      };
+  CO_TRY(auto work, co_await broker.groups.decide<group::ShareStateWork>(group, std::move(input)));
+  CO_TRY(const auto failures, co_await perform_share_work(broker, std::move(work)));
+  if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
+  co_return Result<>{};
+}
+
+runtime::Task<> delete_group(Broker& broker, DeletedGroup& answer) {
+  const auto deleted = co_await delete_share_state(broker, answer.group_id);
+  answer.error_code = code_of(deleted);
+  if (deleted) answer = co_await broker.groups.delete_group(answer.group_id);
 }
 
 }  // namespace
 
 runtime::Task<protocol::DeleteGroupsResponse> handle(Broker& broker, const RequestContext&,
                                                      protocol::DeleteGroupsRequest request) {
-  constexpr std::size_t at_once = 256;  // they wait for one commit; a request may name very many
   protocol::DeleteGroupsResponse reply;
-  reply.results.resize(request.groups_names.size());
-  std::vector<runtime::Task<>> deletions;
-  for (std::size_t i = 0; i < reply.results.size(); ++i) {
-    deletions.push_back(
-        delete_group(broker.groups, std::move(request.groups_names[i]), reply.results[i]));
-    if (deletions.size() < at_once && i + 1 < reply.results.size()) continue;
-    co_await runtime::do_all(broker.shard.context(), std::move(deletions));
-    deletions.clear();
-  }
+  for (std::string& group : request.groups_names)
+    reply.results.push_back({.group_id = std::move(group)});
+  const auto serve = [&broker](DeletedGroup& answer) { return delete_group(broker, answer); };
+  co_await serve_side_by_side(broker, reply.results, serve);
   co_return reply;
 }
 

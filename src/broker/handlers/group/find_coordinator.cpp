@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // FindCoordinator (key 10), versions 0-6. 0: groups alone; 1: key types, messages; 4: several keys.
 // The first look-up creates the internal topic of its kind, as in Kafka, but waits for it where
-// Kafka answers COORDINATOR_NOT_AVAILABLE at once. Share groups are not served: their keys are
-// refused with UNSUPPORTED_VERSION and a message that says so.
+// Kafka answers COORDINATOR_NOT_AVAILABLE at once. 6: the coordinators of share partitions.
 #include <cairn/coordinator/shard_owners.hpp>
+#include <cairn/coordinator/share_coordinator.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
 
 #include "group.hpp"
@@ -17,7 +17,7 @@ using protocol::FindCoordinatorRequest;
 using protocol::FindCoordinatorResponse;
 using Coordinator = FindCoordinatorResponse::Coordinator;
 
-constexpr std::int16_t first_with_several_keys = 4;
+constexpr std::int16_t first_with_several_keys = 4, first_with_share_keys = 6;
 enum class KeyType : std::int8_t { group = 0, transaction = 1, share = 2 };
 
 Coordinator refused(std::string key, ErrorCode code, std::string message) {
@@ -38,7 +38,7 @@ const std::string_view* topic_of(KeyType type) {
     case KeyType::transaction:
       return &coordinator::transactions_topic;
     case KeyType::share:
-      break;
+      return &coordinator::share_state_topic;
   }
   return nullptr;
 }
@@ -114,8 +114,9 @@ runtime::Task<Coordinator> find(Broker& broker, const RequestContext& context, s
     case KeyType::transaction:
       co_return co_await find_leader(broker, context, KeyType(type), std::move(key), deadline);
     case KeyType::share:
-      co_return refused(std::move(key), ErrorCode::unsupported_version,
-                        "This broker does not support share groups.");
+      if (context.version < first_with_share_keys || !share::is_coordinator_key(key)) break;
+      const metadata::Broker* leader = coordinator_of(*broker.image(), KeyType::share, key);
+      co_return found(leader, context, std::move(key));
   }
   co_return refused(
       std::move(key), ErrorCode::invalid_request,

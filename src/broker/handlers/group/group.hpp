@@ -16,6 +16,8 @@
 #include <cairn/protocol/messages/offset_commit.hpp>
 #include <cairn/protocol/messages/offset_delete.hpp>
 #include <cairn/protocol/messages/offset_fetch.hpp>
+#include <cairn/protocol/messages/streams_group_describe.hpp>
+#include <cairn/protocol/messages/streams_group_heartbeat.hpp>
 #include <cairn/protocol/messages/sync_group.hpp>
 
 namespace cairn::broker {
@@ -48,6 +50,10 @@ runtime::Task<protocol::ConsumerGroupHeartbeatResponse> handle(
     Broker& broker, const RequestContext& context, protocol::ConsumerGroupHeartbeatRequest request);
 runtime::Task<protocol::ConsumerGroupDescribeResponse> handle(
     Broker& broker, const RequestContext& context, protocol::ConsumerGroupDescribeRequest request);
+runtime::Task<protocol::StreamsGroupHeartbeatResponse> handle(
+    Broker& broker, const RequestContext& context, protocol::StreamsGroupHeartbeatRequest request);
+runtime::Task<protocol::StreamsGroupDescribeResponse> handle(
+    Broker& broker, const RequestContext& context, protocol::StreamsGroupDescribeRequest request);
 
 /// A bit for each ACL operation on a group: READ 3, DELETE 6, DESCRIBE 8, DESCRIBE_CONFIGS 10,
 /// ALTER_CONFIGS 11. Without an authorizer everyone may do all of them.

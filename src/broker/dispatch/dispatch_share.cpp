@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "handlers/group/group.hpp"
+#include "handlers/share/share.hpp"
+#include "route.hpp"
+
+namespace cairn::broker {
+
+std::span<const Route> share_and_streams_routes() {
+  using namespace protocol;
+  static constexpr auto slice = routes_of<
+      ShareGroupHeartbeatRequest, ShareGroupDescribeRequest, ShareFetchRequest,
+      ShareAcknowledgeRequest, InitializeShareGroupStateRequest, ReadShareGroupStateRequest,
+      WriteShareGroupStateRequest, DeleteShareGroupStateRequest, ReadShareGroupStateSummaryRequest,
+      DescribeShareGroupOffsetsRequest, AlterShareGroupOffsetsRequest,
+      DeleteShareGroupOffsetsRequest, StreamsGroupHeartbeatRequest, StreamsGroupDescribeRequest>();
+  return slice;
+}
+
+}  // namespace cairn::broker
