@@ -3,8 +3,8 @@
 """A log directory goes from Kafka to cairnd, back to Kafka, and to cairnd again. At each stop clients find
 every record, offset, timestamp, committed offset and producer as they were, and write more; between the stops
 Kafka's dump-log and `cairn log verify` look at every file. With a static quorum (kraft.version 0) of the version
-before and a dynamic one (1) of the one that Cairn follows, both at once; what Kafka finalizes by default and
-Cairn does not serve stays finalized, and ACLs, SCRAM credentials, delegation tokens, quotas, consumer groups of
+before and a dynamic one (1) of the one that Cairn follows, both at once; what Kafka finalizes by default
+stays finalized, and ACLs, SCRAM credentials, delegation tokens, quotas, consumer groups of
 KIP-848 and share groups stay as they were, also in what
 Cairn compacts."""
 import contextlib
@@ -46,7 +46,7 @@ class Journey:
     def __init__(self, directory, kraft_version, version):
         self.directory = pathlib.Path(directory)
         self.kraft_version = kraft_version
-        self.unserved = {"streams.version": "1", "share.version": "1" if version == BEFORE else "2"}
+        self.group_features = {"streams.version": "1", "share.version": "1" if version == BEFORE else "2"}
         self.tool = Toolbox(self.directory / "tools.log")
         self.kafka = Kafka(directory, kraft_version, self.tool, version, log_cleaner_backoff_ms=500,
                            log_flush_offset_checkpoint_interval_ms=1000, offsets_topic_num_partitions=16)
@@ -119,8 +119,8 @@ class Journey:
         assert self.kept == now, (self.kept, now)
         self.say("ACLs, tokens, SCRAM credentials, quotas and groups of other kinds are as they were")
 
-    def foreign_records(self):
-        """{(partition, key): value} of the internal topics' records that Cairn has no use for."""
+    def group_records(self):
+        """{(partition, key): value} of the internal topics' records, except for offsets and classic groups."""
         last = {}
         for folder in (path for path in self.data.glob("__*-*") if not path.name.startswith("__cluster_metadata")):
             for batch in batches_of(folder).values():
@@ -215,26 +215,25 @@ class Journey:
         self.kafka.start()
         self.client("remember")
         self.check_kept()
-        assert self.unserved.items() <= self.features().items(), self.features()
+        assert self.group_features.items() <= self.features().items(), self.features()
         self.kafka.stop()
 
     def stop_on_cairn(self):
-        foreign = self.foreign_records()
-        assert {folder for folder, _ in foreign} >= {SHARED}, foreign.keys()
+        groups = self.group_records()
+        assert {folder for folder, _ in groups} >= {SHARED}, groups.keys()
         before = self.cairn.log.stat().st_size if self.cairn.log.exists() else 0
         self.cairn.start()
         said = self.cairn.log.read_text()[before:]
-        lines = [line for line in said.splitlines() if "features that this version does not implement" in line]
-        assert len(lines) == 1 and all(f"{name}={level}" in lines[0] for name, level in self.unserved.items()), said
         assert "1 ACLs are ignored: authorizer.class.name is not set" in said, said
         assert "1 delegation tokens are ignored: delegation.token.secret.key is not set" in said, said
-        self.say(lines[0])
         for word, kind in (("SCRAM-SHA-256", "users"), ("producer_byte_rate=1000000", "clients")):
             listed = self.tool("configs", "--bootstrap-server", self.cairn.bootstrap, "--describe", "--entity-type", kind)
             assert listed == self.kept[word], (listed, self.kept[word])
         finalized = self.features()
         assert finalized["metadata.version"] == LEVEL[self.kafka.version], finalized
-        assert not self.unserved.keys() & finalized.keys(), finalized
+        assert self.group_features.items() <= finalized.items(), finalized
+        offsets = self.tool("share-groups", "--bootstrap-server", self.cairn.bootstrap, "--describe", "--group", "g-share", "--offsets")
+        assert re.findall(r"g-share +t-none +\d +\d+", offsets) == self.kept["t-none"], (offsets, self.kept["t-none"])
         assert finalized["kraft.version"] == str(self.kraft_version) and finalized[ELR] == finalized["group.version"] == "1", finalized
         self.client("check")
         self.go_on_producing()
@@ -243,12 +242,12 @@ class Journey:
             wait_until(lambda: f"cleaned: partition={compacted}" in self.cairn.log.read_text(), 20, f"{compacted} cleaned")
         self.client("remember")
         self.cairn.stop()
-        assert self.foreign_records() == foreign, "records that are for Kafka changed"
+        assert self.group_records() == groups, "the records of idle groups changed"
 
     def stop_on_kafka(self, last=False):
         self.kafka.start()
         finalized = self.features()
-        assert self.unserved.items() <= finalized.items(), finalized
+        assert self.group_features.items() <= finalized.items(), finalized
         self.check_kept()
         self.client("check")
         self.go_on_producing()

@@ -10,7 +10,7 @@ foreach(name kill_test traps_test protocol_traps_test start_test first_contact_t
     secure_image_test node_login_test node_limits_test zero_copy_test journal_test
     compositions_test testcontainers_test exactly_once_test security_test authorization_test delegation_tokens_test quotas_test
     transaction_traps_test advisories_test shard_order_test shard_count_test replication_connections_test
-    protection_faults_test bench_page_test manual_test scripts_test consumer_groups_test)
+    protection_faults_test bench_page_test manual_test scripts_test consumer_groups_test share_groups_test)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300 LABELS integration
     ENVIRONMENT CAIRN_BUILD=${PROJECT_BINARY_DIR})

@@ -64,7 +64,7 @@ def api_versions_names_the_features(node):
         names[name] = struct.unpack(">hh", finalized.take(4))
         finalized.tags()
     assert names["metadata.version"][0] == 33, names
-    assert names["transaction.version"] == (2, 2) and names["group.version"] == (1, 1) and "share.version" not in names, names
+    assert names["transaction.version"] == (2, 2) and names["group.version"] == (1, 1) and names["share.version"] == (2, 2), names
 
 
 def a_bad_software_name_is_an_invalid_request(node):

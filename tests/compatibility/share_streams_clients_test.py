@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""On three nodes, Java and `cairn consume` work in one share group, and two Kafka Streams processes count words exactly once
+in a streams group. Each node is killed with SIGKILL once."""
+import collections
+import contextlib
+import json
+import pathlib
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "support"))
+from cairn_process import CAIRN, cairn_cluster, run, wait_until  # noqa: E402
+from kafka_process import TOOLS, java, need_jars, tool  # noqa: E402
+
+
+class Workload:
+    def __init__(self, cluster, stack):
+        self.cluster, self.stack, self.processes = cluster, stack, {}
+        self.jobs, self.words = set(), collections.Counter()
+
+    def cairn(self, *words, stdin=None):
+        return run(CAIRN, "-b", self.cluster.bootstrap, *words, stdin=stdin)
+
+    def start(self, name, command):
+        output = self.stack.enter_context(open(self.cluster.directory / f"{name}.out", "ab"))
+        process = self.processes[name] = subprocess.Popen(command, stdout=output)
+        self.stack.callback(lambda: (process.kill(), process.wait()))
+
+    def described(self, group):
+        ended = [name for name, process in self.processes.items() if process.poll() is not None]
+        assert not ended, f"{ended} ended"
+        done = subprocess.run([CAIRN, "-b", self.cluster.bootstrap, "group", "describe", group, "--json"],
+                              capture_output=True, timeout=120, check=False)
+        return json.loads(done.stdout)[0] if done.returncode == 0 else {"members": [], "state": "", "partitions": []}
+
+    def is_stable(self, group, members):
+        described = self.described(group)
+        return described["state"] == "Stable" and len(described["members"]) == members
+
+    def printed(self, name):
+        return set((self.cluster.directory / f"{name}.out").read_text().split())
+
+    def produce(self):
+        jobs = [str(len(self.jobs) + i) for i in range(300)]
+        words = [f"w{i % 20}" for i in range(len(jobs))]
+        self.cairn("produce", "jobs", stdin="\n".join(jobs) + "\n")
+        self.cairn("produce", "words", stdin="\n".join(words) + "\n")
+        self.jobs.update(jobs)
+        self.words.update(words)
+
+    def counts(self):
+        lines = self.cairn("consume", "counts", "--exit", "--isolation", "committed", "-f", "%k %s\\n").splitlines()
+        counts = {word: int(count) for word, count in map(str.split, lines)}
+        assert all(count <= self.words[word] for word, count in counts.items()), (counts, self.words)
+        return counts
+
+    def expect_all(self):
+        wait_until(lambda: self.described("workers") and self.jobs <= self.printed("java") | self.printed("cairn"), 90, "all jobs")
+        wait_until(lambda: self.described("counter") and self.counts() == self.words, 120, "exact counts")
+
+
+def main():
+    need_jars()
+    partitions = {f"{topic}.num.partitions": 3 for topic in ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")}
+    with cairn_cluster(**partitions) as cluster, contextlib.ExitStack() as stack:
+        work = Workload(cluster, stack)
+        for topic in ("jobs", "words", "counts"):
+            work.cairn("topic", "create", topic, "--partitions", 3)
+        work.cairn("group", "reset", "workers", "--share", "--topic", "jobs", "--to", "beginning")
+        tool("configs", "--bootstrap-server", cluster.bootstrap, "--alter", "--entity-type", "groups", "--entity-name", "counter",
+             "--add-config", "streams.num.standby.replicas=1")
+        work.start("java", java(TOOLS["console-share-consumer"], "--bootstrap-server", cluster.bootstrap, "--topic", "jobs", "--group", "workers"))
+        work.start("cairn", [CAIRN, "-b", cluster.bootstrap, "consume", "jobs", "--share", "workers"])
+        for name in ("first", "second"):
+            work.start(name, java(HERE / "kafka/WordCount.java", cluster.bootstrap, cluster.directory / name))
+        wait_until(lambda: work.is_stable("workers", 2) and work.is_stable("counter", 2), 120, "two members in each group")
+        work.produce()
+        work.expect_all()
+        for node in cluster.nodes:
+            work.produce()
+            node.kill()
+            work.produce()
+            work.expect_all()
+            node.start()
+            work.cairn("cluster", "health", "--wait", "60")
+        assert work.printed("java") and work.printed("cairn"), "both members must get jobs"
+        work.produce()
+        work.processes["second"].terminate()
+        work.processes.pop("second").wait(90)
+        work.expect_all()
+        wait_until(lambda: [row["lag"] for row in work.described("workers")["partitions"]] == [0] * 3, 60, "no lag")
+        listed = tool("groups", "--bootstrap-server", cluster.bootstrap, "--list").split()
+        assert sorted(listed[3:]) == sorted(["counter", "Streams", "streams", "workers", "Share", "share"]), listed
+
+
+if __name__ == "__main__":
+    main()
