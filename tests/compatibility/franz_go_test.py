@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A Go program (go/main.go), then franz-go's own kgo tests as upstream runs them (topics of 7, 11 and 31
-partitions, 500,000 records where CAIRN_KGO_RECORDS says so), against cairnd. Left out are those that need
-what is not served yet: share groups and SCRAM; they are named as left out. A test
+partitions, 500,000 records where CAIRN_KGO_RECORDS says so), against cairnd. The tests of share groups and
+SCRAM are left out, and are named as left out. A test
 counts if it needs a broker: the others pass against nothing.
 
     franz_go_test.py [3]     on three nodes at replication factor 3, only those that need a broker

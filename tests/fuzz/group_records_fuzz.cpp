@@ -9,6 +9,15 @@ namespace {
 
 using namespace cairn;
 
+/// Applies the tombstone of the group's epoch if `parsed` is a record of a group of type G.
+template <class G>
+void end_group(group::GroupMachine& machine, const group::ParsedRecord& parsed) {
+  const auto* record = std::get_if<group::RecordOf<G>>(&parsed);
+  if (!record) return;
+  const auto end = G::encode(record->group, group::Stored<typename G::Metadata>{});
+  ASSERT(machine.apply(end.key, std::nullopt, {Offset(2)}), "a machine reads what it writes");
+}
+
 void check_record(BytesView key, BytesView value) {
   group::GroupMachine machine{group::GroupConfig{}};
   const bool taken = machine.apply(key, value, {Offset(0)}).has_value();
@@ -23,11 +32,13 @@ void check_record(BytesView key, BytesView value) {
     machine.describe(stored->group, 6);
   }
   if (machine.apply(key, std::nullopt, {Offset(1)})) {
-    // As in Kafka, a consumer group outlives its members: only the tombstone of its epoch ends it.
+    // As in Kafka, a newer group outlives its members: only the tombstone of its epoch ends it.
     if (const auto* consumer = std::get_if<group::ConsumerRecord>(&*parsed)) {
       const auto end = group::consumer_record(consumer->group, group::GroupEpochEntry{});
       ASSERT(machine.apply(end.key, std::nullopt, {Offset(2)}), "a machine reads what it writes");
     }
+    end_group<group::ShareGroup>(machine, *parsed);
+    end_group<group::StreamsGroup>(machine, *parsed);
     ASSERT(machine.is_blank(), "a tombstone leaves nothing of its record");
   }
 }

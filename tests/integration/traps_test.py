@@ -44,7 +44,7 @@ def an_unknown_version_of_api_versions_gets_version_0_and_the_range_of_api_versi
 def produce_is_advertised_from_0_and_what_is_not_served_is_not_advertised(node):
     code, ranges = ranges_of(Client(node.bootstrap).call(API_VERSIONS, 0, b""))
     assert code == 0 and ranges[PRODUCE] == (0, 13) and ranges[11] == (0, 9), ranges
-    for key in (4, 5, 6, 7, 71, 72, 76, 78, 88):
+    for key in (4, 5, 6, 7, 71, 72):
         assert key not in ranges, f"API {key} is advertised"
 
 
