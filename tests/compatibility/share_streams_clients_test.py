@@ -71,7 +71,8 @@ def main():
         work.cairn("group", "reset", "workers", "--share", "--topic", "jobs", "--to", "beginning")
         tool("configs", "--bootstrap-server", cluster.bootstrap, "--alter", "--entity-type", "groups", "--entity-name", "counter",
              "--add-config", "streams.num.standby.replicas=1")
-        work.start("java", java(TOOLS["console-share-consumer"], "--bootstrap-server", cluster.bootstrap, "--topic", "jobs", "--group", "workers"))
+        work.start("java", java(TOOLS["console-share-consumer"], "--bootstrap-server", cluster.bootstrap,
+                                "--topic", "jobs", "--group", "workers"))
         work.start("cairn", [CAIRN, "-b", cluster.bootstrap, "consume", "jobs", "--share", "workers"])
         for name in ("first", "second"):
             work.start(name, java(HERE / "kafka/WordCount.java", cluster.bootstrap, cluster.directory / name))

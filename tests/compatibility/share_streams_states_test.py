@@ -162,8 +162,9 @@ def outcomes_of(node):
 
 def main():
     need_jars()
-    settings = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1, "group.share.assignment.interval.ms": 0,
-                "group.streams.assignment.interval.ms": 0, "group.streams.initial.rebalance.delay.ms": 0}
+    settings = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1,
+                "group.share.assignment.interval.ms": 0, "group.streams.assignment.interval.ms": 0,
+                "group.streams.initial.rebalance.delay.ms": 0}
     with kafka(**settings) as node:
         expected = outcomes_of(node)
     with cairn(**settings, **{"cairn.group.consumer.fast.rebalance.enable": "false", "cairn.group.share.fair.enable": "false"}) as node:

@@ -81,7 +81,8 @@ def a_closed_connection_releases_its_records_at_once(folder):
 
 
 def share_and_streams_requests_need_kafkas_permissions(folder):
-    settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true"}
+    settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "allow.everyone.if.no.acl.found": "true"}
     with cairn_process.cairn(**SMALL, **settings) as node:
         with_jobs(node, 5)
         cairn(node, "group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")

@@ -95,12 +95,15 @@ class NewerGroup(Group):
                           endpoint=None, shutdown=0, version=1):
         """(error, epoch, status codes, active tasks, standby tasks, endpoints). `parts` are the subtopologies."""
         part = ("s", ["s"], ["s"], TOPICS, ["s"], TOPICS, [(["h"], ["h"], ["h"])])
-        request = ("s", "s", "i", "i", "s", "s", "i", Nullable("i", [part]), TASKS, TASKS, TASKS, "s", ENDPOINT, PAIRS, OFFSETS, OFFSETS, "b")
+        request = ("s", "s", "i", "i", "s", "s", "i", Nullable("i", [part]), TASKS, TASKS, TASKS,
+                   "s", ENDPOINT, PAIRS, OFFSETS, OFFSETS, "b")
         none = None if active is None else []
-        values = (self.name, member, epoch, 0, instance, None, 300_000 if epoch == 0 else -1, None if parts is None else (topology_epoch, parts),
+        values = (self.name, member, epoch, 0, instance, None, 300_000 if epoch == 0 else -1,
+                  None if parts is None else (topology_epoch, parts),
                   [("0", active)] if active else none, none, none, process, endpoint, None, None, None, shutdown)
         numbers = ("i", "q") if version else ("i", "i")
-        response = ("h", "m", "s", "i", "i", *numbers, [("b", "m")], TASKS, TASKS, TASKS, *("b" * version), "i", [(("s", "H"), TASKS, TASKS)])
+        response = ("h", "m", "s", "i", "i", *numbers, [("b", "m")], TASKS, TASKS, TASKS, *("b" * version),
+                    "i", [(("s", "H"), TASKS, TASKS)])
         found = self.call(88, version, request, values, response)
         return (found[0], found[2], *found[6:9], found[-1] or None) if found[0] == 0 else found[:1]
 
