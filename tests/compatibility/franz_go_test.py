@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A Go program (go/main.go), then franz-go's own kgo tests as upstream runs them (topics of 7, 11 and 31
-partitions, 500,000 records where CAIRN_KGO_RECORDS says so), against cairnd. The tests of share groups and
-SCRAM are left out, and are named as left out. A test
-counts if it needs a broker: the others pass against nothing.
+partitions, 500,000 records where CAIRN_KGO_RECORDS says so), against cairnd. The SCRAM tests are left out,
+and are named as left out. A test counts if it needs a broker: the others pass against nothing.
 
     franz_go_test.py [3]     on three nodes at replication factor 3, only those that need a broker
 """
@@ -16,7 +15,7 @@ import pathlib
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from cairn_process import CACHE, GO_CLIENT, cairn, cairn_cluster, run, skip  # noqa: E402
 
-LEFT_OUT = ["TestShare", "TestScram"]
+LEFT_OUT = ["TestScram"]
 SOURCE = CACHE / "franz-go/pkg/kgo"
 REPLICAS = sys.argv[1] if len(sys.argv) > 1 else "1"
 RECORDS = os.environ.get("CAIRN_KGO_RECORDS", "50000" if REPLICAS == "1" else "10000")

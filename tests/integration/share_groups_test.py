@@ -1,17 +1,20 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Share groups and streams groups on one node: the command line, dead letters, closed connections and ACLs."""
+"""Share groups and streams groups on one node: the command line, start offsets, transactions, dead letters,
+closed connections, quotas and ACLs."""
 import json
 import pathlib
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cairn_process  # noqa: E402
 from cairn_process import CAIRN, run, wait_until  # noqa: E402
 from checks import run_checks  # noqa: E402
 from share_streams_wire import ACCEPT, NewerGroup  # noqa: E402
-from wire import Client  # noqa: E402
+from transaction_wire import Owner, coordinator_of  # noqa: E402
+from wire import Client, record_batch  # noqa: E402
 
 SMALL = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 2}
 
@@ -56,6 +59,54 @@ def the_command_accepts_releases_resets_and_deletes(folder):
         assert wrong.returncode == 2 and "--share" in wrong.stderr, wrong
 
 
+def by_duration_starts_at_the_first_recent_record(folder):
+    with cairn_process.cairn(**SMALL) as node:
+        cairn(node, "topic", "create", "t", "--partitions", 1)
+        for value, hours in (("old", 3), ("recent", 1), ("new", 0)):
+            cairn(node, "produce", "t", "--timestamp", int((time.time() - hours * 3600) * 1000), stdin=value + "\n")
+        set_group_config(node, "g", share_auto_offset_reset="by_duration:PT2H")
+        group = NewerGroup(Client(node.bootstrap), "g")
+        group.learn_topic_id()
+        coordinator_of(group.client, "g", 0)
+        wait_until(lambda: group.share_heartbeat("a", 0, ["t"])[4] not in (None, ([],)), 20, "the assignment")
+        assert group.share_fetch("a", 0, wait=5000) == (0, [(0, 0, 0, [(1, 2, 1)])])
+
+
+def read_committed_skips_aborted_records_and_waits_for_an_open_transaction(folder):
+    with cairn_process.cairn(**SMALL, **{"transaction.state.log.num.partitions": 1}) as node:
+        cairn(node, "topic", "create", "t", "--partitions", 1)
+        owner = Owner(node.bootstrap, "writer")
+        for value, commits in ((b"first", True), (b"aborted", False), (b"second", True)):
+            owner.write("t", value)
+            owner.end(commits)
+        owner.write("t", b"open")
+        set_group_config(node, "g", share_isolation_level="read_committed")
+
+        def take(group, *more):
+            return cairn(node, "consume", "t", "--share", group, *more).split()
+        assert take("all", "--count", 4) == ["first", "aborted", "second", "open"]
+        cairn(node, "group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
+        assert take("g", "--count", 2) == ["first", "second"]
+        assert take("g", "--idle", 1) == []
+        owner.end(True)
+        assert take("g", "--count", 1) == ["open"]
+
+
+def a_member_over_its_quota_acquires_nothing(folder):
+    with cairn_process.cairn(**SMALL) as node:
+        cairn(node, "topic", "create", "t", "--partitions", 1)
+        for _ in range(3):
+            assert Client(node.bootstrap).produce("t", 0, record_batch([bytes(100_000)]))[0] == 0
+        cairn(node, "group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
+        cairn(node, "quota", "set", "--client-id", "wire", "consumer_byte_rate=1000")
+        first, second = (NewerGroup(Client(node.bootstrap), "g") for _ in range(2))
+        for member in (first, second):
+            member.learn_topic_id()
+        assert first.share_fetch("a", 0, wait=5000) == (0, [(0, 0, 0, [(0, 0, 1)])]), "one batch is the least that a fetch returns"
+        assert second.share_fetch("b", 0) == (0, [])
+        assert len(cairn(node, "consume", "t", "--share", "g", "--count", 2).splitlines()) == 2, "other clients get the rest"
+
+
 def rejected_and_exhausted_records_go_to_the_dead_letter_topic(folder):
     with cairn_process.cairn(**SMALL, **{"errors.deadletterqueue.auto.create.topics.enable": "true"}) as node:
         with_jobs(node, 2)
@@ -82,7 +133,7 @@ def a_closed_connection_releases_its_records_at_once(folder):
 
 def share_and_streams_requests_need_kafkas_permissions(folder):
     settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                "allow.everyone.if.no.acl.found": "true"}
+                "allow.everyone.if.no.acl.found": "true", "cairn.audit.log": folder / "audit.jsonl"}
     with cairn_process.cairn(**SMALL, **settings) as node:
         with_jobs(node, 5)
         cairn(node, "group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
@@ -104,7 +155,15 @@ def share_and_streams_requests_need_kafkas_permissions(folder):
         assert (3,) in streams.streams_heartbeat("a", 0, [], topology, process="p")[2]
         assert "log" not in cairn(node, "topic", "list").split(), "internal topics are created with the client's permissions"
 
+        def audited():
+            events = map(json.loads, (folder / "audit.jsonl").read_text().splitlines())
+            return {(event["event"], event["api"]) for event in events}
+        expected = {("denied", "ShareGroupHeartbeat"), ("denied", "ShareFetch"), ("administration", "AlterShareGroupOffsets")}
+        wait_until(lambda: expected <= audited(), 20, "the audit log")
+
 
 if __name__ == "__main__":
     run_checks(the_command_accepts_releases_resets_and_deletes, rejected_and_exhausted_records_go_to_the_dead_letter_topic,
+               by_duration_starts_at_the_first_recent_record, read_committed_skips_aborted_records_and_waits_for_an_open_transaction,
+               a_member_over_its_quota_acquires_nothing,
                a_closed_connection_releases_its_records_at_once, share_and_streams_requests_need_kafkas_permissions)
