@@ -156,13 +156,15 @@ const char* update_streams_member(TaskDraft& draft, const Caller& caller,
   return next.instance_id && placement(*old) == placement(next) ? nullptr : "its metadata changed";
 }
 
+bool task_exists(const ConfiguredTopology& configured, const std::string& subtopology,
+                 std::int32_t partition) {
+  const auto part = configured.subtopologies.find(subtopology);
+  return part != configured.subtopologies.end() && partition >= 0 && partition < part->second.tasks;
+}
+
 Result<> check_owned(const Tasks& owned, const ConfiguredTopology& configured) {
   for (const auto& [task, use] : owned) {
-    const auto part = configured.subtopologies.find(task.subtopology);
-    if (part != configured.subtopologies.end() && task.partition >= 0 &&
-        task.partition < part->second.tasks) {
-      continue;
-    }
+    if (task_exists(configured, task.subtopology, task.partition)) continue;
     return fail(
         ErrorCode::invalid_request, "the task does not exist",
         fmt::format("The topology has no task {:.250}_{}.", task.subtopology, task.partition));
@@ -317,7 +319,7 @@ void StreamsProtocol::note_report(Heartbeat& beat) {
   const auto keep = [&](const auto& reported, std::vector<Request::TaskOffset>& kept) {
     kept = reported;
     std::erase_if(kept, [&](const Request::TaskOffset& one) {
-      return !check_owned({{{one.subtopology_id, one.partition}, {}}}, *beat.configured);
+      return !task_exists(*beat.configured, one.subtopology_id, one.partition);
     });
   };
   if (request.task_offsets) keep(*request.task_offsets, soft.offsets[request.member_id].positions);
