@@ -72,8 +72,10 @@ void read_small_files(BytesView bytes) {
     ASSERT(again && *again == *properties, "meta.properties survives its file");
   }
   if (const auto record = metadata::decode_record(bytes)) {
-    const auto again = metadata::decode_record(encode_record(*record));
-    ASSERT(again && *again == *record, "a record survives its bytes");
+    // Compared as bytes, because a quota value of NaN is not equal to itself.
+    const Bytes encoded = encode_record(*record);
+    const auto again = metadata::decode_record(encoded);
+    ASSERT(again && encode_record(*again) == encoded, "a record survives its bytes");
     metadata::Image image;
     (void)metadata::apply(image, *record);
   }
