@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // A consumer group (KIP-848) on three nodes that crash or are cut off, while members start, close
 // and are killed. With odd seeds, some members use the classic protocol, so the group is converted
-// in both directions. CAIRN_GROUP_SEEDS sets the number of seeds.
-#include <cstdlib>
-
+// in both directions.
 #include <cairn/client/admin.hpp>
 #include <cairn/client/consumer.hpp>
-#include <cairn/client/producer.hpp>
 
-#include "quorum_scene.hpp"
+#include "group_scene.hpp"
 
 namespace cairn::simulation {
 namespace consumer_group_test {
@@ -19,9 +16,10 @@ constexpr int partition_count = 6, member_count = 4;
 
 struct Observed {
   std::map<TopicPartition, int> owners;
-  std::set<std::string> acknowledged, consumed;
+  Numbers numbers{.partitions = partition_count, .pause = 500ms};
+  std::set<std::string> consumed;
   std::array<bool, member_count> runs{}, closes{};
-  bool has_topic = false, produces = true;
+  bool has_topic = false;
 };
 
 class Ownership : public client::RebalanceListener {
@@ -54,21 +52,7 @@ Task<> produce(world::Process& process, client::ClientOptions options, Observed&
   const auto created = co_await admin.create_topics(std::move(topics));
   observed.has_topic = created && created->at(0).error == ErrorCode::none;
   co_await admin.stop();
-  client::Producer producer(process.shard(), process.network(), std::move(options), {});
-  for (int i = 0; observed.produces; ++i) {
-    const std::string value = std::to_string(i);
-    client::ProducerRecord record;
-    record.topic = "work";
-    record.partition = PartitionIndex(i % partition_count);
-    record.value = as_bytes(value);
-    const auto delivery = co_await producer.send(record);
-    const auto flushed = co_await producer.flush();
-    if (delivery && flushed && delivery->settled() && delivery->result())
-      observed.acknowledged.insert(value);
-    if (!co_await process.clock().sleep_for(500ms)) co_return;
-  }
-  const auto closed = co_await producer.close(process.clock().now() + 1s);
-  static_cast<void>(closed);
+  co_await produce_numbers(process, std::move(options), observed.numbers);
 }
 
 Task<> consume(world::Process& process, client::ClientOptions options, Observed& observed,
@@ -118,17 +102,17 @@ class GroupRun {
     for (int round = 0; round < 12; ++round) {
       change_member(static_cast<int>(random_.below(member_count)));
       cluster.run_for(std::chrono::milliseconds(random_.below(1'500)));
-      if (round > 1 && random_.chance(0.5)) fail_node();
+      if (round > 1 && random_.chance(0.5)) fail_a_node(scene_, random_, NodeFault::either);
     }
-    observed_.produces = false;
+    observed_.numbers.is_produced = false;
     if (!observed_.runs[0] || observed_.closes[0]) restart(0);
     const auto is_complete = [this] {
       return observed_.owners.size() == partition_count &&
-             std::ranges::includes(observed_.consumed, observed_.acknowledged);
+             std::ranges::includes(observed_.consumed, observed_.numbers.acknowledged);
     };
     EXPECT_TRUE(cluster.run_until(is_complete, 3min))
         << observed_.owners.size() << " have an owner";
-    EXPECT_GT(observed_.acknowledged.size(), 5u);
+    EXPECT_GT(observed_.numbers.acknowledged.size(), 5u);
   }
 
  private:
@@ -154,17 +138,6 @@ class GroupRun {
     process.shard().tasks().spawn(consume(process, options_, observed_, member, protocol));
   }
 
-  /// For less than the session timeout, so no running member is removed.
-  void fail_node() {
-    QuorumCluster& cluster = scene_.cluster;
-    const int node = static_cast<int>(random_.between(1, 3));
-    random_.chance(0.5) ? cluster.crash(node) : cluster.isolate(node);
-    cluster.run_for(std::chrono::milliseconds(random_.below(4'000)));
-    cluster.heal();
-    cluster.start_missing();
-    EXPECT_TRUE(scene_.all_ready());
-  }
-
   Random random_;
   bool has_classic_members_;
   std::array<bool, member_count> started_{};
@@ -174,12 +147,7 @@ class GroupRun {
 };
 
 TEST(ConsumerGroup, gives_each_partition_one_owner_and_delivers_every_record_under_faults) {
-  const char* chosen = std::getenv("CAIRN_GROUP_SEEDS");
-  const std::uint64_t seeds = chosen != nullptr ? std::stoull(chosen) : 6;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    SCOPED_TRACE(seed);
-    GroupRun(seed).run();
-  }
+  for_each_group_seed([](std::uint64_t seed) { GroupRun(seed).run(); });
 }
 
 }  // namespace consumer_group_test

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // A share group (KIP-932) on three nodes that crash or are cut off, while members release records
-// and are killed. CAIRN_GROUP_SEEDS sets the number of seeds.
-#include <cstdlib>
-
-#include <cairn/client/producer.hpp>
+// and are killed.
 #include <cairn/client/share_admin.hpp>
 #include <cairn/client/share_consumer.hpp>
 
-#include "quorum_scene.hpp"
+#include "group_scene.hpp"
 
 namespace cairn::simulation {
 namespace share_group_test {
@@ -17,9 +14,10 @@ using runtime::Task;
 constexpr int partition_count = 3, member_count = 3, delivery_limit = 10;
 
 struct Observed {
-  std::set<std::string> produced, delivered;
+  Numbers numbers{.partitions = partition_count, .pause = 100ms};
+  std::set<std::string> delivered;
   std::set<std::string> accepted;  // and confirmed by the broker
-  bool has_topic = false, produces = true, is_drained = false;
+  bool has_topic = false, is_drained = false;
   bool has_stale_leader = false;  // a leader that is cut off still delivers what it has
 };
 
@@ -32,19 +30,7 @@ Task<> produce(world::Process& process, client::ClientOptions options, Observed&
   for (int i = 0; i < partition_count; ++i) starts[{"work", PartitionIndex(i)}] = Offset(0);
   const auto altered = co_await shares.alter_offsets("workers", std::move(starts));
   observed.has_topic = created && altered;
-  client::Producer producer(process.shard(), process.network(), std::move(options), {});
-  for (int i = 0; observed.produces; ++i) {
-    const std::string value = std::to_string(i);
-    client::ProducerRecord record;
-    record.topic = "work";
-    record.partition = PartitionIndex(i % partition_count);
-    record.value = as_bytes(value);
-    const auto delivery = co_await producer.send(record);
-    const auto flushed = co_await producer.flush();
-    if (delivery && flushed && delivery->settled() && delivery->result())
-      observed.produced.insert(value);
-    if (!co_await process.clock().sleep_for(100ms)) co_return;
-  }
+  co_await produce_numbers(process, std::move(options), observed.numbers);
   while (!observed.is_drained) {
     if (!co_await process.clock().sleep_for(1s)) co_return;
     const auto offsets = co_await shares.offsets("workers");
@@ -118,26 +104,16 @@ void run(std::uint64_t seed) {
     member.shard().tasks().spawn(consume(member, options, observed));
     cluster.run_for(std::chrono::milliseconds(500 + random.below(1'500)));
     if (random.chance(0.4)) continue;
-    const int node = static_cast<int>(random.between(1, 3));
-    observed.has_stale_leader ? cluster.isolate(node) : cluster.crash(node);
-    cluster.run_for(std::chrono::milliseconds(random.below(4'000)));
-    cluster.heal();
-    cluster.start_missing();
-    EXPECT_TRUE(scene.all_ready());
+    fail_a_node(scene, random, observed.has_stale_leader ? NodeFault::isolation : NodeFault::crash);
   }
-  observed.produces = false;
+  observed.numbers.is_produced = false;
   EXPECT_TRUE(cluster.run_until([&] { return observed.is_drained; }, 3min));
-  EXPECT_TRUE(std::ranges::includes(observed.delivered, observed.produced));
+  EXPECT_TRUE(std::ranges::includes(observed.delivered, observed.numbers.acknowledged));
   EXPECT_GT(observed.accepted.size(), 20u);
 }
 
 TEST(ShareGroup, delivers_every_record_and_never_an_accepted_one_under_faults) {
-  const char* chosen = std::getenv("CAIRN_GROUP_SEEDS");
-  const std::uint64_t seeds = chosen != nullptr ? std::stoull(chosen) : 6;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    SCOPED_TRACE(seed);
-    run(seed);
-  }
+  for_each_group_seed(run);
 }
 
 }  // namespace share_group_test
