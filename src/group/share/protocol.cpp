@@ -152,8 +152,11 @@ void ShareProtocol::assign(ShareDraft& draft, const config::ShareGroupSettings& 
   for (const PartitionSet& target : assign_shares(pools, members, sharing)) {
     targets.push_back({.topic_partitions = to_rows<ShareGroup::Target::TopicPartition>(target)});
   }
-  // A new group gets its partitions as soon as they are initialized.
-  const bool allows_next = settings.is_fair && pools.empty();
+  // A new group gets its partitions as soon as they are initialized. In a small group the assignor
+  // is cheap, and the first member must not drain a backlog while the others wait for the interval.
+  constexpr std::size_t most_members_without_interval = 32;
+  const bool allows_next =
+      settings.is_fair && (pools.empty() || members < most_members_without_interval);
   draft.set_targets(std::move(targets), allows_next ? 0 : to_timestamp(draft.now().wall));
 }
 

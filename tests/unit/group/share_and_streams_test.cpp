@@ -37,7 +37,7 @@ class NewerGroups : public ::testing::Test {
     Tasks tasks;
   };
   /// Members whose IDs begin with the same letter share a process.
-  void streams(const std::string& member, Thread& thread) {
+  static StreamsProtocol::Request streams_request(const std::string& member, const Thread& thread) {
     StreamsProtocol::Request request{.group_id = "g",
                                      .member_id = member,
                                      .member_epoch = thread.epoch,
@@ -50,8 +50,12 @@ class NewerGroups : public ::testing::Test {
            .source_topics = {"t"},
            .state_changelog_topics = {{.name = "log"}}});
     }
+    return request;
+  }
+  void streams(const std::string& member, Thread& thread) {
     const RequestId id = world.next_id();
-    world.execute(world.machine.streams_heartbeat(id, {}, request, world.now));
+    world.execute(
+        world.machine.streams_heartbeat(id, {}, streams_request(member, thread), world.now));
     const auto reply = world.answer<StreamsHeartbeat>(id);
     ASSERT_TRUE(reply);
     for (const auto& topic : reply->missing_topics) topics->set(topic.name, topic.num_partitions);
@@ -73,6 +77,16 @@ TEST_F(NewerGroups, share_partitions_are_initialized_once_and_then_assigned_at_o
   EXPECT_TRUE(share("b", 0).work.offsets.empty());
   finish(first.work);
   EXPECT_EQ(from_rows(share("a", 2).response.assignment->topic_partitions).size(), 4u);
+}
+
+TEST_F(NewerGroups, share_members_of_a_small_group_do_not_wait_for_the_assignment_interval) {
+  finish(share("first", 0).work);
+  const auto partitions_at_join = [&](int number) {
+    const ShareHeartbeat joined = share(std::to_string(number), 0);
+    return from_rows(joined.response.assignment->topic_partitions).size();
+  };
+  for (int number = 2; number <= 32; ++number) EXPECT_EQ(partitions_at_join(number), 4u);
+  EXPECT_EQ(partitions_at_join(33), 0u);
 }
 
 TEST_F(NewerGroups, share_partitions_that_are_added_start_at_zero_and_failed_ones_are_retried_S9) {
@@ -159,6 +173,31 @@ TEST_F(NewerGroups,
   world.crash();
   EXPECT_EQ(world.state("g"), "Stable");
   EXPECT_EQ(world.offset("g"), 7);
+}
+
+TEST_F(NewerGroups, streams_member_learns_of_missing_tags_only_in_version_1_T2) {
+  topics->streams.rack_aware_tags = {"zone"};
+  topics->set("log", 4);
+  for (const std::int16_t version : {0, 1}) {
+    const RequestId id = world.next_id();
+    world.execute(world.machine.streams_heartbeat(id, {.version = version},
+                                                  streams_request("a", {}), world.now));
+    const auto status = *world.answer<StreamsHeartbeat>(id)->response.status;
+    EXPECT_EQ(std::ranges::count_if(status, [](auto& one) { return one.status_code == 6; }),
+              version);
+  }
+}
+
+TEST_F(NewerGroups, streams_member_with_another_topology_is_told_the_remedy_T4) {
+  Thread thread;
+  streams("a", thread);
+  StreamsProtocol::Request request = streams_request("b", {});
+  request.topology->subtopologies[0].source_topics = {"other"};
+  const RequestId id = world.next_id();
+  world.execute(world.machine.streams_heartbeat(id, {}, request, world.now));
+  const Error error = *world.answer<Error>(id);
+  EXPECT_EQ(error.code, ErrorCode::invalid_request);
+  EXPECT_TRUE(error.message().contains("new application.id"));
 }
 
 TEST(TaskAssignor, moves_only_what_a_new_member_needs_and_spreads_standby_tasks_over_tags) {
