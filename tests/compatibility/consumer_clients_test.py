@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Java, confluent-kafka and `cairn consume` share one group on three nodes. It is converted from the classic protocol to the
-consumer protocol (KIP-848) and back, member by member. In between, each node is killed with SIGKILL once."""
+"""Java, confluent-kafka, franz-go and `cairn consume` share one group on three nodes. It is converted from the classic protocol
+to the consumer protocol (KIP-848) and back, member by member. In between, each node is killed with SIGKILL once."""
 import contextlib
 import json
 import pathlib
@@ -10,7 +10,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "support"))
-from cairn_process import CAIRN, PYTHON, cairn_cluster, need_clients, run, wait_until  # noqa: E402
+from cairn_process import CAIRN, GO_CLIENT, PYTHON, cairn_cluster, need_clients, run, wait_until  # noqa: E402
 from kafka_process import TOOLS, java, need_jars, tool  # noqa: E402
 
 PARTITIONS, GROUP = 12, "workers"
@@ -29,6 +29,7 @@ class Members:
             "java": java(TOOLS["console-consumer"], "--bootstrap-server", bootstrap, "--topic", "work", "--group", GROUP,
                          "--from-beginning", "--command-property", f"group.protocol={protocol}"),
             "python": [PYTHON, HERE / "python/group_member.py", bootstrap, GROUP, protocol, *(more or ["work"])],
+            "go": [GO_CLIENT, bootstrap, "member", protocol, GROUP, "work"],
             "cairn": [CAIRN, "-b", bootstrap, "consume", "work", "--group", GROUP, "--group-protocol", protocol]}[kind]
         output = self.stack.enter_context(open(self.cluster.directory / f"{kind}-{protocol}.out", "ab"))
         process = self.running[kind, protocol] = subprocess.Popen(command, stdout=output)
@@ -67,7 +68,7 @@ class Members:
 
 def main():
     need_jars()
-    need_clients(PYTHON)
+    need_clients(PYTHON, GO_CLIENT)
     with cairn_cluster(offsets_topic_num_partitions=3) as cluster, contextlib.ExitStack() as stack:
         members = Members(cluster, stack)
         members.cairn("topic", "create", "work", "--partitions", PARTITIONS)
@@ -77,7 +78,9 @@ def main():
         for kind, *more in (("java",), ("python", "^wo.*"), ("cairn",)):
             members.stop(kind, "classic")
             members.start(kind, "consumer", *more)
-            before = members.expect("consumer")
+            members.expect("consumer")
+        members.start("go", "consumer")
+        before = members.expect("consumer")
         coordinators = set()
         for node in cluster.nodes:
             node.kill()
@@ -88,7 +91,8 @@ def main():
             members.cairn("cluster", "health", "--wait", "60")
         assert len(coordinators) > 1, coordinators
         state = tool("consumer-groups", "--bootstrap-server", cluster.bootstrap, "--describe", "--group", GROUP, "--state", "--verbose")
-        assert state.split()[-5:] == ["uniform", "Stable", str(after["epoch"]), str(after["epoch"]), "3"], state
+        assert state.split()[-5:] == ["uniform", "Stable", str(after["epoch"]), str(after["epoch"]), "4"], state
+        members.stop("go", "consumer")
         for kind, group_type in (("python", "consumer"), ("cairn", "consumer"), ("java", "classic")):
             members.start(kind, "classic")
             members.expect("consumer")

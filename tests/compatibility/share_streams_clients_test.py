@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""On three nodes, Java and `cairn consume` work in one share group, and two Kafka Streams processes count words exactly once
-in a streams group. Each node is killed with SIGKILL once."""
+"""On three nodes, Java, confluent-kafka, franz-go and `cairn consume` work in one share group, and two Kafka Streams processes
+count words exactly once in a streams group. Each node is killed with SIGKILL once."""
 import collections
 import contextlib
 import json
@@ -11,8 +11,10 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "support"))
-from cairn_process import CAIRN, cairn_cluster, run, wait_until  # noqa: E402
+from cairn_process import CAIRN, GO_CLIENT, PYTHON, cairn_cluster, need_clients, run, wait_until  # noqa: E402
 from kafka_process import TOOLS, java, need_jars, tool  # noqa: E402
+
+WORKERS = ("java", "python", "go", "cairn")
 
 
 class Workload:
@@ -57,12 +59,13 @@ class Workload:
         return counts
 
     def expect_all(self):
-        wait_until(lambda: self.described("workers") and self.jobs <= self.printed("java") | self.printed("cairn"), 90, "all jobs")
+        wait_until(lambda: self.described("workers") and self.jobs <= set().union(*map(self.printed, WORKERS)), 90, "all jobs")
         wait_until(lambda: self.described("counter") and self.counts() == self.words, 120, "exact counts")
 
 
 def main():
     need_jars()
+    need_clients(PYTHON, GO_CLIENT)
     partitions = {f"{topic}.num.partitions": 3 for topic in ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")}
     with cairn_cluster(**partitions) as cluster, contextlib.ExitStack() as stack:
         work = Workload(cluster, stack)
@@ -73,10 +76,12 @@ def main():
              "--add-config", "streams.num.standby.replicas=1")
         work.start("java", java(TOOLS["console-share-consumer"], "--bootstrap-server", cluster.bootstrap,
                                 "--topic", "jobs", "--group", "workers"))
+        work.start("python", [PYTHON, HERE / "python/share_member.py", cluster.bootstrap, "workers", "jobs"])
+        work.start("go", [GO_CLIENT, cluster.bootstrap, "member", "share", "workers", "jobs"])
         work.start("cairn", [CAIRN, "-b", cluster.bootstrap, "consume", "jobs", "--share", "workers"])
         for name in ("first", "second"):
             work.start(name, java(HERE / "kafka/WordCount.java", cluster.bootstrap, cluster.directory / name))
-        wait_until(lambda: work.is_stable("workers", 2) and work.is_stable("counter", 2), 120, "two members in each group")
+        wait_until(lambda: work.is_stable("workers", len(WORKERS)) and work.is_stable("counter", 2), 120, "all members")
         work.produce()
         work.expect_all()
         for node in cluster.nodes:
@@ -86,7 +91,8 @@ def main():
             work.expect_all()
             node.start()
             work.cairn("cluster", "health", "--wait", "60")
-        assert work.printed("java") and work.printed("cairn"), "both members must get jobs"
+        before = {name: work.printed(name) for name in WORKERS}
+        wait_until(lambda: work.produce() or all(work.printed(name) > before[name] for name in WORKERS), 60, "new jobs for every member")
         work.produce()
         work.processes["second"].terminate()
         work.processes.pop("second").wait(90)

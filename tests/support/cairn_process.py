@@ -24,7 +24,7 @@ CACHE = pathlib.Path(os.environ.get("CAIRN_TEST_CACHE",
 SKIPPED = 77
 # Other people's clients, as scripts/fetch-clients leaves them.
 PYTHON = CACHE / "python/bin/python"
-GO_CLIENT = CACHE / "go-client-4"
+GO_CLIENT = CACHE / "go-client-5"
 
 
 def skip(why):

@@ -43,6 +43,7 @@ TOOLS = {
     "acls": "org.apache.kafka.tools.AclCommand",
     "delegation-tokens": "org.apache.kafka.tools.DelegationTokenCommand",
     "share-groups": "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
+    "streams-groups": "org.apache.kafka.tools.streams.StreamsGroupCommand",
     "groups": "org.apache.kafka.tools.GroupsCommand",
     "config-types": "ConfigTypes",  # ours, in the Toolbox only
 }

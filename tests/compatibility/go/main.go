@@ -128,6 +128,10 @@ func main() {
 		stream(os.Args[3], os.Args[4], os.Args[5], os.Args[6])
 		return
 	}
+	if len(os.Args) == 6 && os.Args[2] == "member" {
+		printAsMember(os.Args[3], os.Args[4], os.Args[5])
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 150*time.Second)
 	defer cancel()
 	admin := kadm.NewClient(client())
