@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Workloads that run Kafka's own kafka-producer-perf-test and kafka-consumer-perf-test against either server."""
+"""Workloads that run Kafka's own performance tools for producers, consumers and share consumers against either server."""
 
 import contextlib
 import os
@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 import driver
 import watch
-from protocol import create_topic, until, write_to_each
+from protocol import create_topic, start_share_group, until, write_to_each
 from rows import Context, Metric, Run, Sample, Workload
 from servers import Server
 
@@ -66,3 +66,28 @@ def consumer(context: Context, server: Server) -> Iterator[Run]:
                 raise RuntimeError(f"kafka-consumer-perf-test did not receive all records: {output}")
             return sample | {"records_per_s": float(summary["fetch.nMsg.sec"])}
         yield run
+
+
+def share_consumers(members: int) -> Workload:
+    @contextlib.contextmanager
+    def workload(context: Context, server: Server) -> Iterator[Run]:
+        if not context.kafka:
+            yield dict
+            return
+        records = context.size(CONSUMED)
+        with driver.temporary_topic(server) as topic:
+            driver.fill(server, topic, 1024 * records)
+
+            def run() -> Sample:
+                group = next(driver.TOPICS)
+                start_share_group(server.address(), group, topic)
+                arguments = f"--topic {topic} --group {group} --threads {members} --show-consumer-stats --timeout 30000"
+                output, sample = run_tool(context, server, "ShareConsumerPerformance", arguments, records)
+                *each, (rate, total) = re.findall(r"([\d.]+), (\d+), \d+$", output, re.MULTILINE)
+                counts = [int(count) for _, count in each]
+                if len(counts) != members or int(total) < records:
+                    raise RuntimeError(f"kafka-share-consumer-perf-test did not receive all records: {output}")
+                return sample | {"records_per_cpu_s": 1e6 / sample["server_us_per_record"], "records_per_s": float(rate),
+                                 "fairness": sum(counts) ** 2 / (members * sum(count ** 2 for count in counts))}
+            yield run
+    return workload

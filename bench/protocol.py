@@ -11,6 +11,7 @@ from typing import TypeVar
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
 import wire  # noqa: E402
 from cairn_process import free_port  # noqa: E402
+from share_streams_wire import NewerGroup  # noqa: E402
 from wire import Client, array, compact, compact_array, data, record_batch, string  # noqa: E402
 
 __all__ = ["Client", "free_port", "record_batch", "wire"]
@@ -114,6 +115,14 @@ def commit_offset(client: Client, group: str, member: Member, topic: str) -> int
     response = client.call(wire.OFFSET_COMMIT, 2, body)
     response.take(4), response.string(), response.take(8)
     return response.number("h")
+
+
+def start_share_group(address: str, group: str, topic: str) -> None:
+    """Creates the group at offset 0 of partition 0, because a share group starts at the end by default."""
+    def is_set() -> bool:
+        coordinator(address, GROUP, group)
+        return bool(NewerGroup(Client(address, 60), group, topic).alter_share_offset(0) == (0, [(topic, [(0, 0)])]))
+    until(is_set, f"share group {group}")
 
 
 def active_controller(address: str) -> int | None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Consumer groups (KIP-848): how long a rebalance takes, and what a large group costs."""
+"""How long a consumer group (KIP-848) rebalances, what a large one costs, and how a share group divides a backlog."""
 
 import asyncio
 import contextlib
@@ -8,6 +8,7 @@ import statistics
 import time
 from collections.abc import Awaitable, Callable, Iterator
 
+import java_tools
 import protocol
 import watch
 from group_members import Group
@@ -76,5 +77,9 @@ SECTION = Section("groups", pairs=1, tables={
         Row("group-10000", "10,000 members join within 10 s, 1,000 partitions", "defaults", Setup.FRESH_NODE, in_group(cost, 10_000, 1000),
             [Metric("stable_s", "first join to a stable group, s"), Metric("cpu_percent", "CPU when stable, % of a core"),
              Metric("kib_per_member", "memory growth per member, KiB"), Metric("sessions_lost", "sessions lost", compared=False)],
-            warm_up_runs=0)],
+            warm_up_runs=0),
+        Row("share-10", "Share group of 10 Java members, one partition with a backlog of 1 KiB records", "defaults", Setup.ONE_NODE,
+            java_tools.share_consumers(10),
+            [Metric("records_per_cpu_s", "records per second of server CPU"), Metric("records_per_s", "records/s"),
+             Metric("fairness", "Jain fairness index", compared=False)])],
 })
