@@ -25,7 +25,7 @@ struct Numbers {
   int partitions;
   Duration pause;
   bool is_produced = true;
-  std::set<std::string> acknowledged;
+  std::set<std::string> acknowledged = {};
 };
 
 /// Writes 0, 1, 2 and so on to the partitions of the topic "work" in turn.
@@ -44,7 +44,7 @@ inline runtime::Task<> produce_numbers(world::Process& process, client::ClientOp
       numbers.acknowledged.insert(value);
     if (!co_await process.clock().sleep_for(numbers.pause)) co_return;
   }
-  const auto closed = co_await producer.close(process.clock().now() + seconds(1));
+  const auto closed = co_await producer.close(process.clock().now() + std::chrono::seconds(1));
   static_cast<void>(closed);
 }
 

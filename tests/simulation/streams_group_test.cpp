@@ -19,7 +19,7 @@ constexpr int task_count = 6, member_count = 4;
 struct Member {
   std::string id;
   std::int32_t epoch = 0;
-  std::vector<std::int32_t> active, standby;
+  std::vector<std::int32_t> active = {}, standby = {};
   bool runs = false, leaves = false;
 };
 using Members = std::array<Member, member_count>;

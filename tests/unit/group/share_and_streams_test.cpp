@@ -180,8 +180,8 @@ TEST_F(NewerGroups, streams_member_learns_of_missing_tags_only_in_version_1_T2) 
   topics->set("log", 4);
   for (const std::int16_t version : {0, 1}) {
     const RequestId id = world.next_id();
-    world.execute(world.machine.streams_heartbeat(id, {.version = version},
-                                                  streams_request("a", {}), world.now));
+    world.execute(world.machine.streams_heartbeat(id, {"", "", version}, streams_request("a", {}),
+                                                  world.now));
     const auto status = *world.answer<StreamsHeartbeat>(id)->response.status;
     EXPECT_EQ(std::ranges::count_if(status, [](auto& one) { return one.status_code == 6; }),
               version);
@@ -197,7 +197,7 @@ TEST_F(NewerGroups, streams_member_with_another_topology_is_told_the_remedy_T4) 
   world.execute(world.machine.streams_heartbeat(id, {}, request, world.now));
   const Error error = *world.answer<Error>(id);
   EXPECT_EQ(error.code, ErrorCode::invalid_request);
-  EXPECT_TRUE(error.message().contains("new application.id"));
+  EXPECT_TRUE(std::string_view(error.message()).contains("new application.id"));
 }
 
 TEST(TaskAssignor, moves_only_what_a_new_member_needs_and_spreads_standby_tasks_over_tags) {
