@@ -21,11 +21,6 @@ constexpr std::chrono::minutes clock_skew(1);
 
 }  // namespace
 
-bool connects(const config::ServerConfig& config, Towards to) {
-  if (to == Towards::brokers) return config.broker_role;
-  return !config.is_whole_quorum() && !config.controller_listener_names.empty();
-}
-
 Certificates::Certificates(const config::ServerConfig& config, runtime::Shard& shard,
                            runtime::Disk& disk)
     : config_(config), shard_(shard), disk_(disk) {

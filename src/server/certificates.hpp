@@ -19,9 +19,6 @@
 
 namespace cairn::server {
 
-/// Whether the node opens connections of this kind.
-bool connects(const config::ServerConfig& config, security::Towards to);
-
 class Certificates {
  public:
   using Context = std::shared_ptr<const security::TlsContext>;

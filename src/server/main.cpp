@@ -9,9 +9,9 @@
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/runtime/asio.hpp>
 #include <cairn/server/node.hpp>
+#include <cairn/setup/configuration.hpp>
 
 #include "command_line.hpp"
-#include "configuration.hpp"
 
 namespace cairn::server {
 namespace {
@@ -19,8 +19,8 @@ namespace {
 constexpr Duration drain_patience = std::chrono::seconds(5);
 constexpr std::int32_t most_default_data_shards = 8;  // cairn.data.shards may set more
 
-Environment process_environment() {
-  Environment variables;
+setup::Environment process_environment() {
+  setup::Environment variables;
   for (char** at = environ; *at != nullptr; ++at) {
     const std::string_view variable = *at;
     const std::size_t equals = variable.find('=');
@@ -204,8 +204,9 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
 runtime::Task<> run(Machine& machine, CommandLine line, int& exit_code) {
   exit_code = 1;
   const bool print = line.print_config;
-  auto config =
-      co_await load_configuration(machine.data.disk, std::move(line), process_environment());
+  setup::ConfigSources sources{line.config_file, line.overrides, line.image_variables};
+  auto config = co_await setup::load_configuration(machine.data.disk, std::move(sources),
+                                                   process_environment());
   if (!config) {
     for (const std::string& problem : config.error()) complain(problem);
   } else {

@@ -5,8 +5,6 @@
 
 #include <cairn/transport/kerberos.hpp>
 
-#include "certificates.hpp"
-
 namespace cairn::server {
 namespace {
 

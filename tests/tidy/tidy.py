@@ -17,7 +17,7 @@ from includes import includes
 
 # In order: a module may include only itself and modules above it (docs/ARCHITECTURE.md).
 MODULES = ["base", "protocol", "record", "log", "config", "raft", "metadata", "replication", "machine", "group",
-           "share", "transaction", "security", "quota", "runtime", "storage", "transport", "client",
+           "share", "transaction", "security", "quota", "runtime", "storage", "transport", "setup", "client",
            "controller", "partition", "coordinator", "broker", "http", "server", "cli"]
 PURE = set(MODULES[:MODULES.index("runtime")])
 # Modules that stand beside their predecessors rather than on them.

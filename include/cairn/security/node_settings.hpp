@@ -68,6 +68,11 @@ Result<TlsSettings> read_listener_tls(const config::ServerConfig& server,
 Result<Passwords> read_initial_users(const config::ServerConfig& server);
 
 enum class Towards : std::uint8_t { brokers, controllers };
+/// Whether the node opens connections of this kind.
+inline bool connects(const config::ServerConfig& config, Towards to) {
+  if (to == Towards::brokers) return config.broker_role;
+  return !config.is_whole_quorum() && !config.controller_listener_names.empty();
+}
 /// How this node says who it is; none: the listener asks for no login.
 Result<std::optional<OwnLogin>> read_own_login(const config::ServerConfig& server, Towards to);
 

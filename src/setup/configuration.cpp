@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "configuration.hpp"
-
 #include <algorithm>
 
 #include <cairn/config/placeholders.hpp>
 #include <cairn/security/image_variables.hpp>
 #include <cairn/security/jaas.hpp>
+#include <cairn/setup/configuration.hpp>
 
-namespace cairn::server {
+namespace cairn::setup {
 namespace {
 
 std::string_view value_of(const Environment& environment, std::string_view name) {
@@ -95,35 +94,35 @@ std::string default_data_directory(const Environment& environment) {
 }
 
 runtime::Task<std::expected<config::ServerConfig, config::Problems>> load_configuration(
-    runtime::Disk& disk, CommandLine line, Environment environment) {
+    runtime::Disk& disk, ConfigSources sources, Environment environment) {
   config::Problems problems;
   config::StaticConfig settings;
-  if (!line.config_file.empty()) {
-    const auto text = co_await runtime::read_file(disk, line.config_file);
+  if (!sources.config_file.empty()) {
+    const auto text = co_await runtime::read_file(disk, sources.config_file);
     if (!text) {
-      problems.push_back(fmt::format("cannot read the configuration file {}: {}", line.config_file,
-                                     text.error().why));
+      problems.push_back(fmt::format("cannot read the configuration file {}: {}",
+                                     sources.config_file, text.error().why));
     } else {
-      settings.add(config::parse_file(as_text(*text), line.config_file, problems), problems);
+      settings.add(config::parse_file(as_text(*text), sources.config_file, problems), problems);
     }
   }
   security::Container container;
-  if (line.image_variables) container = co_await read_container(disk, environment, problems);
+  if (sources.image_variables) container = co_await read_container(disk, environment, problems);
   const Environment direct =
-      line.image_variables ? security::without_image_variables(environment) : environment;
+      sources.image_variables ? security::without_image_variables(environment) : environment;
   settings.add(config::parse_environment(direct), problems);
   const security::JavaProperties properties = security::java_properties(environment);
   std::string logins = security::jaas_file_of(properties);
   if (logins.empty()) logins = security::mounted_jaas_file(container);
   if (!logins.empty()) co_await add_login_file(disk, logins, properties, settings, problems);
-  settings.add(config::parse_overrides(line.overrides, problems), problems);
+  settings.add(config::parse_overrides(sources.overrides, problems), problems);
   config::Surroundings surroundings{.environment = environment, .files = {}};
   for (std::string& file : config::files_referred_to(settings)) {
     auto text = co_await read_referred(disk, file);
     surroundings.files.insert_or_assign(std::move(file), std::move(text));
   }
   config::replace_placeholders(settings, surroundings, problems);
-  if (line.image_variables) security::apply_image_variables(container, settings, problems);
+  if (sources.image_variables) security::apply_image_variables(container, settings, problems);
   if (problems.empty()) {
     auto server =
         config::make_server_config(std::move(settings), default_data_directory(environment));
@@ -137,4 +136,4 @@ runtime::Task<std::expected<config::ServerConfig, config::Problems>> load_config
   co_return std::unexpected(std::move(problems));
 }
 
-}  // namespace cairn::server
+}  // namespace cairn::setup
