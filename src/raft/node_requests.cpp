@@ -67,7 +67,16 @@ VoteResponse Node::on(const VoteRequest& request, Instant now) {
     return answer(ErrorCode::invalid_request);
   }
   if (request.epoch < epoch_) return answer(ErrorCode::fenced_leader_epoch);
-  if (request.epoch > epoch_) become_unattached(request.epoch, std::nullopt, std::nullopt, now);
+  if (request.epoch > epoch_) {
+    // A candidate without pre-vote (Kafka 3.x) raises the epoch again and again, even if its log is
+    // too short to win. That must not keep the voters that can win from their own election.
+    const auto* waiting = std::get_if<Unattached>(&role_);
+    const Instant due =
+        waiting && request.last < last() ? waiting->election_deadline : Instant::max();
+    become_unattached(request.epoch, std::nullopt, std::nullopt, now);
+    Instant& deadline = std::get<Unattached>(role_).election_deadline;
+    deadline = std::min(deadline, due);
+  }
   const bool for_us =
       (request.voter.id == no_broker || request.voter.id == settings_.self.id) &&
       (request.voter.directory.is_zero() || request.voter.directory == settings_.self.directory);
