@@ -86,7 +86,11 @@ std::optional<Instant> Controller::suspected_since(BrokerId id) const {
   return core_->leader_watch.suspected_since(id);
 }
 
-Task<Result<>> Controller::start() { return core_->start(); }
+Task<Result<>> Controller::start() {
+  CO_TRY(co_await core_->start());
+  if (core_->config.controller_role && !core_->is_alone()) core_->tasks.spawn(keep_voter_current());
+  co_return Result<>{};
+}
 
 void Controller::give_up_starting() {
   core_->abandoned = true;

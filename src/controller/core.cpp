@@ -33,6 +33,9 @@ Controller::Core::Core(runtime::Shard& on, runtime::Disk& on_disk, runtime::Netw
 
 std::vector<runtime::Endpoint> Controller::Core::addresses_of(BrokerId id) {
   std::vector<runtime::Endpoint> all;
+  // A Kafka leader gets Kafka's fetch timeout.
+  if (metadata::controller_implementation(*committed(), id) != metadata::Implementation::cairn)
+    return all;
   if (const auto peer = peers.find(id, Lane::fetches)) all.push_back(peer->endpoint());
   const metadata::Broker* broker = committed()->broker(id);
   const auto* known =

@@ -17,7 +17,7 @@
 #include <cairn/controller/controller.hpp>
 #include <cairn/metadata/brokers.hpp>
 #include <cairn/metadata/decision.hpp>
-#include <cairn/metadata/features.hpp>
+#include <cairn/metadata/implementation.hpp>
 #include <cairn/protocol/messages/controller_registration.hpp>
 #include <cairn/raft/formation.hpp>
 #include <cairn/raft/membership.hpp>

@@ -63,6 +63,7 @@ protocol::ControllerRegistrationRequest Controller::Core::own_controller_registr
   request.controller_id = config.node_id.value();
   request.incarnation_id = identity.incarnation;
   describe_self(request, identity.controller_endpoints);
+  add_features(request, {&metadata::controller_marker, 1});
   return request;
 }
 

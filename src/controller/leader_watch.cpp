@@ -51,6 +51,8 @@ Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
       detector_.begin(now() + first_fetch);
     }
     if (!followed) continue;
+    detector_.allow_pauses(addresses_(*followed).empty() ? std::set{*followed}
+                                                         : std::set<BrokerId>());
     // Also while there is none: others go on naming the one that was lost until they have lost it.
     const auto orders = detector_.look({self_, *followed}, now());
     for (const BrokerId id : orders.ask) questions_.spawn(ask(id));

@@ -21,7 +21,7 @@ class LeaderWatch {
  public:
   using Addresses = std::function<std::vector<runtime::Endpoint>(BrokerId)>;
 
-  /// `addresses`: all that the process of a node listens at.
+  /// `addresses`: all that the process of a node listens at; none if it must not be probed.
   LeaderWatch(runtime::Shard& shard, runtime::Network& network, const config::ServerConfig& config,
               Addresses addresses);
 

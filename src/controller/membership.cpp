@@ -60,6 +60,66 @@ Result<> check_request(const Core& core, const Request& request) {
   return {};
 }
 
+const raft::Endpoint* controller_endpoint(const raft::Voter& voter,
+                                          const config::ServerConfig& config) {
+  const auto at = std::ranges::find_if(voter.endpoints, [&](const raft::Endpoint& endpoint) {
+    return config.is_controller_listener(endpoint.listener);
+  });
+  return at == voter.endpoints.end() ? nullptr : &*at;
+}
+
+template <class Request>
+Result<raft::Voter> voter_in(const Request& request, const config::ServerConfig& config) {
+  raft::Voter voter;
+  voter.key = {BrokerId(request.voter_id), request.voter_directory_id};
+  for (const auto& listener : request.listeners) {
+    voter.endpoints.push_back({listener.name, listener.host, listener.port});
+  }
+  if (voter.key.id < BrokerId(0) || voter.key.directory.is_zero() ||
+      controller_endpoint(voter, config) == nullptr) {
+    return fail(ErrorCode::invalid_request,
+                "a voter needs a node ID, a directory ID and a controller listener address");
+  }
+  return voter;
+}
+
+protocol::UpdateRaftVoterRequest update_request(const raft::Voter& voter, const raft::Node& node) {
+  protocol::UpdateRaftVoterRequest request;
+  request.cluster_id = node.settings().cluster_id;
+  request.current_leader_epoch = node.epoch().value();
+  request.voter_id = voter.key.id.value();
+  request.voter_directory_id = voter.key.directory;
+  for (const raft::Endpoint& endpoint : voter.endpoints) {
+    request.listeners.push_back({endpoint.listener, endpoint.host, endpoint.port});
+  }
+  request.kraft_version_feature = {voter.min_kraft_version, voter.max_kraft_version};
+  return request;
+}
+
+template <class Core>
+Task<Result<>> update_voter(Core& core, protocol::UpdateRaftVoterRequest request) {
+  const std::optional<raft::Node>& node = core.node;
+  const Result<> allowed = check_request(core, request);
+  // A Kafka voter logs NOT_LEADER_OR_FOLLOWER from the elected leader as a fault.
+  if (code_of(allowed) == ErrorCode::not_leader_or_follower && node && node->is_leader()) {
+    co_return fail(ErrorCode::request_timed_out, "the controller is not active yet");
+  }
+  CO_TRY(allowed);
+  if (const Epoch epoch(request.current_leader_epoch); epoch != node->epoch()) {
+    const bool is_old = epoch < node->epoch();
+    co_return fail(is_old ? ErrorCode::fenced_leader_epoch : ErrorCode::unknown_leader_epoch,
+                   "the voter has another leader epoch");
+  }
+  CO_TRY(raft::Voter voter, voter_in(request, core.config));
+  voter.min_kraft_version = request.kraft_version_feature.min_supported_version;
+  voter.max_kraft_version = request.kraft_version_feature.max_supported_version;
+  CO_TRY(raft::VoterSet voters, raft::with_updated_voter(*node, std::move(voter)));
+  if (voters == node->voters()) co_return Result<>{};
+  // A Kafka voter does not fetch while it waits, and the commit may need its fetch.
+  constexpr bool until_committed = false;
+  co_return co_await core.change_voters(std::move(voters), until_committed);
+}
+
 /// Refusals are tried again; `cairn cluster health` names who does not vote.
 template <class Response>
 void note(std::string_view what, const Result<Response>& answered) {
@@ -85,23 +145,29 @@ Task<protocol::RemoveRaftVoterResponse> Controller::remove_raft_voter(
   co_return answer(request, removed);
 }
 
+Task<protocol::UpdateRaftVoterResponse> Controller::update_raft_voter(
+    protocol::UpdateRaftVoterRequest request) {
+  const Result<> updated = co_await update_voter(*core_, std::move(request));
+  protocol::UpdateRaftVoterResponse response;
+  response.error_code = code_of(updated);
+  const std::optional<raft::Node>& node = core_->node;
+  if (!node) co_return response;
+  response.current_leader.leader_epoch = node->epoch().value();
+  const BrokerId leader = node->leader().value_or(no_broker);
+  const raft::Voter* voter = node->voters().find(leader);
+  if (const auto* at = voter ? controller_endpoint(*voter, core_->config) : nullptr) {
+    response.current_leader = {leader.value(), node->epoch().value(), at->host, at->port};
+  }
+  co_return response;
+}
+
 Task<Result<>> Controller::Core::add_voter(protocol::AddRaftVoterRequest request) {
   CO_TRY(check_request(*this, request));
-  raft::Voter voter;
-  voter.key = {BrokerId(request.voter_id), request.voter_directory_id};
-  for (const auto& listener : request.listeners) {
-    voter.endpoints.push_back({listener.name, listener.host, listener.port});
-  }
-  const auto at = std::ranges::find_if(voter.endpoints, [this](const raft::Endpoint& endpoint) {
-    return config.is_controller_listener(endpoint.listener);
-  });
-  if (voter.key.id < BrokerId(0) || voter.key.directory.is_zero() || at == voter.endpoints.end()) {
-    co_return fail(ErrorCode::invalid_request,
-                   "a voter needs a node ID, a directory ID and a controller listener address");
-  }
+  CO_TRY(raft::Voter voter, voter_in(request, config));
+  const raft::Endpoint at = *controller_endpoint(voter, config);
   CO_TRY(raft::with_voter(*node, voter, now()));
   CO_TRY(const metadata::FeatureRange range,
-         co_await ask_kraft_versions(shard, network, {at->host, at->port},
+         co_await ask_kraft_versions(shard, network, {at.host, at.port},
                                      now() + config.quorum.request_timeout));
   voter.min_kraft_version = range.min;
   voter.max_kraft_version = range.max;
@@ -116,6 +182,28 @@ Task<Result<>> Controller::Core::remove_voter(protocol::RemoveRaftVoterRequest r
   CO_TRY(raft::VoterSet voters, raft::without_voter(*node, key));
   constexpr bool until_committed = true;
   co_return co_await change_voters(std::move(voters), until_committed);
+}
+
+/// Reports this voter's addresses when the log has others. With kraft.version 0 every leader gets a
+/// report, because a Kafka leader needs those of all voters before it can raise that version.
+Task<> Controller::keep_voter_current() {
+  Core& core = *core_;
+  const raft::Node& node = *core.node;
+  const raft::Voter self = core.own_voter(core.identity.directory);
+  Epoch reported_in = no_epoch;
+  while (co_await core.shard.clock().sleep_for(core.config.quorum.fetch_timeout)) {
+    if (!node.caught_up() || !node.voters().contains(self.key)) continue;
+    const Epoch epoch = node.epoch();
+    const bool is_due =
+        node.kraft_version() < 1 ? reported_in != epoch : raft::is_outdated(node.voters(), self);
+    if (!is_due) continue;
+    protocol::UpdateRaftVoterRequest request = update_request(self, node);
+    const auto response = co_await core.call_active(Lane::formation, std::move(request),
+                                                    core.config.quorum.request_timeout);
+    const ErrorCode code = response ? response->error_code : response.error().code;
+    logging::debug("reporting this voter's addresses: {}", to_string(code));
+    if (code == ErrorCode::none || code == ErrorCode::unsupported_version) reported_in = epoch;
+  }
 }
 
 /// Returns when the driver has appended it, or when it is committed.

@@ -247,14 +247,8 @@ Result<> Controller::Core::check_features() const {
   if (!config.tokens.enabled) {
     warn_of_idle(image.tokens.size(), "delegation tokens", "delegation.token.secret.key");
   }
-  for (const auto& [name, level] : image.features) {
-    const metadata::FeatureRange range = metadata::supported_range(name);
-    if (range.contains(level)) continue;
-    logging::error("feature {} is finalized at level {}, this version supports {} to {}", name,
-                   level, range.min, range.max);
-    return fail(ErrorCode::unsupported_version,
-                "the cluster has finalized a feature level that this version does not support");
-  }
+  const std::string why = metadata::why_cairn_cannot_join(image);
+  if (!why.empty()) return fail(ErrorCode::unsupported_version, "a feature is not supported", why);
   return {};
 }
 
@@ -262,9 +256,8 @@ Result<> Controller::Core::check_features() const {
 /// Before activation: nothing else is on its way to the log.
 runtime::Task<Result<>> Controller::Core::update_own_endpoints() {
   if (node->kraft_version() < 1) co_return Result<>{};
-  const raft::Voter* own = node->voters().find(config.node_id);
   raft::Voter fresh = own_voter(identity.directory);
-  if (own == nullptr || own->endpoints == fresh.endpoints) co_return Result<>{};
+  if (!raft::is_outdated(node->voters(), fresh)) co_return Result<>{};
   std::vector<raft::Voter> voters = node->voters().voters();
   for (raft::Voter& voter : voters) {
     if (voter.key.id == config.node_id) voter = fresh;

@@ -4,6 +4,7 @@
 
 #include <cairn/metadata/brokers.hpp>
 #include <cairn/metadata/features.hpp>
+#include <cairn/metadata/implementation.hpp>
 #include <cairn/metadata/partitions.hpp>
 #include <cairn/metadata/replay.hpp>
 
@@ -74,18 +75,17 @@ ErrorCode check_features(const Image& image, std::int16_t kraft_version,
     const FeatureRange range = at == ranges.end() ? FeatureRange{} : at->second;
     if (range.contains(level)) continue;
     // In a cluster that Kafka created, earlier Cairn versions run without these features. Such a
-    // broker must be able to restart during a rolling upgrade.
+    // broker must be able to restart during a rolling upgrade. Beside Kafka brokers, Kafka's rule
+    // applies: their controller would reject it at its next start.
     const Broker* before = image.broker(BrokerId(request.broker_id));
     const bool is_group_type = name == group_version_feature || name == share_version_feature ||
                                name == streams_version_feature;
-    if (is_group_type && before && !before->features.contains(name)) continue;
-    return ErrorCode::unsupported_version;
+    const bool restarts = is_group_type && before && !before->features.contains(name);
+    if (!restarts || has_kafka_broker(image)) return ErrorCode::unsupported_version;
   }
   const auto kraft = ranges.find(kraft_version_feature);
-  if (kraft != ranges.end() && !kraft->second.contains(kraft_version)) {
-    return ErrorCode::unsupported_version;
-  }
-  return ErrorCode::none;
+  const FeatureRange range = kraft == ranges.end() ? FeatureRange{} : kraft->second;
+  return range.contains(kraft_version) ? ErrorCode::none : ErrorCode::unsupported_version;
 }
 
 protocol::RegisterBrokerRecord registration(const Image& image, const Broker* before,

@@ -9,6 +9,7 @@
 #include <cairn/metadata/configs.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/flushing.hpp>
+#include <cairn/metadata/implementation.hpp>
 #include <cairn/metadata/scram_users.hpp>
 #include <cairn/metadata/tiering.hpp>
 
@@ -92,6 +93,14 @@ Overrides without_removed_keys(config::Scope scope, Overrides overrides,
            std::ranges::find(changed, entry.first) == changed.end();
   });
   return overrides;
+}
+
+/// Kafka brokers pass the keys that they do not know to their plug-ins.
+bool may_have_unknown_keys(const Image& image, const ConfigResource& resource) {
+  if (resource.type != ResourceType::broker) return false;
+  const auto id = parse_broker_id(resource.name);
+  if (!id) return has_kafka_broker(image);
+  return controller_implementation(image, *id) == Implementation::kafka;
 }
 
 ApiError validate(const config::ServerConfig& server, const ConfigResource& resource,
@@ -242,6 +251,9 @@ Decision<Response> alter(const Image& image, const Request& request,
     if (wrong.ok()) {
       std::vector<std::string> changed;
       for (const auto& entry : wanted.configs) changed.push_back(entry.name);
+      if (may_have_unknown_keys(image, resource)) {
+        std::erase_if(changed, [](const auto& key) { return !find(config::Scope::broker, key); });
+      }
       wrong = validate(server, resource, after, changed);
       if (wrong.ok()) wrong = check_cordoning(image, resource, changed);
     }

@@ -25,6 +25,11 @@ constexpr Duration mourning = std::chrono::seconds(10);
 
 }  // namespace
 
+Duration silence_limit(Duration session_timeout) {
+  constexpr int part_of_session = 9;
+  return std::max<Duration>(std::chrono::seconds(1), session_timeout / part_of_session);
+}
+
 void FailureDetector::heard(BrokerId id, Instant now) {
   Contact& contact = contacts_[id];
   if (contact.ended) return;
@@ -164,6 +169,8 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
     if (id == self_) continue;
     Contact& contact = contacts_[id];
     if (contact.lost_at && now < *contact.lost_at + between_questions) continue;  // as was said
+    const bool may_pause = pausing_.contains(id);
+    if (may_pause && !contact.missed_until) continue;
     if (!in_doubt(contact, now)) {
       contact.others = Duration::zero();
       if (contact.reached || now < contact.next_question) continue;
@@ -173,7 +180,8 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
     }
     doubts = true;
     contact.others = std::max(contact.others, middle);
-    if (const std::string_view why = why_lost(contact, some_missing, now); !why.empty()) {
+    const std::string_view why = why_lost(contact, some_missing, now);
+    if (!why.empty() && (contact.ended || !may_pause)) {
       orders.lost.push_back({id, why, contact.restarted});
       contact.lost_at = now;
     } else if (!contact.ended && (!contact.asked_at || now >= contact.next_question)) {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <cairn/metadata/flushing.hpp>
+#include <cairn/metadata/implementation.hpp>
 #include <cairn/metadata/snapshot.hpp>
 
 namespace cairn::metadata {
@@ -17,11 +18,10 @@ bool declares(const Broker& process, std::string_view feature) {
   return range != process.features.end() && range->second.max > 0;
 }
 
-/// Cairn before these declarations is the only software that registers eligible leader replicas
-/// without group.version: Kafka has had both since 4.0. Its static setting remains unknown.
+/// Releases before these declarations flush too, but their static setting is unknown.
 bool honours_flush_messages(const Broker& process) {
   if (process.features.contains(flush_feature)) return declares(process, flush_feature);
-  return declares(process, elr_feature) && !process.features.contains("group.version");
+  return implementation_of(process.features) == Implementation::cairn;
 }
 
 /// Whether these overrides turn flushing on or off; nothing if they do not set it.

@@ -34,6 +34,13 @@ bool keeps_up(const Node& node, const ReplicaKey& key, Instant now) {
          now - at->second.last_fetch < node.settings().fetch_timeout * 3 / 2;
 }
 
+Result<> check_kraft_version(const Node& node, const Voter& voter) {
+  const std::int16_t level = node.kraft_version();
+  if (voter.min_kraft_version <= level && level <= voter.max_kraft_version) return {};
+  return fail(ErrorCode::invalid_request,
+              "the controller does not support the quorum's kraft.version");
+}
+
 }  // namespace
 
 Result<VoterSet> with_voter(const Node& node, Voter voter, Instant now) {
@@ -41,11 +48,7 @@ Result<VoterSet> with_voter(const Node& node, Voter voter, Instant now) {
   if (node.voters().find(voter.key.id) != nullptr) {
     return fail(ErrorCode::duplicate_voter, "a voter with this ID already exists");
   }
-  const std::int16_t level = node.kraft_version();
-  if (level < voter.min_kraft_version || level > voter.max_kraft_version) {
-    return fail(ErrorCode::invalid_request,
-                "the controller does not support the quorum's kraft.version");
-  }
+  TRY(check_kraft_version(node, voter));
   if (!keeps_up(node, voter.key, now)) {
     return fail(ErrorCode::request_timed_out,
                 "the controller has not caught up with the metadata log yet");
@@ -63,6 +66,27 @@ Result<VoterSet> without_voter(const Node& node, const ReplicaKey& voter) {
   }
   if (voters.empty()) return fail(ErrorCode::invalid_request, "the only voter cannot be removed");
   return VoterSet(std::move(voters));
+}
+
+Result<VoterSet> with_updated_voter(const Node& node, Voter voter) {
+  TRY(check_kraft_version(node, voter));
+  if (!node.voters().contains(voter.key)) {
+    return fail(ErrorCode::voter_not_found, "no voter has this node ID and directory ID");
+  }
+  if (node.kraft_version() < 1 || !is_outdated(node.voters(), voter)) return node.voters();
+  TRY(may_change(node));
+  std::vector<Voter> voters = node.voters().voters();
+  std::erase_if(voters, [&](const Voter& known) { return known.key.id == voter.key.id; });
+  voters.push_back(std::move(voter));
+  return VoterSet(std::move(voters));
+}
+
+bool is_outdated(const VoterSet& voters, const Voter& voter) {
+  if (!voters.contains(voter.key)) return false;
+  const Voter& known = *voters.find(voter.key.id);
+  return !std::ranges::is_permutation(known.endpoints, voter.endpoints) ||
+         known.min_kraft_version != voter.min_kraft_version ||
+         known.max_kraft_version != voter.max_kraft_version;
 }
 
 bool is_removed_leader(const Node& node) {

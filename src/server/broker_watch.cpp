@@ -2,6 +2,7 @@
 #include "broker_watch.hpp"
 
 #include <cairn/base/log.hpp>
+#include <cairn/metadata/implementation.hpp>
 #include <cairn/protocol/header.hpp>
 #include <cairn/protocol/message.hpp>
 
@@ -19,13 +20,6 @@ constexpr Duration activation_patience = std::chrono::milliseconds(500);
 constexpr Duration lately = std::chrono::milliseconds(2500);
 constexpr Duration question_patience = std::chrono::seconds(1);
 
-/// A second with the default session. Whoever gives brokers longer ones means longer silences.
-Duration patience_of(const config::ServerConfig& config) {
-  constexpr int part_of_session = 9;
-  return std::max<Duration>(std::chrono::seconds(1),
-                            config.controller.broker_session_timeout / part_of_session);
-}
-
 bool is_of(BytesView frame, protocol::ApiKey key) {
   const auto wanted = static_cast<std::int16_t>(key);
   return frame.size() >= sizeof(wanted) && load_big_endian<std::int16_t>(frame.data()) == wanted;
@@ -40,6 +34,15 @@ std::optional<Request> find_in(BytesView frame) {
   if (!header) return std::nullopt;
   auto request = protocol::decode<Request>(reader.rest(), header->request_api_version);
   return request ? std::optional(*std::move(request)) : std::nullopt;
+}
+
+std::set<BrokerId> kafka_brokers(const metadata::Image& image) {
+  std::set<BrokerId> ids;
+  for (const auto& [id, broker] : image.brokers) {
+    if (metadata::implementation_of(broker.features) == metadata::Implementation::kafka)
+      ids.insert(id);
+  }
+  return ids;
 }
 
 /// While a broker's fetch is served it is the broker that waits.
@@ -119,7 +122,7 @@ BrokerWatch::BrokerWatch(runtime::Network& network, const config::ServerConfig& 
       config_(config),
       controller_(controller),
       shard_(controller.shard()),
-      detector_(config.node_id, patience_of(config)),
+      detector_(config.node_id, metadata::silence_limit(config.controller.broker_session_timeout)),
       tasks_(shard_.context()) {}
 
 Task<> BrokerWatch::stop() {
@@ -130,6 +133,7 @@ Task<> BrokerWatch::stop() {
 void BrokerWatch::publish(std::shared_ptr<const metadata::Image> image) {
   image_ = std::move(image);
   if (!controller_.is_active() || image_->brokers.size() < 2 || tasks_.stopping()) return;
+  detector_.allow_pauses(kafka_brokers(*image_));
   if (config_.controller.auto_leader_rebalance && !std::exchange(restoring_, true)) {
     tasks_.spawn(restore_leaders());
   }
@@ -238,10 +242,12 @@ Task<> BrokerWatch::ask(BrokerId id) {
     if (sign == Sign::refused && ++refusals == count) detector_.refused(id, now());
     if (sign == Sign::refused) look_now_.set();
   };
+  const bool is_kafka =
+      metadata::broker_implementation(*image_, id) == metadata::Implementation::kafka;
+  const auto probe = is_kafka ? transport::probe_address : transport::ask_for_sign;
   std::vector<Task<>> questions;
   for (runtime::Endpoint& at : addresses) {
-    questions.push_back(
-        transport::ask_for_sign(shard_, network_, std::move(at), question_patience, note));
+    questions.push_back(probe(shard_, network_, std::move(at), question_patience, note));
   }
   co_await runtime::do_all(shard_.context(), std::move(questions));
 }

@@ -3,6 +3,7 @@
 // that refuse metadata which Cairn cannot honour.
 #include <cairn/config/unsupported.hpp>
 #include <cairn/log/names.hpp>
+#include <cairn/metadata/implementation.hpp>
 #include <cairn/storage/metadata_rescue.hpp>
 
 #include "parts.hpp"
@@ -16,6 +17,41 @@ namespace {
 
 constexpr Duration between_attempts_at_users = std::chrono::seconds(2);
 
+/// Java writes the date as a comment below the first line of meta.properties.
+Task<bool> was_formatted_by_kafka(runtime::Disk& disk, std::string directory) {
+  const auto text = co_await runtime::read_file(disk, directory + "/meta.properties");
+  co_return text&& as_text(*text).contains("\n#");
+}
+
+bool last_ran_kafka(const config::ServerConfig& config, const metadata::Image& image) {
+  const auto last = config.broker_role ? metadata::broker_implementation(image, config.node_id)
+                                       : metadata::controller_implementation(image, config.node_id);
+  return last == metadata::Implementation::kafka;
+}
+
+/// Empty if Cairn can apply the dynamic configuration of this node.
+std::string why_dynamic_config_prevents_start(const config::ServerConfig& config,
+                                              const metadata::Image& image) {
+  for (const std::string& name : {fmt::format("{}", config.node_id), std::string()}) {
+    const std::string why =
+        config::why_unsupported(config, *image.overrides(metadata::ResourceType::broker, name));
+    if (why.empty()) continue;
+    return fmt::format(
+        "dynamic broker configuration {}. To delete the setting, start the server that stored it "
+        "and use kafka-configs.sh --delete-config",
+        why);
+  }
+  return {};
+}
+
+/// Empty if Cairn can take the place of the Kafka node that stored this metadata.
+std::string why_not_replace_kafka(const config::ServerConfig& config,
+                                  const metadata::Image& image) {
+  const std::string why = metadata::why_cairn_cannot_join(image);
+  if (why.empty()) return why_dynamic_config_prevents_start(config, image);
+  return why + " after starting Kafka on these directories again";
+}
+
 }  // namespace
 
 Task<StartResult> Node::Parts::protect() {
@@ -27,12 +63,14 @@ Task<StartResult> Node::Parts::protect() {
   co_return co_await read_stored_metadata();
 }
 
-/// Controller listeners serve before the quorum has said what is committed, and a tiered log must
-/// be found before a byte is written. So the node's own copy of the metadata is read first.
+/// Controller listeners serve before the quorum has said what is committed, and a node that cannot
+/// replace Kafka must find out before a byte is written. So the node's own copy of the metadata is
+/// read first.
 Task<StartResult> Node::Parts::read_stored_metadata() {
   runtime::Disk& disk = data.seams.disk;
   const bool may_be_tiered = config.broker_role && co_await has_traces_of_tiering(disk, config);
-  if (!may_be_tiered && !protection.is_in_use() && !config.authorizer.enabled) {
+  const bool is_kafkas = co_await was_formatted_by_kafka(disk, config.metadata_log.dir);
+  if (!may_be_tiered && !is_kafkas && !protection.is_in_use() && !config.authorizer.enabled) {
     co_return StartResult{};
   }
   const std::string directory =
@@ -43,6 +81,11 @@ Task<StartResult> Node::Parts::read_stored_metadata() {
   if (!stored) co_return StartResult{};  // the controller says what is wrong with it
   if (may_be_tiered) {
     std::string why = co_await why_tiered_logs_prevent_start(disk, config, *stored->image);
+    if (!why.empty()) co_return std::unexpected(std::move(why));
+  }
+  // Only then: a stale copy that Cairn stored must not block a start that would update it.
+  if (last_ran_kafka(config, *stored->image)) {
+    std::string why = why_not_replace_kafka(config, *stored->image);
     if (!why.empty()) co_return std::unexpected(std::move(why));
   }
   stored_rules.acls = stored->image->acls;
@@ -67,15 +110,8 @@ Task<StartResult> Node::Parts::check_metadata() {
   auto newest = [this] { return controller->image(); };
   const auto image = co_await runtime::call_on(data.seams.shard, seams.control, newest);
   std::string why = co_await why_tiered_logs_prevent_start(data.seams.disk, config, *image);
+  if (why.empty()) why = why_dynamic_config_prevents_start(config, *image);
   if (!why.empty()) co_return std::unexpected(std::move(why));
-  for (const std::string& name : {fmt::format("{}", config.node_id), std::string()}) {
-    why = config::why_unsupported(config, *image->overrides(metadata::ResourceType::broker, name));
-    if (why.empty()) continue;
-    co_return std::unexpected(fmt::format(
-        "dynamic broker configuration {}. To delete the setting, start the server that stored it "
-        "and use kafka-configs.sh --delete-config",
-        why));
-  }
   protection.configure(effective_by(*image));
   const auto applied = co_await protection.catch_up();
   if (!applied) co_return std::unexpected(applied.error().message());

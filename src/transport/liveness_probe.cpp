@@ -32,11 +32,13 @@ runtime::Network& without_protection(runtime::Network& network) {
   return secure == nullptr ? network : secure->below();
 }
 
-Task<> ask(runtime::Network& network, runtime::Endpoint at, const std::function<void(Sign)>& tell,
-           runtime::Latch& ended) {
+enum class ProbeDepth : std::uint8_t { connection, request };
+
+Task<> ask(runtime::Network& network, runtime::Endpoint at, ProbeDepth depth,
+           const std::function<void(Sign)>& tell, runtime::Latch& ended) {
   const auto stream = co_await network.connect(std::move(at));
-  if (stream) {
-    tell(Sign::accepted);
+  if (stream) tell(Sign::accepted);
+  if (stream && depth == ProbeDepth::request) {
     const protocol::OutgoingFrame frame = question();
     std::vector<BytesView> parts;
     frame.append_chunks(parts);
@@ -45,10 +47,20 @@ Task<> ask(runtime::Network& network, runtime::Endpoint at, const std::function<
       const Result<std::size_t> read = co_await (*stream)->read_some(answer);
       if (read && *read > 0) tell(Sign::answered);
     }
-  } else if (runtime::is_refused(stream.error())) {
+  } else if (!stream && runtime::is_refused(stream.error())) {
     tell(Sign::refused);
   }
   ended.set();
+}
+
+Task<> probe_within(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
+                    ProbeDepth depth, Duration timeout, std::function<void(Sign)> tell) {
+  runtime::Latch ended;
+  runtime::TaskGroup asking(shard.context());
+  asking.spawn(ask(without_protection(network), std::move(at), depth, tell, ended));
+  const Instant deadline = shard.clock().now() + timeout;
+  if (!co_await ended.wait_until(shard.clock(), deadline)) asking.cancel();
+  co_await asking.join();
 }
 
 }  // namespace
@@ -62,12 +74,14 @@ bool asks_for_sign(BytesView begun) {
 
 Task<> ask_for_sign(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
                     Duration patience, std::function<void(Sign)> tell) {
-  runtime::Latch ended;
-  runtime::TaskGroup asking(shard.context());
-  asking.spawn(ask(without_protection(network), std::move(at), tell, ended));
-  const Instant deadline = shard.clock().now() + patience;
-  if (!co_await ended.wait_until(shard.clock(), deadline)) asking.cancel();
-  co_await asking.join();
+  return probe_within(shard, network, std::move(at), ProbeDepth::request, patience,
+                      std::move(tell));
+}
+
+Task<> probe_address(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
+                     Duration timeout, std::function<void(Sign)> tell) {
+  return probe_within(shard, network, std::move(at), ProbeDepth::connection, timeout,
+                      std::move(tell));
 }
 
 }  // namespace cairn::transport

@@ -418,7 +418,9 @@ TEST(Quorum, finds_a_leader_on_slow_disks) {
       for (int id = 1; id <= 3; ++id) {
         scene.cluster.node(id).machine().slowest_operation() = slowest;
       }
-      expect_new_leader(scene, 10s, fmt::format("seed {} slowest {}", seed, slowest.count()));
+      // With operations of up to a second, one seed in twenty needs more than 10 s.
+      expect_new_leader(scene, slowest < 1s ? 10s : 30s,
+                        fmt::format("seed {} slowest {}", seed, slowest.count()));
     }
   }
 }

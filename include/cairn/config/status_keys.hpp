@@ -11,5 +11,7 @@ namespace cairn::config {
 inline constexpr std::string_view status_users_key = "cairn.status.users";
 /// Items: a certificate or security setting that is not in force, with the cause.
 inline constexpr std::string_view status_problems_key = "cairn.status.security.problems";
+/// One item: Cairn's version. A Kafka node returns none.
+inline constexpr std::string_view status_version_key = "cairn.status.version";
 
 }  // namespace cairn::config

@@ -15,6 +15,7 @@
 
 #include <cairn/config/server_config.hpp>
 #include <cairn/controller/change_caller.hpp>
+#include <cairn/controller/identity.hpp>
 #include <cairn/metadata/image.hpp>
 #include <cairn/protocol/api_table.hpp>
 #include <cairn/protocol/messages/add_raft_voter.hpp>
@@ -47,6 +48,7 @@
 #include <cairn/protocol/messages/unregister_broker.hpp>
 #include <cairn/protocol/messages/unregister_controller.hpp>
 #include <cairn/protocol/messages/update_features.hpp>
+#include <cairn/protocol/messages/update_raft_voter.hpp>
 #include <cairn/protocol/messages/vote.hpp>
 #include <cairn/runtime/disk.hpp>
 #include <cairn/runtime/event.hpp>
@@ -55,25 +57,6 @@
 #include <cairn/runtime/shared_rates.hpp>
 
 namespace cairn::controller {
-
-/// Who this node is: from meta.properties, which exists before the controller starts.
-struct Identity {
-  std::string cluster_id;          // empty until an empty node has found its cluster
-  DirectoryId directory;           // of the directory that holds the metadata log
-  std::string metadata_directory;  // its path: __cluster_metadata-0 lies in it
-  Uuid incarnation;                // random, one a process
-  std::vector<metadata::Endpoint> controller_endpoints;  // as advertised
-  bool host_is_guessed = false;  // one of them says localhost for want of a name
-};
-
-/// What the node's own broker says of itself.
-struct LocalBroker {
-  std::vector<metadata::Endpoint> endpoints;  // advertised, of the broker's listeners
-  std::vector<DirectoryId> log_dirs;
-  BrokerEpoch previous_epoch = no_broker_epoch;  // from the clean-shutdown files; -1 if unclean
-  /// Called when the active controller has not all that is forwarded to it, or has it again.
-  std::function<runtime::Task<>(protocol::ApiRanges)> narrow{};
-};
 
 /// Called on the subscriber's shard with every image, in order (one that is already overtaken may
 /// be left out). The next one is not handed over before the task has ended.
@@ -216,6 +199,8 @@ class Controller {
       protocol::AddRaftVoterRequest request);
   runtime::Task<protocol::RemoveRaftVoterResponse> remove_raft_voter(
       protocol::RemoveRaftVoterRequest request);
+  runtime::Task<protocol::UpdateRaftVoterResponse> update_raft_voter(
+      protocol::UpdateRaftVoterRequest request);
   /// A block of producer ids for the node's own broker or another.
   runtime::Task<protocol::AllocateProducerIdsResponse> allocate_producer_ids(
       protocol::AllocateProducerIdsRequest request);
@@ -243,6 +228,8 @@ class Controller {
 
  private:
   struct Core;
+  runtime::Task<> keep_voter_current();
+
   std::unique_ptr<Core> core_;
   runtime::NamedRates mutation_rates_;  // of clients with a quota on changes
 };

@@ -14,6 +14,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -22,11 +23,19 @@
 
 namespace cairn::metadata {
 
+/// How long a Cairn broker may be silent: a second with the default session timeout, and longer
+/// with a longer one.
+Duration silence_limit(Duration session_timeout);
+
 class FailureDetector {
  public:
   /// `limit`: how long a node may be silent when it is its turn.
   explicit FailureDetector(BrokerId self, Duration limit = std::chrono::seconds(1))
       : self_(self), limit_(limit) {}
+
+  /// Nodes whose silence proves nothing, such as a JVM that collects garbage. They are probed only
+  /// after miss(), and lost only if their process has ended.
+  void allow_pauses(std::set<BrokerId> nodes) { pausing_ = std::move(nodes); }
 
   // What is seen.
 
@@ -95,6 +104,7 @@ class FailureDetector {
   BrokerId self_;
   Duration limit_;
   std::map<BrokerId, Contact> contacts_;
+  std::set<BrokerId> pausing_;
   std::optional<Instant> next_look_;
   Instant judges_from_{};
 };

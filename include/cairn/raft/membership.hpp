@@ -21,6 +21,12 @@ Result<VoterSet> with_voter(const Node& node, Voter voter, Instant now);
 /// The voters without that one, though it may live and may be `node`. REQUIRES: `node` leads.
 /// Errors: request_timed_out, unsupported_version, voter_not_found, invalid_request.
 Result<VoterSet> without_voter(const Node& node, const ReplicaKey& voter);
+/// The voters with the addresses and versions that one of them reports. With kraft.version 0 they
+/// stay as configured. REQUIRES: `node` leads. Errors: request_timed_out, voter_not_found,
+/// invalid_request.
+Result<VoterSet> with_updated_voter(const Node& node, Voter voter);
+/// Whether the voter is in the set with other addresses or versions. Their order does not count.
+bool is_outdated(const VoterSet& voters, const Voter& voter);
 /// Nobody counts on this leader any more: its removal is committed, and it is to resign.
 bool is_removed_leader(const Node& node);
 

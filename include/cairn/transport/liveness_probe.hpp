@@ -22,5 +22,10 @@ bool asks_for_sign(BytesView begun);
 /// `patience` is over.
 runtime::Task<> ask_for_sign(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
                              Duration patience, std::function<void(Sign)> tell);
+/// The same without the request, so it never tells `answered`. Kafka would log a request in plain
+/// text at a TLS listener as a failed authentication.
+runtime::Task<> probe_address(runtime::Shard& shard, runtime::Network& network,
+                              runtime::Endpoint at, Duration timeout,
+                              std::function<void(Sign)> tell);
 
 }  // namespace cairn::transport

@@ -12,7 +12,7 @@ std::span<const Route> quorum_routes() {
                 EnvelopeRequest, FetchSnapshotRequest, BrokerRegistrationRequest,
                 BrokerHeartbeatRequest, UnregisterBrokerRequest, AllocateProducerIdsRequest,
                 ControllerRegistrationRequest, AssignReplicasToDirsRequest, AddRaftVoterRequest,
-                RemoveRaftVoterRequest, UnregisterControllerRequest>();
+                RemoveRaftVoterRequest, UpdateRaftVoterRequest, UnregisterControllerRequest>();
   return slice;
 }
 

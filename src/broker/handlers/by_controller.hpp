@@ -84,6 +84,9 @@ template <>
 inline constexpr auto answered_by<protocol::FetchSnapshotRequest> =
     &controller::Controller::fetch_snapshot;
 template <>
+inline constexpr auto answered_by<protocol::UpdateRaftVoterRequest> =
+    &controller::Controller::update_raft_voter;
+template <>
 inline constexpr auto answered_by<protocol::VoteRequest> = &controller::Controller::vote;
 
 template <class Request>

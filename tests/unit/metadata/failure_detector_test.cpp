@@ -190,5 +190,18 @@ TEST_F(FailureDetection, what_was_known_of_a_leader_before_counts_for_its_broker
   EXPECT_LE(lost.at(2), 150ms);
 }
 
+TEST_F(FailureDetection, a_node_that_may_pause_is_lost_only_when_its_process_has_ended) {
+  detector.allow_pauses({BrokerId(3)});
+  pass(8s, {2});
+  EXPECT_TRUE(asked.empty());
+  detector.miss(BrokerId(3), now, 200ms);
+  pass(8s, {2});
+  EXPECT_FALSE(asked.empty());
+  EXPECT_TRUE(lost.empty());
+  detector.refused(BrokerId(3), now);
+  look();
+  EXPECT_TRUE(lost.contains(3));
+}
+
 }  // namespace failure_detector_test
 }  // namespace cairn::metadata

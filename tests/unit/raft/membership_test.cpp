@@ -113,6 +113,24 @@ TEST_F(Membership, nobody_votes_before_it_has_caught_up) {
   EXPECT_EQ(add(2, start_time + 1min), ErrorCode::request_timed_out) << "silent since";
 }
 
+TEST_F(Membership, a_voter_updates_its_own_addresses_only) {
+  become_two();
+  const Voter moved{key_of(2), {{"A", "new", 1}, {"B", "new", 2}}, 0, 1};
+  EXPECT_EQ(code_of(with_updated_voter(node_, {key_of(2, 9), {}, 0, 1})),
+            ErrorCode::voter_not_found);
+  EXPECT_EQ(code_of(with_updated_voter(node_, {key_of(2), {}, 0, 0})), ErrorCode::invalid_request);
+  node_.change_voters(*with_updated_voter(node_, moved), std::nullopt);
+  EXPECT_EQ(*node_.voters().find(BrokerId(2)), moved);
+  EXPECT_FALSE(
+      is_outdated(node_.voters(), {key_of(2), {moved.endpoints[1], moved.endpoints[0]}, 0, 1}));
+  EXPECT_EQ(code_of(with_updated_voter(node_, {key_of(2), {}, 0, 1})),
+            ErrorCode::request_timed_out);
+}
+
+TEST_F(StaticMembership, accepts_a_voters_report_and_stays_as_configured) {
+  EXPECT_EQ(*with_updated_voter(node_, {key_of(1), {{"A", "new", 1}}, 0, 1}), node_.voters());
+}
+
 TEST_F(Membership, an_id_votes_once) {
   become_two();
   fetch(2);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/version.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/config/unsupported.hpp>
 #include <cairn/metadata/scram_users.hpp>
@@ -27,6 +28,9 @@ runtime::Task<std::vector<config::Entry>> describe_security(Broker& broker,
   const bool wants_users = std::ranges::find(keys, config::status_users_key) != keys.end();
   const bool wants_problems = std::ranges::find(keys, config::status_problems_key) != keys.end();
   std::vector<config::Entry> entries;
+  if (std::ranges::find(keys, config::status_version_key) != keys.end()) {
+    add_status(entries, config::status_version_key, {std::string(version())});
+  }
   if (broker.security == nullptr || !(wants_users || wants_problems)) co_return entries;
   SecurityStatus status = co_await broker.security->status(broker.shard);
   const auto image = broker.image();
