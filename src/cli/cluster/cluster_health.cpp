@@ -62,6 +62,7 @@ Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
 /// Looks for transactions, too, where nothing else is wrong.
 Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
   auto seen = co_await look_at(session, globals, admin);
+  if (seen) co_await add_ending_certificates(session, admin, *seen);
   if (seen) co_await add_security_problems(session, std::move(globals), *seen);
   if (seen && judge(*seen).empty()) co_await add_open_transactions(admin, *seen);
   co_return seen;

@@ -102,9 +102,13 @@ Task<Result<ClusterStatus>> look_at(Session& session, Globals globals, Admin& ad
     moves = co_await ask_moves(session, std::move(globals));
   }
   CO_TRY(status.moves, std::move(moves));
+  co_return status;
+}
+
+Task<> add_ending_certificates(Session& session, Admin& admin, ClusterStatus& status) {
+  if (status.is_as_last_known()) co_return;
   status.ending =
       co_await ending_certificates(session, admin.cluster().options(), status.cluster.brokers);
-  co_return status;
 }
 
 Task<> add_open_transactions(Admin& admin, ClusterStatus& status) {

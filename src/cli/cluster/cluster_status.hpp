@@ -12,6 +12,10 @@ namespace cairn::cli {
 runtime::Task<Result<ClusterStatus>> look_at(Session& session, Globals globals,
                                              client::Admin& admin);
 
+/// Makes a TLS handshake with each broker.
+runtime::Task<> add_ending_certificates(Session& session, client::Admin& admin,
+                                        ClusterStatus& status);
+
 /// Asks for what holds up readers of committed records. Adds nothing where brokers do not tell.
 runtime::Task<> add_open_transactions(client::Admin& admin, ClusterStatus& status);
 

@@ -133,7 +133,8 @@ Task<LocalHealth> health_of(Session& session, Globals globals, const LocalCluste
     co_return out;
   }
   client::Admin admin(session.shard, session.network, own->client_options());
-  const auto seen = co_await look_at(session, *own, admin);
+  auto seen = co_await look_at(session, *own, admin);
+  if (seen) co_await add_ending_certificates(session, admin, *seen);
   co_await admin.stop();
   if (!seen) {
     out.text = fmt::format("NOT healthy: {}\n", seen.error().message());
