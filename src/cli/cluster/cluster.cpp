@@ -123,7 +123,7 @@ Task<int> info(Session& session, Globals globals) {
   count(*topics, seen);
   seen.controller = co_await active_controller(session, globals, seen.cluster.controller);
   if (!seen.controller.why_unknown.empty()) {
-    seen.silent = co_await find_silent(session, seen.cluster.brokers);
+    seen.silent = co_await find_silent(session, globals, seen.cluster.brokers);
   }
   Printer out(globals.json ? overview_as_json(seen) : overview_as_text(seen));
   co_return 0;

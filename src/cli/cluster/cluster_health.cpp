@@ -96,7 +96,7 @@ Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
   co_await admin.stop();
   if (!seen) co_return report(globals, "check the cluster's health", seen.error());
   if (seen->is_as_last_known()) {
-    seen->silent = co_await find_silent(session, seen->cluster.brokers);
+    seen->silent = co_await find_silent(session, globals, seen->cluster.brokers);
   }
   const auto problems = judge(*seen);
   Printer out;

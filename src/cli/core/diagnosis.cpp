@@ -20,8 +20,9 @@ constexpr Duration sign_of_life = std::chrono::seconds(1);
 constexpr Duration silence = std::chrono::milliseconds(1500);
 constexpr double search_seconds = 2.5;
 
-Task<> listen_for(Session& session, client::BrokerNode broker, Silent& silent) {
-  transport::Peer peer(session.shard, session.network, broker.endpoint, {});
+Task<> listen_for(Session& session, runtime::Network& network, client::BrokerNode broker,
+                  Silent& silent) {
+  transport::Peer peer(session.shard, network, broker.endpoint, {});
   const Instant deadline = session.shard.clock().now() + sign_of_life;
   const auto ready = co_await peer.ready(deadline);
   const bool in_time = session.shard.clock().now() < deadline;
@@ -47,7 +48,7 @@ Task<std::string> find_trouble(Session& session, Globals globals) {
   }
   // Kafka says nothing while its quorum has no leader; where the controllers are brokers, too,
   // these are missing.
-  co_return describe_silent(co_await find_silent(session, std::move(brokers)));
+  co_return describe_silent(co_await find_silent(session, globals, std::move(brokers)));
 }
 
 Task<> explain_silence(Session& session, Globals globals) {
@@ -59,10 +60,14 @@ Task<> explain_silence(Session& session, Globals globals) {
 
 }  // namespace
 
-Task<Silent> find_silent(Session& session, std::vector<client::BrokerNode> brokers) {
+Task<Silent> find_silent(Session& session, const Globals& globals,
+                         std::vector<client::BrokerNode> brokers) {
+  transport::SecureNetwork network(session.shard, session.network, globals.security);
   Silent silent;
   std::vector<Task<>> listening;
-  for (auto& broker : brokers) listening.push_back(listen_for(session, std::move(broker), silent));
+  for (auto& broker : brokers) {
+    listening.push_back(listen_for(session, network, std::move(broker), silent));
+  }
   co_await runtime::do_all(session.shard.context(), std::move(listening));
   co_return silent;
 }
@@ -106,7 +111,8 @@ Task<int> report_silent_quorum(Session& session, Globals globals, Error error) {
   std::vector<client::BrokerNode> brokers;
   for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(node);
   co_await cluster.stop();
-  const std::string silent = describe_silent(co_await find_silent(session, std::move(brokers)));
+  const std::string silent =
+      describe_silent(co_await find_silent(session, globals, std::move(brokers)));
   if (!reached || silent.empty()) co_return report(globals, "describe the quorum", error);
   co_return report("describe the quorum", error.code,
                    "no response from the quorum leader; " + silent);

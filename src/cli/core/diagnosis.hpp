@@ -16,7 +16,8 @@ namespace cairn::cli {
 inline constexpr double leader_patience_seconds = 3.5;
 
 /// Asks each for a sign of life, for a second.
-runtime::Task<Silent> find_silent(Session& session, std::vector<client::BrokerNode> brokers);
+runtime::Task<Silent> find_silent(Session& session, const Globals& globals,
+                                  std::vector<client::BrokerNode> brokers);
 /// "brokers 2 and 3 cannot be reached (the connection was refused)"; empty if all can be.
 std::string describe_silent(const Silent& silent);
 
