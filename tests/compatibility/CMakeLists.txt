@@ -17,13 +17,17 @@ foreach(name kcat_test kafka_tools_test kafka_names_test transactions_tool_test
     elr_test kill_clients_test transactions_test cluster_commands_test security_clients_test authorization_tools_test
     delegation_tokens_tool_test oauth_test kerberos_test authorizer_test transaction_states_test returned_group_test
     dead_broker_test tutorial_test group_states_test consumer_clients_test share_streams_states_test
-    share_streams_clients_test group_tools_test)
+    share_streams_clients_test group_tools_test migration_test mixed_quorum_test)
   cairn_compatibility_test(${name})
 endforeach()
 # Long comparisons with Kafka.
 foreach(name mixed_durability_test tiered_directory_test quota_clients_test)
   cairn_compatibility_test(${name})
   set_tests_properties(${name} PROPERTIES LABELS "compatibility;all")
+endforeach()
+foreach(variant partitions cut secure dedicated old)
+  cairn_compatibility_test(migration_${variant}_test migration_test ${variant})
+  set_tests_properties(migration_${variant}_test PROPERTIES LABELS "compatibility;all" TIMEOUT 1800 RUN_SERIAL ON)
 endforeach()
 add_executable(cairn_parse parse.cpp)
 target_link_libraries(cairn_parse PRIVATE cairn_security)
@@ -45,7 +49,7 @@ foreach(name kcat_test python_clients_test transactions_test)
 endforeach()
 # The longest first, so that none is left over at the end.
 set_tests_properties(takeover_test PROPERTIES TIMEOUT 1800 COST 900)
-set_tests_properties(kafka_tools_test PROPERTIES COST 800)
+set_tests_properties(kafka_tools_test migration_test PROPERTIES COST 800)
 # They measure how long clients wait when a node dies.
 set_tests_properties(kill_clients_test cluster_work_test transactions_test transactions_test_tsan
   PROPERTIES RUN_SERIAL ON)
