@@ -20,6 +20,7 @@ sys.path.insert(0, str(HERE.parent / "support"))
 from cairn_process import CACHE, need_clients, need_long_tests, wait_until  # noqa: E402
 from kafka_process import BEFORE, java, need_jars  # noqa: E402
 from mixed_cluster import BLOCKED, COMPLETE, DEDICATED, SAFE, MixedCluster  # noqa: E402
+from protection import PASSWORD  # noqa: E402
 from wire import API_VERSIONS, Client  # noqa: E402
 
 SMALL = {f"{topic}.num.partitions": 3 for topic in ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")}
@@ -121,10 +122,19 @@ def expect_quiet_kafka_logs(cluster):
         lines = [line for line in node.logged("kafka").splitlines()
                  if PLAIN_TEXT in line or ("UPDATE_RAFT_VOTER" in line and "UnsupportedVersion" in line)]
         assert not lines, lines[:3]
-    if "sasl.mechanism" in cluster.client:
+    if cluster.is_secure:
         with contextlib.suppress(OSError, AssertionError):
             Client(cluster.nodes[0].bootstrap).call(API_VERSIONS, 0, b"")
         wait_until(lambda: PLAIN_TEXT in cluster.nodes[0].logged("kafka"), 30, "the log line for a request in plain text")
+
+
+def expect_wrong_credentials_to_block(cluster):
+    file, text = cluster.directory / "wrong.properties", cluster.brokers[0].properties().read_text()
+    for wrong, code in ((text.replace(f'password="{PASSWORD}"', 'password="wrong"'), "login-failed"),
+                        (text.replace("ssl.truststore.location=", "ssl.truststore.location=/missing"), "config-rejected")):
+        file.write_text(wrong)
+        status, report = cluster.check(file=file)
+        assert status == BLOCKED and code in [finding["code"] for finding in report["findings"]], report
 
 
 def run_migration(cluster, partitions, stack):
@@ -134,6 +144,8 @@ def run_migration(cluster, partitions, stack):
     features = cluster.cairn("feature", "list", "--json")
     code, report = cluster.check("--to", "kafka")
     assert code != BLOCKED and report["quorum"] == ("dynamic" if cluster.dynamic else "static"), report
+    if cluster.is_secure:
+        expect_wrong_credentials_to_block(cluster)
     migration.migrate("cairn")
     status = cluster.status()
     assert status["flushed_partitions"] == status["partitions"] and status["fencing_after_stall_ms"] == 1000, status

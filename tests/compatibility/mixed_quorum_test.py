@@ -23,7 +23,8 @@ def a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing(folder):
     try:
         tool("configs", "--bootstrap-server", node.bootstrap, "--alter", "--broker", 1, "--add-config",
              "listener.name.plaintext.ssl.provider=Other")
-        done = subprocess.run([CAIRN, "-b", node.bootstrap, "migrate", "check", "--json", "--accept-downtime"], capture_output=True, check=False)
+        done = subprocess.run([CAIRN, "-b", node.bootstrap, "migrate", "check", "--json", "--accept-downtime"],
+                              capture_output=True, check=False)
         blockers = [one for one in json.loads(done.stdout)["findings"] if one["severity"] == "blocker"]
         assert done.returncode == BLOCKED and [one["code"] for one in blockers] == ["config-rejected"], done.stdout
     finally:
@@ -80,7 +81,8 @@ def voters_of_both_kinds_report_to_a_leader_of_the_other_kind(folder):
         cluster.replace(follower, "cairn")
         cluster.make_active("kafka")
         upgrade = cluster.command("feature", "upgrade", "kraft.version=1")
-        wait_until(lambda: subprocess.run(upgrade, capture_output=True, check=False).returncode == 0 or time.sleep(1), 30, "kraft.version 1")
+        wait_until(lambda: subprocess.run(upgrade, capture_output=True, check=False).returncode == 0 or time.sleep(1),
+                   30, "kraft.version 1")
         cluster.dynamic = True
         for node in cluster.nodes:
             del node.settings["controller.quorum.voters"]

@@ -53,7 +53,7 @@ class MixedNode(Kafka):
 
 class MixedCluster:
     def __init__(self, directory, version=VERSION, layout=COMBINED, dynamic=False, secure=False, gated=False, **settings):
-        self.directory, self.version, self.dynamic, self.links = directory, version, dynamic, None
+        self.directory, self.version, self.dynamic, self.is_secure, self.links = directory, version, dynamic, secure, None
         self.nodes = [MixedNode(self, id_, roles) for id_, roles in enumerate(layout, 1)]
         self.voters = [node for node in self.nodes if "controller" in node.roles]
         self.brokers = [node for node in self.nodes if "broker" in node.roles]
@@ -112,7 +112,7 @@ class MixedCluster:
         voters = ",".join(f"{one.id}@127.0.0.1:{one.quorum_port}:Y2Fpcm4tdGVzdC1kaXItM{'AQg'[one.id - 1]}" for one in self.voters)
         for node in self.nodes:
             quorum = ["--initial-controllers", voters] if self.dynamic and node in self.voters else []
-            user = ["--add-scram", f"SCRAM-SHA-512=[name={ADMIN},password={PASSWORD}]"] if "sasl.mechanism" in self.client else []
+            user = ["--add-scram", f"SCRAM-SHA-512=[name={ADMIN},password={PASSWORD}]"] if self.is_secure else []
             node.format(*quorum, *user)
         for node in self.nodes:
             node.start()
@@ -130,10 +130,10 @@ class MixedCluster:
     def cairn(self, *words):
         return run(*self.command(*words))
 
-    def check(self, *words, node=None):
+    def check(self, *words, file=None):
         """The exit code and the JSON of `cairn migrate check`."""
-        file = (node or self.brokers[0]).properties()
-        done = subprocess.run(self.command("migrate", "check", "--json", "--config", file, *words), capture_output=True, timeout=300, check=False)
+        command = self.command("migrate", "check", "--json", "--config", file or self.brokers[0].properties(), *words)
+        done = subprocess.run(command, capture_output=True, timeout=300, check=False)
         return done.returncode, json.loads(done.stdout or "null") or {"error": done.stderr}
 
     def status(self):

@@ -4,6 +4,7 @@
 
 #include "src/cli/migrate/guarantees.hpp"
 #include "src/cli/migrate/migration_report.hpp"
+#include "src/cli/migrate/node_settings.hpp"
 
 namespace cairn::cli::migration {
 namespace migrate_test {
@@ -133,6 +134,16 @@ TEST_F(Migration, needs_a_spare_replica_and_voter_unless_downtime_is_accepted) {
   survey.status.quorum->voters.pop_back();
   EXPECT_THAT(blockers(), ElementsAre("no-spare-replica", "no-spare-voter"));
   EXPECT_THAT(blockers({.accepts_downtime = true}), IsEmpty());
+}
+
+TEST_F(Migration, back_to_kafka_needs_a_properties_file_without_cairns_defaults) {
+  node(2).implementation = Implementation::cairn;
+  const MigrationGoal back{Implementation::kafka};
+  survey.file = {"server.properties", read_settings(node(2)).config, {}, {}};
+  EXPECT_THAT(blockers(back), IsEmpty());
+  std::erase_if(node(2).settings, [](const auto& entry) { return entry.name == "log.dirs"; });
+  survey.file = {"cairn.yaml", read_settings(node(2)).config, {}, {}};
+  EXPECT_THAT(blockers(back), ElementsAre("config-rejected", "config-missing"));
 }
 
 TEST_F(Migration, is_blocked_by_zookeeper) {

@@ -63,6 +63,15 @@ struct Brokers : ::testing::Test {
   }
 };
 
+TEST_F(Brokers, without_group_version_may_not_return_beside_a_kafka_broker) {
+  auto early_cairn = registration(1);
+  std::erase_if(early_cairn.features, [](const auto& has) { return has.name == "group.version"; });
+  ASSERT_EQ(enrol(early_cairn).error_code, ErrorCode::none);
+  ASSERT_EQ(enrol(registration(2)).error_code, ErrorCode::none);  // no cairn.* feature
+  cluster.image.features.set("group.version", 1);
+  EXPECT_EQ(enrol(early_cairn).error_code, ErrorCode::unsupported_version);
+}
+
 TEST_F(Brokers, without_group_version_may_return_to_a_cluster_that_has_it_but_not_join_one) {
   const auto of_earlier_version = [](int id, std::uint64_t incarnation) {
     auto request = registration(id, incarnation);
