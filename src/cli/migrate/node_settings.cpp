@@ -73,7 +73,10 @@ void check_for_cairn(const SurveyedNode& node, const NodeSettings& settings, Fin
                            "delete it with kafka-configs.sh --delete-config",
                            {node.id}});
   }
-  for (std::string& notice : settings.config->notices()) {
+  // A listener that is open to the network is no more so after the migration.
+  config::ServerConfig unexposed = *settings.config;
+  for (config::ListenerConfig& listener : unexposed.listeners) listener.host = "localhost";
+  for (const std::string& notice : unexposed.notices()) {
     add_finding(findings, {Severity::note,
                            "config-warning",
                            "cairnd will warn: " + notice,

@@ -30,7 +30,7 @@ class Migration : public ::testing::Test {
           {BrokerId(id), true, true, {"host", 9092}, Implementation::kafka, "", {}});
       set(id, "node.id", std::to_string(id));
       set(id, "process.roles", "broker,controller");
-      set(id, "listeners", "PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093");
+      set(id, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
       set(id, "controller.listener.names", "CONTROLLER");
       set(id, "controller.quorum.voters", "1@a:9093,2@b:9093,3@c:9093");
       set(id, "log.dirs", "/data");
@@ -75,6 +75,12 @@ TEST_F(Migration, replaces_brokers_first_and_the_active_controller_last) {
   EXPECT_EQ(order(Implementation::kafka), "");
   for (SurveyedNode& each : survey.nodes) each.implementation = Implementation::cairn;
   EXPECT_EQ(order(Implementation::kafka), "213");
+}
+
+TEST_F(Migration, notes_keys_without_effect_but_not_listeners_that_are_already_open) {
+  set(1, "num.io.threads", "8");
+  EXPECT_THAT(report(), HasSubstr("no effect: num.io.threads"));
+  EXPECT_THAT(report(), Not(HasSubstr("open to the network")));
 }
 
 TEST_F(Migration, is_blocked_by_features_that_cairn_lacks) {
