@@ -54,11 +54,38 @@ Machine::FetchedGroup fetch_refused(const std::string& group, ErrorCode why) {
   return refused;
 }
 
+bool ends_membership(ErrorCode code) {
+  using enum ErrorCode;
+  return code == unknown_member_id || code == fenced_member_epoch || code == illegal_generation ||
+         code == fenced_instance_id || code == group_id_not_found;
+}
+
+/// A coordinator that was replaced unawares would expel a valid member, or hand out partitions that
+/// have another owner by now.
+bool is_harmful_if_stale(const group::Reply& reply) {
+  if (const auto* rejection = std::get_if<Error>(&reply)) return ends_membership(rejection->code);
+  if (const auto* classic = std::get_if<protocol::HeartbeatResponse>(&reply)) {
+    return ends_membership(classic->error_code);
+  }
+  if (const auto* consumer = std::get_if<protocol::ConsumerGroupHeartbeatResponse>(&reply)) {
+    return ends_membership(consumer->error_code) || consumer->assignment;
+  }
+  const auto* streams = std::get_if<group::StreamsHeartbeat>(&reply);
+  return streams != nullptr && streams->response.active_tasks;
+}
+
 }  // namespace
 
 runtime::Task<Result<group::Reply>> GroupCoordinator::decide_any(std::string group, Input input) {
-  CO_TRY(const ActorPtr actor, actor_for(group));
-  Result<group::Reply> reply = co_await actor->perform(std::move(input));
+  CO_TRY(const auto led, actors_.of(group, image_.get()));
+  const Offset end_before = led.partition->log().log_end();
+  Result<group::Reply> reply = co_await led.actor->perform(std::move(input));
+  // A commit since the request arrived shows that this broker still leads.
+  if (reply && is_harmful_if_stale(*reply) && !led.partition->is_committed(end_before)) {
+    partition::LeadershipCheck leadership(shard_.clock());
+    const Result<> leads = co_await leadership.confirm(*led.partition);
+    if (!leads) reply = std::unexpected(leads.error());
+  }
   if (!reply) co_return fail(coordinator_error(reply.error().code), reply.error());
   if (const Error* rejection = std::get_if<Error>(&*reply)) co_return std::unexpected(*rejection);
   co_return reply;
@@ -101,8 +128,8 @@ runtime::Task<protocol::HeartbeatResponse> GroupCoordinator::heartbeat(
   GroupActor::Input input = [asked](Machine& machine, RequestId id, Now now, Random&) {
     return machine.heartbeat(id, *asked, now);
   };
-  auto answer = answer_of(
-      co_await perform<protocol::HeartbeatResponse>(actor_for(asked->group_id), std::move(input)));
+  auto answer =
+      answer_of(co_await decide<protocol::HeartbeatResponse>(asked->group_id, std::move(input)));
   // Sessions start anew after a load: a member that is heard meanwhile has nothing to fear.
   const bool loading = answer.error_code == ErrorCode::coordinator_load_in_progress;
   if (loading) answer.error_code = ErrorCode::none;
@@ -126,12 +153,12 @@ runtime::Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consum
   const auto valid =
       group::ConsumerProtocol::check(request, caller.version, machine_config_.consumer);
   if (!valid) co_return group::heartbeat_failure(valid.error());
-  auto actor = actor_for(request.group_id);
+  std::string group_id = request.group_id;
   GroupActor::Input input = [request = std::move(request), caller = std::move(caller)](
                                 Machine& machine, RequestId id, Now now, Random& random) {
     return machine.consumer_heartbeat(id, caller, request, now, random);
   };
-  co_return answer_of(co_await perform<Response>(std::move(actor), std::move(input)));
+  co_return answer_of(co_await decide<Response>(std::move(group_id), std::move(input)));
 }
 
 runtime::Task<protocol::OffsetCommitResponse> GroupCoordinator::commit_offsets(

@@ -124,6 +124,29 @@ TEST_F(Deposed, a_leader_alone_in_its_isr_is_confirmed_by_the_controller_L42) {
   EXPECT_EQ(stable_offsets_at(old), ErrorCode::not_coordinator);
 }
 
+TEST_F(Deposed, a_group_coordinator_expels_no_member_and_repeats_no_assignment_from_memory) {
+  start(2);
+  const int old = leader(offsets_topic);
+  protocol::ConsumerGroupHeartbeatRequest full{
+      .group_id = "a", .member_id = "known", .rebalance_timeout_ms = 60'000};
+  full.subscribed_topic_names = {"t"};
+  full.topic_partitions.emplace();
+  full.member_epoch = ask(old, full).member_epoch;
+  const protocol::ConsumerGroupHeartbeatRequest consumer{
+      .group_id = "a", .member_id = "new", .member_epoch = 7};
+  const protocol::ShareGroupHeartbeatRequest share{
+      .group_id = "b", .member_id = "new", .member_epoch = 7};
+  const protocol::HeartbeatRequest classic{.group_id = "c", .generation_id = 7, .member_id = "new"};
+  EXPECT_TRUE(ask(old, full).assignment);
+  EXPECT_EQ(ask(old, consumer).error_code, ErrorCode::unknown_member_id);
+  cluster().isolate(old);
+  ASSERT_TRUE(is_replaced(offsets_topic, old));
+  EXPECT_EQ(ask(old, full).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(ask(old, consumer).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(ask(old, share).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(ask(old, classic).error_code, ErrorCode::not_coordinator);
+}
+
 /// Before transaction.version 2 the end of the next transaction looks like a repeat of the last.
 TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
   start(2);
