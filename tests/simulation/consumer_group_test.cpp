@@ -102,7 +102,11 @@ class GroupRun {
     for (int round = 0; round < 12; ++round) {
       change_member(static_cast<int>(random_.below(member_count)));
       cluster.run_for(std::chrono::milliseconds(random_.below(1'500)));
-      if (round > 1 && random_.chance(0.5)) fail_a_node(scene_, random_, NodeFault::either);
+      if (round < 2 || random_.chance(0.5)) continue;
+      // A classic member cannot send heartbeats while its JoinGroup waits at a machine that has
+      // lost power. It is then removed without knowing, as in Kafka.
+      const NodeFault stop = has_classic_members_ ? NodeFault::kill : NodeFault::crash;
+      fail_a_node(scene_, random_, random_.chance(0.5) ? stop : NodeFault::isolation);
     }
     observed_.numbers.is_produced = false;
     if (!observed_.runs[0] || observed_.closes[0]) restart(0);

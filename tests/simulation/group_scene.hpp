@@ -48,14 +48,15 @@ inline runtime::Task<> produce_numbers(world::Process& process, client::ClientOp
   static_cast<void>(closed);
 }
 
-enum class NodeFault : std::uint8_t { crash, isolation, either };
+enum class NodeFault : std::uint8_t { crash, kill, isolation };
 
 /// The fault is shorter than the session timeout, so no running member is removed.
 inline void fail_a_node(Scene& scene, Random& random, NodeFault fault) {
   QuorumCluster& cluster = scene.cluster;
   const int node = static_cast<int>(random.between(1, 3));
-  const bool crashes = fault == NodeFault::either ? random.chance(0.5) : fault == NodeFault::crash;
-  crashes ? cluster.crash(node) : cluster.isolate(node);
+  if (fault == NodeFault::crash) cluster.crash(node);
+  if (fault == NodeFault::kill) cluster.kill(node);
+  if (fault == NodeFault::isolation) cluster.isolate(node);
   cluster.run_for(std::chrono::milliseconds(random.below(4'000)));
   cluster.heal();
   cluster.start_missing();

@@ -140,7 +140,8 @@ void run(std::uint64_t seed) {
       restart(member);
     }
     cluster.run_for(std::chrono::milliseconds(random.below(4'000)));
-    if (round > 1 && random.chance(0.5)) fail_a_node(scene, random, NodeFault::either);
+    if (round < 2 || random.chance(0.5)) continue;
+    fail_a_node(scene, random, random.chance(0.5) ? NodeFault::crash : NodeFault::isolation);
   }
   for (Member& member : members) {
     if (!member.runs || member.leaves || member.epoch < 0) restart(member);
