@@ -27,11 +27,12 @@ class Library(NamedTuple):
     name: str
     licence: str
     use: Use
-    files: tuple[str, ...]  # patterns for the names of shared libraries, or else the path of one header
+    files: tuple[str, ...]  # patterns for the names of shared libraries, or else the path of one source file
 
 
 LIBRARIES = [
     Library("Boost", "BSL-1.0", Use.COMPILED_IN, ("/usr/include/boost/version.hpp",)),
+    Library("Chart.js", "MIT", Use.COMPILED_IN, ("/usr/share/javascript/chart.js/chart.mjs",)),
     Library("CLI11", "BSD-3-Clause", Use.COMPILED_IN, ("/usr/include/CLI/CLI.hpp",)),
     Library("nlohmann-json", "MIT", Use.COMPILED_IN, ("/usr/include/nlohmann/json.hpp",)),
     Library("Abseil", "Apache-2.0", Use.BUNDLED, ("libabsl_*",)),

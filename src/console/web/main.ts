@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+import { Chart } from "chart.js";
+document.title = Chart.version;
