@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Overview page: findings first, then totals, traffic and recent events.
+import type { Diagnosis, Overview } from "../api/types";
+import { type Child, h } from "../core/dom";
+import { feed } from "../core/feed";
+import { clock, count } from "../core/format";
+import { href } from "../core/router";
+import type { Scope } from "../core/scope";
+import { eventLayout } from "../ui/events";
+import { findingList } from "../ui/findings";
+import { dependent, live } from "../ui/live";
+import { table } from "../ui/table";
+import { trafficCharts } from "../ui/traffic";
+import { brokerLink, card, emptyState, notice, pageHeader, stat, stats } from "../ui/widgets";
+
+const RECENT_EVENTS = 10;
+
+export function overviewPage(scope: Scope): Child {
+  const source = feed(scope, "overview");
+  const identity = dependent(scope, source, ({ cluster_id, as_of }) =>
+    h("span.muted", {}, "Cluster ", h("code", {}, cluster_id), ` · as of ${clock(as_of)}`));
+  return [
+    pageHeader("Overview", null, identity),
+    live(scope, source, (overview) =>
+      [allClear(overview.diagnosis), findingList(overview.diagnosis), totals(overview)]),
+    trafficCharts(scope, source),
+    dependent(scope, source, ({ events }) => card("Recent events", events.length === 0
+      ? emptyState("No events", "Leader changes, rebalances and rejected requests appear here.")
+      : [
+        table(eventLayout, events.slice(0, RECENT_EVENTS)),
+        h("a.card-link", { href: href("events") }, "All events"),
+      ])),
+  ];
+}
+
+function allClear({ total, unavailable }: Diagnosis): Child {
+  if (total > 0) return null;
+  return unavailable.length > 0
+    ? notice("info", "No findings in the available facts")
+    : notice("good", "No findings", "The diagnosis found no problem in the cluster.");
+}
+
+function totals(overview: Overview): HTMLElement {
+  const { brokers, brokers_down: down, controller, under_replicated, offline } = overview;
+  return stats(
+    stat("Brokers running", `${count(brokers - down)} of ${count(brokers)}`,
+      controller === null ? "No active controller" : ["Controller: ", brokerLink(controller)],
+      down > 0 || controller === null ? "critical" : undefined),
+    stat("Topics", count(overview.topics)),
+    stat("Partitions", count(overview.partitions)),
+    stat("Under-replicated", count(under_replicated), null,
+      under_replicated > 0 ? "warning" : undefined),
+    stat("Offline", count(offline), null, offline > 0 ? "critical" : undefined),
+    stat("Groups", count(overview.groups)));
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page of one topic, with the map of its replicas over the brokers.
+import type { Config, Partition, TopicDetail } from "../api/types";
+import { changeButton } from "../changes/confirm";
+import { configureTopic, deleteTopic, electLeaders, produceRecord } from "../changes/proposals";
+import { type Child, h } from "../core/dom";
+import { feed } from "../core/feed";
+import { byteRate, bytes, count, rate } from "../core/format";
+import { href, parameter } from "../core/router";
+import type { Scope } from "../core/scope";
+import { recordBrowser } from "../records/browser";
+import { configListing } from "../ui/configs";
+import { ALL_KINDS, eventListing } from "../ui/events";
+import { findingsAbout } from "../ui/findings";
+import { dependent, live } from "../ui/live";
+import { type Column, pageQuery, pager, table } from "../ui/table";
+import { tabs } from "../ui/tabs";
+import { badge, card, pageHeader, stat, stats } from "../ui/widgets";
+import { groupListing } from "./groups";
+import { replicationBadge } from "./topics";
+
+// Each state has its own symbol, so the map can be read without colors.
+const REPLICA_STATES = {
+  leader: ["L", "Leader"],
+  follower: ["✓", "In sync"],
+  behind: ["!", "Out of sync"],
+  adding: ["+", "Being added"],
+  offline: ["×", "Offline"],
+} as const;
+
+type ReplicaState = keyof typeof REPLICA_STATES;
+
+export function topicPage(scope: Scope, name: string): Child {
+  // On other tabs, the page number belongs to another table.
+  const source = feed(scope, "topic", () =>
+    ({ name, ...pageQuery(), ...(parameter("tab") !== undefined && { offset: 0 }) }));
+  const edit = (config: Config) =>
+    !config.read_only && changeButton("Edit", () => configureTopic(name, config), "small");
+  return [
+    pageHeader(name, "Topics",
+      changeButton("Produce record", () => produceRecord(name), "primary"),
+      changeButton("Elect preferred leaders", () => electLeaders(name)),
+      changeButton("Delete topic", () => deleteTopic(name), "destructive")),
+    findingsAbout(scope, "topic", name),
+    live(scope, source, ({ topic }) => stats(
+      stat("Partitions", count(topic.partitions)),
+      stat("Replication factor", [topic.replication_factor, replicationBadge(topic)]),
+      stat("Size", bytes(topic.size)),
+      stat("Records in", rate(topic.records_in)),
+      stat("Bytes in", byteRate(topic.bytes_in)),
+      stat("Bytes out", byteRate(topic.bytes_out)))),
+    tabs(scope, [
+      { id: "partitions", title: "Partitions", build: (tab) => dependent(tab, source, replicaMap) },
+      { id: "records", title: "Records", build: (tab) => recordBrowser(tab, name) },
+      { id: "groups", title: "Groups", build: (tab) => groupListing(tab, name) },
+      {
+        id: "configuration",
+        title: "Configuration",
+        build: (tab) => configListing(tab, { kind: "topic", name }, edit),
+      },
+      {
+        id: "events",
+        title: "Events",
+        build: (tab) => eventListing(tab, { kinds: ALL_KINDS, query: { topic: name } }),
+      },
+    ]),
+  ];
+}
+
+function replicaMap({ topic, brokers, partitions }: TopicDetail): HTMLElement {
+  const columns: Column<Partition>[] = [
+    {
+      title: "Partition",
+      cell: ({ index, leader, replicas }) => [
+        h("a.name", {
+          href: href("topics", topic.name, { tab: "records", partition: index }),
+          title: "Show its records",
+        }, `Partition ${index}`),
+        leader === null && badge("No leader", "critical"),
+        leader !== null && leader !== replicas[0] && badge("Leader not preferred"),
+      ],
+    },
+    ...brokers.map((id): Column<Partition> => ({
+      title: `Broker ${id}`,
+      kind: "center",
+      cell: (partition) => partition.replicas.includes(id) && replicaMark(stateOf(partition, id)),
+    })),
+    { title: "Start offset", kind: "number", cell: ({ start }) => count(start) },
+    { title: "End offset", kind: "number", cell: ({ end }) => count(end) },
+    { title: "Size", kind: "number", cell: ({ size }) => bytes(size) },
+  ];
+  const legend = Object.entries(REPLICA_STATES).map(([state, [, label]]) =>
+    h("span", {}, replicaMark(state as ReplicaState), label));
+  return card(null,
+    h("div.toolbar.replica-legend", { "aria-hidden": "true" }, legend),
+    table({ key: (partition) => partition.index, columns }, partitions.items),
+    pager(partitions.total));
+}
+
+function stateOf({ leader, isr, offline, adding }: Partition, broker: number): ReplicaState {
+  if (broker === leader) return "leader";
+  if (offline.includes(broker)) return "offline";
+  if (isr.includes(broker)) return "follower";
+  return adding.includes(broker) ? "adding" : "behind";
+}
+
+function replicaMark(state: ReplicaState): HTMLElement {
+  const [symbol, label] = REPLICA_STATES[state];
+  const properties = { "data-state": state, role: "img", title: label, "aria-label": label };
+  return h("span.replica", properties, symbol);
+}
