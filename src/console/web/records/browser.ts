@@ -113,9 +113,11 @@ function results(topic: string, reader: Reader, redraw: () => void): Child {
   ];
 }
 
-function noRecords({ state, isTail, selection }: Reader): HTMLElement {
+function noRecords(reader: Reader): HTMLElement {
+  const { state, isTail, selection } = reader;
+  if (state === "running" && !(isTail && reader.hasPosition())) return skeleton();
   if (isTail) return emptyState("No new records yet", "New records appear here.", "overview");
-  if (state === "running") return skeleton();
+  if (state !== "complete") return emptyState("No records so far", "Continue to read the rest.");
   return selection.query.search === undefined
     ? emptyState("No records", "The selected partitions have no records from this position on.")
     : emptyState("No records match", "The search is case-sensitive.", "search");

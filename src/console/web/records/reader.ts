@@ -57,6 +57,10 @@ export class Reader {
     this.stop("cancelled");
   }
 
+  hasPosition(): boolean {
+    return this.cursor !== undefined;
+  }
+
   private stop(state: State): void {
     this.running?.end();
     this.state = state;
@@ -90,7 +94,8 @@ export class Reader {
   private async request(running: Scope, limit: number): Promise<Records | undefined> {
     const { cursor } = this;
     const position = cursor !== undefined && { cursor, from: undefined, at: undefined };
-    const query = { ...this.selection.query, ...position, limit, wait: this.isTail || undefined };
+    const wait = this.isTail && this.hasPosition();
+    const query = { ...this.selection.query, ...position, limit, wait: wait || undefined };
     try {
       return await get("records", query, running.signal);
     } catch (error) {
