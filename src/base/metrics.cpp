@@ -126,6 +126,13 @@ void Metrics::remove(const Labels& labels) {
   forget(observed_);
 }
 
+const Histogram* Metrics::find_histogram(std::string_view name, const Labels& labels) const {
+  const auto family = histograms_.find(name);
+  if (family == histograms_.end()) return nullptr;
+  const auto found = family->second.members.find(labels);
+  return found == family->second.members.end() ? nullptr : &found->second;
+}
+
 std::vector<Sample> Metrics::samples() const {
   std::vector<Sample> all;
   copy(counters_, all, [](auto& from, Sample& to) { to.value = from.value; });

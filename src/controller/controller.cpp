@@ -315,6 +315,8 @@ QuorumStatus Controller::quorum_status() const {
   status.high_watermark = node.high_watermark();
   status.last_epoch = node.last().epoch;
   status.role = role_name(node);
+  status.disk_is_full = core_->log.is_short() || core_->log.waits_for_room();
+  status.foreign_voters.assign(core_->strangers.begin(), core_->strangers.end());
   status.voters = node.voters().size();
   status.votes =
       node.voters().contains(node.settings().self) && node.voters_offset() < node.high_watermark();

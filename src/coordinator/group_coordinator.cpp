@@ -72,7 +72,7 @@ GroupCoordinator::GroupCoordinator(runtime::Shard& shard, const config::ServerCo
       rebalances_{&rebalance_counter(shard.metrics(), "consumer"),
                   &rebalance_counter(shard.metrics(), "share"),
                   &rebalance_counter(shard.metrics(), "streams")},
-      view_(std::make_shared<ImageView>(config)),
+      view_(std::make_shared<ImageView>(config, &shard.history())),
       actors_(shard, offsets_topic, actor_options(config)),
       tasks_(shard.context()) {}
 
@@ -123,8 +123,12 @@ Result<GroupCoordinator::ActorPtr> GroupCoordinator::actor_for(std::string_view 
 }
 
 bool GroupCoordinator::is_ready_for(std::string_view group) const {
+  return machine_of(group) != nullptr;
+}
+
+const group::GroupMachine* GroupCoordinator::machine_of(std::string_view group) const {
   const auto actor = actor_for(group);
-  return actor && (*actor)->check();
+  return actor && (*actor)->check() ? &(*actor)->machine() : nullptr;
 }
 
 const group::GroupMachine::Totals& GroupCoordinator::totals() {

@@ -70,7 +70,11 @@ void OffsetTable::count(OffsetCommitted committed, Offset logged_at, Offset coun
     if (current) was.offset = *current;
     replaced_.push_back({counts_from, std::move(was)});
   }
-  if (committed.offset) committed.offset->logged_at = logged_at;
+  if (auto& next = committed.offset) {
+    next->logged_at = logged_at;
+    const bool repeats = current != nullptr && current->offset == next->offset;
+    next->changed_timestamp = repeats ? current->changed_timestamp : next->commit_timestamp;
+  }
   put(group.offsets, committed);
   if (!group.offsets.empty()) return;
   forgotten_at_ = std::max(forgotten_at_, group.changed_at);

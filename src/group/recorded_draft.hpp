@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cairn/base/log.hpp>
+#include <cairn/group/rebalance_reason.hpp>
 #include <cairn/group/recorded_group.hpp>
 
 #include "heartbeat_rules.hpp"
@@ -34,20 +35,26 @@ class RecordedDraft {
     add(Stored<Value>{member, std::move(value)});
   }
   void remove_member(const std::string& member) {
+    removed_ = RebalanceTrigger::of(member, group_.members().find(member));
     add(Stored<typename G::Assignment>{member, {}});
     add(Stored<typename G::Target>{member, {}});
     add(Stored<typename G::Profile>{member, {}});
   }
 
-  /// Writes `metadata` with the next epoch. `member` and `reason` are for the log.
-  void raise_epoch(typename G::Metadata metadata, std::string_view member,
-                   std::string_view reason) {
+  /// Writes `metadata` with the next epoch. The other arguments are for the log and the history.
+  void raise_epoch(typename G::Metadata metadata, std::string_view member, RebalanceReason reason,
+                   History* history) {
     metadata.epoch = group_.epoch() + 1;
     write(std::move(metadata));
     // The next member of an empty group does not wait for the assignment interval (KAFKA-20442).
     if (group_.is_empty()) write(typename G::TargetEpoch{.assignment_epoch = group_.epoch()});
     logging::info("group {} is rebalancing epoch={} members={} member={} reason={}", id_,
-                  group_.epoch(), group_.members().size(), member, reason);
+                  group_.epoch(), group_.members().size(), member, reason.text);
+    record_rebalance(history, id_, group_.members().size(),
+                     removed_.member == member
+                         ? removed_
+                         : RebalanceTrigger::of(member, group_.members().find(member)),
+                     std::move(reason), now_.wall);
   }
   bool is_assignment_due(Milliseconds interval) const {
     const std::int64_t last = group_.target_epoch().assignment_timestamp;
@@ -79,6 +86,7 @@ class RecordedDraft {
   std::string id_;
   G group_;
   Now now_;
+  RebalanceTrigger removed_;
   std::vector<machine::Record> records_;
 };
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
@@ -206,6 +207,7 @@ Task<> ReplicaFetcher::fetch_once() {
     group_.on_reach(leader_, true);
   } else {
     if (answer.error().code == ErrorCode::network_exception) group_.on_reach(leader_, false);
+    record_failure({}, answer.error().message());
     session_.on_failure();
     co_return back_off();
   }
@@ -221,7 +223,9 @@ Task<> ReplicaFetcher::fetch_once() {
     const bool at_once = !asked.full() && (error == ErrorCode::fetch_session_id_not_found ||
                                            error == ErrorCode::invalid_fetch_session_epoch ||
                                            error == ErrorCode::fetch_session_topic_id_error);
-    if (!at_once) back_off();
+    if (at_once) co_return;
+    record_failure({}, to_string(error));
+    back_off();
     co_return;
   }
   wait_ = Duration::zero();
@@ -308,6 +312,7 @@ Task<> ReplicaFetcher::take_one(std::shared_ptr<Followed> one, FetchWish asked,
   } else if (std::holds_alternative<Wait>(step)) {
     logging::debug("the leader rejected a replica fetch partition={} error={}",
                    one->partition->id(), to_string(answered.error));
+    record_failure(one->partition->id().topic, to_string(answered.error));
     group_.move_to_joining(one);
   }
   const bool unsaved = std::ranges::find(log_starts_moved_, one) != log_starts_moved_.end();
@@ -415,9 +420,19 @@ void ReplicaFetcher::failed(const std::shared_ptr<Followed>& one, const Error& e
   if (one->dropped) return;
   logging::info("replication failed, will retry partition={} error={} reason=\"{}\"",
                 one->partition->id(), to_string(error.code), error.message());
+  record_failure(one->partition->id().topic, error.message());
   one->state.on_failure(group_.shard_.clock().now());
   if (!one->partition->log().healthy()) return group_.fail(one);
   group_.move_to_joining(one);
+}
+
+/// Without a topic, the whole request failed.
+void ReplicaFetcher::record_failure(std::string topic, std::string reason) {
+  group_.shard_.record({.kind = EventKind::replication,
+                        .code = event_code::fetch_failed,
+                        .topic = std::move(topic),
+                        .broker = leader_,
+                        .detail = std::move(reason)});
 }
 
 /// The leader's broker is asked nothing for a while, longer each time.

@@ -75,6 +75,7 @@ class ReplicaFetcher {
   runtime::Task<> settle_range(std::shared_ptr<Followed> one);
   runtime::Task<Result<Offset>> ask_offset(std::shared_ptr<Followed> one, std::int64_t timestamp);
   void failed(const std::shared_ptr<Followed>& one, const Error& error);
+  void record_failure(std::string topic, std::string reason);
   void back_off();
 
   ReplicaFetchers& group_;

@@ -4,6 +4,8 @@
 #include <cairn/base/log.hpp>
 #include <cairn/transport/acceptor.hpp>
 
+#include "closed_connections.hpp"
+
 namespace cairn::transport {
 
 using runtime::Task;
@@ -77,6 +79,8 @@ Task<> Acceptor::accept_loop() {
     co_await keep_rate();
     if (stopping_ || tasks_.stopping()) co_return;
     if (quota_.out_of_descriptors(limits_.of_nodes)) {  // destroying the stream closes it
+      record_close(shard_, event_code::connection_limit, peer.host,
+                   "the open file limit is reached");
       if (const auto count = lacking_descriptors_.add(shard_.clock().now())) {
         logging::warn(
             "refused connections listener={} count={}: {} connections are open, and the open file "
@@ -98,6 +102,7 @@ bool Acceptor::admit(const std::string& address) {
   const std::size_t extra = has_reserve ? quota_.reserved_for(address) : 0;
   const bool full = count_ >= limits_.max_connections || (quota_.full() && !limits_.of_nodes);
   if (has_reserve && full && extra == 0) {
+    record_close(shard_, event_code::connection_limit, address, "max.connections is reached");
     if (const auto count = above_total_.add(shard_.clock().now())) {
       logging::warn("refused connections listener={} count={} latest={}: max.connections reached",
                     name_, *count, address);
@@ -105,6 +110,7 @@ bool Acceptor::admit(const std::string& address) {
     return false;
   }
   if (quota_.admit(address, extra)) return true;
+  record_close(shard_, event_code::connection_limit, address, "max.connections.per.ip is reached");
   if (const auto count = above_share_.add(shard_.clock().now())) {
     logging::warn(
         "refused connections listener={} count={} latest={}: max.connections.per.ip reached", name_,
@@ -122,6 +128,8 @@ std::optional<std::size_t> Acceptor::Refused::add(Instant now) {
 
 /// Silent for a while, so that a client that connects in a loop does not come back at once.
 Task<> Acceptor::refuse_late(std::unique_ptr<runtime::Stream> stream, Duration after) {
+  record_close(shard_, event_code::connection_limit, stream->peer().host,
+               "the address exceeded its connection_creation_rate quota");
   if (const auto count = above_rate_.add(shard_.clock().now())) {
     logging::warn(
         "refused connections listener={} count={} latest={}: the address exceeded its "

@@ -2,6 +2,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/transport/connection.hpp>
 
+#include "closed_connections.hpp"
 #include "file_writes.hpp"
 
 namespace cairn::transport {
@@ -73,6 +74,7 @@ Task<bool> Connection::finish_begun() {
 
 ArrivingConnection Connection::leave() {
   memory_.give_back(std::exchange(reserved_, 0));
+  session_->on_leave();
   const BytesView begun = frames_.rest();
   return {.stream = stream_->depart(),
           .session = std::move(session_),
@@ -115,6 +117,7 @@ Task<bool> Connection::reserve_memory() {
   const std::size_t length = frames_.next_length().value_or(0);
   const bool large = length > FrameBuffer::block_size;
   const bool modest = !large && replies_.empty() && !frames_.expects_large();
+  if (!modest && !memory_.has_room()) shard_.record({.code = event_code::request_memory});
   if (!modest && !co_await memory_.wait_for_room(shard_.clock())) co_return false;
   if (large) memory_.take(reserved_ = memory_for(frames_.begun(), length));
   co_return true;
@@ -143,6 +146,7 @@ Task<bool> Connection::serve_frames() {
     if (!next) {
       const runtime::Endpoint peer = stream_->peer();
       logging::warn("closing connection client={}: {}", to_string(peer), next.error().message());
+      record_close(shard_, event_code::invalid_frame, peer.host, next.error().message());
       co_return false;
     }
     if (!*next) co_return true;
@@ -313,6 +317,12 @@ void Connection::close() {
   progress_.set();
 }
 
+void Connection::time_out(const char* reason) {
+  logging::warn("closing connection client={}: {}", to_string(stream_->peer()), reason);
+  record_close(shard_, event_code::client_timeout, stream_->peer().host, reason);
+  close();
+}
+
 bool Connection::may_end_after(Duration silence) const {
   return limits_.max_idle >= Duration::zero() && silence > limits_.max_idle;
 }
@@ -320,14 +330,10 @@ bool Connection::may_end_after(Duration silence) const {
 void Connection::look_after(Instant now) {
   if (closed_) return;
   if (session_->is_overdue(now)) {
-    logging::warn("closing connection client={}: authentication timed out",
-                  to_string(stream_->peer()));
-    return close();
+    return time_out("authentication timed out");
   }
   if (reading_ && reserved_ != 0 && !memory_.has_room() && now - last_read_ > patience_when_short) {
-    logging::warn("closing connection client={}: timed out receiving a large request",
-                  to_string(stream_->peer()));
-    return close();
+    return time_out("timed out receiving a large request");
   }
   // Also while answers are to come: a produce may wait long for its followers.
   const bool buffer_is_idle = reading_ && frames_.empty() && frames_.capacity() > 0;
@@ -336,9 +342,7 @@ void Connection::look_after(Instant now) {
     if (std::exchange(sent_, stream_->sent()) != stream_->sent()) write_moved_ = now;
     const Duration stuck = now - write_moved_;
     if (may_end_after(stuck) || (stuck > patience_when_short && memory_.is_short_for_answers())) {
-      logging::warn("closing connection client={}: client is not reading responses",
-                    to_string(stream_->peer()));
-      close();
+      time_out("client is not reading responses");
     }
     return;
   }

@@ -5,6 +5,8 @@
 #include <cairn/transport/connection_host.hpp>
 #include <cairn/transport/tls_stream.hpp>
 
+#include "closed_connections.hpp"
+
 namespace cairn::transport {
 
 using runtime::Task;
@@ -48,6 +50,8 @@ bool ConnectionHost::has_room_for(const std::string& address) {
   const auto found = strangers_.find(address);
   const std::size_t shards = std::max<std::size_t>(all_.size(), 1);  // they get connections in turn
   if (found == strangers_.end() || found->second * shards < limits_.max_before_login) return true;
+  record_close(shard_, event_code::connection_limit, address,
+               "cairn.max.connections.before.login.per.ip is reached");
   if (const Instant now = shard_.clock().now(); now >= next_complaint_) {
     next_complaint_ = now + between_complaints;
     logging::warn(
@@ -100,10 +104,14 @@ Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<run
       std::make_unique<TlsStream>(std::move(plain), std::make_unique<security::TlsEngine>(tls, ""));
   Entering entering(*secured, shard_.clock().now());
   entering_.push_back(entering);
-  const std::string client = to_string(secured->peer());
+  const runtime::Endpoint peer = secured->peer();
+  const std::string client = to_string(peer);
   const Result<> agreed = co_await secured->shake_hands();
   if (!agreed) {
     if (secured->was_asked_for_sign()) co_return nullptr;
+    if (secured->has_received()) {  // port scans and TCP health checks send nothing
+      record_close(shard_, event_code::tls_handshake, peer.host, agreed.error().message());
+    }
     logging::warn("closing connection client={}: TLS handshake failed: {}", client,
                   agreed.error().message());
     co_return nullptr;
@@ -115,6 +123,8 @@ Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<run
           "closing connection client={}: no rule in ssl.principal.mapping.rules matches the "
           "certificate {}",
           client, subject);
+      record_close(shard_, event_code::tls_handshake, peer.host,
+                   "no rule in ssl.principal.mapping.rules matches the certificate " + subject);
       co_return nullptr;
     }
     session.introduce("User:" + *name);

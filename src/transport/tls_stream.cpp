@@ -107,6 +107,7 @@ Task<Result<>> TlsStream::shake_hands() {
       co_return fail(ErrorCode::network_exception,
                      "the connection was closed during the TLS handshake; check security.protocol");
     }
+    has_received_ = true;
     last_read = space.first(size);
     engine_->filled(size);
   }

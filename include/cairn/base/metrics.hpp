@@ -81,6 +81,8 @@ class Metrics {
   Gauge& gauge(std::string_view name, std::string_view help, Labels labels, MetricKind kind);
   Histogram& histogram(std::string_view name, std::string_view help, Labels labels = {},
                        MetricUnit unit = MetricUnit::seconds);
+  /// Null before its first use.
+  const Histogram* find_histogram(std::string_view name, const Labels& labels) const;
   /// A gauge that is asked for its value when it is read; `read` outlives the Metrics or is
   /// removed.
   void observe(std::string_view name, std::string_view help, Labels labels,

@@ -14,4 +14,16 @@ inline constexpr std::string_view status_problems_key = "cairn.status.security.p
 /// One item: Cairn's version. A Kafka node returns none.
 inline constexpr std::string_view status_version_key = "cairn.status.version";
 
+/// The items of the following keys are those of status/report.hpp, and all are named
+/// cairn.status.report.N.
+inline constexpr std::string_view status_report_entry = "cairn.status.report";
+/// The node's condition and recent traffic, and the traffic of each topic.
+inline constexpr std::string_view status_node_key = "cairn.status.node";
+inline constexpr std::string_view status_events_key = "cairn.status.events";
+inline constexpr std::string_view status_connections_key = "cairn.status.connections";
+/// Followed by a topic's name: its replicas on this broker, and their recent readers.
+inline constexpr std::string_view status_topic_prefix = "cairn.status.topic.";
+/// Followed by the ID of a group that this broker coordinates: its progress and its rebalance.
+inline constexpr std::string_view status_group_prefix = "cairn.status.group.";
+
 }  // namespace cairn::config

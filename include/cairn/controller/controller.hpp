@@ -76,7 +76,9 @@ struct QuorumStatus {
   Epoch last_epoch{-1};                  // of the last record
   std::string_view role = "unattached";  // in lower case, as Kafka names it
   std::size_t voters = 0;
-  bool votes = false;  // this node does, and that is committed
+  bool votes = false;                         // this node does, and that is committed
+  bool disk_is_full = false;                  // that of the metadata log
+  std::vector<BrokerId> foreign_voters = {};  // they belong to another cluster
 };
 
 class Controller {

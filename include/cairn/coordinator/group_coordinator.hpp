@@ -63,6 +63,8 @@ class GroupCoordinator : public partition::PartitionListener {
 
   /// Whether this broker coordinates the group and has loaded its partition.
   bool is_ready_for(std::string_view group) const;
+  /// Null unless is_ready_for(). Valid until the caller suspends.
+  const group::GroupMachine* machine_of(std::string_view group) const;
   runtime::Task<protocol::JoinGroupResponse> join(Caller caller,
                                                   protocol::JoinGroupRequest request);
   runtime::Task<protocol::SyncGroupResponse> sync(protocol::SyncGroupRequest request);

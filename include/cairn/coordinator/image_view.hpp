@@ -14,8 +14,8 @@ namespace cairn::coordinator {
 
 class ImageView : public group::ClusterView {
  public:
-  explicit ImageView(const config::ServerConfig& config)
-      : config_(std::make_shared<const config::ServerConfig>(config)) {}
+  explicit ImageView(const config::ServerConfig& config, History* history = nullptr)
+      : config_(std::make_shared<const config::ServerConfig>(config)), history_(history) {}
 
   /// `changes` leads from the previous image to this one; nothing if it was not computed.
   void advance(std::shared_ptr<const metadata::Image> image,
@@ -30,6 +30,7 @@ class ImageView : public group::ClusterView {
   group::GroupTimes times_of(std::string_view group) const override;
   config::ShareGroupSettings share_settings(std::string_view group) const override;
   config::StreamsGroupSettings streams_settings(std::string_view group) const override;
+  History* history() const override { return history_; }
 
  private:
   /// Parsed settings by group ID. All groups without their own configuration share the empty ID.
@@ -41,6 +42,7 @@ class ImageView : public group::ClusterView {
   void forget_settings();
 
   std::shared_ptr<const config::ServerConfig> config_;
+  History* history_;
   mutable Parsed<group::GroupTimes> times_;
   mutable Parsed<config::ShareGroupSettings> share_settings_;
   mutable Parsed<config::StreamsGroupSettings> streams_settings_;

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <variant>
 
 #include <cairn/base/bytes.hpp>
@@ -29,8 +30,17 @@ struct CommittedOffset {
   std::int64_t expire_timestamp = no_timestamp;  // only from requests older than OffsetCommit 5
   TopicId topic_id{};
   Offset logged_at = no_offset;  // where its record stands; not part of the record
+  /// The commit_timestamp of the first commit of this offset. It is not part of the record, and is
+  /// later after the replay of a compacted log, so comparisons ignore it.
+  std::int64_t changed_timestamp = no_timestamp;
 
-  bool operator==(const CommittedOffset&) const = default;
+  bool operator==(const CommittedOffset& other) const {
+    const auto compared = [](const CommittedOffset& of) {
+      return std::tie(of.offset, of.leader_epoch, of.metadata, of.commit_timestamp,
+                      of.expire_timestamp, of.topic_id, of.logged_at);
+    };
+    return compared(*this) == compared(other);
+  }
 };
 
 struct OffsetCommitted {

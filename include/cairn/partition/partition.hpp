@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 
+#include <cairn/partition/recent_readers.hpp>
 #include <cairn/partition/topic_traffic.hpp>
 #include <cairn/replication/fetch_session.hpp>
 #include <cairn/replication/follower_state.hpp>
@@ -139,6 +140,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<Offset> latest_offset(storage::ReadBound bound) const;
   /// Who fetches it. Whatever moves it, here or in storage, says so there.
   replication::FetchWatchers& watchers() { return watchers_; }
+  RecentReaders& readers() { return readers_; }
   bool idle() const { return commit_waits_.empty() && tasks_.size() == 0; }
 
   // --- followers of this leader ---
@@ -231,6 +233,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   bool flush_timer_running_ = false;  // flush.ms
   bool isr_watched_ = false;          // by IsrChanges
   replication::FetchWatchers watchers_;
+  RecentReaders readers_;
   runtime::List<CommitWait, runtime::Hook<InCommitWaits>> commit_waits_;
   runtime::TaskGroup tasks_;
 };

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <cairn/base/history.hpp>
 #include <cairn/base/metrics.hpp>
 #include <cairn/base/random.hpp>
 #include <cairn/runtime/clock.hpp>
@@ -27,6 +28,8 @@ class Shard {
   Executor executor() { return context_.get_executor(); }
   Clock& clock() { return clock_; }
   Metrics& metrics() { return metrics_; }
+  History& history() { return history_; }
+  void record(HistoryEvent event) { history_.record(std::move(event), clock_.wall()); }
   Random& random() { return random_; }
   TaskGroup& tasks() { return tasks_; }
 
@@ -35,6 +38,7 @@ class Shard {
   Context& context_;
   Clock& clock_;
   Metrics metrics_;
+  History history_;
   Random random_;
   TaskGroup tasks_;
 };

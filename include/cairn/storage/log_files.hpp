@@ -41,6 +41,8 @@ class LogFiles {
   const Segments& segments() const { return segments_; }
   Segment& active() const { return *segments_.back(); }
   Offset first_base() const;
+  /// The largest timestamp in the first segment; no_timestamp until retention has looked for it.
+  std::int64_t first_segment_timestamp() const;
   std::vector<Offset> bases() const;
   std::uint64_t size() const;  // bytes of all segments
   /// Of the segment that holds the offset; the first one for an offset below it.

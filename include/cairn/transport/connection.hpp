@@ -97,6 +97,7 @@ class Connection : public runtime::Hook<InHost> {
   void finish(Exchange& exchange, Reply reply);
   std::size_t memory_for(BytesView begun, std::size_t size) const;
   bool below_limits(std::size_t request_bytes) const;
+  void time_out(const char* reason);
   bool may_end_after(Duration silence) const;
 
   runtime::Shard& shard_;

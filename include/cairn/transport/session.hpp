@@ -65,6 +65,8 @@ class Session {
   /// The shard that should serve the connection from now on, by its number among the hosts of the
   /// listener; none: it is well where it is. Asked between requests.
   virtual std::optional<int> better_shard() const { return std::nullopt; }
+  /// The connection is about to move to another shard.
+  virtual void on_leave() {}
   /// The connection has closed, and none of its requests is in progress.
   virtual void on_close() {}
 };

@@ -26,6 +26,7 @@ class TlsStream : public runtime::Stream {
   /// After it has failed: the peer was a node that asked whether this one lives
   /// (liveness_probe.hpp).
   bool was_asked_for_sign() const { return asked_for_sign_; }
+  bool has_received() const { return has_received_; }
   /// After it has succeeded: the subject of the peer's certificate; empty if it showed none.
   std::string peer_subject() const { return engine_->peer_subject(); }
   std::optional<security::CertificateFacts> peer_certificate() const {
@@ -48,6 +49,7 @@ class TlsStream : public runtime::Stream {
   std::unique_ptr<runtime::Stream> inner_;
   std::unique_ptr<security::TlsEngine> engine_;
   bool asked_for_sign_ = false;
+  bool has_received_ = false;  // any byte of the handshake
   bool writing_ = false;
   bool open_ = false;  // both have agreed, and neither has closed
 };

@@ -4,6 +4,7 @@
 
 #include <cairn/base/uuid.hpp>
 #include <cairn/group/classic/protocol.hpp>
+#include <cairn/group/consumer_protocol.hpp>
 #include <cairn/group/records.hpp>
 
 #include "replies.hpp"
@@ -46,6 +47,17 @@ bool same_protocols(const Member& member, const std::vector<MemberProtocol>& pro
   return std::ranges::equal(member.protocols, protocols, [](const auto& a, const auto& b) {
     return a.name == b.name && a.metadata == b.metadata;
   });
+}
+
+/// The metadata of a cooperative member also changes with the partitions that it owns.
+bool changes_topics(const Member& member, const std::vector<MemberProtocol>& protocols) {
+  if (member.protocols.empty() || protocols.empty()) return false;
+  auto before = subscribed_topics(member.protocols.front().metadata);
+  auto after = subscribed_topics(protocols.front().metadata);
+  if (!before || !after) return false;
+  std::ranges::sort(*before);
+  std::ranges::sort(*after);
+  return *before != *after;
 }
 
 }  // namespace
@@ -171,12 +183,21 @@ void ClassicProtocol::add_member(Decision& out, ClassicGroup& group, const Joini
   // It cannot heartbeat before it knows its id, and a client that has gone is not seen while its
   // request is parked: a long timeout clears away what was abandoned.
   arm_session(request.group_id, member_id, joining.now, config_.new_member_join_timeout);
+  record(request.group_id, group, member_id, {event_code::member_joined, joining.why("it joined")},
+         joining.now);
   rebalance_or_complete(out, request.group_id, group, joining.now,
                         joining.why("adding new member " + member_id));
 }
 
 void ClassicProtocol::update_member(Decision& out, ClassicGroup& group, Member& member,
                                     const Joining& joining) {
+  if (group.uses_consumer_protocol() && changes_topics(member, joining.request.protocols)) {
+    record(joining.group_id(), group, member.id,
+           {event_code::subscription_changed, joining.why("its subscription changed")},
+           joining.now);
+  } else if (group.can_rebalance()) {
+    record(joining.group_id(), group, member.id, {.text = joining.why("it rejoined")}, joining.now);
+  }
   group.update(member, joining.request.protocols, joining.rebalance_timeout(),
                joining.session_timeout());
   // A join that is sent again leaves its older self on a connection that has most likely gone.

@@ -64,6 +64,14 @@ void ClassicProtocol::arm_session(const std::string& id, const std::string& memb
   deadlines_.arm({id, DeadlineKind::session, member_id}, now.instant + timeout);
 }
 
+void ClassicProtocol::record(const std::string& id, const ClassicGroup& group,
+                             std::string_view member_id, RebalanceReason reason, Now now) const {
+  const Member* const member = group.find(member_id);
+  if (member == nullptr) return;
+  record_rebalance(history_, id, group.members().size() - 1,
+                   RebalanceTrigger::of(member_id, member), std::move(reason), now.wall);
+}
+
 void ClassicProtocol::rebalance_or_complete(Decision& out, const std::string& id,
                                             ClassicGroup& group, Now now, std::string_view why) {
   if (group.can_rebalance()) {
@@ -123,6 +131,8 @@ void ClassicProtocol::complete_join(Decision& out, const std::string& id, Classi
   for (const std::string& absent : group.not_rejoined_dynamic_members()) {
     logging::info("group {} removed member {}: it did not rejoin within the rebalance timeout", id,
                   absent);
+    record(id, group, absent,
+           {event_code::rebalance_timeout, "it did not rejoin within its rebalance timeout"}, now);
     remove_member(out, id, group, absent);
   }
   if (!group.elect_joined_leader() && !group.members().empty()) {
@@ -188,6 +198,10 @@ void ClassicProtocol::expire_sync(Decision& out, const std::string& id, ClassicG
   const auto late = group.pending_syncs;
   for (const std::string& member_id : late) {
     logging::info("group {} removed member {}: it did not send a SyncGroup request", id, member_id);
+    record(id, group, member_id,
+           {event_code::rebalance_timeout,
+            "it did not send a SyncGroup request within its rebalance timeout"},
+           now);
     remove_member(out, id, group, member_id);
   }
   prepare_rebalance(out, id, group, now, "members did not sync within the rebalance timeout");
@@ -204,6 +218,7 @@ void ClassicProtocol::expire_session(Decision& out, const std::string& id, Class
   // Whoever waits for us is alive, save a new member: its client may be gone for good.
   if (!member->is_new && (member->awaiting_join || member->awaiting_sync)) return;
   logging::info("group {} removed member {}: its session timeout expired", id, member_id);
+  record(id, group, member_id, {event_code::session_expired, "its session timeout expired"}, now);
   remove_member(out, id, group, member_id);
   if (group.state() == GroupState::empty) return;
   rebalance_or_complete(out, id, group, now, "the session of member " + member_id + " expired");

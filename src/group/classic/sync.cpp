@@ -133,6 +133,10 @@ protocol::LeaveGroupResponse ClassicProtocol::leave(Decision& out,
     auto& one = reply.members.emplace_back();
     one.member_id = leaver.member_id;
     one.group_instance_id = leaver.group_instance_id;
+    if (group.validate(leaver.member_id, leaver.group_instance_id)) {
+      const std::string text = "it left; client reason: " + leaver.reason.value_or("not provided");
+      record(request.group_id, group, leaver.member_id, {event_code::member_left, text}, now);
+    }
     one.error_code =
         leave_one(out, group, request.group_id, leaver.member_id, leaver.group_instance_id);
     if (one.error_code != ErrorCode::none) continue;

@@ -101,7 +101,8 @@ Decision ConsumerProtocol::leave(RequestId id, const protocol::LeaveGroupRequest
         {.member_id = leaving.member_id, .group_instance_id = instance_id, .error_code = error});
     if (error != ErrorCode::none) continue;
     draft.remove_member(member_id,
-                        "it left; client reason: " + leaving.reason.value_or("not provided"));
+                        {event_code::member_left,
+                         "it left; client reason: " + leaving.reason.value_or("not provided")});
   }
   if (draft.group().members().size() < group.members().size()) after_removal(draft);
   Decision out;

@@ -85,24 +85,27 @@ bool Draft::set_member(const std::string& member_id, MemberProfile profile) {
   const MemberProfile& old = found != nullptr ? *found : none;
   if (found != nullptr && old == profile) return false;
   const bool changed = old.topics != profile.topics || old.regex != profile.regex;
-  if (changed) require_rebalance(member_id, found ? "its subscription changed" : "it joined");
+  const bool is_new = found == nullptr;
   const std::string old_regex = old.regex;
   const std::string_view assignor = preferred_assignor(group_, *config_);
   write(ProfileEntry{member_id, std::move(profile)});
   delete_regex_if_unused(old_regex);
+  if (changed && is_new) require_rebalance(member_id, {event_code::member_joined, "it joined"});
+  if (changed)
+    require_rebalance(member_id, {event_code::subscription_changed, "its subscription changed"});
   if (preferred_assignor(group_, *config_) != assignor) {
-    require_rebalance(member_id, "it requested another assignor");
+    require_rebalance(member_id, {.text = "it requested another assignor"});
   }
   return changed;
 }
 
-void Draft::remove_member(const std::string& member_id, std::string_view reason) {
+void Draft::remove_member(const std::string& member_id, RebalanceReason reason) {
+  require_rebalance(member_id, std::move(reason));
   const std::string regex = group_.members().find(member_id)->regex;
   write(AssignmentEntry{member_id, std::nullopt});
   write(TargetEntry{member_id, std::nullopt});
   write(ProfileEntry{member_id, std::nullopt});
   delete_regex_if_unused(regex);
-  require_rebalance(member_id, reason);
 }
 
 void Draft::replace_member(const std::string& old_id, const std::string& new_id) {
@@ -128,7 +131,7 @@ Result<> Draft::resolve_regex(const std::string& regex, const Caller& caller) {
         "a whole topic name, and the client must be authorized to describe the topic",
         id_, regex);
   }
-  require_rebalance("", "the topics that match a regular expression changed");
+  require_rebalance("", {.text = "the topics that match a regular expression changed"});
   write(RegexEntry{
       regex, ResolvedRegex{std::move(topics), cluster_->topics_offset(), to_timestamp(now_.wall)}});
   return {};
@@ -142,10 +145,10 @@ void Draft::delete_regex_if_unused(const std::string& regex) {
 
 // ---- epochs and targets ----
 
-void Draft::require_rebalance(std::string_view member_id, std::string_view reason) {
-  if (!rebalance_reason_.empty()) return;
-  rebalance_member_ = member_id;
-  rebalance_reason_ = reason;
+void Draft::require_rebalance(std::string_view member_id, RebalanceReason reason) {
+  if (!rebalance_reason_.text.empty()) return;
+  rebalance_trigger_ = RebalanceTrigger::of(member_id, group_.members().find(member_id));
+  rebalance_reason_ = std::move(reason);
 }
 
 /// Kafka's hash differs, so a group that moves between the two raises its epoch once.
@@ -160,20 +163,25 @@ std::int64_t Draft::metadata_hash() const {
 }
 
 void Draft::raise_epoch(std::string_view requester) {
-  if (rebalance_reason_.empty() && !checks_topics_) return;
+  if (rebalance_reason_.text.empty() && !checks_topics_) return;
   const std::int64_t hash = metadata_hash();
   if (hash != group_.epoch().metadata_hash) {
-    require_rebalance("", "a subscribed topic was created or deleted, or gained partitions");
+    require_rebalance("",
+                      {.text = "a subscribed topic was created or deleted, or gained partitions"});
   }
-  if (rebalance_reason_.empty()) return;
+  if (rebalance_reason_.text.empty()) return;
   const std::int32_t epoch = group_.epoch().epoch + 1;
   write(GroupEpochEntry{"", GroupEpoch{epoch, hash}});
   if (group_.has_legacy_topics()) write(LegacyTopicsEntry{});
   // The next member of an empty group does not wait for the assignment interval (KAFKA-20442).
   if (group_.is_empty()) write(TargetEpochEntry{"", TargetEpoch{epoch, 0}});
+  const std::string& member = rebalance_trigger_.member;
   logging::info("group {} is rebalancing epoch={} members={} member={} reason={}", id_, epoch,
-                group_.members().size(), rebalance_member_.empty() ? requester : rebalance_member_,
-                std::exchange(rebalance_reason_, {}));
+                group_.members().size(), member.empty() ? requester : member,
+                rebalance_reason_.text);
+  record_rebalance(cluster_->history(), id_, group_.members().size(),
+                   std::exchange(rebalance_trigger_, {}), std::exchange(rebalance_reason_, {}),
+                   now_.wall);
 }
 
 Milliseconds Draft::until_assignment() const {

@@ -32,8 +32,7 @@ class Draft {
 
   /// Adds or updates a member. Returns whether its subscription changed.
   bool set_member(const std::string& member_id, MemberProfile profile);
-  /// `reason` is for the log, as in "the member left".
-  void remove_member(const std::string& member_id, std::string_view reason);
+  void remove_member(const std::string& member_id, RebalanceReason reason);
   /// A static member passes its target and its partitions to its successor.
   void replace_member(const std::string& old_id, const std::string& new_id);
   /// Matches the expression against the topics that the caller may describe.
@@ -50,7 +49,7 @@ class Draft {
   void assign_if_due();
 
  private:
-  void require_rebalance(std::string_view member_id, std::string_view reason);
+  void require_rebalance(std::string_view member_id, RebalanceReason reason);
   void delete_regex_if_unused(const std::string& regex);
 
   std::string id_;
@@ -60,7 +59,8 @@ class Draft {
   GroupTimes times_;
   Now now_;
   std::vector<machine::Record> records_;
-  std::string rebalance_member_, rebalance_reason_;  // the first cause; empty if there is none
+  RebalanceReason rebalance_reason_;  // the first cause; its text is empty if there is none
+  RebalanceTrigger rebalance_trigger_;
   bool checks_topics_ = false;
 };
 

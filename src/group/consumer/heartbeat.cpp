@@ -149,7 +149,7 @@ Result<> ConsumerProtocol::admit(Draft& draft, const std::string& member_id, con
 Result<ConsumerProtocol::Response> ConsumerProtocol::leave(Draft& draft, const Request& request) {
   TRY(draft.group().validate(request.member_id, request.instance_id));
   if (request.member_epoch == leaving_epoch) {
-    draft.remove_member(request.member_id, "it left");
+    draft.remove_member(request.member_id, {event_code::member_left, "it left"});
     after_removal(draft);
   } else {
     // The partitions are reserved for the member's successor until the session timeout expires.

@@ -16,16 +16,18 @@ namespace {
 
 constexpr Milliseconds shortest_regex_refresh{1'000};
 
-const char* removal_reason(DeadlineKind kind) {
+RebalanceReason removal_reason(DeadlineKind kind) {
   switch (kind) {
     case DeadlineKind::join:
-      return "it did not rejoin within its rebalance timeout";
+      return {event_code::rebalance_timeout, "it did not rejoin within its rebalance timeout"};
     case DeadlineKind::sync:
-      return "it did not send a SyncGroup request within its rebalance timeout";
+      return {event_code::rebalance_timeout,
+              "it did not send a SyncGroup request within its rebalance timeout"};
     case DeadlineKind::revocation:
-      return "it did not release its partitions within its rebalance timeout";
+      return {event_code::rebalance_timeout,
+              "it did not release its partitions within its rebalance timeout"};
     default:
-      return "its session timeout expired";
+      return {event_code::session_expired, "its session timeout expired"};
   }
 }
 

@@ -84,7 +84,7 @@ Result<ShareHeartbeat> ShareProtocol::heartbeat(ShareDraft& draft, const Caller&
   TRY(admit_share_member(draft.group(), request, settings.membership.max_size));
   ShareHeartbeat reply{.response = {.member_id = member_id, .member_epoch = leaving_epoch}};
   if (request.member_epoch == leaving_epoch) {
-    remove_member(draft, member_id, "it left");
+    remove_member(draft, member_id, {event_code::member_left, "it left"});
     return reply;
   }
   const ShareGroup before = draft.group();
@@ -95,10 +95,10 @@ Result<ShareHeartbeat> ShareProtocol::heartbeat(ShareDraft& draft, const Caller&
     const std::int64_t hash = metadata_hash(draft.group());
     if (changed || hash != draft.group().metadata().metadata_hash) {
       const bool is_new = !before.members().contains(member_id);
-      draft.raise_epoch({.metadata_hash = hash}, member_id,
-                        is_new    ? "it joined"
-                        : changed ? "its subscription changed"
-                                  : "the subscribed partitions changed or were initialized");
+      RebalanceReason reason{.text = "the subscribed partitions changed or were initialized"};
+      if (changed) reason = {event_code::subscription_changed, "its subscription changed"};
+      if (is_new) reason = {event_code::member_joined, "it joined"};
+      draft.raise_epoch({.metadata_hash = hash}, member_id, std::move(reason), cluster_->history());
     }
     reply.work = begin_initialization(draft);
   }
@@ -124,9 +124,10 @@ Result<ShareHeartbeat> ShareProtocol::heartbeat(ShareDraft& draft, const Caller&
 }
 
 void ShareProtocol::remove_member(ShareDraft& draft, const std::string& member_id,
-                                  std::string_view reason) {
+                                  RebalanceReason reason) {
   draft.remove_member(member_id);
-  draft.raise_epoch({.metadata_hash = metadata_hash(draft.group())}, member_id, reason);
+  draft.raise_epoch({.metadata_hash = metadata_hash(draft.group())}, member_id, std::move(reason),
+                    cluster_->history());
 }
 
 void ShareProtocol::assign(ShareDraft& draft, const config::ShareGroupSettings& settings) const {
@@ -227,7 +228,7 @@ std::vector<machine::Record> ShareProtocol::expire(const DeadlineKey& due, const
   if (!group || !group->members().contains(due.member)) return {};
   deadlines_.arm(due, now.instant + retry_after_rejected_write);
   ShareDraft draft(due.group, *group, now);
-  remove_member(draft, due.member, "its session timeout expired");
+  remove_member(draft, due.member, {event_code::session_expired, "its session timeout expired"});
   return draft.take_records();
 }
 

@@ -258,6 +258,7 @@ Result<StreamsHeartbeat> StreamsProtocol::decide(Heartbeat& beat) {
   const Request& request = beat.request;
   const config::MembershipSettings& membership = beat.settings.membership;
   TRY(beat.replaces_member, admit_streams_member(draft, request, beat.owned, membership.max_size));
+  const bool is_new = !draft.group().members().contains(request.member_id);
   const char* reason = update_streams_member(draft, beat.caller, request);
   TRY(configure(beat));
   if (beat.owned && !beat.configured->problem) {
@@ -267,7 +268,9 @@ Result<StreamsHeartbeat> StreamsProtocol::decide(Heartbeat& beat) {
   auto metadata = current_metadata(draft.group(), *beat.configured, beat.settings);
   if (reason || metadata != draft.group().metadata()) {
     draft.raise_epoch(std::move(metadata), request.member_id,
-                      reason ? reason : "the topology's topics or the group's settings changed");
+                      {is_new ? event_code::member_joined : event_code::metadata_changed,
+                       reason ? reason : "the topology's topics or the group's settings changed"},
+                      cluster_->history());
   }
   const bool is_delayed = draft.now().instant < soft_[draft.id()].delayed_until;
   if (!is_delayed && draft.is_assignment_due(membership.assignment_interval)) {
@@ -435,7 +438,7 @@ Result<StreamsHeartbeat> StreamsProtocol::leave(Heartbeat& beat) {
   auto& requester = soft_[draft.id()].shutdown_requester;
   if (request.shutdown_application && !requester) requester = request.member_id;
   if (request.member_epoch == leaving_epoch) {
-    remove_member(draft, request.member_id, "it left");
+    remove_member(draft, request.member_id, {event_code::member_left, "it left"});
   } else {
     // The tasks are reserved for the member's successor until the session timeout expires.
     const StreamsGroup::Assignment& current = draft.group().assignment(request.member_id);

@@ -138,11 +138,11 @@ void StreamsProtocol::assign(StreamsDraft& draft, const config::StreamsGroupSett
 }
 
 void StreamsProtocol::remove_member(StreamsDraft& draft, const std::string& member_id,
-                                    std::string_view reason) {
+                                    RebalanceReason reason) {
   SoftState& soft = soft_[draft.id()];
   if (draft.group().members().find(member_id)->user_endpoint) ++soft.endpoint_epoch;
   draft.remove_member(member_id);
-  draft.raise_epoch(draft.group().metadata(), member_id, reason);
+  draft.raise_epoch(draft.group().metadata(), member_id, std::move(reason), cluster_->history());
   if (draft.group().is_empty()) soft.shutdown_requester.reset();
 }
 
@@ -182,9 +182,11 @@ std::vector<machine::Record> StreamsProtocol::expire(const DeadlineKey& due, con
   if (is_revocation && !must_release_tasks(*group, due.member)) return {};
   deadlines_.arm(due, now.instant + retry_after_rejected_write);
   StreamsDraft draft(due.group, *group, now);
-  remove_member(draft, due.member,
-                is_revocation ? "it did not release its tasks within its rebalance timeout"
-                              : "its session timeout expired");
+  RebalanceReason reason{event_code::session_expired, "its session timeout expired"};
+  if (is_revocation)
+    reason = {event_code::rebalance_timeout,
+              "it did not release its tasks within its rebalance timeout"};
+  remove_member(draft, due.member, std::move(reason));
   return draft.take_records();
 }
 

@@ -242,6 +242,14 @@ DirectoryId LogDirectories::directory_id_of(const PartitionLog& log) const {
   return directory ? directory->id.value_or(DirectoryId()) : DirectoryId();
 }
 
+std::vector<std::string> LogDirectories::full_paths() const {
+  std::vector<std::string> paths;
+  for (const auto& directory : directories_) {
+    if (directory->health.refuses_clients()) paths.push_back(directory->path);
+  }
+  return paths;
+}
+
 std::size_t LogDirectories::online_count() const {
   return static_cast<std::size_t>(std::ranges::count_if(
       directories_, [](const auto& directory) { return directory->health.online(); }));

@@ -19,6 +19,10 @@ constexpr FileKind segment_files[] = {FileKind::segment, FileKind::offset_index,
 
 }  // namespace
 
+std::int64_t LogFiles::first_segment_timestamp() const {
+  return segments_.empty() ? no_timestamp : segments_.front()->max_timestamp.timestamp;
+}
+
 Offset LogFiles::first_base() const { return segments_.front()->base_offset; }
 
 std::size_t LogFiles::index_of(Offset offset) const {

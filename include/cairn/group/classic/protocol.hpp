@@ -13,12 +13,14 @@
 #include <cairn/group/config.hpp>
 #include <cairn/group/deadlines.hpp>
 #include <cairn/group/decision.hpp>
+#include <cairn/group/rebalance_reason.hpp>
 
 namespace cairn::group {
 
 class ClassicProtocol {
  public:
-  explicit ClassicProtocol(const GroupConfig& config) : config_(config) {}
+  explicit ClassicProtocol(const GroupConfig& config, History* history = nullptr)
+      : config_(config), history_(history) {}
 
   /// The group as its last record describes it: sessions run from now.
   void loaded(Decision& out, const std::string& id, ClassicGroup& group, Now now);
@@ -95,10 +97,14 @@ class ClassicProtocol {
                   Now now);
   void remove_member(Decision& out, const std::string& id, ClassicGroup& group,
                      const std::string& member_id);
+  /// Before the member is removed. Does nothing if there is no such member.
+  void record(const std::string& id, const ClassicGroup& group, std::string_view member_id,
+              RebalanceReason reason, Now now) const;
   void arm_session(const std::string& id, const std::string& member_id, Now now,
                    Milliseconds timeout);
 
   GroupConfig config_;
+  History* history_;                // may be null
   Deadlines deadlines_;             // of members and rebalances
   std::optional<Member> replaced_;  // a static member, until its successor's id is stored
 };

@@ -13,6 +13,7 @@
 #include <cairn/config/group_settings.hpp>
 #include <cairn/group/config.hpp>
 #include <cairn/group/decision.hpp>
+#include <cairn/group/rebalance_reason.hpp>
 
 namespace cairn::group {
 
@@ -45,6 +46,8 @@ class ClusterView {
   virtual GroupTimes times_of(std::string_view group) const = 0;
   virtual config::ShareGroupSettings share_settings(std::string_view group) const = 0;
   virtual config::StreamsGroupSettings streams_settings(std::string_view group) const = 0;
+  /// Where rebalances and expired offsets are recorded; null if they are not.
+  virtual History* history() const { return nullptr; }
 };
 
 }  // namespace cairn::group

@@ -76,7 +76,7 @@ class ShareProtocol {
 
   // protocol.cpp
   Result<ShareHeartbeat> heartbeat(ShareDraft& draft, const Caller& caller, const Request& request);
-  void remove_member(ShareDraft& draft, const std::string& member_id, std::string_view reason);
+  void remove_member(ShareDraft& draft, const std::string& member_id, RebalanceReason reason);
   void assign(ShareDraft& draft, const config::ShareGroupSettings& settings) const;
   void advance_member(ShareDraft& draft, const std::string& member_id, bool has_changed) const;
 

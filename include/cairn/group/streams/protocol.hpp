@@ -67,7 +67,7 @@ class StreamsProtocol {
   Milliseconds heartbeat_interval(const Heartbeat& beat) const;
 
   // protocol.cpp
-  void remove_member(StreamsDraft& draft, const std::string& member_id, std::string_view reason);
+  void remove_member(StreamsDraft& draft, const std::string& member_id, RebalanceReason reason);
   void assign(StreamsDraft& draft, const config::StreamsGroupSettings& settings);
   void arm_revocation(const std::string& id, const StreamsGroup& group,
                       const std::string& member_id, Now now);

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// The codes of history events, by kind. Nodes of different versions exchange them, so a code never
+// changes its meaning. The code of a rejected request or member is Kafka's error name, and that of
+// throttling is the quota's key.
+#pragma once
+
+namespace cairn::event_code {
+
+// isr_change and leader_change
+inline constexpr char follower_lagged[] = "follower_lagged";
+inline constexpr char follower_unavailable[] = "follower_unavailable";
+inline constexpr char follower_joined[] = "follower_joined";
+inline constexpr char leader_elected[] = "leader_elected";
+inline constexpr char leader_lost[] = "leader_lost";
+
+// rebalance
+inline constexpr char member_joined[] = "member_joined";
+inline constexpr char member_left[] = "member_left";
+inline constexpr char last_member_left[] = "last_member_left";
+inline constexpr char session_expired[] = "session_expired";
+inline constexpr char rebalance_timeout[] = "rebalance_timeout";
+inline constexpr char subscription_changed[] = "subscription_changed";
+inline constexpr char metadata_changed[] = "metadata_changed";
+
+// group
+inline constexpr char offsets_reset[] = "offsets_reset";
+inline constexpr char offsets_expired[] = "offsets_expired";
+
+// denial, failed_login and producer_start
+inline constexpr char access_denied[] = "access_denied";
+inline constexpr char login_failed[] = "login_failed";
+inline constexpr char producer_started[] = "producer_started";
+
+// closed_connection
+inline constexpr char invalid_frame[] = "invalid_frame";
+inline constexpr char tls_handshake[] = "tls_handshake";
+inline constexpr char connection_limit[] = "connection_limit";
+inline constexpr char unsupported_request[] = "unsupported_request";
+inline constexpr char client_timeout[] = "client_timeout";
+
+// disconnection
+inline constexpr char after_work[] = "after_work";
+inline constexpr char after_metadata[] = "after_metadata";
+inline constexpr char after_loopback_address[] = "after_loopback_address";
+
+// replication
+inline constexpr char fetch_failed[] = "fetch_failed";
+
+// node
+inline constexpr char broker_fenced[] = "broker_fenced";
+inline constexpr char broker_unfenced[] = "broker_unfenced";
+inline constexpr char stalled[] = "stalled";
+inline constexpr char request_memory[] = "request_memory";
+
+}  // namespace cairn::event_code

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a broker reports about itself beyond Kafka's APIs, as DescribeConfigs entries (ADR 0014).
+// Each item is one flat JSON object. Invariant: a reader ignores types and fields that it does not
+// know, and keeps the default of a missing field, so nodes of different versions understand each
+// other. Times are ms since 1970 by the broker's clock, or no_timestamp. Values.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <cairn/base/history.hpp>
+
+namespace cairn::status {
+
+struct Node {
+  std::string version = {};
+  std::int64_t now = no_timestamp;
+  std::int64_t started = no_timestamp;
+  std::int64_t open_files = 0;
+  std::int64_t max_files = 0;  // 0: unknown
+  std::int64_t recovering_logs = 0;
+  std::int64_t uncleanable_logs = 0;
+  bool metadata_disk_full = false;
+};
+
+/// A log directory that rejects produce requests for lack of space.
+struct FullDirectory {
+  std::string path = {};
+};
+
+/// A voter that has responded to this node with another cluster ID.
+struct ForeignVoter {
+  BrokerId id = no_broker;
+};
+
+struct Certificate {
+  std::string subject = {};
+  std::int64_t expires = no_timestamp;
+};
+
+/// The interval that ended at `time`. Rates are per second; a latency of 0 means no requests.
+struct Traffic {
+  std::int64_t time = no_timestamp;
+  double bytes_in = 0, bytes_out = 0, records_in = 0;
+  double produce_p50_ms = 0, produce_p99_ms = 0;
+  double produce_wait_p99_ms = 0;  // of that, the wait for flushes and followers
+  double flush_p99_ms = 0;
+};
+
+/// Totals since the broker started.
+struct TopicTraffic {
+  std::string topic = {};
+  double bytes_in = 0, bytes_out = 0, records_in = 0;
+};
+
+struct Connection {
+  std::string client_id = {}, software = {}, principal = {}, host = {}, listener = {};
+  std::int64_t port = 0;
+  std::int64_t opened = no_timestamp, last_request = no_timestamp;
+  std::int64_t requests = 0, bytes_in = 0, bytes_out = 0, throttled_ms = 0;
+  bool has_worked = false;  // it sent more than ApiVersions and Metadata requests
+};
+
+/// A replica on this broker.
+struct Replica {
+  TopicPartition partition = {};
+  Offset log_end = no_offset;
+  std::int64_t segments = 0;
+  std::int64_t oldest_segment_timestamp = no_timestamp;  // the largest one in that segment
+  bool is_throttled = false;
+  bool knows_all_readers = true;  // false: newer ones may have displaced others
+};
+
+/// A broker that the metadata names as a possible leader of a partition that has none.
+struct Candidate {
+  TopicPartition partition = {};
+  BrokerId broker = no_broker;
+  bool lost_directory = false;  // the broker no longer has the directory of the replica
+};
+
+/// Hashes, so that a partition needs no memory for names.
+struct ReaderId {
+  std::uint32_t client = 0, host = 0;
+  bool operator==(const ReaderId&) const = default;
+};
+/// `host` is an address, with or without the slash that group descriptions put before it.
+ReaderId reader_id(std::string_view client_id, std::string_view host);
+
+/// The latest fetch of a consumer.
+struct Reader {
+  TopicPartition partition = {};
+  ReaderId id = {};
+  std::int64_t time = no_timestamp;
+  Offset offset = no_offset;
+};
+
+/// When a committed offset last changed. Repeating the same offset is no change.
+struct Progress {
+  std::string group = {};
+  TopicPartition partition = {};
+  std::int64_t changed = no_timestamp;
+};
+
+/// A member for which a rebalance waits.
+struct AwaitedMember {
+  enum class Step : std::uint8_t { join, sync, revocation };
+
+  std::string group = {}, member = {}, client_id = {}, host = {};
+  Step step = Step::join;
+  std::int64_t since = no_timestamp;
+};
+
+struct Report {
+  std::vector<Node> nodes;  // at most one
+  std::vector<FullDirectory> full_directories;
+  std::vector<ForeignVoter> foreign_voters;
+  std::vector<Certificate> certificates;
+  std::vector<Traffic> traffic;  // oldest first
+  std::vector<TopicTraffic> topics;
+  std::vector<HistoryEvent> events;
+  std::vector<Connection> connections;
+  std::vector<Replica> replicas;
+  std::vector<Candidate> candidates;
+  std::vector<Reader> readers;
+  std::vector<Progress> progress;
+  std::vector<AwaitedMember> awaited;
+
+  /// Null if the broker is not Cairn, or is an earlier release.
+  const Node* node() const { return nodes.empty() ? nullptr : &nodes.front(); }
+};
+
+std::vector<std::string> encode(const Report& report);
+/// Adds one item to the report. Ignores text that is not an item.
+void decode(std::string_view item, Report& into);
+
+}  // namespace cairn::status

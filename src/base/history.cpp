@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <tuple>
+
+#include <cairn/base/history.hpp>
+
+namespace cairn {
+namespace {
+
+constexpr std::chrono::minutes longest_gap_of_repetition(1);
+
+constexpr std::array<std::string_view, event_kinds> event_kind_names = {
+    "isr_change",    "leader_change",    "rebalance",
+    "group",         "rejected_request", "denial",
+    "failed_login",  "throttling",       "closed_connection",
+    "disconnection", "producer_start",   "replication",
+    "node"};
+
+auto subject_of(const HistoryEvent& event) {
+  return std::tie(event.partition, event.broker, event.topic, event.group, event.client_id,
+                  event.host, event.code, event.principal, event.transactional_id);
+}
+
+void limit_texts(HistoryEvent& event) {
+  for (std::string* text : {&event.code, &event.topic, &event.group, &event.transactional_id,
+                            &event.client_id, &event.principal, &event.host, &event.detail}) {
+    if (text->size() <= History::longest_text) continue;
+    text->resize(History::longest_text);
+    text->shrink_to_fit();
+  }
+}
+
+}  // namespace
+
+std::string_view to_string(EventKind kind) {
+  return event_kind_names[static_cast<std::size_t>(kind)];
+}
+
+std::optional<EventKind> event_kind_named(std::string_view name) {
+  const auto* const found = std::ranges::find(event_kind_names, name);
+  if (found == event_kind_names.end()) return std::nullopt;
+  return static_cast<EventKind>(found - event_kind_names.begin());
+}
+
+void History::record(HistoryEvent event, WallTime now) {
+  limit_texts(event);
+  std::vector<HistoryEvent>& ring = rings_[static_cast<std::size_t>(event.kind)];
+  for (HistoryEvent& earlier : ring) {
+    if (now - earlier.last > longest_gap_of_repetition) continue;
+    if (subject_of(earlier) != subject_of(event)) continue;
+    earlier.last = now;
+    earlier.count += event.count;
+    earlier.detail = std::move(event.detail);
+    return;
+  }
+  event.first = event.last = now;
+  if (ring.size() < events_per_kind) {
+    ring.push_back(std::move(event));
+  } else {
+    *std::ranges::min_element(ring, {}, &HistoryEvent::last) = std::move(event);
+  }
+}
+
+std::vector<HistoryEvent> History::events() const {
+  std::vector<HistoryEvent> all;
+  for (const auto& ring : rings_) all.insert(all.end(), ring.begin(), ring.end());
+  return all;
+}
+
+}  // namespace cairn

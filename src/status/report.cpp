@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// One list of fields per type serves both directions.
+#include <type_traits>
+
+#include <nlohmann/json.hpp>
+
+#include <cairn/base/json.hpp>
+#include <cairn/status/report.hpp>
+
+namespace cairn::status {
+namespace {
+
+template <class T, class Type>
+concept Is = std::same_as<std::remove_const_t<T>, Type>;
+
+void fields(Is<TopicPartition> auto& id, auto& field) {
+  field("topic", id.topic)("partition", id.partition);
+}
+void fields(Is<Node> auto& node, auto& field) {
+  field("version", node.version)("now", node.now)("started", node.started);
+  field("open_files", node.open_files)("max_files", node.max_files);
+  field("recovering_logs", node.recovering_logs)("uncleanable_logs", node.uncleanable_logs);
+  field("metadata_disk_full", node.metadata_disk_full);
+}
+void fields(Is<FullDirectory> auto& directory, auto& field) { field("path", directory.path); }
+void fields(Is<ForeignVoter> auto& voter, auto& field) { field("id", voter.id); }
+void fields(Is<Certificate> auto& certificate, auto& field) {
+  field("subject", certificate.subject)("expires", certificate.expires);
+}
+void fields(Is<Traffic> auto& point, auto& field) {
+  field("time", point.time)("bytes_in", point.bytes_in)("bytes_out", point.bytes_out);
+  field("records_in", point.records_in)("produce_p50_ms", point.produce_p50_ms);
+  field("produce_p99_ms", point.produce_p99_ms)("produce_wait_p99_ms", point.produce_wait_p99_ms);
+  field("flush_p99_ms", point.flush_p99_ms);
+}
+void fields(Is<TopicTraffic> auto& topic, auto& field) {
+  field("topic", topic.topic)("bytes_in", topic.bytes_in)("bytes_out", topic.bytes_out);
+  field("records_in", topic.records_in);
+}
+void fields(Is<HistoryEvent> auto& event, auto& field) {
+  field("kind", event.kind)("code", event.code)("topic", event.topic);
+  field("partition", event.partition)("broker", event.broker)("group", event.group);
+  field("transactional_id", event.transactional_id)("client_id", event.client_id);
+  field("principal", event.principal)("host", event.host)("detail", event.detail);
+  field("first", event.first)("last", event.last)("count", event.count);
+}
+void fields(Is<Connection> auto& one, auto& field) {
+  field("client_id", one.client_id)("software", one.software)("principal", one.principal);
+  field("host", one.host)("port", one.port)("listener", one.listener)("opened", one.opened);
+  field("last_request", one.last_request)("requests", one.requests)("bytes_in", one.bytes_in);
+  field("bytes_out", one.bytes_out)("throttled_ms", one.throttled_ms);
+  field("has_worked", one.has_worked);
+}
+void fields(Is<Replica> auto& replica, auto& field) {
+  fields(replica.partition, field);
+  field("log_end", replica.log_end)("segments", replica.segments);
+  field("oldest_segment_timestamp", replica.oldest_segment_timestamp);
+  field("is_throttled", replica.is_throttled)("knows_all_readers", replica.knows_all_readers);
+}
+void fields(Is<Candidate> auto& candidate, auto& field) {
+  fields(candidate.partition, field);
+  field("broker", candidate.broker)("lost_directory", candidate.lost_directory);
+}
+void fields(Is<Reader> auto& reader, auto& field) {
+  fields(reader.partition, field);
+  field("client", reader.id.client)("host", reader.id.host);
+  field("time", reader.time)("offset", reader.offset);
+}
+void fields(Is<Progress> auto& progress, auto& field) {
+  fields(progress.partition, field);
+  field("group", progress.group)("changed", progress.changed);
+}
+void fields(Is<AwaitedMember> auto& one, auto& field) {
+  field("group", one.group)("member", one.member)("client_id", one.client_id);
+  field("host", one.host)("step", one.step)("since", one.since);
+}
+
+void lists(Is<Report> auto& report, auto list) {
+  list("node", report.nodes);
+  list("full_directory", report.full_directories);
+  list("foreign_voter", report.foreign_voters);
+  list("certificate", report.certificates);
+  list("traffic", report.traffic);
+  list("topic_traffic", report.topics);
+  list("event", report.events);
+  list("connection", report.connections);
+  list("replica", report.replicas);
+  list("candidate", report.candidates);
+  list("reader", report.readers);
+  list("progress", report.progress);
+  list("awaited_member", report.awaited);
+}
+
+struct FieldWriter {
+  template <class T>
+  FieldWriter& operator()(const char* name, const T& value) {
+    if constexpr (std::same_as<T, std::string>) {
+      if (!value.empty()) json.field(name, value);
+    } else if constexpr (std::same_as<T, EventKind>) {
+      json.field(name, to_string(value));
+    } else if constexpr (std::same_as<T, WallTime>) {
+      json.field(name, to_timestamp(value));
+    } else if constexpr (std::same_as<T, bool> || std::same_as<T, double>) {
+      json.field(name, value);
+    } else if constexpr (requires { value.value(); }) {
+      json.field(name, value.value());
+    } else {
+      json.field(name, static_cast<std::int64_t>(value));
+    }
+    return *this;
+  }
+
+  Json json;
+};
+
+struct FieldReader {
+  template <class T>
+  FieldReader& operator()(const char* name, T& value) {
+    const auto found = object.find(name);
+    if (found == object.end()) return *this;
+    if constexpr (std::same_as<T, std::string>) {
+      if (found->is_string()) value = found->template get<std::string>();
+    } else if constexpr (std::same_as<T, EventKind>) {
+      if (!found->is_string()) return *this;
+      value = event_kind_named(found->template get<std::string>()).value_or(value);
+    } else if constexpr (std::same_as<T, bool>) {
+      value = *found == true;
+    } else if constexpr (std::same_as<T, double>) {
+      if (found->is_number()) value = found->template get<double>();
+    } else if (found->is_number_integer()) {
+      assign(value, found->template get<std::int64_t>());
+    }
+    return *this;
+  }
+
+  template <class T>
+  static void assign(T& value, std::int64_t number) {
+    if constexpr (std::same_as<T, WallTime>) {
+      value = from_timestamp(number);
+    } else if constexpr (requires { value.value(); }) {
+      value = T(static_cast<decltype(value.value())>(number));
+    } else {
+      value = static_cast<T>(number);
+    }
+  }
+
+  const nlohmann::json& object;
+};
+
+std::uint32_t fnv_1a(std::string_view text) {
+  std::uint32_t hash = 2'166'136'261;
+  for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 16'777'619;
+  return hash;
+}
+
+}  // namespace
+
+ReaderId reader_id(std::string_view client_id, std::string_view host) {
+  if (host.starts_with('/')) host.remove_prefix(1);
+  return {fnv_1a(client_id), fnv_1a(host)};
+}
+
+std::vector<std::string> encode(const Report& report) {
+  std::vector<std::string> items;
+  lists(report, [&](const char* type, const auto& list) {
+    for (const auto& item : list) {
+      FieldWriter writer;
+      writer.json.begin_object().field("type", type);
+      fields(item, writer);
+      items.push_back(std::move(writer.json.end_object().text()));
+    }
+  });
+  return items;
+}
+
+void decode(std::string_view item, Report& into) {
+  const auto object = nlohmann::json::parse(item, nullptr, /*allow_exceptions=*/false);
+  if (!object.is_object()) return;
+  FieldReader reader{object};
+  std::string found;
+  reader("type", found);
+  lists(into, [&](const char* type, auto& list) {
+    if (found == type) fields(list.emplace_back(), reader);
+  });
+}
+
+}  // namespace cairn::status
