@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/base/display.hpp>
+#include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/broker/stall_guard.hpp>
@@ -43,6 +45,7 @@ void StallGuard::look() {
       "broker stalled for {} ms: requests for records wait until it has confirmed the current "
       "partition leaders",
       std::chrono::duration_cast<std::chrono::milliseconds>(slept).count());
+  shard_.record({.code = event_code::stalled, .detail = human_duration(slept)});
   learning_ = true;
   begins_.set();
 }

@@ -18,6 +18,7 @@
 
 #include <cairn/base/ids.hpp>
 #include <cairn/base/shard_share.hpp>
+#include <cairn/broker/activity.hpp>
 #include <cairn/broker/departures.hpp>
 #include <cairn/broker/fetch_session_cache.hpp>
 #include <cairn/broker/hanging_transactions.hpp>
@@ -108,6 +109,7 @@ class Broker {
   Metrics& metrics;
   Traffic traffic;
   Refusals refusals;
+  Activity activity;
   ProducerIds producer_ids;
   Departures departures;
   StallGuard stall_guard;

@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "audit.hpp"
+#include "status/client_events.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -34,6 +35,13 @@ bool Access::may(AclOperation operation, AclResource type, std::string_view name
   const std::string key = std::to_string(std::hash<std::string>()(sentence));  // names may be long
   const auto count = told_ != nullptr ? told_->to_log(key, cluster_denied, now_) : 1;
   if (count) tell_denial(context_, {operation, type, name, sentence, *count});
+  if (shard_ == nullptr) return false;
+  HistoryEvent event{
+      .kind = EventKind::denial, .code = event_code::access_denied, .detail = sentence};
+  if (type == AclResource::topic) event.topic = name;
+  if (type == AclResource::group) event.group = name;
+  if (type == AclResource::transactional_id) event.transactional_id = name;
+  record_for(caller(), *shard_, std::move(event));
   return false;
 }
 

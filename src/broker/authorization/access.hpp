@@ -9,6 +9,7 @@
 #include <cairn/broker/refusals.hpp>
 #include <cairn/broker/request_context.hpp>
 #include <cairn/metadata/authorizer.hpp>
+#include <cairn/runtime/shard.hpp>
 
 namespace cairn::broker {
 
@@ -29,6 +30,8 @@ class Access {
     told_ = &told;
     now_ = now;
   }
+  /// Records denials in the history of this shard, on which the request must be decided.
+  void record_denials_on(runtime::Shard& shard) { shard_ = &shard; }
   /// False: it may do everything.
   bool is_limited() const;
 
@@ -67,6 +70,7 @@ class Access {
   const RequestContext& context_;
   DecidedBy by_;
   Refusals* told_ = nullptr;
+  runtime::Shard* shard_ = nullptr;
   Instant now_{};
 };
 

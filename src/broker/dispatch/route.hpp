@@ -149,6 +149,7 @@ runtime::Task<typename Request::Response> answer_caller(Broker& broker,
     if (broker.config.authorizer.enabled) {
       Access access(broker.config, broker.image(), context, DecidedBy::broker);
       access.count_denials_in(broker.refusals, broker.now());
+      access.record_denials_on(broker.shard);
       if (access.is_limited()) {
         return answer_permitted(broker, std::move(access), context, std::move(request));
       }

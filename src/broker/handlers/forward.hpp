@@ -78,7 +78,8 @@ template <class Method, class Request>
 runtime::Task<typename Request::Response> decide(const config::ServerConfig& config,
                                                  controller::Controller& controller, Method method,
                                                  const RequestContext& context, Request request) {
-  const Access access(config, controller.image(), context, DecidedBy::controller);
+  Access access(config, controller.image(), context, DecidedBy::controller);
+  access.record_denials_on(controller.shard());
   PermitFor<Request> permitted;
   if (access.is_limited()) permitted = authorize(access, request, context.version);
   if (permitted.refusal) co_return *std::move(permitted.refusal);

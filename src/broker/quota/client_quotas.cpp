@@ -16,6 +16,12 @@ constexpr std::size_t of_fetches = 1, of_time = 2;
 
 constexpr double nanoseconds_a_percent = 1e7;  // of a second
 
+std::string describe_quota(QuotaKey key, const metadata::Quota& quota) {
+  return fmt::format("{}={} for {} and {}", to_string(key), quota.limit,
+                     quota.user.empty() ? "all users" : "user " + quota.user,
+                     quota.client_id.empty() ? "all client IDs" : "client ID " + quota.client_id);
+}
+
 }  // namespace
 
 /// On the shard of the first broker, which has the names.
@@ -30,7 +36,8 @@ ClientQuotas::Limits ClientQuotas::find(Broker& first, const metadata::Image& im
                     .burst = per_second * to_seconds(first.config.socket.quota_time())};
     const std::string name = fmt::format("{} {}", to_string(keys[i]), name_of_share(*quota));
     limits[i] = {first.client_rates.find(name, rate, first.now()),
-                 per_second * to_seconds(first.config.socket.quota_window_size)};
+                 per_second * to_seconds(first.config.socket.quota_window_size),
+                 describe_quota(keys[i], *quota)};
   }
   return limits;
 }
@@ -51,6 +58,7 @@ runtime::Task<> ClientQuotas::look_up(Broker& broker, const Caller& caller) {
   quotas_ = image->quotas.identity();
   principal_ = principal;
   client_id_ = client_id;
+  host_ = caller.host;
 }
 
 Duration ClientQuotas::charge(Broker& broker, const Usage& usage) {
@@ -69,6 +77,12 @@ Duration ClientQuotas::charge(Broker& broker, const Usage& usage) {
                  "Time for which clients were throttled by quotas.",
                  {{"quota", std::string(to_string(keys[i]))}})
         .add(to_seconds(wait - longest));
+    broker.shard.record({.kind = EventKind::throttling,
+                         .code = std::string(to_string(keys[i])),
+                         .client_id = client_id_,
+                         .principal = principal_,
+                         .host = host_,
+                         .detail = limits_[i].description});
     longest = wait;
   }
   return longest;

@@ -40,6 +40,7 @@ class ClientQuotas {
   struct Limit {
     std::shared_ptr<runtime::SharedRate> rate;  // null: there is none
     double at_once = 0;
+    std::string description = {};  // the limit, and which clients share it
   };
   using Limits = std::array<Limit, 3>;  // in the order of Usage
 
@@ -48,7 +49,7 @@ class ClientQuotas {
   Duration charge_fetch(const Broker& broker, const Usage& usage);
 
   std::shared_ptr<const void> quotas_;  // by which the limits were found
-  std::string principal_, client_id_;
+  std::string principal_, client_id_, host_;
   Limits limits_;
   int withheld_fetches_ = 0;  // in a row
 };

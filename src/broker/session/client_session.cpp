@@ -7,6 +7,7 @@
 #include "handlers/elections.hpp"
 #include "handlers/session.hpp"
 #include "sharding/produce_order.hpp"
+#include "status/client_events.hpp"
 
 namespace cairn::broker {
 
@@ -67,6 +68,8 @@ bool ClientSession::may_go_ahead(const transport::Frame& request) const {
 }
 
 void ClientSession::on_close() {
+  unlink();
+  record_disconnection();
   if (kept_.share_connection != 0) service_->broker().shares->disconnect(kept_.share_connection);
 }
 
@@ -103,6 +106,17 @@ Reply ClientSession::refuse(const protocol::RequestHeader* header, const char* w
   return Reply::closing();
 }
 
+Reply ClientSession::refuse_unsupported(const protocol::RequestHeader& header, const char* why) {
+  const Route* const route = find_route(header.request_api_key);
+  const std::string api = route == nullptr ? fmt::format("API key {}", header.request_api_key)
+                                           : std::string(protocol::api_entry(route->key).name);
+  record_for(context_of(header).caller, service_->broker().shard,
+             {.kind = EventKind::closed_connection,
+              .code = event_code::unsupported_request,
+              .detail = fmt::format("{} version {}: {}", api, header.request_api_version, why)});
+  return refuse(&header, why);
+}
+
 runtime::Task<Reply> ClientSession::serve(transport::Frame request,
                                           runtime::Latch& next_may_start) {
   if (login_) {
@@ -126,6 +140,11 @@ runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
   using enum SaslSession::Step::Then;
   if (!step.why.empty()) {
     tell_refused_login(context_of({}).caller, step.user, step.why);
+    service_->broker().shard.record({.kind = EventKind::failed_login,
+                                     .code = event_code::login_failed,
+                                     .principal = step.user.empty() ? "" : "User:" + step.user,
+                                     .host = peer_.host,
+                                     .detail = step.why});
     service_->count_login(false);
   }
   if (step.then == answer) {
@@ -150,12 +169,13 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   if (!header) co_return refuse(nullptr, header.error().why);
 
   const Route* route = find_route(header->request_api_key);
-  if (route == nullptr) co_return refuse(&*header, "unsupported API");
+  if (route == nullptr) co_return refuse_unsupported(*header, "unsupported API");
   const protocol::ApiEntry& api = protocol::api_entry(route->key);
-  if (!is_served_here(api)) co_return refuse(&*header, "the API is not available on this listener");
+  if (!is_served_here(api))
+    co_return refuse_unsupported(*header, "the API is not available on this listener");
   if (!api.supported.contains(header->request_api_version)) {
     if (api.key != protocol::ApiKey::api_versions) {
-      co_return refuse(&*header, "unsupported API version");
+      co_return refuse_unsupported(*header, "unsupported API version");
     }
     Served refusal = detail::encode(unsupported_api_versions(), 0, header->correlation_id);
     co_return Reply{.frame = std::move(refusal.frame), .close = false};
@@ -192,6 +212,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   times.total = answered_ - request.received;
   const CountedApi counted{api, served->from_follower};
   metrics_->count(counted, context.version, request_bytes, response_bytes, times);
+  count(context, request_bytes, response_bytes, served->pause);
   if (!served->errors.empty()) metrics_->count_errors(api, served->errors);
   if (served->close) co_return refuse(&*header, "a produce request with acks=0 failed");
   co_return Reply{.frame = std::move(served->frame),

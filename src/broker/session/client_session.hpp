@@ -14,10 +14,12 @@
 
 namespace cairn::broker {
 
-class ClientSession : public transport::Session {
+class ClientSession : public transport::Session, private ListedConnection {
  public:
   ClientSession(ListenerService& service, RequestMetrics& metrics, runtime::Endpoint peer)
       : service_(&service), metrics_(&metrics), peer_(std::move(peer)) {
+    usage_.opened = service.broker().now();
+    service.broker().activity.connections.push_back(*this);
     kept_.on.resize(service.broker().shards.size());
     const SaslSession::Rules& rules = service.login_rules();
     if (rules->asks_for_login()) login_.emplace(rules, service.broker().now());
@@ -27,6 +29,7 @@ class ClientSession : public transport::Session {
     service_ = &service;
     metrics_ = &metrics;
     kept_.preference.note_move();
+    service.broker().activity.connections.push_back(*this);
     if (login_) login_->use(service.login_rules());
   }
 
@@ -44,18 +47,34 @@ class ClientSession : public transport::Session {
   bool may_go_ahead(const transport::Frame& request) const override;
   runtime::Task<transport::Reply> serve(transport::Frame request,
                                         runtime::Latch& next_may_start) override;
+  void on_leave() override { unlink(); }
   void on_close() override;
   std::optional<int> better_shard() const override {
     return kept_.preference.better_than(service_->broker().share.index);
   }
 
  private:
+  struct Usage {
+    Instant opened{};
+    std::string client_id;  // of the latest request
+    std::int64_t requests = 0, bytes_in = 0, bytes_out = 0;
+    Duration throttled{};
+    bool got_metadata = false;
+    bool has_worked = false;  // it sent more than ApiVersions and Metadata requests
+  };
+
+  Instant last_request() const override { return answered_; }
+  status::Connection describe() const override;
+  void count(const RequestContext& context, std::size_t bytes_in, std::size_t bytes_out,
+             Duration pause);
+  void record_disconnection() const;
   runtime::Task<transport::Reply> log_in(SaslSession::Step step);
   runtime::Task<transport::Reply> serve_request(transport::Frame request,
                                                 runtime::Latch& next_may_start);
   RequestContext context_of(const protocol::RequestHeader& header) const;
   bool is_served_here(const protocol::ApiEntry& api) const;
   transport::Reply refuse(const protocol::RequestHeader* header, const char* why);
+  transport::Reply refuse_unsupported(const protocol::RequestHeader& header, const char* why);
 
   ListenerService* service_;
   RequestMetrics* metrics_;
@@ -66,6 +85,7 @@ class ClientSession : public transport::Session {
   std::function<void()> tell_of_login_;  // empty after the first
   ConnectionState kept_;
   ClientQuotas account_;
+  Usage usage_;
   Instant answered_{};  // the latest request
 };
 

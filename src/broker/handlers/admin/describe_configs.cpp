@@ -12,6 +12,7 @@
 #include "config_targets.hpp"
 #include "handlers/security/security_configs.hpp"
 #include "loggers.hpp"
+#include "status/status_report.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -121,7 +122,7 @@ DescribeConfigsResponse refuse_all(const DescribeConfigsRequest& request) {
 
 }  // namespace
 
-runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestContext&,
+runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestContext& context,
                                               DescribeConfigsRequest request) {
   if (has_unknown_type(request)) co_return refuse_all(request);
   const auto image = broker.image();
@@ -155,6 +156,8 @@ runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestConte
                               !resource.resource_name.empty() && found.error == ErrorCode::none;
     if (!is_this_node) continue;
     std::vector<config::Entry> status = co_await describe_security(broker, keys);
+    for (config::Entry& entry : status) add_entry(entry, request, result);
+    status = co_await describe_status(broker, context, keys);
     for (config::Entry& entry : status) add_entry(entry, request, result);
   }
   co_return response;

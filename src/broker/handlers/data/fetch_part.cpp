@@ -30,7 +30,8 @@ FetchPart::FetchPart(const FetchCall& call, ShardFetch& shard)
     : call_(call),
       shard_(shard),
       broker_(*shard.broker),
-      reader_(broker_, call.context, call.request) {
+      reader_(broker_, call.context, call.request),
+      reader_id_(status::reader_id(call.context.caller.client_id, call.context.caller.host)) {
   begin_session();
   if (is_overtaken()) return;
   want_due();
@@ -191,6 +192,9 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
   PartitionReader::Data& data =
       one.data.emplace(co_await reader_.read(one, static_cast<std::int64_t>(max_bytes), is_first));
   if (one.error.code != ErrorCode::none) fail_partition(one, data);
+  if (!reader_.is_follower() && one.error.code == ErrorCode::none) {
+    one.partition->readers().note({reader_id_, broker_.now(), one.what.fetch_offset});
+  }
   const std::size_t size = data.records ? data.records->size() : 0;
   if (size == 0) co_return size;
   bytes_in_turn_ += size;

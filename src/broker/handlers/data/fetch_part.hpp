@@ -74,6 +74,7 @@ class FetchPart final : public ReadSource, private replication::FetchListener {
   ShardFetch& shard_;
   Broker& broker_;
   PartitionReader reader_;
+  status::ReaderId reader_id_;
   std::shared_ptr<replication::FetchSession> session_;
   std::vector<FetchedPartition> wanted_;  // only grows, so offers can refer to positions
   Doorbell* changed_ = nullptr;

@@ -11,6 +11,7 @@
 #include "current_leader.hpp"
 #include "data.hpp"
 #include "handlers/transaction/transaction_batches.hpp"
+#include "status/client_events.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -147,11 +148,11 @@ class Produce {
     Traffic& traffic = broker_.traffic;
     if (!appended) {
       note_refusal(topic, data.index, records, appended.error());
-      refuse(topic, response, appended.error());
       for (const record::RecordError& error : errors) {
         response.record_errors.push_back(
             {.batch_index = error.batch_index, .batch_index_error_message = error.why});
       }
+      refuse(topic, response, appended.error());
       if (appended.error().code == ErrorCode::message_too_large) {
         traffic.bytes_rejected.add(static_cast<double>(records.size()));
       }
@@ -184,18 +185,27 @@ class Produce {
       const PartitionIndex index(response.index);
       name_leader(broker_, context_, {topic.topic_id, topic.name, index}, answer_, response);
     }
-    if (!is_passing(error.code)) log_refusal(topic, response.index, error);
+    if (!is_passing(error.code)) log_refusal(topic, response, error);
   }
 
-  void log_refusal(const TopicData& topic, std::int32_t index, const Error& error) {
+  void log_refusal(const TopicData& topic, const PartitionResponse& response, const Error& error) {
     const std::string* known = broker_.partitions.name_of(topic.topic_id);
     const std::string& name = known == nullptr ? topic.name : *known;
+    const auto& records = response.record_errors;
+    record_for(
+        context_.caller, broker_.shard,
+        {.kind = EventKind::rejected_request,
+         .code = to_string(error.code),
+         .topic = name,
+         .transactional_id = request_.transactional_id.value_or(""),
+         .detail =
+             records.empty() ? error.why : records.front().batch_index_error_message.value_or("")});
     const auto count = broker_.refusals.to_log(name, error.code, broker_.now());
     if (!count) return;
     logging::warn(
         "produce request rejected partition={}-{} client={}:{} client_id={} error={} reason=\"{}\" "
         "count={}",
-        name, index, context_.caller.host, context_.caller.port, context_.caller.client_id,
+        name, response.index, context_.caller.host, context_.caller.port, context_.caller.client_id,
         to_string(error.code), error.why, *count);
   }
 

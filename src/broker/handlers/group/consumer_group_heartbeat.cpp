@@ -5,6 +5,7 @@
 #include <cairn/coordinator/group_features.hpp>
 
 #include "group.hpp"
+#include "status/client_events.hpp"
 
 namespace cairn::broker {
 
@@ -19,9 +20,12 @@ runtime::Task<protocol::ConsumerGroupHeartbeatResponse> handle(
   }
   group::Caller caller{context.caller.client_id, context.caller.host, context.version};
   if (broker.config.authorizer.enabled) caller.principal = context.caller.principal;
+  std::string group = request.group_id;
+  const std::optional<std::string> instance = request.instance_id;
   const Instant began = broker.now();
   auto response = co_await broker.groups.consumer_heartbeat(std::move(caller), std::move(request));
   context.note_wait(broker.now() - began);
+  record_rejected_member(broker, context, response.error_code, std::move(group), instance);
   co_return response;
 }
 

@@ -4,6 +4,7 @@
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "group.hpp"
+#include "status/client_events.hpp"
 
 namespace cairn::broker {
 
@@ -12,9 +13,12 @@ runtime::Task<protocol::JoinGroupResponse> handle(Broker& broker, const RequestC
   constexpr std::int16_t first_with_null_protocol = 7;
   group::Caller caller{context.caller.client_id, context.caller.host, context.version};
   context.release_request();
+  const std::string group = request.group_id;
+  const std::optional<std::string> instance = request.group_instance_id;
   const Instant began = broker.now();
   auto reply = co_await broker.groups.join(std::move(caller), std::move(request));
   context.note_wait(broker.now() - began);
+  record_rejected_member(broker, context, reply.error_code, group, instance);
   if (context.version < first_with_null_protocol && !reply.protocol_name) {
     reply.protocol_name.emplace();
   }

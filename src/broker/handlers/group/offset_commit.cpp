@@ -4,6 +4,7 @@
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "group.hpp"
+#include "status/client_events.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -53,15 +54,46 @@ Checked check(const metadata::Image& image, OffsetCommitRequest request, std::in
   return checked;
 }
 
+/// Describes the first offset that a commit from outside the group moves; without one, the detail
+/// is empty. Consumers that assign partitions themselves commit in the same way, but their group
+/// has never had members.
+HistoryEvent describe_reset(const Broker& broker, const OffsetCommitRequest& request) {
+  if (request.generation_id_or_member_epoch >= 0 || !request.member_id.empty()) return {};
+  const group::GroupMachine* const machine = broker.groups.machine_of(request.group_id);
+  const group::Group* const group = machine == nullptr ? nullptr : machine->find(request.group_id);
+  const auto* classic = std::get_if<group::ClassicGroup>(group);
+  if (group == nullptr || (classic != nullptr && classic->protocol_type().value_or("").empty()))
+    return {};
+  for (const auto& topic : request.topics) {
+    for (const auto& one : topic.partitions) {
+      const TopicPartition partition{topic.name, PartitionIndex(one.partition_index)};
+      const auto* old = machine->offsets().find(request.group_id, partition);
+      if (old == nullptr || old->offset == Offset(one.committed_offset)) continue;
+      return {.kind = EventKind::group,
+              .topic = topic.name,
+              .partition = one.partition_index,
+              .group = request.group_id,
+              .detail = fmt::format("from {} to {}", old->offset, one.committed_offset)};
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 runtime::Task<OffsetCommitResponse> handle(Broker& broker, const RequestContext& context,
                                            OffsetCommitRequest request) {
   Checked checked = check(*broker.image(), std::move(request), context.version);
   if (checked.valid.topics.empty()) co_return std::move(checked.reply);
+  HistoryEvent reset = describe_reset(broker, checked.valid);
   const Instant began = broker.now();
   auto committed = co_await broker.groups.commit_offsets(context.version, std::move(checked.valid));
   context.note_wait(broker.now() - began);
+  if (!reset.detail.empty() &&
+      committed.topics.front().partitions.front().error_code == ErrorCode::none) {
+    reset.code = event_code::offsets_reset;
+    record_for(context.caller, broker.shard, std::move(reset));
+  }
   for (std::size_t i = 0; i < committed.topics.size(); ++i) {
     auto& to = checked.reply.topics[checked.positions[i]].partitions;
     for (auto& partition : committed.topics[i].partitions) to.push_back(std::move(partition));

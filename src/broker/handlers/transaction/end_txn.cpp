@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // EndTxn (key 26), versions 0-5. 2: PRODUCER_FENCED; 5: the epoch rises with each transaction, and
 // the answer names it (KIP-890). Answered as soon as the decision is committed.
+#include "status/client_events.hpp"
 #include "transactions.hpp"
 
 namespace cairn::broker {
@@ -20,9 +21,10 @@ runtime::Task<protocol::EndTxnResponse> handle(Broker& broker, const RequestCont
       .rule = raises ? record::EpochRule::raised : record::EpochRule::kept};
   const Instant began = broker.now();
   const transaction::Granted granted =
-      co_await broker.transactions.end(std::move(request.transactional_id), std::move(end));
+      co_await broker.transactions.end(request.transactional_id, std::move(end));
   context.note_wait(broker.now() - began);
   response.error_code = in_version(granted.error, context.version, 2);
+  record_if_fenced(broker, context, response.error_code, request.transactional_id);
   if (response.error_code != ErrorCode::none || !raises) co_return response;
   response.producer_id = granted.producer.id.value();
   response.producer_epoch = granted.producer.epoch.value();

@@ -3,6 +3,7 @@
 // id for idempotence; with a transactional id the producer of that id, in a new epoch that fences
 // all before it. 3: a producer goes on with what it has (KIP-360); 4: PRODUCER_FENCED.
 #include "handlers/data/data.hpp"
+#include "status/client_events.hpp"
 #include "transactions.hpp"
 
 namespace cairn::broker {
@@ -49,7 +50,13 @@ runtime::Task<InitProducerIdResponse> handle(Broker& broker, const RequestContex
       co_await broker.transactions.take_over(*request.transactional_id, std::move(take_over));
   context.note_wait(broker.now() - began);
   response.error_code = in_version(granted.error, context.version, first_with_fenced);
+  record_if_fenced(broker, context, response.error_code, *request.transactional_id);
   if (response.error_code != ErrorCode::none) co_return response;
+  record_for(context.caller, broker.shard,
+             {.kind = EventKind::producer_start,
+              .code = event_code::producer_started,
+              .transactional_id = *request.transactional_id,
+              .detail = fmt::format("epoch {}", granted.producer.epoch)});
   response.producer_id = granted.producer.id.value();
   response.producer_epoch = granted.producer.epoch.value();
   co_return response;

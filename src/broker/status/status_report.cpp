@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "status_report.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <cairn/config/status_keys.hpp>
+#include <cairn/coordinator/group_coordinator.hpp>
+#include <cairn/partition/partition_table.hpp>
+
+#include "authorization/access.hpp"
+
+namespace cairn::broker {
+namespace reporting {
+namespace {
+
+using Step = status::AwaitedMember::Step;
+
+constexpr std::size_t most_connections = 2'000;
+/// Of each list about topics and groups, on each shard.
+constexpr std::size_t most_items = 5'000;
+constexpr std::size_t most_names = 1'000;
+
+struct Wanted {
+  bool node = false, events = false, connections = false;
+  std::set<std::string> topics, groups;
+
+  bool any() const { return node || events || connections || !topics.empty() || !groups.empty(); }
+};
+
+Wanted parse(std::span<const std::string> keys) {
+  Wanted wanted;
+  const auto add = [](std::string_view key, std::string_view prefix, std::set<std::string>& to) {
+    const bool fits = key.size() <= prefix.size() + History::longest_text && to.size() < most_names;
+    if (fits && key.starts_with(prefix)) to.emplace(key.substr(prefix.size()));
+  };
+  for (const std::string& key : keys) {
+    wanted.node |= key == config::status_node_key;
+    wanted.events |= key == config::status_events_key;
+    wanted.connections |= key == config::status_connections_key;
+    add(key, config::status_topic_prefix, wanted.topics);
+    add(key, config::status_group_prefix, wanted.groups);
+  }
+  return wanted;
+}
+
+void add_connections(Broker& broker, status::Report& report) {
+  auto& list = broker.activity.connections;
+  std::vector<const ListedConnection*> all;
+  for (ListedConnection* one = list.first(); one != nullptr; one = list.next(*one))
+    all.push_back(one);
+  const std::size_t share = most_connections / broker.shards.size();
+  if (all.size() > share) {
+    std::ranges::nth_element(all, all.begin() + static_cast<std::ptrdiff_t>(share), std::greater(),
+                             &ListedConnection::last_request);
+    all.resize(share);
+  }
+  for (const ListedConnection* one : all) report.connections.push_back(one->describe());
+}
+
+void add_topic_traffic(const Broker& broker, status::Report& report) {
+  broker.partitions.for_each_topic([&](const std::string& topic, const auto& traffic) {
+    if (!traffic.any()) return;
+    report.topics.push_back({.topic = topic,
+                             .bytes_in = traffic.bytes_in.value,
+                             .bytes_out = traffic.bytes_out.value,
+                             .records_in = traffic.messages_in.value});
+  });
+}
+
+void add_replicas(Broker& broker, const metadata::Topic& topic, status::Report& report) {
+  for (const auto& [index, unused] : topic.partitions) {
+    const auto partition = broker.partitions.find(topic.id, index);
+    if (partition == nullptr) continue;
+    if (report.replicas.size() >= most_items || report.readers.size() >= most_items) return;
+    const storage::PartitionLog& log = partition->log();
+    const partition::ThrottledAs throttled = partition->throttled();
+    report.replicas.push_back(
+        {.partition = partition->id(),
+         .log_end = log.log_end(),
+         .segments = static_cast<std::int64_t>(log.segment_count()),
+         .oldest_segment_timestamp = log.files().first_segment_timestamp(),
+         .is_throttled = partition->leads() ? throttled.leader : throttled.follower,
+         .knows_all_readers = !partition->readers().is_full()});
+    for (const auto& fetch : partition->readers().all()) {
+      report.readers.push_back({.partition = partition->id(),
+                                .id = fetch.reader,
+                                .time = timestamp_of(fetch.at, broker.shard.clock()),
+                                .offset = fetch.offset});
+    }
+  }
+}
+
+void add_candidates(const metadata::Image& image, const metadata::Topic& topic,
+                    status::Report& report) {
+  for (const auto& [index, partition] : topic.partitions) {
+    if (partition.leader != no_broker || report.candidates.size() >= most_items) continue;
+    std::set<BrokerId> candidates(partition.isr.begin(), partition.isr.end());
+    candidates.insert(partition.elr.begin(), partition.elr.end());
+    candidates.insert(partition.last_known_elr.begin(), partition.last_known_elr.end());
+    for (const BrokerId id : candidates) {
+      const metadata::Broker* const broker = image.broker(id);
+      report.candidates.push_back(
+          {.partition = {topic.name, index},
+           .broker = id,
+           .lost_directory =
+               broker != nullptr && !broker->has_directory(partition.directory_of(id))});
+    }
+  }
+}
+
+void add_awaited(const std::string& id, const group::Group& group, status::Report& report) {
+  const auto add = [&](const std::string& member, const auto& profile, Step step,
+                       std::int64_t since) {
+    if (report.awaited.size() >= most_items) return;
+    report.awaited.push_back({.group = id,
+                              .member = member.substr(0, History::longest_text),
+                              .client_id = profile.client_id.substr(0, History::longest_text),
+                              .host = profile.client_host,
+                              .step = step,
+                              .since = since});
+  };
+  if (const auto* classic = std::get_if<group::ClassicGroup>(&group)) {
+    const std::int64_t since = classic->state_timestamp().value_or(no_timestamp);
+    for (const auto& [name, member] : classic->members()) {
+      if (classic->state() == group::GroupState::preparing_rebalance && !member.awaiting_join) {
+        add(name, member, Step::join, since);
+      } else if (classic->state() == group::GroupState::completing_rebalance &&
+                 !member.awaiting_sync) {
+        add(name, member, Step::sync, since);
+      }
+    }
+  } else if (const auto* consumer = std::get_if<group::ConsumerGroup>(&group)) {
+    for (const auto& [name, member] : consumer->members()) {
+      if (consumer->assignment(name).revoking.empty()) continue;
+      add(name, member, Step::revocation, consumer->target_epoch().timestamp);
+    }
+  } else if (const auto* streams = std::get_if<group::StreamsGroup>(&group)) {
+    for (const auto& [name, member] : streams->members()) {
+      if (streams->assignment(name).active_tasks_pending_revocation.empty()) continue;
+      add(name, member, Step::revocation, streams->target_epoch().assignment_timestamp);
+    }
+  }
+}
+
+void add_group(const Broker& broker, const std::string& id, status::Report& report) {
+  const group::GroupMachine* const machine = broker.groups.machine_of(id);
+  if (machine == nullptr) return;
+  if (const group::Group* group = machine->find(id)) add_awaited(id, *group, report);
+  for (const auto& topic :
+       machine->fetch_offsets({.group_id = id, .topics = std::nullopt}).topics) {
+    for (const auto& one : topic.partitions) {
+      TopicPartition partition{topic.name, PartitionIndex(one.partition_index)};
+      const group::CommittedOffset* const offset = machine->offsets().find(id, partition);
+      if (offset == nullptr || report.progress.size() >= most_items) continue;
+      report.progress.push_back({id, std::move(partition), offset->changed_timestamp});
+    }
+  }
+}
+
+/// On the shard of `broker`.
+status::Report report_of_shard(Broker& broker, const Wanted& wanted) {
+  status::Report report;
+  if (wanted.node) add_topic_traffic(broker, report);
+  if (wanted.events) report.events = broker.shard.history().events();
+  if (wanted.connections) add_connections(broker, report);
+  const auto image = broker.image();
+  for (const std::string& name : wanted.topics) {
+    const metadata::Topic* const topic = image->topic(name);
+    if (topic == nullptr) continue;
+    add_replicas(broker, *topic, report);
+    if (broker.share.is_first()) add_candidates(*image, *topic, report);
+  }
+  for (const std::string& id : wanted.groups) add_group(broker, id, report);
+  return report;
+}
+
+void omit_forbidden(const Access& access, status::Report& report) {
+  const auto hides = [&access](AclResource type, const std::string& name) {
+    return !name.empty() && !access.might(AclOperation::describe, type, name);
+  };
+  const auto hides_partition = [&](const auto& item) {
+    return hides(AclResource::topic, item.partition.topic);
+  };
+  const auto hides_group = [&](const auto& item) { return hides(AclResource::group, item.group); };
+  std::erase_if(report.topics,
+                [&](const auto& item) { return hides(AclResource::topic, item.topic); });
+  std::erase_if(report.events, [&](const HistoryEvent& event) {
+    return hides(AclResource::topic, event.topic) || hides_group(event) ||
+           hides(AclResource::transactional_id, event.transactional_id);
+  });
+  std::erase_if(report.replicas, hides_partition);
+  std::erase_if(report.candidates, hides_partition);
+  std::erase_if(report.readers, hides_partition);
+  std::erase_if(report.progress, hides_partition);
+  std::erase_if(report.progress, hides_group);
+  std::erase_if(report.awaited, hides_group);
+}
+
+}  // namespace
+}  // namespace reporting
+
+runtime::Task<std::vector<config::Entry>> describe_status(Broker& broker,
+                                                          const RequestContext& context,
+                                                          std::span<const std::string> keys) {
+  std::vector<config::Entry> entries;
+  const reporting::Wanted wanted = reporting::parse(keys);
+  // The handlers of a controller listener run on a shard that owns no partition and no group.
+  if (!wanted.any() || context.caller.on_controller_listener) co_return entries;
+  const Access access(broker.config, broker.image(), context, DecidedBy::broker);
+  for (Broker* const side : broker.shards) {
+    auto gather = [side, &wanted] { return reporting::report_of_shard(*side, wanted); };
+    status::Report report = co_await runtime::call_on(broker.shard, side->shard, gather);
+    if (wanted.node && side->share.is_first() && side->activity.describe_process) {
+      auto add = [side, &report] { return side->activity.describe_process(report); };
+      co_await runtime::call_on(broker.shard, side->shard, add);
+    }
+    if (wanted.events && side->share.is_first() && &broker.controller_shard != &side->shard) {
+      auto copy = [&control = broker.controller_shard] { return control.history().events(); };
+      const auto events = co_await runtime::call_on(broker.shard, broker.controller_shard, copy);
+      report.events.insert(report.events.end(), events.begin(), events.end());
+    }
+    if (access.is_limited()) reporting::omit_forbidden(access, report);
+    for (std::string& item : status::encode(report)) {
+      config::Entry& entry = entries.emplace_back();
+      entry.name = fmt::format("{}.{}", config::status_report_entry, entries.size() - 1);
+      entry.value = std::move(item);
+      entry.read_only = true;
+    }
+    co_await runtime::let_others();
+  }
+  co_return entries;
+}
+
+}  // namespace cairn::broker
