@@ -55,35 +55,6 @@ runtime::Task<Result<std::vector<GroupListing>>> Admin::list_groups() {
   }
 }
 
-namespace {
-
-GroupDescription to_description(const protocol::DescribeGroupsResponse::DescribedGroup& group) {
-  GroupDescription out;
-  out.id = group.group_id;
-  out.error = group.error_code;
-  out.message = group.error_message.value_or(meaning_of(group.error_code));
-  out.state = group.group_state;
-  out.protocol_type = group.protocol_type;
-  out.assignor = group.protocol_data;
-  for (const auto& member : group.members) {
-    GroupMember described{.member_id = member.member_id,
-                          .instance_id = member.group_instance_id,
-                          .client_id = member.client_id,
-                          .host = member.client_host,
-                          .partitions = {}};
-    if (group.protocol_type == group::consumer_protocol_type && !member.member_assignment.empty()) {
-      if (auto assignment = group::decode_assignment(member.member_assignment)) {
-        described.partitions = std::move(assignment->partitions);
-      }
-    }
-    out.members.push_back(std::move(described));
-  }
-  std::ranges::sort(out.members, {}, &GroupMember::member_id);
-  return out;
-}
-
-}  // namespace
-
 runtime::Task<Result<std::vector<GroupDescription>>> Admin::describe_groups(
     std::vector<std::string> groups) {
   std::vector<GroupDescription> out;
@@ -97,7 +68,7 @@ runtime::Task<Result<std::vector<GroupDescription>>> Admin::describe_groups(
       return response.groups.empty() ? ErrorCode::none : response.groups.front().error_code;
     };
     CO_TRY(auto response, co_await state_->ask_coordinator(id, std::move(request), error_in));
-    for (const auto& group : response.groups) out.push_back(to_description(group));
+    for (const auto& group : response.groups) out.push_back(classic_description(group));
     if (error_in(response) == ErrorCode::group_id_not_found) {
       auto found = co_await describe_newer_type(*state_, id);
       if (found) out.back() = *std::move(found);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "group_types.hpp"
 
+#include <cairn/client/group_descriptions.hpp>
 #include <cairn/protocol/messages/consumer_group_describe.hpp>
 #include <cairn/protocol/messages/share_group_describe.hpp>
 #include <cairn/protocol/messages/streams_group_describe.hpp>
@@ -45,6 +46,8 @@ Partitions partitions_in(const DescribedStreams::Assignment& assignment,
 GroupDescription description_of_type(const auto& group, const char* type) {
   GroupDescription out;
   out.id = group.group_id;
+  out.error = group.error_code;
+  out.message = group.error_message.value_or(meaning_of(group.error_code));
   out.state = group.group_state;
   out.protocol_type = type;
   out.assignor = std::optional<std::string>(group.assignor_name).value_or("");
@@ -82,14 +85,80 @@ runtime::Task<std::optional<GroupDescription>> describe_as(AdminState& admin, st
       error_in(*found) == ErrorCode::unsupported_version) {
     co_return std::nullopt;
   }
-  const auto& group = found->groups.front();
-  GroupDescription described = description_of_type(group, type);
-  described.error = group.error_code;
-  described.message = group.error_message.value_or(meaning_of(group.error_code));
-  co_return described;
+  co_return description_of_type(found->groups.front(), type);
+}
+
+template <class Request>
+runtime::Task<Result<std::vector<GroupDescription>>> describe_batch(Cluster& cluster,
+                                                                    BrokerId coordinator,
+                                                                    std::vector<std::string> ids,
+                                                                    const char* type,
+                                                                    Instant deadline) {
+  constexpr bool is_classic = std::same_as<Request, protocol::DescribeGroupsRequest>;
+  Request request;
+  if constexpr (is_classic) {
+    request.groups = std::move(ids);
+  } else {
+    request.group_ids = std::move(ids);
+  }
+  CO_TRY(const auto response,
+         co_await cluster.call(coordinator, Channel::control, std::move(request), deadline));
+  std::vector<GroupDescription> out;
+  for (const auto& group : response.groups) {
+    if constexpr (is_classic) {
+      out.push_back(classic_description(group));
+    } else {
+      out.push_back(description_of_type(group, type));
+    }
+    out.back().coordinator = coordinator;
+  }
+  co_return out;
 }
 
 }  // namespace
+
+GroupDescription classic_description(
+    const protocol::DescribeGroupsResponse::DescribedGroup& group) {
+  GroupDescription out;
+  out.id = group.group_id;
+  out.error = group.error_code;
+  out.message = group.error_message.value_or(meaning_of(group.error_code));
+  out.state = group.group_state;
+  out.protocol_type = group.protocol_type;
+  out.assignor = group.protocol_data;
+  for (const auto& member : group.members) {
+    GroupMember described{.member_id = member.member_id,
+                          .instance_id = member.group_instance_id,
+                          .client_id = member.client_id,
+                          .host = member.client_host,
+                          .partitions = {}};
+    if (group.protocol_type == group::consumer_protocol_type && !member.member_assignment.empty()) {
+      if (auto assignment = group::decode_assignment(member.member_assignment)) {
+        described.partitions = std::move(assignment->partitions);
+      }
+    }
+    out.members.push_back(std::move(described));
+  }
+  std::ranges::sort(out.members, {}, &GroupMember::member_id);
+  return out;
+}
+
+runtime::Task<Result<std::vector<GroupDescription>>> describe_groups_at(
+    Cluster& cluster, BrokerId coordinator, std::string_view type, std::vector<std::string> groups,
+    Instant deadline) {
+  using namespace protocol;
+  if (type == "consumer")
+    return describe_batch<ConsumerGroupDescribeRequest>(cluster, coordinator, std::move(groups),
+                                                        "consumer", deadline);
+  if (type == "share")
+    return describe_batch<ShareGroupDescribeRequest>(cluster, coordinator, std::move(groups),
+                                                     "share", deadline);
+  if (type == "streams")
+    return describe_batch<StreamsGroupDescribeRequest>(cluster, coordinator, std::move(groups),
+                                                       "streams", deadline);
+  return describe_batch<DescribeGroupsRequest>(cluster, coordinator, std::move(groups), "",
+                                               deadline);
+}
 
 runtime::Task<std::optional<GroupDescription>> describe_newer_type(AdminState& admin,
                                                                    std::string group) {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Where a group shall go on reading: which partitions are meant, and which offset each gets, always
-// one between the partition's beginning and its end. Owner: the command that resets.
+// one between the partition's beginning and its end. Owner: the caller.
 #pragma once
 
 #include <cairn/client/admin.hpp>
+#include <cairn/survey/start_point.hpp>
 
-#include "records/format.hpp"
-
-namespace cairn::cli {
+namespace cairn::survey {
 
 struct ResetGoal {
   std::map<TopicPartition, Offset> exact = {};  // of partitions whose offset is given
@@ -24,4 +23,4 @@ runtime::Task<Result<client::CommittedOffsets>> reset_targets(client::Admin& adm
                                                               client::CommittedOffsets committed,
                                                               ResetGoal goal);
 
-}  // namespace cairn::cli
+}  // namespace cairn::survey

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "health.hpp"
-
 #include <algorithm>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace cairn::cli {
+#include <cairn/diagnosis/health.hpp>
+
+namespace cairn::diagnosis {
 
 namespace {
 
@@ -260,4 +260,4 @@ std::vector<Problem> judge(const ClusterStatus& status) {
   return problems;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::diagnosis

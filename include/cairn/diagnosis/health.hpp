@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The verdict on a cluster: what was seen of it at one time, and what of that needs somebody. A
 // partition is named once, by the worst that is true of its replicas, and once more for a
-// transaction that holds up its readers. Pure. Owner: the command.
+// transaction that holds up its readers. Pure. Owner: the caller.
 #pragma once
 
 #include <map>
@@ -9,10 +9,9 @@
 #include <vector>
 
 #include <cairn/client/admin.hpp>
+#include <cairn/diagnosis/open_transaction.hpp>
 
-#include "transaction/transaction_search.hpp"
-
-namespace cairn::cli {
+namespace cairn::diagnosis {
 
 /// Replicas that should hold what is committed and are not in the ISR; those that a move is adding
 /// are not expected yet.
@@ -85,4 +84,4 @@ struct Problem {
 /// Worst first; empty: healthy.
 std::vector<Problem> judge(const ClusterStatus& status);
 
-}  // namespace cairn::cli
+}  // namespace cairn::diagnosis

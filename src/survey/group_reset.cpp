@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "group_reset.hpp"
-
 #include <algorithm>
 #include <charconv>
 
-namespace cairn::cli {
+#include <cairn/survey/group_reset.hpp>
+
+namespace cairn::survey {
 
 using client::Admin;
 using runtime::Task;
@@ -99,4 +99,4 @@ Task<Result<client::CommittedOffsets>> reset_targets(Admin& admin, client::Parti
   co_return out;
 }
 
-}  // namespace cairn::cli
+}  // namespace cairn::survey

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transactions that keep readers of committed records waiting, and who is to end each. Where
-// nothing is undecided the search costs two questions a leader. Owner: the command.
+// A transaction that is open on a partition, and what must end it. survey/transaction_search.hpp
+// finds them. Values. Owner: the caller.
 #pragma once
 
-#include <cairn/client/admin.hpp>
+#include <cairn/client/transaction_description.hpp>
 
-namespace cairn::cli {
+namespace cairn::diagnosis {
 
 /// A producer's open transaction, as one partition has it.
 struct OpenTransaction {
@@ -27,22 +27,9 @@ struct OpenTransaction {
   machine::Outcome outcome = machine::Outcome::abort;
 };
 
-struct OpenTransactions {
-  std::vector<OpenTransaction> all;  // by partition and offset
-  client::Untold untold;
-  bool is_judged = true;  // false: a coordinator that may know some did not answer
-};
-
-using PartitionsByLeader = std::map<BrokerId, client::Partitions>;
-/// Those that have a leader.
-PartitionsByLeader by_leader(const std::vector<client::TopicMetadata>& topics);
-
-runtime::Task<Result<OpenTransactions>> find_open_transactions(client::Admin& admin,
-                                                               PartitionsByLeader where);
-
 /// Who has left it, since when, and why that does not end: the rest of a sentence.
 std::string describe_open(const OpenTransaction& open);
 /// The command that ends it.
 std::string command_to_end(const OpenTransaction& open);
 
-}  // namespace cairn::cli
+}  // namespace cairn::diagnosis

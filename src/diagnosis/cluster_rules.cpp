@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+// Findings about the controller quorum, brokers, coordinators and open transactions.
+#include <algorithm>
+
+#include "examination.hpp"
+
+namespace cairn::diagnosis {
+namespace {
+
+std::optional<WallTime> fenced_since(const Examination& exam, BrokerId id) {
+  for (const ReportedEvent& event : exam.facts.events) {
+    if (event.code == event_code::broker_fenced && event.broker == id) return event.last;
+  }
+  return std::nullopt;
+}
+
+std::string address_of(const Facts& facts, BrokerId id) {
+  const auto& brokers = facts.status.cluster.brokers;
+  const auto found = std::ranges::find(brokers, id, &client::BrokerNode::id);
+  return found == brokers.end() ? ""
+                                : fmt::format("{}:{}", found->endpoint.host, found->endpoint.port);
+}
+
+void add_no_controller(Examination& exam, const Problem& problem) {
+  Finding finding{
+      .code = Code::no_controller,
+      .summary = "the cluster has no active controller: it cannot elect leaders or change topics",
+      .cause = problem.what,
+      .next_command = "cairn cluster quorum"};
+  for (const auto& [id, why] : exam.facts.status.silent) {
+    finding.evidence.push_back(fmt::format("broker {} cannot be reached: {}", id, why));
+  }
+  exam.add(std::move(finding));
+}
+
+/// The problems of nodes that `cairn cluster health` reports too.
+void add_node_problem(Examination& exam, const Problem& problem) {
+  using enum Problem::Kind;
+  Finding finding{.subject = broker_subject(problem.node),
+                  .summary = problem.subject + " " + problem.what,
+                  .next_command = "cairn cluster quorum"};
+  switch (problem.kind) {
+    case no_quorum_leader:
+      return add_no_controller(exam, problem);
+    case lagging_voter:
+      finding.code = Code::voter_lagging;
+      finding.cause =
+          exam.is_fenced(problem.node) && exam.facts.broker(problem.node) == nullptr
+              ? "the voter does not fetch the metadata log, and no broker with its ID is running"
+              : "unknown: the log of that node shows why it does not fetch the metadata log";
+      break;
+    case voteless_controller:
+      finding.code = Code::controller_not_voter;
+      finding.cause = "it follows the quorum, but has not been added to the voters";
+      finding.next_command = fmt::format("cairn cluster add-controller {}", problem.node);
+      break;
+    case fenced_broker:
+      finding.code = Code::broker_fenced;
+      finding.cause = "it has stopped, is starting, or cannot reach the active controller";
+      finding.since = fenced_since(exam, problem.node);
+      finding.next_command = "cairn cluster health --wait 300";
+      break;
+    case silent_broker:
+      finding.code = Code::broker_unreachable;
+      finding.summary =
+          fmt::format("broker {} cannot be reached from here at its advertised address {}",
+                      problem.node, address_of(exam.facts, problem.node));
+      finding.cause = exam.facts.status.silent.at(problem.node);
+      finding.evidence = {
+          "the cluster lists the broker as running; if it is, check its advertised.listeners"};
+      finding.next_command = "cairn cluster info";
+      break;
+    case security:
+      finding.code = Code::security_problem;
+      finding.summary =
+          problem.subject + " has a certificate or security setting that is not in force";
+      finding.cause = problem.what;
+      finding.next_command = fmt::format("cairn config get broker {}", problem.node);
+      break;
+    default:
+      return;
+  }
+  exam.add(std::move(finding));
+}
+
+void examine_nodes(Examination& exam) {
+  const ClusterStatus& all = exam.facts.status;
+  ClusterStatus nodes;  // without partitions, which have rules of their own
+  nodes.cluster = all.cluster;
+  nodes.quorum = all.quorum;
+  if (!exam.facts.knows_quorum) nodes.quorum = fail(ErrorCode::unsupported_version);
+  nodes.silent = all.silent;
+  nodes.security_problems = all.security_problems;
+  for (const Problem& problem : judge(nodes)) add_node_problem(exam, problem);
+}
+
+void examine_identities(Examination& exam) {
+  const std::string& own = exam.facts.status.cluster.cluster_id;
+  std::map<BrokerId, std::vector<std::string>> foreign;
+  for (const auto& [id, broker] : exam.facts.brokers) {
+    if (!broker.cluster_id.empty() && broker.cluster_id != own) {
+      foreign[id].push_back(fmt::format("the broker at {} belongs to cluster {}",
+                                        address_of(exam.facts, id), broker.cluster_id));
+    }
+    for (const status::ForeignVoter& voter : broker.report.foreign_voters) {
+      foreign[voter.id].push_back(
+          fmt::format("voter {} responds to node {} with INCONSISTENT_CLUSTER_ID", voter.id, id));
+    }
+    if (broker.report.node() == nullptr || !broker.report.node()->metadata_disk_full) continue;
+    exam.add(
+        {.code = Code::metadata_disk_full,
+         .summary = fmt::format(
+             "node {} cannot extend its metadata log: as active controller, it rejects new topics",
+             id),
+         .cause = "the disk of its metadata.log.dir is full",
+         .next_command = fmt::format("cairn why broker {}", id)});
+  }
+  for (auto& [id, evidence] : foreign) {
+    exam.add({.code = Code::foreign_cluster_id,
+              .summary = fmt::format(
+                  "the process at the address of node {} is not a member of cluster {}", id, own),
+              .cause = "it has another cluster ID: the address is wrong, or its log directory was "
+                       "formatted for another cluster",
+              .evidence = std::move(evidence),
+              .next_command = "cairn cluster quorum"});
+  }
+}
+
+void examine_coordinators(Examination& exam) {
+  const Facts& facts = exam.facts;
+  const auto running = static_cast<std::int64_t>(facts.status.cluster.brokers.size());
+  bool lacks_brokers = false;
+  for (const auto& [id, broker] : facts.brokers) {
+    if (broker.is_loading_groups) {
+      Finding finding{.code = Code::coordinator_loading,
+                      .subject = broker_subject(id),
+                      .summary = fmt::format("some groups of broker {} have no coordinator", id),
+                      .cause = "the broker is loading partitions of __consumer_offsets",
+                      .evidence = {"ListGroups fails with COORDINATOR_LOAD_IN_PROGRESS"},
+                      .next_command = "cairn group list"};
+      if (exam.question.subject.kind == Subject::Kind::group)
+        finding.related = {exam.question.subject};
+      exam.add(std::move(finding));
+    }
+    const std::int64_t wanted =
+        number_in(broker.settings, "offsets.topic.replication.factor").value_or(0);
+    if (wanted <= running || facts.topic("__consumer_offsets") != nullptr ||
+        std::exchange(lacks_brokers, true))
+      continue;
+    exam.add({.code = Code::too_few_brokers_for_groups,
+              .summary = "no group has a coordinator: __consumer_offsets cannot be created",
+              .cause = fmt::format("offsets.topic.replication.factor is {}, but the cluster has {}",
+                                   wanted, counted(running, "running broker")),
+              .next_command = "cairn cluster info"});
+  }
+}
+
+void examine_transactions(Examination& exam) {
+  constexpr std::size_t most_examined = 200;  // each costs a pass over all groups
+  std::size_t examined = 0;
+  for (const OpenTransaction& open : exam.facts.status.open) {
+    const bool has_start = open.owner && open.owner->started != no_timestamp;
+    const std::int64_t since = has_start ? open.owner->started : open.producer.last_write;
+    const Duration age = exam.facts.age(since, has_start ? open.owner->coordinator : no_broker);
+    if (!open.needs_somebody() && age < exam.question.stalled_after) continue;
+    if (!exam.covers(open.partition) || ++examined > most_examined) continue;
+    Finding finding{.code = open.needs_somebody() ? Code::transaction_hanging
+                                                  : Code::transaction_blocks_readers,
+                    .subject = partition_subject(open.partition),
+                    .summary = fmt::format(
+                        "read_committed consumers of {} have been blocked at offset {} for {}",
+                        open.partition, open.producer.open_since, human_duration(age)),
+                    .cause = describe_open(open),
+                    .since = from_timestamp(since),
+                    .next_command = command_to_end(open)};
+    for (const std::string& group : exam.facts.groups_blocked_by(open)) {
+      finding.related.push_back(group_subject(group));
+      if (finding.evidence.size() < 5)
+        finding.evidence.push_back(fmt::format("group {} waits at that offset", group));
+    }
+    for (const ReportedEvent& start : exam.facts.events) {
+      if (start.kind != EventKind::producer_start || !open.owner ||
+          start.transactional_id != open.owner->id)
+        continue;
+      finding.evidence.push_back(as_evidence(start));
+      std::ranges::move(client_subjects(start), std::back_inserter(finding.related));
+      break;
+    }
+    exam.add(std::move(finding));
+  }
+}
+
+}  // namespace
+
+void examine_cluster(Examination& exam) {
+  examine_nodes(exam);
+  examine_identities(exam);
+  examine_coordinators(exam);
+  examine_transactions(exam);
+}
+
+}  // namespace cairn::diagnosis

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <iterator>
+
+#include <cairn/diagnosis/codes.hpp>
+
+namespace cairn::diagnosis {
+namespace {
+
+constexpr std::string_view code_names[] = {
+    "foreign_cluster_id",
+    "no_controller",
+    "metadata_disk_full",
+    "replica_disk_replaced",
+    "partition_offline",
+    "disk_full",
+    "below_min_isr",
+    "too_few_brokers_for_groups",
+    "transaction_hanging",
+    "broker_unreachable",
+    "security_problem",
+    "follower_fenced",
+    "follower_recovering",
+    "follower_directory_failed",
+    "follower_disk_full",
+    "follower_fetch_failing",
+    "follower_throttled",
+    "follower_slow",
+    "under_replicated",
+    "move_target_fenced",
+    "move_target_full",
+    "move_throttled",
+    "broker_fenced",
+    "directory_failed",
+    "voter_lagging",
+    "controller_not_voter",
+    "isr_flapping",
+    "produce_slow_flush",
+    "produce_slow_follower",
+    "produce_slow_memory",
+    "produce_slow",
+    "coordinator_loading",
+    "transaction_blocks_readers",
+    "offsets_out_of_range",
+    "no_common_assignor",
+    "duplicate_instance_id",
+    "member_rejected",
+    "rebalance_waits_for_join",
+    "rebalance_waits_for_sync",
+    "rebalance_waits_for_revocation",
+    "rebalances_session_expired",
+    "rebalances_poll_interval",
+    "rebalances_subscription",
+    "rebalances_member_restarts",
+    "lag_fetch_quota",
+    "group_without_members",
+    "partition_unassigned",
+    "owner_not_fetching",
+    "owner_not_committing",
+    "group_stalled",
+    "lag_skewed_keys",
+    "lag_slow_consumer",
+    "advertised_loopback_address",
+    "wrong_protocol",
+    "tls_handshake_failed",
+    "connection_limit",
+    "unsupported_api_version",
+    "login_failed",
+    "access_denied",
+    "record_too_large",
+    "record_timestamp",
+    "record_invalid",
+    "sequence_gap",
+    "producer_fenced",
+    "client_throttled",
+    "retention_future_timestamps",
+    "retention_active_segment",
+    "retention_cleaner",
+    "disk_filling",
+    "hot_partition",
+    "hot_leaders",
+    "min_isr_exceeds_replicas",
+    "certificate_expiring",
+    "clock_skew",
+    "few_file_descriptors",
+    "offsets_reset",
+    "offsets_expired",
+    "idle_members",
+    "single_replica",
+    "single_rack",
+    "throttle_forgotten",
+    "features_outdated",
+};
+static_assert(std::size(code_names) == static_cast<std::size_t>(Code::features_outdated) + 1);
+
+}  // namespace
+
+std::string_view to_string(Code code) { return code_names[static_cast<std::size_t>(code)]; }
+
+std::string_view to_string(Severity severity) {
+  if (severity == Severity::critical) return "critical";
+  return severity == Severity::warning ? "warning" : "info";
+}
+
+}  // namespace cairn::diagnosis

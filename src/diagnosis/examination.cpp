@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "examination.hpp"
+
+#include <algorithm>
+
+namespace cairn::diagnosis {
+
+bool Examination::covers(const TopicPartition& partition) const {
+  const Subject& subject = question.subject;
+  if (subject.kind == Subject::Kind::topic) return partition.topic == subject.name;
+  if (subject.kind == Subject::Kind::partition) return partition_subject(partition) == subject;
+  if (subject.kind != Subject::Kind::group) return true;
+  const GroupFacts* const group = facts.group(subject.name);
+  return partition.topic == "__consumer_offsets" ||
+         (group != nullptr && group->offset(partition) != nullptr);
+}
+
+std::vector<const ReportedEvent*> Examination::events(EventKind kind, Duration within) const {
+  std::vector<const ReportedEvent*> found;
+  for (const ReportedEvent& event : facts.events) {
+    if (event.kind == kind && age(event) <= within) found.push_back(&event);
+  }
+  return found;
+}
+
+const status::Report& Examination::report(BrokerId id) const {
+  static const status::Report none;
+  const BrokerFacts* const broker = facts.broker(id);
+  return broker == nullptr ? none : broker->report;
+}
+
+/// Brokers older than Kafka 4.0 do not list fenced brokers, so the list of the others decides.
+bool Examination::is_fenced(BrokerId id) const {
+  return std::ranges::count(facts.status.cluster.brokers, id, &client::BrokerNode::id) == 0;
+}
+
+std::optional<std::int64_t> throttle_of(const Facts& facts, std::span<const BrokerId> brokers) {
+  std::int64_t lowest = INT64_MAX;
+  for (const BrokerId id : brokers) {
+    const BrokerFacts* const broker = facts.broker(id);
+    if (broker == nullptr) continue;
+    for (const char* key :
+         {"leader.replication.throttled.rate", "follower.replication.throttled.rate"}) {
+      lowest = std::min(lowest, number_in(broker->settings, key).value_or(INT64_MAX));
+    }
+  }
+  return lowest == INT64_MAX ? std::nullopt : std::optional(lowest);
+}
+
+Subject broker_subject(BrokerId id) { return {Subject::Kind::broker, fmt::format("{}", id)}; }
+
+Subject partition_subject(const TopicPartition& partition) {
+  return {Subject::Kind::partition, fmt::format("{}", partition)};
+}
+
+Subject group_subject(const std::string& id) { return {Subject::Kind::group, id}; }
+
+std::vector<Subject> client_subjects(const HistoryEvent& event) {
+  const std::string user = event.principal.substr(event.principal.find(':') + 1);
+  std::vector<Subject> subjects;
+  for (const std::string& name : {event.client_id, user, event.principal, event.host}) {
+    if (!name.empty()) subjects.push_back({Subject::Kind::client, name});
+  }
+  return subjects;
+}
+
+std::string client_name(const HistoryEvent& event) {
+  const bool has_user = !event.principal.empty() && event.principal != "User:ANONYMOUS";
+  if (event.client_id.empty()) {
+    return with_detail("a client at " + event.host, has_user ? event.principal : "");
+  }
+  return with_detail("client " + event.client_id,
+                     has_user ? event.principal + ", " + event.host : event.host);
+}
+
+std::string member_name(std::string_view client_id, std::string_view host) {
+  if (host.starts_with('/')) host.remove_prefix(1);
+  return with_detail(client_id, host);
+}
+
+std::string partition_names(std::span<const TopicPartition> partitions) {
+  constexpr std::size_t most_named = 3;
+  if (partitions.size() == 1) return fmt::format("{}", partitions.front());
+  if (partitions.size() <= most_named + 1) {
+    return fmt::format("{} and {}", fmt::join(partitions.first(partitions.size() - 1), ", "),
+                       partitions.back());
+  }
+  return fmt::format("{} and {} more partitions", fmt::join(partitions.first(most_named), ", "),
+                     human_count(static_cast<std::int64_t>(partitions.size() - most_named)));
+}
+
+std::string with_detail(std::string_view text, std::string_view detail) {
+  return detail.empty() ? std::string(text) : fmt::format("{} ({})", text, detail);
+}
+
+std::string counted(std::int64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", human_count(count), noun, count == 1 ? "" : "s");
+}
+
+std::string as_evidence(const ReportedEvent& event) {
+  const std::string text =
+      fmt::format("{}: {}", utc_text(to_timestamp(event.last)), describe(event));
+  return event.count == 1 ? text : with_detail(text, counted(event.count, "time"));
+}
+
+std::string command_on(std::string_view command, std::string_view name) {
+  return fmt::format("{} {}{}", command, name.starts_with('-') ? "-- " : "", shell_word(name));
+}
+
+}  // namespace cairn::diagnosis

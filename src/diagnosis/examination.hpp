@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// One run of the rules over one set of facts, and the phrases that the rules share. Each examine_
+// function adds the findings of one area. Owner: diagnose().
+#pragma once
+
+#include <span>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cairn/base/display.hpp>
+#include <cairn/base/event_codes.hpp>
+#include <cairn/diagnosis/finding.hpp>
+
+namespace cairn::diagnosis {
+
+struct Examination {
+  /// An event that is older says nothing about the present.
+  static constexpr std::chrono::minutes recent{5};
+
+  const Facts& facts;
+  const Question& question;
+  std::vector<Finding> findings = {};
+
+  void add(Finding finding) { findings.push_back(std::move(finding)); }
+  /// False if the question is about another topic or partition, or a group that does not read it.
+  bool covers(const TopicPartition& partition) const;
+  /// The newest first.
+  std::vector<const ReportedEvent*> events(EventKind kind, Duration within = recent) const;
+  Duration age(const ReportedEvent& event) const {
+    return facts.age(to_timestamp(event.last), event.reported_by);
+  }
+  /// Empty if the broker has reported nothing.
+  const status::Report& report(BrokerId id) const;
+  bool is_fenced(BrokerId id) const;
+};
+
+void examine_cluster(Examination& exam);
+void examine_partitions(Examination& exam);
+void examine_traffic(Examination& exam);
+void examine_disks(Examination& exam);
+void examine_lag(Examination& exam);
+void examine_membership(Examination& exam);
+void examine_clients(Examination& exam);
+void examine_risks(Examination& exam);
+
+/// The broker that takes most of the cluster's produced bytes, if one does.
+std::optional<BrokerId> hot_broker(const Facts& facts);
+/// Whether the first unread record is older than the question allows.
+bool is_late(const Facts& facts, const GroupOffset& offset, const Question& question);
+/// The lowest replication throttle of these brokers, in bytes per second.
+std::optional<std::int64_t> throttle_of(const Facts& facts, std::span<const BrokerId> brokers);
+
+Subject broker_subject(BrokerId id);
+Subject partition_subject(const TopicPartition& partition);
+Subject group_subject(const std::string& id);
+/// The ID, the user and the address of the event's client, as far as they are known.
+std::vector<Subject> client_subjects(const HistoryEvent& event);
+
+/// "client worker-3 (User:alice, 10.0.0.7)".
+std::string client_name(const HistoryEvent& event);
+/// "worker-3 (10.0.0.7)".
+std::string member_name(std::string_view client_id, std::string_view host);
+/// "orders-2", "orders-2 and orders-3", "orders-0, orders-1, orders-2 and 53 more partitions".
+std::string partition_names(std::span<const TopicPartition> partitions);
+/// "text (detail)", or the text alone.
+std::string with_detail(std::string_view text, std::string_view detail);
+/// "1 record", "48,210 records".
+std::string counted(std::int64_t count, std::string_view noun);
+/// The sentence of the event, with its time and repetitions.
+std::string as_evidence(const ReportedEvent& event);
+/// `command` followed by a name as its argument.
+std::string command_on(std::string_view command, std::string_view name);
+
+}  // namespace cairn::diagnosis

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs the rules, selects the findings of a subject, and says which facts the rules need.
+#include <algorithm>
+#include <charconv>
+
+#include "examination.hpp"
+
+namespace cairn::diagnosis {
+namespace {
+
+constexpr std::string_view subject_kinds[] = {"cluster",   "broker", "topic",
+                                              "partition", "group",  "client"};
+
+bool is_number(std::string_view text) {
+  std::int32_t number = -1;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() && number >= 0;
+}
+
+/// A finding about a topic explains its partitions, and the other way round.
+bool overlaps(const Subject& a, const Subject& b) {
+  if (a.kind == b.kind) return a.name == b.name;
+  return !a.topic().empty() && a.topic() == b.topic();
+}
+
+bool concerns(const Finding& finding, const Subject& subject) {
+  using enum Subject::Kind;
+  if (subject.kind == cluster) return true;
+  if (finding.subject.kind == cluster && severity_of(finding.code) == Severity::critical)
+    return true;
+  const auto matches = [&subject](const Subject& other) { return overlaps(other, subject); };
+  return matches(finding.subject) || std::ranges::any_of(finding.related, matches);
+}
+
+bool is_rebalancing(const GroupFacts& group) {
+  const std::string& state = group.description.state;
+  return state != "Stable" && state != "Empty" && state != "Dead";
+}
+
+bool has_late_offset(const Facts& facts, const GroupFacts& group, const Question& question) {
+  return std::ranges::any_of(
+      group.offsets, [&](const GroupOffset& offset) { return is_late(facts, offset, question); });
+}
+
+bool has_low_disk(const Facts& facts) {
+  return std::ranges::any_of(facts.brokers, [](const auto& broker) {
+    return std::ranges::any_of(broker.second.directories, &DirectoryFacts::is_low);
+  });
+}
+
+/// Keeps the order in which names are first added.
+struct NameList {
+  void add(const std::string& name) {
+    if (seen.insert(name).second) names.push_back(name);
+  }
+
+  std::vector<std::string> names;
+  std::set<std::string> seen;
+};
+
+void add_troubled_topics(const Facts& facts, NameList& topics) {
+  for (const client::TopicMetadata& topic : facts.status.topics) {
+    const bool is_troubled = std::ranges::any_of(topic.partitions, [](const auto& partition) {
+      return partition.leader == no_broker || partition.isr.size() < partition.replicas.size();
+    });
+    if (is_troubled) topics.add(topic.name);
+  }
+}
+
+}  // namespace
+
+std::string_view to_string(Subject::Kind kind) {
+  return subject_kinds[static_cast<std::size_t>(kind)];
+}
+
+Result<Subject> Subject::parse(std::string_view kind, std::string name) {
+  const auto* const found = std::ranges::find(subject_kinds, kind);
+  if (found == std::end(subject_kinds)) {
+    return invalid(
+        fmt::format("unknown kind '{}': expected one of {}", kind, fmt::join(subject_kinds, ", ")));
+  }
+  Subject subject{static_cast<Kind>(found - std::begin(subject_kinds)), std::move(name)};
+  if (subject.kind == Kind::cluster) return Subject{};
+  if (subject.name.empty()) return invalid(fmt::format("the name of the {} is empty", kind));
+  if (subject.kind == Kind::broker && !is_number(subject.name)) {
+    return invalid(fmt::format("expected a broker ID such as 1, found '{}'", subject.name));
+  }
+  const std::size_t dash = subject.name.rfind('-');
+  if (subject.kind == Kind::partition &&
+      (dash == std::string::npos || dash == 0 || !is_number(subject.name.substr(dash + 1)))) {
+    return invalid(fmt::format("expected a partition such as orders-2, found '{}'", subject.name));
+  }
+  return subject;
+}
+
+std::string_view Subject::topic() const {
+  if (kind == Kind::topic) return name;
+  return kind == Kind::partition ? std::string_view(name).substr(0, name.rfind('-')) : "";
+}
+
+std::vector<Finding> diagnose(const Facts& facts, const Question& question) {
+  Examination exam{facts, question};
+  for (const auto examine : {examine_cluster, examine_partitions, examine_traffic, examine_disks,
+                             examine_lag, examine_membership, examine_clients, examine_risks}) {
+    examine(exam);
+  }
+  std::erase_if(exam.findings,
+                [&](const Finding& finding) { return !concerns(finding, question.subject); });
+  std::ranges::sort(exam.findings, {}, [](const Finding& finding) {
+    return std::tie(finding.code, finding.subject, finding.summary);
+  });
+  return std::move(exam.findings);
+}
+
+std::vector<std::string> groups_to_examine(const Facts& facts, const Question& question) {
+  NameList groups;
+  if (question.subject.kind == Subject::Kind::group) groups.add(question.subject.name);
+  for (const bool has_members : {true, false}) {
+    for (const GroupFacts& group : facts.groups) {
+      if (group.description.members.empty() == has_members) continue;
+      if (is_rebalancing(group) || has_late_offset(facts, group, question)) groups.add(group.id());
+    }
+  }
+  return std::move(groups.names);
+}
+
+std::vector<std::string> topics_to_examine(const Facts& facts, const Question& question) {
+  constexpr std::size_t largest_logs = 5;
+  NameList topics;
+  if (!question.subject.topic().empty()) topics.add(std::string(question.subject.topic()));
+  for (const std::string& id : groups_to_examine(facts, question)) {
+    const GroupFacts* const group = facts.group(id);
+    if (group == nullptr || group->description.members.empty()) continue;
+    for (const GroupOffset& offset : group->offsets) {
+      if (is_late(facts, offset, question)) topics.add(offset.partition.topic);
+    }
+  }
+  add_troubled_topics(facts, topics);
+  for (const auto& [id, broker] : facts.brokers) {
+    for (const DirectoryFacts& directory : broker.directories) {
+      std::multimap<std::int64_t, const TopicPartition*, std::greater<>> by_size;
+      for (const auto& [partition, size] : directory.sizes) by_size.emplace(size, &partition);
+      while (by_size.size() > largest_logs) by_size.erase(std::prev(by_size.end()));
+      for (const auto& [size, partition] : by_size) topics.add(partition->topic);
+    }
+  }
+  return std::move(topics.names);
+}
+
+bool needs_rates(const Facts& facts, const Question& question) {
+  if (has_low_disk(facts) || hot_broker(facts) || !facts.status.moves.empty()) return true;
+  return std::ranges::any_of(
+             diagnose(facts, question),
+             [](const Finding& finding) { return finding.code == Code::under_replicated; }) ||
+         std::ranges::any_of(facts.groups, [&](const GroupFacts& group) {
+           const bool is_asked_about =
+               question.subject.kind != Subject::Kind::group || question.subject.name == group.id();
+           return is_asked_about && has_late_offset(facts, group, question);
+         });
+}
+
+bool needs_connections(const Facts& facts) {
+  return std::ranges::any_of(facts.events, [](const ReportedEvent& event) {
+    return event.kind == EventKind::throttling || event.code == event_code::after_loopback_address;
+  });
+}
+
+void write_diagnosis(Json& json, const std::vector<Finding>& findings, const Facts& facts,
+                     std::size_t most) {
+  json.begin_object().key("findings").begin_array();
+  for (const Finding& finding : std::span(findings).first(std::min(most, findings.size()))) {
+    json.begin_object().field("code", to_string(finding.code));
+    json.field("severity", to_string(severity_of(finding.code))).key("subject").begin_object();
+    json.field("kind", to_string(finding.subject.kind))
+        .field("name", finding.subject.name)
+        .end_object();
+    json.field("summary", finding.summary)
+        .field("cause", finding.cause)
+        .key("evidence")
+        .begin_array();
+    for (const std::string& line : finding.evidence) json.value(line);
+    json.end_array().key("since");
+    finding.since ? json.value(to_timestamp(*finding.since)) : json.null();
+    json.field("next_command", finding.next_command).end_object();
+  }
+  json.end_array().field("total", static_cast<std::int64_t>(findings.size()));
+  json.key("unavailable").begin_array();
+  for (const std::string& line : facts.unavailable) json.value(line);
+  json.end_array().end_object();
+}
+
+}  // namespace cairn::diagnosis

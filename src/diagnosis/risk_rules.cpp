@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+// Latent risks: nothing fails yet, but the next incident or date will make it.
+#include <algorithm>
+
+#include "examination.hpp"
+
+namespace cairn::diagnosis {
+namespace {
+
+void add_for_topics(Examination& exam, Finding finding, const std::vector<std::string>& topics,
+                    std::string_view risk) {
+  if (topics.empty()) return;
+  const auto others = std::ssize(topics) - 1;
+  finding.subject = {Subject::Kind::topic, topics.front()};
+  finding.summary = others == 0 ? fmt::format("topic {} {}", topics.front(), risk)
+                                : fmt::format("topic {}, like {}, {}", topics.front(),
+                                              counted(others, "other topic"), risk);
+  finding.next_command += " " + shell_word(topics.front());
+  exam.add(std::move(finding));
+}
+
+void examine_placement(Examination& exam) {
+  const ClusterStatus& status = exam.facts.status;
+  std::map<BrokerId, std::string> racks;
+  std::set<std::string> all_racks;
+  for (const auto* brokers : {&status.cluster.brokers, &status.cluster.fenced}) {
+    for (const client::BrokerNode& broker : *brokers)
+      all_racks.insert(racks[broker.id] = broker.rack.value_or(""));
+  }
+  const std::string_view asked = exam.question.subject.topic();
+  std::vector<std::string> single, in_one_rack, too_strict;
+  for (const client::TopicMetadata& topic : status.topics) {
+    if (!asked.empty() && topic.name != asked) continue;
+    std::size_t fewest = SIZE_MAX;
+    bool shares_rack = false;
+    for (const client::PartitionMetadata& partition : topic.partitions) {
+      const auto& replicas = partition.replicas;
+      fewest = std::min(fewest, replicas.size());
+      shares_rack |= all_racks.size() > 1 && replicas.size() > 1 &&
+                     std::ranges::all_of(replicas, [&](BrokerId id) {
+                       return racks[id] == racks[replicas.front()];
+                     });
+    }
+    const auto min_isr = status.min_isr.find(topic.name);
+    if (fewest == 1 && racks.size() > 1) single.push_back(topic.name);
+    if (shares_rack) in_one_rack.push_back(topic.name);
+    // The internal topics of a small cluster keep Kafka's default of two.
+    if (!topic.internal && min_isr != status.min_isr.end() &&
+        std::cmp_greater(min_isr->second, fewest))
+      too_strict.push_back(topic.name);
+  }
+  add_for_topics(
+      exam,
+      {.code = Code::single_replica,
+       .cause = "its replication factor is 1",
+       .next_command = fmt::format("cairn cluster reassign --replication-factor {} --topic",
+                                   std::min<std::size_t>(racks.size(), 3))},
+      single, "loses records if one disk fails");
+  add_for_topics(exam,
+                 {.code = Code::single_rack,
+                  .cause = "all replicas of a partition are in the same rack",
+                  .next_command = "cairn topic describe"},
+                 in_one_rack, "goes offline if one rack fails");
+  add_for_topics(exam,
+                 {.code = Code::min_isr_exceeds_replicas,
+                  .cause = "min.insync.replicas exceeds its replication factor, so acks=all needs "
+                           "every replica and gives fewer copies than configured",
+                  .next_command = "cairn config get topic"},
+                 too_strict, "cannot meet its min.insync.replicas");
+}
+
+void examine_node_risks(Examination& exam, BrokerId id, const BrokerFacts& broker) {
+  constexpr std::chrono::days soon(30);
+  const std::string show = fmt::format("cairn config get broker {}", id);
+  for (const status::Certificate& certificate : broker.report.certificates) {
+    const auto left = from_timestamp(certificate.expires) - exam.facts.taken;
+    if (left <= Duration::zero() || left >= soon) continue;  // an expired one is a security_problem
+    exam.add(
+        {.code = Code::certificate_expiring,
+         .subject = broker_subject(id),
+         .summary = fmt::format("clients will reject broker {} in {}", id, human_duration(left)),
+         .cause = fmt::format("its certificate {} expires at {}", certificate.subject,
+                              utc_text(certificate.expires)),
+         .next_command = show});
+  }
+  const status::Node* const node = broker.report.node();
+  if (node != nullptr && node->max_files > 0 && node->open_files * 10 >= node->max_files * 8) {
+    exam.add({.code = Code::few_file_descriptors,
+              .subject = broker_subject(id),
+              .summary = fmt::format("broker {} will soon reject connections", id),
+              .cause = fmt::format(
+                  "it uses {} of its {} file descriptors; raise ulimit -n or LimitNOFILE",
+                  human_count(node->open_files), human_count(node->max_files)),
+              .next_command = show});
+  }
+}
+
+void examine_clocks(Examination& exam) {
+  constexpr std::int64_t tolerated_ms = 5'000;  // above the uncertainty of the measurement
+  std::multimap<std::int64_t, BrokerId> clocks;
+  for (const auto& [id, broker] : exam.facts.brokers) {
+    if (broker.report.node() != nullptr) clocks.emplace(broker.clock_ahead_ms, id);
+  }
+  if (clocks.empty() || clocks.rbegin()->first - clocks.begin()->first <= tolerated_ms) return;
+  const auto [slow_ms, slow] = *clocks.begin();
+  const auto [fast_ms, fast] = *clocks.rbegin();
+  exam.add(
+      {.code = Code::clock_skew,
+       .summary = "retention, timestamps and token expiry depend on the broker",
+       .cause = fmt::format("the clock of broker {} is {} ahead of that of broker {}", fast,
+                            human_duration(std::chrono::milliseconds(fast_ms - slow_ms)), slow),
+       .next_command = "timedatectl timesync-status",
+       .related = {broker_subject(slow), broker_subject(fast)}});
+}
+
+void examine_leftovers(Examination& exam) {
+  const Facts& facts = exam.facts;
+  std::vector<BrokerId> throttled;
+  for (const auto& [id, broker] : facts.brokers) {
+    if (throttle_of(facts, {&id, 1})) throttled.push_back(id);
+  }
+  if (!throttled.empty() && facts.status.moves.empty() && !facts.status.is_as_last_known()) {
+    Finding finding{.code = Code::throttle_forgotten,
+                    .summary = "replicas that fall behind may catch up slowly",
+                    .cause = fmt::format(
+                        "a replication throttle is set on {}, but no reassignment is in progress",
+                        name_all("broker", throttled)),
+                    .next_command = "cairn cluster reassign --unthrottle"};
+    for (const BrokerId id : throttled) finding.related.push_back(broker_subject(id));
+    exam.add(std::move(finding));
+  }
+  std::vector<std::string> outdated;
+  for (const client::Feature& feature : facts.features) {
+    // A static quorum is a choice of the configuration, not a pending upgrade.
+    if (feature.level >= feature.max_supported || feature.name == "kraft.version") continue;
+    outdated.push_back(fmt::format("{} is {}, and {} is supported", feature.name, feature.level,
+                                   feature.max_supported));
+  }
+  if (outdated.empty()) return;
+  exam.add(
+      {.code = Code::features_outdated,
+       .summary = "the cluster does not use all features of its version",
+       .cause =
+           "feature levels were not raised after an upgrade; raise them once no rollback is needed",
+       .evidence = std::move(outdated),
+       .next_command = "cairn feature upgrade --all --dry-run"});
+}
+
+}  // namespace
+
+void examine_risks(Examination& exam) {
+  examine_placement(exam);
+  for (const auto& [id, broker] : exam.facts.brokers) examine_node_risks(exam, id, broker);
+  examine_clocks(exam);
+  examine_leftovers(exam);
+}
+
+}  // namespace cairn::diagnosis

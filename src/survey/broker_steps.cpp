@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// The steps of a survey that are about one broker: its identity, status report and directories.
+#include <cairn/config/status_keys.hpp>
+#include <cairn/protocol/messages/describe_configs.hpp>
+#include <cairn/protocol/messages/describe_log_dirs.hpp>
+#include <cairn/survey/surveyor.hpp>
+
+#include "inquiry.hpp"
+
+namespace cairn::survey {
+namespace {
+
+using runtime::Task;
+using ConfigEntries = std::vector<protocol::DescribeConfigsResponse::DescribeConfigsResourceResult>;
+
+Task<Result<ConfigEntries>> describe_broker(client::Cluster& cluster, BrokerId broker,
+                                            std::vector<std::string> keys) {
+  protocol::DescribeConfigsRequest request;
+  request.resources.push_back(
+      {.resource_type = static_cast<std::int8_t>(client::ResourceKind::broker),
+       .resource_name = fmt::format("{}", broker),
+       .configuration_keys = std::move(keys)});
+  CO_TRY(auto response, co_await cluster.call(broker, client::Channel::control, std::move(request),
+                                              cluster.api_deadline()));
+  if (response.results.empty())
+    co_return fail(ErrorCode::unknown_server_error, "the response is empty");
+  auto& result = response.results.front();
+  if (result.error_code != ErrorCode::none) co_return rejected(result.error_code);
+  co_return std::move(result.configs);
+}
+
+void add_report_items(const ConfigEntries& entries, status::Report& report) {
+  for (const auto& entry : entries) {
+    if (entry.value && entry.name.starts_with(config::status_report_entry))
+      status::decode(*entry.value, report);
+  }
+}
+
+}  // namespace
+
+Task<Result<status::Report>> ask_report(client::Cluster& cluster, BrokerId broker,
+                                        std::vector<std::string> keys) {
+  CO_TRY(const ConfigEntries entries, co_await describe_broker(cluster, broker, std::move(keys)));
+  status::Report report;
+  add_report_items(entries, report);
+  co_return report;
+}
+
+Task<> add_broker(Inquiry& inquiry, BrokerId broker) {
+  protocol::MetadataRequest request;
+  request.topics.emplace();
+  const auto response = co_await inquiry.ask(broker, std::move(request));
+  if (!response) {
+    inquiry.facts.status.silent[broker] = response.error().message();
+  } else {
+    inquiry.facts.brokers[broker].cluster_id = response->cluster_id.value_or("");
+  }
+}
+
+Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker) {
+  std::vector<std::string> keys = {"offsets.topic.replication.factor", "log.cleaner.enable",
+                                   "leader.replication.throttled.rate",
+                                   "follower.replication.throttled.rate"};
+  for (const std::string_view key :
+       {config::status_node_key, config::status_events_key, config::status_problems_key})
+    keys.emplace_back(key);
+  const runtime::Clock& clock = inquiry.cluster.shard().clock();
+  const std::int64_t sent = to_timestamp(clock.wall());
+  CO_TRY(const ConfigEntries entries,
+         co_await describe_broker(inquiry.cluster, broker, std::move(keys)));
+  const std::int64_t received = to_timestamp(clock.wall());
+  diagnosis::BrokerFacts& facts = inquiry.facts.brokers.at(broker);
+  add_report_items(entries, facts.report);
+  for (const auto& entry : entries) {
+    if (!entry.value || entry.name.starts_with(config::status_report_entry)) continue;
+    if (entry.name.starts_with(config::status_problems_key)) {
+      inquiry.facts.status.security_problems.emplace(broker, *entry.value);
+    } else {
+      facts.settings[entry.name] = *entry.value;
+    }
+  }
+  const status::Node* const node = facts.report.node();
+  if (node == nullptr)
+    co_return invalid("it is Apache Kafka or an earlier Cairn, and keeps no history");
+  facts.clock_ahead_ms = node->now - std::clamp(node->now, sent, std::max(sent, received));
+  co_return Result<>{};
+}
+
+Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker, std::vector<std::string> keys) {
+  constexpr std::size_t keys_per_request = 20;
+  const auto pieces = in_pieces(keys, keys_per_request);
+  for (const auto piece : pieces) {
+    std::vector<std::string> some(piece.begin(), piece.end());
+    CO_TRY(const ConfigEntries entries,
+           co_await describe_broker(inquiry.cluster, broker, std::move(some)));
+    add_report_items(entries, inquiry.facts.brokers.at(broker).report);
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
+  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
+  CO_TRY(const auto response, co_await inquiry.ask(broker, std::move(request)));
+  if (response.error_code != ErrorCode::none) co_return rejected(response.error_code);
+  diagnosis::BrokerFacts& facts = inquiry.facts.brokers.at(broker);
+  for (const auto& result : response.results) {
+    diagnosis::DirectoryFacts directory{.path = result.log_dir,
+                                        .is_online = result.error_code == ErrorCode::none,
+                                        .total_bytes = result.total_bytes,
+                                        .usable_bytes = result.usable_bytes};
+    const bool needs_sizes = directory.is_low() || facts.is_full(directory.path);
+    for (const auto& listed : result.topics) {
+      const client::TopicMetadata* const topic = inquiry.facts.topic(listed.name);
+      for (const auto& one : listed.partitions) {
+        directory.log_bytes += one.partition_size;
+        // The response also names topics that the user may not describe.
+        diagnosis::LogFacts* const log = inquiry.log(topic, one.partition_index);
+        if (log == nullptr) continue;
+        log->size = std::max(log->size, one.partition_size);
+        if (needs_sizes)
+          directory.sizes[{listed.name, PartitionIndex(one.partition_index)}] = one.partition_size;
+      }
+    }
+    facts.directories.push_back(std::move(directory));
+  }
+  co_return Result<>{};
+}
+
+}  // namespace cairn::survey

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// One survey in progress: the facts so far, what the user may do, and the steps that fill the facts
+// in. A step that fails notes why in Facts::unavailable. Steps for different brokers run side by
+// side, so none adds or removes topics. Owner: Surveyor, for one survey.
+#pragma once
+
+#include <set>
+#include <span>
+
+#include <cairn/diagnosis/finding.hpp>
+#include <cairn/protocol/needs.hpp>
+#include <cairn/runtime/task.hpp>
+
+namespace cairn::survey {
+
+using diagnosis::Facts;
+using protocol::AclOperation;
+
+struct Inquiry {
+  client::Cluster& cluster;
+  Facts facts = {};
+  /// Kafka's bit sets of authorized operations; those of topics are parallel to the topics.
+  std::int32_t cluster_operations = -1;
+  std::vector<std::int32_t> topic_operations = {};
+  std::set<TopicPartition> undecided = {};  // the last stable offset is below the high watermark
+
+  bool may(AclOperation operation) const { return allows(cluster_operations, operation); }
+  bool may(AclOperation operation, const client::TopicMetadata& topic) const {
+    return allows(topic_operations[index_of(topic)], operation);
+  }
+  std::size_t index_of(const client::TopicMetadata& topic) const {
+    return static_cast<std::size_t>(&topic - facts.status.topics.data());
+  }
+  /// Null if the partition is not among the facts.
+  diagnosis::LogFacts* log(const client::TopicMetadata* topic, std::int32_t partition);
+  void note_unavailable(std::string_view what, const Error& error);
+
+  template <class Request>
+  auto ask(BrokerId broker, Request request) {
+    return cluster.call(broker, client::Channel::control, std::move(request),
+                        cluster.api_deadline());
+  }
+
+ private:
+  /// INT32_MIN: the broker does not tell.
+  static bool allows(std::int32_t operations, AclOperation operation) {
+    return operations == INT32_MIN || (operations >> static_cast<int>(operation) & 1) != 0;
+  }
+};
+
+inline std::unexpected<Error> rejected(ErrorCode code) {
+  return fail(code, "the broker rejected the request", to_string(code));
+}
+
+/// Pieces of at most `size` elements.
+template <class T>
+std::vector<std::span<const T>> in_pieces(const std::vector<T>& all, std::size_t size) {
+  std::vector<std::span<const T>> pieces;
+  for (std::size_t at = 0; at < all.size(); at += size) {
+    pieces.push_back(std::span(all).subspan(at, std::min(size, all.size() - at)));
+  }
+  return pieces;
+}
+
+// topic_steps.cpp
+/// All topics if `names` is nothing.
+runtime::Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>> names);
+runtime::Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker);
+runtime::Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
+                                           std::vector<std::string> topics);
+runtime::Task<Result<>> add_offsets(Inquiry& inquiry, BrokerId leader);
+
+// broker_steps.cpp
+/// Adds the broker to the facts if it responds, and else to the silent ones.
+runtime::Task<> add_broker(Inquiry& inquiry, BrokerId broker);
+runtime::Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker);
+runtime::Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker,
+                                    std::vector<std::string> keys);
+runtime::Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker);
+
+// group_steps.cpp
+enum class Members : std::uint8_t { wanted, not_wanted };
+runtime::Task<Result<>> add_groups(Inquiry& inquiry, BrokerId coordinator, Members members);
+/// Sorts the groups, and computes their lag from the offsets of the logs.
+void finish_groups(Facts& facts);
+
+}  // namespace cairn::survey

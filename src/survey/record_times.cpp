@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "record_times.hpp"
+
+#include <cairn/survey/record_reader.hpp>
+
+namespace cairn::survey {
+namespace {
+
+/// Of one leader in one survey. These fetches count as the broker's outgoing traffic.
+constexpr std::size_t most_fetched_bytes = std::size_t{16} << 20;
+constexpr std::size_t partitions_per_fetch = 32;
+
+/// Calls visit(offset, topic, log, position) for each offset with lag in a readable topic.
+template <class Visit>
+void for_each_lagging(Inquiry& inquiry, Visit visit) {
+  for (diagnosis::GroupFacts& group : inquiry.facts.groups) {
+    for (diagnosis::GroupOffset& offset : group.offsets) {
+      if (offset.lag.value_or(0) == 0) continue;
+      const client::TopicMetadata& topic = *inquiry.facts.topic(offset.partition.topic);
+      const diagnosis::LogFacts& log = *inquiry.log(&topic, offset.partition.partition.value());
+      if (inquiry.may(AclOperation::read, topic))
+        visit(offset, topic, log, std::max(offset.committed, log.start));
+    }
+  }
+}
+
+}  // namespace
+
+runtime::Task<> RecordTimes::fill_in(Inquiry& inquiry) {
+  std::map<Position, Found> kept;
+  std::map<BrokerId, Missing> by_leader;
+  for_each_lagging(inquiry, [&](const auto& offset, const auto& topic, const auto& log, Offset at) {
+    const Position position{topic.id, offset.partition.partition, at};
+    const auto known = found_.find(position);
+    if (known != found_.end() &&
+        (known->second.timestamp || known->second.only_markers_before >= log.end)) {
+      kept.insert(*known);
+    } else {
+      by_leader[inquiry.facts.partition(offset.partition)->leader][offset.partition].insert(at);
+    }
+  });
+  found_ = std::move(kept);
+  std::vector<runtime::Task<>> fetches;
+  fetches.reserve(by_leader.size());
+  const Instant deadline = inquiry.cluster.now() + time_limit_;
+  for (auto& [leader, missing] : by_leader)
+    fetches.push_back(fetch_missing(inquiry, leader, std::move(missing), deadline));
+  co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(fetches));
+  for_each_lagging(inquiry, [&](auto& offset, const auto& topic, const auto& log, Offset at) {
+    const auto known = found_.find({topic.id, offset.partition.partition, at});
+    if (known == found_.end()) return;
+    if (known->second.timestamp >= 0) offset.first_unread = known->second.timestamp;
+    if (known->second.only_markers_before >= log.end) offset.lag = 0;
+  });
+}
+
+runtime::Task<> RecordTimes::fetch_missing(Inquiry& inquiry, BrokerId leader, Missing missing,
+                                           Instant deadline) {
+  const FetchLimits limits{.partition_bytes = 16 << 10, .channel = client::Channel::control};
+  std::size_t budget = most_fetched_bytes;
+  while (!missing.empty() && budget > 0 && inquiry.cluster.now() < deadline) {
+    std::map<TopicPartition, Offset> from;
+    for (const auto& [partition, offsets] : missing) {
+      from.emplace(partition, *offsets.begin());
+      if (from.size() == partitions_per_fetch) break;
+    }
+    auto logs = co_await fetch_logs(inquiry.cluster, leader, std::move(from), limits,
+                                    inquiry.cluster.api_deadline());
+    if (!logs)
+      co_return inquiry.note_unavailable(
+          fmt::format("the age of unread records on broker {}", leader), logs.error());
+    bool has_advanced = false;
+    for (const FetchedLog& log : *logs) {
+      std::set<Offset>& offsets = missing[log.partition];
+      const std::size_t before = offsets.size();
+      const auto settle_to = [&](Offset last, Found found) {
+        const TopicId topic = inquiry.facts.topic(log.partition.topic)->id;
+        for (; !offsets.empty() && *offsets.begin() <= last; offsets.erase(offsets.begin())) {
+          found_[{topic, log.partition.partition, *offsets.begin()}] = found;
+        }
+      };
+      const Scanned scanned = scan(log, budget, [&](const record::RecordView& record) {
+        settle_to(record.offset, {.timestamp = record.timestamp});
+        return !offsets.empty();
+      });
+      if (log.error == ErrorCode::none && scanned.next >= log.end && scanned.problem.empty()) {
+        settle_to(log.end, {.only_markers_before = log.end});
+      }
+      // A partition that returned nothing lost to a larger batch of another, and is asked again.
+      if (log.error != ErrorCode::none || !log.batches.empty()) offsets.erase(log.from);
+      budget -= std::min(budget, log.batches.size());
+      has_advanced |= offsets.size() < before;
+      if (offsets.empty()) missing.erase(log.partition);
+    }
+    if (!has_advanced) break;
+  }
+}
+
+}  // namespace cairn::survey

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+// The steps of a survey that are about topics: metadata, settings and offsets.
+#include <cairn/protocol/messages/describe_configs.hpp>
+#include <cairn/protocol/messages/list_offsets.hpp>
+
+#include "inquiry.hpp"
+
+namespace cairn::survey {
+namespace {
+
+using client::TopicMetadata;
+using runtime::Task;
+
+/// Each such request occupies a broker for well under a millisecond.
+constexpr std::size_t partitions_per_request = 500, topics_per_request = 100;
+
+using SettingsByTopic = std::map<std::string, diagnosis::Settings, std::less<>>;
+
+Task<Result<SettingsByTopic>> read_topic_settings(Inquiry& inquiry, BrokerId broker,
+                                                  std::vector<std::string> topics,
+                                                  std::vector<std::string> keys) {
+  std::erase_if(topics, [&](const std::string& name) {
+    const TopicMetadata* const topic = inquiry.facts.topic(name);
+    return topic == nullptr || !inquiry.may(AclOperation::describe_configs, *topic);
+  });
+  SettingsByTopic settings;
+  const auto pieces = in_pieces(topics, topics_per_request);
+  for (const auto piece : pieces) {
+    protocol::DescribeConfigsRequest request;
+    for (const std::string& name : piece) {
+      request.resources.push_back(
+          {.resource_type = static_cast<std::int8_t>(client::ResourceKind::topic),
+           .resource_name = name,
+           .configuration_keys = keys});
+    }
+    CO_TRY(const auto response, co_await inquiry.ask(broker, std::move(request)));
+    for (const auto& result : response.results) {
+      for (const auto& entry : result.configs)
+        settings[result.resource_name][entry.name] = entry.value.value_or("");
+    }
+  }
+  co_return settings;
+}
+
+struct LedPartition {
+  const TopicMetadata* topic;
+  PartitionIndex index;
+};
+
+/// Calls take(partition, its facts, offset) for each offset that the leader returns.
+template <class Take>
+Task<Result<>> list_led_offsets(Inquiry& inquiry, BrokerId leader,
+                                const std::vector<LedPartition>& partitions, std::int64_t timestamp,
+                                client::Isolation isolation, Take take) {
+  const auto pieces = in_pieces(partitions, partitions_per_request);
+  for (const auto piece : pieces) {
+    protocol::ListOffsetsRequest request{.replica_id = -1,
+                                         .isolation_level = static_cast<std::int8_t>(isolation)};
+    for (const auto& [topic, index] : piece) {
+      if (request.topics.empty() || request.topics.back().name != topic->name)
+        request.topics.push_back({.name = topic->name});
+      request.topics.back().partitions.push_back(
+          {.partition_index = index.value(), .timestamp = timestamp});
+    }
+    CO_TRY(const auto response, co_await inquiry.ask(leader, std::move(request)));
+    for (const auto& listed : response.topics) {
+      const TopicMetadata* const topic = inquiry.facts.topic(listed.name);
+      for (const auto& one : listed.partitions) {
+        diagnosis::LogFacts* const log = inquiry.log(topic, one.partition_index);
+        if (log == nullptr || one.error_code != ErrorCode::none) continue;
+        take(LedPartition{topic, PartitionIndex(one.partition_index)}, *log, Offset(one.offset));
+      }
+    }
+  }
+  co_return Result<>{};
+}
+
+}  // namespace
+
+diagnosis::LogFacts* Inquiry::log(const TopicMetadata* topic, std::int32_t partition) {
+  if (topic == nullptr || partition < 0 ||
+      std::cmp_greater_equal(partition, topic->partitions.size()))
+    return nullptr;
+  return &facts.logs[index_of(*topic)][static_cast<std::size_t>(partition)];
+}
+
+Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>> names) {
+  protocol::MetadataRequest request;
+  request.topics = std::nullopt;
+  if (names) {
+    request.topics.emplace();
+    for (const std::string& name : *names) request.topics->emplace_back().name = name;
+  }
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  CO_TRY(auto response,
+         co_await inquiry.cluster.call_any(std::move(request), inquiry.cluster.api_deadline()));
+  std::erase_if(response.topics,
+                [](const auto& topic) { return !topic.name || topic.partitions.empty(); });
+  std::ranges::sort(response.topics, {},
+                    [](const auto& topic) -> const std::string& { return *topic.name; });
+  Facts& facts = inquiry.facts;
+  for (auto& listed : response.topics) {
+    TopicMetadata& topic = facts.status.topics.emplace_back();
+    topic.name = *listed.name;
+    topic.id = listed.topic_id;
+    topic.internal = listed.is_internal;
+    std::ranges::sort(listed.partitions, {}, [](const auto& one) { return one.partition_index; });
+    topic.partitions.reserve(listed.partitions.size());
+    for (const auto& one : listed.partitions) {
+      topic.partitions.push_back({PartitionIndex(one.partition_index), BrokerId(one.leader_id),
+                                  Epoch(one.leader_epoch), client::broker_ids(one.replica_nodes),
+                                  client::broker_ids(one.isr_nodes),
+                                  client::broker_ids(one.offline_replicas)});
+    }
+    facts.logs.emplace_back(topic.partitions.size());
+    inquiry.topic_operations.push_back(listed.topic_authorized_operations);
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker) {
+  constexpr const char* key = "min.insync.replicas";
+  std::vector<std::string> topics, keys = {key};
+  for (const TopicMetadata& topic : inquiry.facts.status.topics) topics.push_back(topic.name);
+  CO_TRY(const auto settings,
+         co_await read_topic_settings(inquiry, broker, std::move(topics), std::move(keys)));
+  for (const auto& [topic, values] : settings) {
+    inquiry.facts.status.min_isr[topic] =
+        static_cast<std::int32_t>(diagnosis::number_in(values, key).value_or(1));
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
+                                  std::vector<std::string> topics) {
+  std::vector<std::string> keys = {"cleanup.policy", "retention.ms", "retention.bytes"};
+  CO_TRY(inquiry.facts.topic_settings,
+         co_await read_topic_settings(inquiry, broker, std::move(topics), std::move(keys)));
+  co_return Result<>{};
+}
+
+Task<Result<>> add_offsets(Inquiry& inquiry, BrokerId leader) {
+  using enum client::Isolation;
+  using diagnosis::LogFacts;
+  constexpr std::int64_t latest = -1, earliest = -2;
+  std::vector<LedPartition> led, written;
+  for (const TopicMetadata& topic : inquiry.facts.status.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.leader == leader) led.push_back({&topic, partition.index});
+    }
+  }
+  const auto take_end = [&written](LedPartition one, LogFacts& log, Offset end) {
+    log.end = end;
+    if (end == Offset(0)) log.start = end;
+    if (end > Offset(0)) written.push_back(one);
+  };
+  CO_TRY(co_await list_led_offsets(inquiry, leader, led, latest, read_uncommitted, take_end));
+  const auto take_start = [](LedPartition, LogFacts& log, Offset start) { log.start = start; };
+  CO_TRY(
+      co_await list_led_offsets(inquiry, leader, written, earliest, read_uncommitted, take_start));
+  const auto take_stable = [&inquiry](LedPartition one, LogFacts& log, Offset stable) {
+    if (stable < log.end && inquiry.may(AclOperation::read, *one.topic))
+      inquiry.undecided.insert({one.topic->name, one.index});
+  };
+  co_return co_await list_led_offsets(inquiry, leader, written, latest, read_committed,
+                                      take_stable);
+}
+
+}  // namespace cairn::survey
