@@ -7,7 +7,7 @@
 #include "cluster_commands.hpp"
 #include "core/diagnosis.hpp"
 #include "core/output.hpp"
-#include "health.hpp"
+#include "core/shared_logic.hpp"
 
 namespace cairn::cli {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "core/program.hpp"
-#include "health.hpp"
+#include "core/shared_logic.hpp"
 
 namespace cairn::cli {
 

@@ -4,7 +4,7 @@
 // command.
 #pragma once
 
-#include "health.hpp"
+#include "core/shared_logic.hpp"
 
 namespace cairn::cli {
 

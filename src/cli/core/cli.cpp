@@ -243,6 +243,7 @@ void declare(CLI::App& app, Program& program) {
   add_transaction(app, program);
   add_config(app, program);
   add_cluster(app, program);
+  add_why(app, program);
   add_acl(app, program);
   add_user(app, program);
   add_quota(app, program);

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/health.hpp"
+#include "core/shared_logic.hpp"
 #include "program.hpp"
 
 namespace cairn::cli {

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/display.hpp>
 #include <cairn/base/json.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/record/record.hpp>
@@ -76,12 +77,5 @@ class Progress {
   bool shown_ = false;
   Instant next_{};
 };
-
-/// "1.5 GiB", "310 B".
-std::string human_bytes(double bytes);
-/// "2026-01-31 12:00:00 UTC" of ms since 1970.
-std::string utc_text(std::int64_t ms);
-/// A word as it is typed in a shell.
-std::string shell_word(std::string_view text);
 
 }  // namespace cairn::cli

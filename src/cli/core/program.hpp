@@ -75,6 +75,7 @@ void add_quota(CLI::App& app, Program& program);
 void add_token(CLI::App& app, Program& program);
 void add_certificate(CLI::App& app, Program& program);
 void add_cluster(CLI::App& app, Program& program);
+void add_why(CLI::App& app, Program& program);
 void add_feature(CLI::App& app, Program& program);
 void add_migrate(CLI::App& app, Program& program);
 void add_local(CLI::App& app, Program& program);

@@ -7,7 +7,8 @@
 #include "consumer_group.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
-#include "group_reset.hpp"
+#include "core/shared_logic.hpp"
+#include "records/format.hpp"
 #include "share_group.hpp"
 
 namespace cairn::cli {
@@ -247,7 +248,7 @@ Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globa
 }
 
 Task<int> reset(Session& session, Globals globals, GroupArguments arguments) {
-  const auto to = StartPoint::parse(arguments.by ? "beginning" : arguments.to);
+  const auto to = parse_start_point(arguments.by ? "beginning" : arguments.to);
   const ResetGoal goal{.by = arguments.by, .to = *to};
   Admin admin(session.shard, session.network, globals.client_options());
   client::ShareAdmin shares(session.shard, session.network, globals.client_options());
@@ -295,7 +296,7 @@ void add_group(CLI::App& app, Program& program) {
                               "New offset: beginning, end, an offset, -N (N before the end) or "
                               "@TIME (UTC, or ms since the Unix epoch)")
                  ->check([](const std::string& text) {
-                   const auto to = StartPoint::parse(text);
+                   const auto to = parse_start_point(text);
                    return std::string(to ? "" : to.error().why);
                  });
   command

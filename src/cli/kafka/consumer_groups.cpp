@@ -12,8 +12,8 @@
 #include "clients.hpp"
 #include "columns.hpp"
 #include "core/output.hpp"
+#include "core/shared_logic.hpp"
 #include "exceptions.hpp"
-#include "group/group_reset.hpp"
 #include "tool_list.hpp"
 
 namespace cairn::cli::kafka {

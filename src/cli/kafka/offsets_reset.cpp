@@ -8,10 +8,11 @@
 #include "columns.hpp"
 #include "consumer_groups.hpp"
 #include "core/output.hpp"
+#include "core/shared_logic.hpp"
 #include "core/text_file.hpp"
 #include "exceptions.hpp"
-#include "group/group_reset.hpp"
 #include "iso_duration.hpp"
+#include "records/format.hpp"
 
 namespace cairn::cli::kafka {
 
@@ -47,7 +48,7 @@ Result<ResetGoal> goal_of(const Given& given, WallTime now) {
   if (given.has("to-latest") || given.has("to-current")) goal.to.kind = Kind::end;
   if (const auto offset = given.number("to-offset")) goal.to = {Kind::offset, *offset};
   if (given.has("to-datetime")) {
-    const auto time = StartPoint::parse("@" + given.text("to-datetime"));
+    const auto time = parse_start_point("@" + given.text("to-datetime"));
     if (!time) return invalid(fmt::format("to-datetime: {}", time.error().why));
     goal.to = *time;
   }

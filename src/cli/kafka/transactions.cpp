@@ -8,9 +8,9 @@
 #include "clients.hpp"
 #include "columns.hpp"
 #include "core/output.hpp"
+#include "core/shared_logic.hpp"
 #include "exceptions.hpp"
 #include "tool_list.hpp"
-#include "transaction/transaction_search.hpp"
 
 namespace cairn::cli::kafka {
 

@@ -44,6 +44,7 @@ std::string LocalCluster::configuration(int id) const {
       "controller.listener.names: CONTROLLER\n"
       "listeners: {9}://127.0.0.1:{3},CONTROLLER://127.0.0.1:{4}\n"
       "cairn.http.listener: 127.0.0.1:{5}\n"
+      "cairn.console.changes.enable: true\n"
       "log.dirs: {6}\n"
       "default.replication.factor: {7}\n"
       "offsets.topic.replication.factor: {7}\n"

@@ -261,6 +261,7 @@ int Starting::conclude(const std::vector<LocalNode>& nodes) const {
       started_.empty() ? "nothing to start"
                        : fmt::format("started node {}", fmt::join(started_, ", ")),
       cluster.brokers, cluster.directory);
+  say("the web console is at http://127.0.0.1:{}/console/\n", cluster.metrics_port(1));
   say("export CAIRN_BOOTSTRAP={}\n", cluster.bootstrap());
   if (cluster.secure) say("export CAIRN_COMMAND_CONFIG={}\n", cluster.client_file());
   return 0;

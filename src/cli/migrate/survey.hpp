@@ -5,7 +5,7 @@
 
 #include <cairn/metadata/implementation.hpp>
 
-#include "cluster/health.hpp"
+#include "core/shared_logic.hpp"
 
 namespace cairn::cli::migration {
 

@@ -85,7 +85,7 @@ void declare_share_options(CLI::App& command, ConsumeArguments& arguments) {
 
 std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
   ConsumePlan plan;
-  const auto begin = StartPoint::parse(start);
+  const auto begin = parse_start_point(start);
   if (!begin) return std::unexpected(fmt::format("--offset: {}", begin.error().why));
   plan.start = *begin;
   std::string why;

@@ -7,7 +7,7 @@
 
 #include "consume.hpp"
 #include "core/output.hpp"
-#include "group/group_reset.hpp"
+#include "core/shared_logic.hpp"
 
 namespace cairn::cli {
 namespace {

@@ -227,7 +227,8 @@ void append_json(std::string& to, const TopicPartition& partition,
   to += '\n';
 }
 
-Result<StartPoint> StartPoint::parse(std::string_view text) {
+Result<StartPoint> parse_start_point(std::string_view text) {
+  using Kind = StartPoint::Kind;
   StartPoint point;
   if (text == "beginning" || text == "earliest" || text == "start") return point;
   if (text == "end" || text == "latest") {

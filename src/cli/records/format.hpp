@@ -8,8 +8,11 @@
 #include <vector>
 
 #include <cairn/client/consumer.hpp>
+#include <cairn/survey/start_point.hpp>
 
 namespace cairn::cli {
+
+using survey::StartPoint;
 
 /// A format string, parsed once: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp
 /// in ms, %h headers, %K %S their lengths (-1 for null), %R value length as 4 big-endian bytes, %%
@@ -40,12 +43,6 @@ void append_json(std::string& to, const TopicPartition& partition,
 
 /// Where to begin: "beginning", "end", an offset, "-N" (N before the end), "@TIME" with ms since
 /// 1970 or 2026-01-31[T12:00:00[.123]][Z], which is UTC.
-struct StartPoint {
-  enum class Kind : std::uint8_t { beginning, end, offset, before_end, time };
-  Kind kind = Kind::beginning;
-  std::int64_t number = 0;  // offset, records before the end, or ms
-
-  static Result<StartPoint> parse(std::string_view text);
-};
+Result<StartPoint> parse_start_point(std::string_view text);
 
 }  // namespace cairn::cli

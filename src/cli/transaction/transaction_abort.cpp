@@ -7,8 +7,8 @@
 #include <fmt/ranges.h>
 
 #include "core/output.hpp"
+#include "core/shared_logic.hpp"
 #include "transaction_commands.hpp"
-#include "transaction_search.hpp"
 
 namespace cairn::cli {
 

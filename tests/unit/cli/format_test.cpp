@@ -95,28 +95,28 @@ TEST(Json, has_bytes_that_are_no_text_as_base64_under_another_name) {
 
 TEST(StartPoint, reads_all_its_forms) {
   using Kind = StartPoint::Kind;
-  EXPECT_EQ(StartPoint::parse("beginning")->kind, Kind::beginning);
-  EXPECT_EQ(StartPoint::parse("end")->kind, Kind::end);
-  EXPECT_EQ(StartPoint::parse("17")->number, 17);
-  EXPECT_EQ(StartPoint::parse("-17")->kind, Kind::before_end);
-  EXPECT_EQ(StartPoint::parse("-17")->number, 17);
-  EXPECT_EQ(StartPoint::parse("@1700000000123")->number, 1700000000123);
-  EXPECT_EQ(StartPoint::parse("@2023-11-14")->number, 1699920000000);
-  EXPECT_EQ(StartPoint::parse("@2023-11-14T22:13:20Z")->number, 1700000000000);
-  EXPECT_EQ(StartPoint::parse("@2023-11-14T22:13:20.123")->number, 1700000000123);
+  EXPECT_EQ(parse_start_point("beginning")->kind, Kind::beginning);
+  EXPECT_EQ(parse_start_point("end")->kind, Kind::end);
+  EXPECT_EQ(parse_start_point("17")->number, 17);
+  EXPECT_EQ(parse_start_point("-17")->kind, Kind::before_end);
+  EXPECT_EQ(parse_start_point("-17")->number, 17);
+  EXPECT_EQ(parse_start_point("@1700000000123")->number, 1700000000123);
+  EXPECT_EQ(parse_start_point("@2023-11-14")->number, 1699920000000);
+  EXPECT_EQ(parse_start_point("@2023-11-14T22:13:20Z")->number, 1700000000000);
+  EXPECT_EQ(parse_start_point("@2023-11-14T22:13:20.123")->number, 1700000000123);
 }
 
 TEST(StartPoint, refuses_what_is_none) {
   for (const char* text :
        {"", "x", "1x", "@", "@2023-13-01", "@2023-11-14T22", "--1", "-9223372036854775808"}) {
-    EXPECT_FALSE(StartPoint::parse(text)) << text;
+    EXPECT_FALSE(parse_start_point(text)) << text;
   }
 }
 
 TEST(StartPoint, refuses_times_that_were_meant_otherwise) {
   for (const char* text : {"@2026", "@20260131", "@1700000000", "@1700000000000000", "@-1",
                            "@2023-11-14T25:00:00", "@2023-11-14T12-00-00"}) {
-    EXPECT_FALSE(StartPoint::parse(text)) << text;
+    EXPECT_FALSE(parse_start_point(text)) << text;
   }
 }
 
