@@ -28,7 +28,7 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Test")  # the contributor's build: compile time counts most
   set(CAIRN_HOT base record log)
 endif()
-set(CAIRN_EDGE config setup http server cli)
+set(CAIRN_EDGE config status setup diagnosis survey http console server cli)
 string(JOIN " " CAIRN_LESS_INLINING SHELL: ${CAIRN_LOW_THRESHOLD})
 set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
 

@@ -18,8 +18,32 @@ std::span<const Option> network() {
        "Duration of each sample for the quota on moves between log directories."},
       {"background.threads", Type::int32, "10", at_least(1), cluster_wide, listed, none, "",
        "Number of threads for background work."},
+      {"cairn.console.changes.enable", Type::boolean, "false", any, read_only, internal, honoured,
+       "",
+       "Whether the web console may change topics, produce records, reset offsets and elect "
+       "leaders."},
+      {"cairn.console.enable", Type::string, "auto", one_of("auto|true|false"), read_only, internal,
+       honoured, "",
+       "Whether the broker serves the web console on cairn.http.listener; auto: only if that is a "
+       "loopback address."},
+      {"cairn.console.hosts", Type::list, "", list_of("", list_plain), read_only, internal,
+       honoured, "",
+       "Further host names under which browsers reach the web console, such as that of a reverse "
+       "proxy."},
+      {"cairn.console.http.listener", Type::string, "", any, read_only, internal, honoured, "",
+       "host:port of a separate HTTP server for the web console; empty: it uses "
+       "cairn.http.listener."},
+      {"cairn.console.listener.name", Type::string, "", any, read_only, internal, honoured, "",
+       "The Kafka listener at which the web console authenticates its users; empty: chosen "
+       "automatically."},
+      {"cairn.console.tls.enable", Type::string, "auto", one_of("auto|true|false"), read_only,
+       internal, honoured, "",
+       "Whether the web console requires HTTPS, with the certificate of its Kafka listener; auto: "
+       "if that listener uses TLS and cairn.http.listener is not a loopback address."},
       {"cairn.http.listener", Type::string, "127.0.0.1:9404", any, read_only, internal, honoured,
-       "", "host:port of the HTTP server for metrics and health checks; empty disables it."},
+       "",
+       "host:port of the HTTP server for metrics, health checks and the web console; empty "
+       "disables it."},
       {"client.quota.callback.class", Type::class_name, nullptr, any, read_only, listed, none, "",
        "Java class that determines client quotas."},
       {"config.providers", Type::list, "", list_of("", list_no_duplicates), cluster_wide, listed,

@@ -3,15 +3,15 @@
 
 #include <algorithm>
 
-#include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
 
 namespace cairn::http {
 
 namespace {
 
 namespace beast = boost::beast;
-using Parser = beast::http::request_parser<beast::http::empty_body>;
+using Parser = beast::http::request_parser<beast::http::string_body>;
 
 RequestReader::Parsed refuse(const beast::error_code& error) {
   const bool too_large = error == beast::http::error::header_limit;
@@ -33,22 +33,37 @@ std::string path_of(std::string_view target) {
   return std::string(target.substr(0, target.find('?')));
 }
 
-RequestReader::Parsed parsed_of(const Parser& parser) {
-  const auto& message = parser.get();
-  const std::string_view target(message.target().data(), message.target().size());
+std::string_view target_of(const Parser& parser) {
+  return {parser.get().target().data(), parser.get().target().size()};
+}
+
+RequestReader::Parsed parsed_of(Parser& parser) {
+  auto& message = parser.get();
+  const std::string_view target = target_of(parser);
+  Request request{.path = path_of(target), .body = std::move(message.body())};
+  if (const auto mark = target.find('?'); mark != target.npos)
+    request.query = target.substr(mark + 1);
+  if (message.method() != beast::http::verb::head)
+    request.method = std::string(message.method_string());
+  for (const auto& field : message) {
+    std::string name(field.name_string());
+    std::ranges::transform(name, name.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    request.headers.emplace_back(std::move(name), std::string(field.value()));
+  }
   return {.outcome = RequestReader::Outcome::request,
-          .request = {.path = path_of(target)},
-          .is_get = message.method() == beast::http::verb::get,
+          .request = std::move(request),
           .is_head = message.method() == beast::http::verb::head,
           .keep_alive = message.keep_alive()};
 }
 
 }  // namespace
 
-runtime::Task<RequestReader::Parsed> RequestReader::next(runtime::Stream& stream) {
+runtime::Task<RequestReader::Parsed> RequestReader::next(runtime::Stream& stream,
+                                                         const Routes& routes) {
   Parser parser;
   parser.header_limit(static_cast<std::uint32_t>(header_limit_));
-  parser.body_limit(0);
+  parser.body_limit(body_limit_);
   parser.eager(true);
   bool begun = false;
   for (;;) {
@@ -60,6 +75,10 @@ runtime::Task<RequestReader::Parsed> RequestReader::next(runtime::Stream& stream
       pending_.erase(0, used);
     }
     if (error && error != beast::http::error::need_more) co_return refuse(error);
+    const bool has_body =
+        parser.is_header_done() && (!parser.is_done() || !parser.get().body().empty());
+    if (has_body && routes.find_mounted(path_of(target_of(parser))) == nullptr)
+      co_return refuse(beast::http::error::unexpected_body);
     if (parser.is_done()) co_return parsed_of(parser);
     if (pending_.size() > header_limit_) co_return refuse(beast::http::error::header_limit);
     std::array<std::byte, 4096> buffer;

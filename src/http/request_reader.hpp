@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes requests off a stream, one at a time, through Beast's parser. What is read beyond a request
-// stays for the next. Never holds more than the header limit. Owner: one connection.
+// stays for the next. Never holds more than its limits allow. Owner: one connection.
 #pragma once
 
 #include <cstddef>
@@ -18,19 +18,20 @@ class RequestReader {
   struct Parsed {
     Outcome outcome = Outcome::end;
     Request request;
-    bool is_get = false;
     bool is_head = false;
     bool keep_alive = false;
     int refusal = 400;  // the status that says why
   };
 
-  explicit RequestReader(std::size_t header_limit = 0) : header_limit_(header_limit) {}
+  RequestReader(std::size_t header_limit, std::size_t body_limit)
+      : header_limit_(header_limit), body_limit_(body_limit) {}
 
   /// The next request; `end` when the stream ended, failed or was closed before one was whole.
-  runtime::Task<Parsed> next(runtime::Stream& stream);
+  /// Only a request for the application of `routes` may have a body.
+  runtime::Task<Parsed> next(runtime::Stream& stream, const Routes& routes);
 
  private:
-  std::size_t header_limit_;
+  std::size_t header_limit_, body_limit_;
   std::string pending_;
 };
 

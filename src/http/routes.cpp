@@ -35,8 +35,18 @@ const Handler* Routes::find(std::string_view path) const {
   return found == handlers_.end() ? nullptr : &found->second;
 }
 
+void Routes::mount(std::string prefix, Handler application) {
+  prefix_ = std::move(prefix);
+  application_ = std::move(application);
+}
+
+const Handler* Routes::find_mounted(std::string_view path) const {
+  if (!application_ || !path.starts_with(prefix_)) return nullptr;
+  return path.size() == prefix_.size() || path[prefix_.size()] == '/' ? &application_ : nullptr;
+}
+
 std::string Routes::index() const {
-  std::string lines;
+  std::string lines = application_ ? prefix_ + "/\n" : "";
   for (const auto& [path, handler] : handlers_) lines += path + "\n";
   return lines;
 }

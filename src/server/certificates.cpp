@@ -166,6 +166,18 @@ Certificates::Context Certificates::of_listener(const std::string& listener) con
   return found == uses_.end() ? nullptr : found->context;
 }
 
+Result<Certificates::Context> Certificates::as_client_of(const std::string& listener) {
+  const auto use = std::ranges::find_if(
+      uses_, [&](const Use& one) { return !one.to && one.listener == listener; });
+  if (use == uses_.end()) return nullptr;
+  if (use->context == client_made_from_) return client_;
+  auto made = security::TlsContext::make(security::TlsSide::client, use->context->settings(),
+                                         use->stores.identity, use->stores.trusted);
+  if (!made) return invalid(made.error());
+  client_made_from_ = use->context;
+  return client_ = *std::move(made);
+}
+
 Certificates::Context Certificates::towards(Towards to) const {
   const auto found = std::ranges::find(uses_, std::optional(to), &Use::to);
   return found == uses_.end() ? nullptr : found->context;

@@ -38,6 +38,8 @@ class Certificates {
   /// Null: plain text.
   Context of_listener(const std::string& listener) const;
   Context towards(security::Towards to) const;
+  /// A context with the listener's own stores, for connections to that listener on any broker.
+  Result<Context> as_client_of(const std::string& listener);
   /// What was not applied, and each certificate in use that has expired.
   std::vector<std::string> problems() const;
   /// The first problem that leaves a rule for peers unapplied; empty if there is none.
@@ -79,6 +81,8 @@ class Certificates {
   runtime::Shard& shard_;
   runtime::Disk& disk_;
   std::vector<Use> uses_;
+  Context client_,
+      client_made_from_;  // the last result of as_client_of(), and its listener's context
 };
 
 }  // namespace cairn::server

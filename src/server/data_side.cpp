@@ -127,7 +127,10 @@ Task<> DataSide::deliver(std::shared_ptr<const metadata::Image> image) {
   groups.configure(partitions.effective_config());
   shares->apply(image);
   transactions.apply(image);
-  if (directories.share().is_first()) warn_of_idle_settings(*image);
+  if (directories.share().is_first()) {
+    warn_of_idle_settings(*image);
+    broker::record_changes(seams.shard, *broker->image(), *image);
+  }
   broker->publish(std::move(image), partitions.effective_config());
 }
 

@@ -216,6 +216,7 @@ Task<> write_each_partition(Exposed exposed, MetricsText& text) {
   }
   auto writing = write_partitions(text, counts, std::move(all));
   co_await std::move(writing);
+  if (exposed.write_lag) co_await exposed.write_lag(text);
 }
 
 Task<http::Readiness> readiness_of(Exposed exposed) {

@@ -25,7 +25,8 @@ struct Exposed {
   const std::unique_ptr<controller::Controller>& controller;  // null until the node has one
   const config::ServerConfig& config;
   const NodeState& state;
-  std::function<runtime::ProcessUsage()> process_usage;  // empty: unknown
+  std::function<runtime::ProcessUsage()> process_usage;               // empty: unknown
+  std::function<runtime::Task<>(http::MetricsText&)> write_lag = {};  // may be empty
 };
 
 /// Routes for /metrics and /health.

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cairn/base/log.hpp>
@@ -61,6 +62,7 @@ struct Machine {
   Thread data{0, pool};  // the main thread
   Thread control{1, pool};
   std::vector<std::unique_ptr<Thread>> more_data;
+  std::unique_ptr<Thread> web;  // of a broker
 
   /// Starts `count` data shards in all; 0 means one per processor, up to a limit. Of two
   /// processors, one is left to the controller, the flushes and the kernel.
@@ -74,7 +76,17 @@ struct Machine {
       more_data.back()->shard.start(fmt::format("data-{}", i));
     }
   }
+  /// Linux applies a nice value to one thread, so the console yields the CPU to requests.
+  void start_web() {
+    constexpr int nice = 10;
+    web = std::make_unique<Thread>(static_cast<int>(more_data.size()) + 2, pool);
+    web->shard.start("console");
+    runtime::post(web->shard.shard(),
+                  [] { ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), nice); });
+  }
   void stop_data() {
+    if (web) web->shard.stop();
+    if (web) web->shard.join();
     for (const auto& thread : more_data) thread->shard.stop();
     for (const auto& thread : more_data) thread->shard.join();
   }
@@ -92,7 +104,9 @@ struct Machine {
             [this] { return runtime::asio::host_name(data.shard.context()); },
             runtime::asio::process_usage,
             descriptors,
-            runtime::asio::return_unused_memory};
+            runtime::asio::return_unused_memory,
+            web ? std::optional<DataSeams>({web->shard.shard(), web->disk, web->network})
+                : std::nullopt};
   }
 };
 
@@ -176,6 +190,7 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
   machine.data.network.configure(socket_options(config));
   machine.start_data(config.data_shards);
   const bool broker = config.broker_role;
+  if (broker) machine.start_web();
   const BrokerId id = config.node_id;
   Node node(machine.seams(), std::move(config));
   Course course;

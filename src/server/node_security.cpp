@@ -147,6 +147,12 @@ Task<broker::SecurityStatus> NodeSecurity::status(runtime::Shard& caller) {
                           [this] { return broker::SecurityStatus{sasl_.users(), problems()}; });
 }
 
+std::vector<security::Mechanism> NodeSecurity::mechanisms_of(const std::string& listener) const {
+  const auto found = sasl_.listeners.find(listener);
+  return found == sasl_.listeners.end() ? std::vector<security::Mechanism>()
+                                        : found->second.mechanisms;
+}
+
 security::LoginRules NodeSecurity::login_rules_of(const std::string& listener) const {
   const auto found = sasl_.listeners.find(listener);
   return found == sasl_.listeners.end() ? security::LoginRules{} : found->second;

@@ -39,6 +39,10 @@ class NodeSecurity final : public broker::NodeSecurity {
   Certificates::Context tls_of(const std::string& listener) const {
     return certificates_.of_listener(listener);
   }
+  Result<Certificates::Context> as_client_of(const std::string& listener) {
+    return certificates_.as_client_of(listener);
+  }
+  std::vector<security::Mechanism> mechanisms_of(const std::string& listener) const;
   security::LoginRules login_rules_of(const std::string& listener) const;
   /// For connections of the shard that has this disk.
   transport::ConnectionSecurity towards(security::Towards to, runtime::Disk& disk) const;

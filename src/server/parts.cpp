@@ -87,12 +87,14 @@ Task<StartResult> Node::Parts::start() {
 
 Task<StartResult> Node::Parts::take_steps() {
   if (auto done = co_await protect(); !done) co_return done;
+  Result<console::Settings> console_settings = console::read_settings(config);
+  if (!console_settings) co_return std::unexpected(console_settings.error().message());
   if (auto done = co_await lock_and_format(); !done) co_return done;
   if (config.broker_role) {
     co_await on_each_shard([](DataSide& side) { side.directories.read_ahead(); });
   }
   if (auto done = co_await bind_listeners(); !done) co_return done;
-  if (auto done = co_await start_http(); !done) co_return done;
+  if (auto done = co_await start_http(*std::move(console_settings)); !done) co_return done;
   tasks.spawn(watch_directories());
   if (auto done = co_await make_controller(); !done) co_return done;
   tasks.spawn(watch_metadata_log());
@@ -162,26 +164,27 @@ StartResult Node::Parts::open_listeners() {
   return {};
 }
 
-Task<StartResult> Node::Parts::start_http() {
+Task<StartResult> Node::Parts::start_http(console::Settings settings) {
   co_await on_each_shard([](DataSide& side) { side.expose(); });
-  if (!config.http.enabled) co_return StartResult{};
-  http = std::make_unique<http::Server>(data.seams.shard, data.seams.network,
-                                        make_routes({.data = data.seams.shard,
-                                                     .shards = shards,
-                                                     .control = seams.control,
-                                                     .controller = controller,
-                                                     .config = config,
-                                                     .state = state,
-                                                     .process_usage = seams.process_usage}));
-  const runtime::Endpoint at{config.http.host, config.http.port};
-  if (const Result<> listening = co_await http->listen(at); !listening) {
-    http.reset();
-    const std::string why = fmt::format("cannot listen on {} (key cairn.http.listener): {}",
-                                        to_string(at), listening.error().why);
-    if (config.http.configured) co_return std::unexpected(why);
-    logging::warn("metrics and health checks are disabled: {}", why);
-  }
-  co_return StartResult{};
+  Exposed exposed{.data = data.seams.shard,
+                  .shards = shards,
+                  .control = seams.control,
+                  .controller = controller,
+                  .config = config,
+                  .state = state,
+                  .process_usage = seams.process_usage};
+  web = std::make_unique<WebSide>(std::move(exposed), seams.web, protection, std::move(settings));
+  co_return co_await web->start();
+}
+
+/// A simulated node is not a process, and has no vitals.
+void Node::Parts::start_vitals() {
+  if (!seams.process_usage) return;
+  vitals = std::make_unique<Vitals>(seams, shards, protection);
+  data.broker->activity.describe_process = [this](status::Report& report) {
+    return vitals->describe(report);
+  };
+  tasks.spawn(vitals->sample_traffic());
 }
 
 void Node::Parts::start_accepting() {
@@ -255,7 +258,7 @@ Task<> Node::Parts::stop(Duration patience) {
   if (acceptors != nullptr) co_await acceptors->stop(patience);
   co_await on_each_shard([](DataSide& side) { return side.stop_questions(); });
   bound.for_clients.clear();
-  if (http) co_await http->stop();
+  if (web) co_await web->stop();
   tasks.cancel();
   co_await tasks.join();
   // No image reaches the partitions after this; the log under them is the broker's own to close.

@@ -8,13 +8,14 @@
 #include <cairn/broker/initial_users.hpp>
 #include <cairn/broker/listener_service.hpp>
 #include <cairn/controller/controller.hpp>
-#include <cairn/http/server.hpp>
 #include <cairn/server/node.hpp>
 
 #include "control_side.hpp"
 #include "data_side.hpp"
 #include "exposure.hpp"
 #include "node_security.hpp"
+#include "vitals.hpp"
+#include "web_side.hpp"
 
 namespace cairn::server {
 
@@ -47,7 +48,8 @@ struct Node::Parts {
   std::vector<BoundListener> listeners;
   std::string machine_name;  // once it was asked for
   std::unique_ptr<Acceptors> acceptors;
-  std::unique_ptr<http::Server> http;
+  std::unique_ptr<WebSide> web;
+  std::unique_ptr<Vitals> vitals;
   runtime::Latch failed;
   NodeState state = NodeState::starting;
   BrokerEpoch broker_epoch = no_broker_epoch;
@@ -75,7 +77,8 @@ struct Node::Parts {
   std::string why_no_controller(const Error& error) const;
   StartResult open_listeners();
   void start_accepting();
-  runtime::Task<StartResult> start_http();
+  runtime::Task<StartResult> start_http(console::Settings settings);
+  void start_vitals();
   /// All at the same time, each on its shard.
   template <class Work>
   auto on_each_shard(Work work) {

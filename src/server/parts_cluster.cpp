@@ -275,6 +275,7 @@ Task<StartResult> Node::Parts::join_cluster() {
         fmt::format("the controller did not unfence this broker: {}", unfenced.error().message()));
   }
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
+  start_vitals();
   start_accepting();
   co_await on_each_shard([this](DataSide& side) { side.tasks.spawn(report_places(side)); });
   co_await on_each_shard([](DataSide& side) { side.look_after_clients(); });

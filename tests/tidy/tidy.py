@@ -16,14 +16,16 @@ from classes import class_sizes
 from includes import includes
 
 # In order: a module may include only itself and modules above it (docs/ARCHITECTURE.md).
-MODULES = ["base", "protocol", "record", "log", "config", "raft", "metadata", "replication", "machine", "group",
-           "share", "transaction", "security", "quota", "runtime", "storage", "transport", "setup", "client",
-           "controller", "partition", "coordinator", "broker", "http", "server", "cli"]
-PURE = set(MODULES[:MODULES.index("runtime")])
+MODULES = ["base", "protocol", "record", "log", "config", "status", "raft", "metadata", "replication", "machine", "group",
+           "share", "transaction", "security", "quota", "runtime", "storage", "transport", "setup", "client", "diagnosis",
+           "survey", "controller", "partition", "coordinator", "broker", "http", "console", "server", "cli"]
+PURE = {*MODULES[:MODULES.index("runtime")], "diagnosis"}  # diagnosis takes only value types from client
+CLIENT_SIDE = {"client", "diagnosis", "survey"}
 # Modules that stand beside their predecessors rather than on them.
-NOT_ON = {"cli": {"controller", "partition", "coordinator", "broker", "http", "server"},
-          "controller": {"client"}, "partition": {"client", "controller"},
-          "coordinator": {"client", "controller"}, "broker": {"client"}, "http": {"client", "broker"}}
+NOT_ON = {"cli": {"controller", "partition", "coordinator", "broker", "http", "console", "server"},
+          "controller": CLIENT_SIDE, "partition": CLIENT_SIDE | {"controller"},
+          "coordinator": CLIENT_SIDE | {"controller"}, "broker": CLIENT_SIDE, "http": CLIENT_SIDE | {"broker"},
+          "console": {"controller", "partition", "coordinator", "broker"}}
 
 IMPURE_INCLUDE = re.compile(
     r'#\s*include\s*<(boost/asio|thread|mutex|shared_mutex|condition_variable|future|filesystem|fstream|'

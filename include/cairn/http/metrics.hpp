@@ -26,6 +26,8 @@ class MetricsText {
   /// For many samples: labels as pairs of views, nothing is allocated but the text.
   void sample(std::initializer_list<std::pair<std::string_view, std::string_view>> labels,
               double value);
+  /// Whole families from another MetricsText.
+  void append(std::string_view families) { text_ += families; }
   std::string take() { return std::move(text_); }
 
  private:

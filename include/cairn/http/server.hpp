@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A small HTTP/1.1 server on the seams: bounded headers, connections and times; one request of a
-// connection at a time; no bodies. Lives on one shard, whose handlers may cross to others.
+// connection at a time. Lives on one shard, whose handlers may cross to others. Neither idle
+// connections nor the mounted application can keep a health probe out.
 // Invariant: when stop() has returned, no task and no stream of it is left. Owner: the node.
 #pragma once
 
@@ -12,12 +13,15 @@
 #include <cairn/http/message.hpp>
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/shard.hpp>
+#include <cairn/security/tls.hpp>
 
 namespace cairn::http {
 
 struct Limits {
   std::size_t header_bytes = 16 << 10;
-  std::size_t connections = 64;  // further ones are closed at once
+  std::size_t body_bytes = 1 << 20;
+  std::size_t connections = 64;  // a further one replaces the one that has been idle longest
+  std::size_t application_requests = 24;  // in progress; further ones get the status 429
   /// Until the next request of a connection is there, whole.
   Duration request_timeout = std::chrono::seconds(30);
   /// Until the answer is made and written.
@@ -30,10 +34,14 @@ class Server {
   /// REQUIRES: stop() has returned, or listen() never succeeded.
   ~Server();
 
+  /// Connections may use TLS, with the context that `current` returns then. Before listen().
+  void offer_tls(std::function<std::shared_ptr<const security::TlsContext>()> current) {
+    tls_ = std::move(current);
+  }
   runtime::Task<Result<>> listen(runtime::Endpoint at);
   /// With the port that was bound. REQUIRES: listen() succeeded.
   runtime::Endpoint local() const;
-  std::size_t connection_count() const { return connection_count_; }
+  std::size_t connection_count() const { return connections_.size(); }
 
   runtime::Task<> stop();
 
@@ -44,13 +52,17 @@ class Server {
   runtime::Task<> serve(std::shared_ptr<Connection> connection);
   runtime::Task<> watch(std::shared_ptr<Connection> connection);
   runtime::Task<bool> serve_one(Connection& connection);
+  runtime::Task<Response> respond(Connection& connection, Request request);
+  runtime::Task<> discard_input(Connection& connection);
+  bool make_room();
 
   runtime::Shard& shard_;
   runtime::Network& network_;
   Routes routes_;
   Limits limits_;
   std::unique_ptr<runtime::Listener> listener_;
-  std::size_t connection_count_ = 0;
+  std::function<std::shared_ptr<const security::TlsContext>()> tls_;
+  std::vector<std::shared_ptr<Connection>> connections_;
   runtime::TaskGroup tasks_;
 };
 

@@ -52,6 +52,8 @@ struct Seams {
   std::function<runtime::ProcessUsage()> process_usage = {};  // for metrics; empty: unknown
   std::size_t descriptors = 0;  // files and connections that may be open together; 0: unknown
   std::function<void()> return_memory = {};  // gives freed pages to the system; may be empty
+  std::optional<DataSeams> web =
+      {};  // for the console and the lag metrics; nothing: there are none
 };
 
 struct BoundListener {

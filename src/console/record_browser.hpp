@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads the next stretch of a topic's records for the console, with an optional filter. Invariants:
+// one call is bounded in time, fetched bytes and decompressed bytes; and the position that it
+// returns skips no record that matched. The server keeps nothing between calls. Owner: the request.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <cairn/client/cluster.hpp>
+#include <cairn/record/record.hpp>
+
+namespace re2 {
+class RE2;
+}
+
+namespace cairn::console {
+
+class RecordFilter {
+ public:
+  enum class Part : std::uint8_t { all, key, value, headers };
+  enum class Syntax : std::uint8_t { substring, regex };
+
+  static Result<RecordFilter> make(std::string text, Syntax syntax, Part part);
+  bool matches(const record::RecordView& record) const;
+
+ private:
+  bool is_in(record::OptionalBytes bytes) const;
+
+  Part part_ = Part::all;
+  std::shared_ptr<const re2::RE2> expression_;  // null: every record matches
+};
+
+/// The offset of the next record in each partition.
+using Cursor = std::map<PartitionIndex, Offset>;
+std::string cursor_text(const Cursor& cursor);
+Result<Cursor> parse_cursor(std::string_view text);
+
+struct BrowsedRecord {
+  PartitionIndex partition;
+  Offset offset;
+  std::int64_t timestamp;
+  std::string json;  // the Record object of the API
+};
+
+struct Browsing {
+  client::TopicMetadata topic;
+  Cursor cursor;
+  RecordFilter filter;
+  std::size_t limit = 50;
+  bool waits = false;
+
+  // The results.
+  std::vector<BrowsedRecord> records = {};
+  std::map<PartitionIndex, Offset> ends = {};  // of the partitions that could be read
+  std::int64_t scanned = 0;
+  std::set<std::string> problems = {};
+
+  std::int64_t remaining() const;
+};
+
+/// Advances the cursor. Fails if the user may not read the topic.
+runtime::Task<Result<>> browse(client::Cluster& cluster, Browsing& browsing);
+
+}  // namespace cairn::console

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <cairn/client/options.hpp>
+#include <cairn/console/settings.hpp>
+#include <cairn/security/node_settings.hpp>
+
+#include "guards.hpp"
+
+namespace cairn::console {
+namespace {
+
+using config::ListenerConfig;
+using config::ServerConfig;
+
+std::string setting(const ServerConfig& config, std::string_view key) {
+  return config::value_of(config, key).value_or("");
+}
+
+bool identifies_clients(const ServerConfig& config, const ListenerConfig& listener) {
+  if (security::uses_sasl(listener.protocol)) return true;
+  if (!security::uses_tls(listener.protocol)) return false;
+  const auto tls = security::read_listener_tls(config, listener.name, listener.protocol);
+  return !tls || tls->client_certificate != security::ClientCertificate::none;
+}
+
+bool takes_passwords(const ServerConfig& config, const ListenerConfig& listener) {
+  using enum security::Mechanism;
+  const auto rules = security::read_login_rules(config, listener.name, listener.protocol);
+  return rules && std::ranges::any_of(rules->mechanisms,
+                                      [](auto one) { return one != oauthbearer && one != gssapi; });
+}
+
+/// The inter-broker listener comes first, because brokers can reach each other's addresses there.
+std::vector<ListenerConfig> client_listeners(const ServerConfig& config) {
+  std::vector<ListenerConfig> listeners;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (config.is_controller_listener(listener.name)) continue;
+    listeners.insert(
+        listener.name == config.inter_broker_listener_name ? listeners.begin() : listeners.end(),
+        listener);
+  }
+  return listeners;
+}
+
+/// Fails if the cluster is secured and no listener takes the passwords of a login form.
+Result<ListenerConfig> choose_listener(const ServerConfig& config, bool& requires_login) {
+  std::vector<ListenerConfig> listeners = client_listeners(config);
+  requires_login = config.authorizer.enabled ||
+                   std::ranges::any_of(
+                       listeners, [&](const auto& one) { return identifies_clients(config, one); });
+  const std::string named = lower_case(setting(config, "cairn.console.listener.name"));
+  std::erase_if(listeners,
+                [&](const auto& one) { return !named.empty() && lower_case(one.name) != named; });
+  if (listeners.empty())
+    return invalid("cairn.console.listener.name does not name a broker listener of this node");
+  std::erase_if(listeners,
+                [&](const auto& one) { return requires_login && !takes_passwords(config, one); });
+  if (!listeners.empty()) return listeners.front();
+  return invalid(fmt::format(
+      "the cluster is secured, so the console needs a listener with SASL PLAIN or SCRAM for its "
+      "login, but {}",
+      named.empty() ? "the node has none" : "cairn.console.listener.name names another"));
+}
+
+Result<std::optional<config::HostPort>> read_own_address(const ServerConfig& config) {
+  const std::string text = setting(config, "cairn.console.http.listener");
+  if (text.empty()) return std::nullopt;
+  const bool has_port =
+      text.find_first_not_of("0123456789", text.rfind(':') + 1) == std::string::npos &&
+      text.contains(':') && !text.ends_with(':');
+  const auto parsed = client::parse_bootstrap(text.starts_with(':') ? "0.0.0.0" + text : text);
+  if (!has_port || !parsed || parsed->size() != 1) {
+    return invalid(fmt::format(
+        "cairn.console.http.listener is '{}': expected host:port, for example 127.0.0.1:9400",
+        text));
+  }
+  return config::HostPort{parsed->front().host, parsed->front().port};
+}
+
+}  // namespace
+
+Result<Settings> read_settings(const ServerConfig& config) {
+  const std::string wanted = setting(config, "cairn.console.enable");
+  if (wanted == "false") return Settings{.why_off = "cairn.console.enable is false"};
+  if (!config.broker_role) return Settings{.why_off = "only brokers serve it"};
+  Settings settings{.allows_changes =
+                        lower_case(setting(config, "cairn.console.changes.enable")) == "true"};
+  TRY(settings.own_address, read_own_address(config));
+  const auto off = [&](std::string why) -> Result<Settings> {
+    if (wanted == "true") return invalid("cairn.console.enable is true, but " + why);
+    return Settings{.why_off = std::move(why)};
+  };
+  if (!settings.own_address && !config.http.enabled) return off("cairn.http.listener is empty");
+  const bool is_local =
+      config::is_loopback(settings.own_address ? settings.own_address->host : config.http.host);
+  if (!is_local && wanted != "true")
+    return off(
+        "its HTTP listener is not on loopback; set cairn.console.enable=true to serve it there");
+  const auto listener = choose_listener(config, settings.requires_login);
+  if (!listener) return off(listener.error().message());
+  settings.listener = listener->name;
+  const std::string tls = setting(config, "cairn.console.tls.enable");
+  const bool has_certificate = security::uses_tls(listener->protocol);
+  if (tls == "true" && !has_certificate) {
+    return invalid(
+        fmt::format("cairn.console.tls.enable is true, but the console's listener {} has no "
+                    "certificate: set cairn.console.listener.name to a listener with TLS",
+                    listener->name));
+  }
+  settings.requires_tls = tls == "true" || (tls == "auto" && has_certificate && !is_local);
+  for (const std::string& host : config::split_list(setting(config, "cairn.console.hosts"))) {
+    if (host.find_first_of("/:*") != std::string::npos) {
+      return invalid(fmt::format(
+          "cairn.console.hosts has '{}': expected a host name without scheme, port or wildcard",
+          host));
+    }
+    settings.hosts.push_back(lower_case(host));
+  }
+  return settings;
+}
+
+}  // namespace cairn::console

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "workspace.hpp"
+
+namespace cairn::console {
+namespace {
+
+using diagnosis::Facts;
+using runtime::Task;
+using std::chrono::milliseconds, std::chrono::seconds;
+
+constexpr Duration time_for_ages = milliseconds(60);
+/// Longer than the default auto.commit.interval.ms, so that a group's rate is meaningful.
+constexpr Duration shortest_sample = seconds(6);
+constexpr std::size_t most_trends = 1'000, samples_per_trend = 150;
+
+std::optional<std::map<std::string, Rates, std::less<>>> rates_of_topics(const Facts& facts) {
+  if (!facts.earlier || !facts.knows_reports) return std::nullopt;
+  std::map<std::string, Rates, std::less<>> rates;
+  const auto add = [&rates](const status::Report& report, double factor) {
+    for (const status::TopicTraffic& topic : report.topics) {
+      Rates& sum = rates[topic.topic];
+      sum.records_in += topic.records_in * factor;
+      sum.bytes_in += topic.bytes_in * factor;
+      sum.bytes_out += topic.bytes_out * factor;
+    }
+  };
+  for (const auto& [id, broker] : facts.brokers) {
+    const diagnosis::BrokerFacts* const before = facts.earlier->broker(id);
+    const status::Node* const node = broker.report.node();
+    if (before == nullptr || node == nullptr || before->report.node() == nullptr) continue;
+    if (node->started != before->report.node()->started) continue;  // its totals began again
+    add(broker.report, 1);
+    add(before->report, -1);
+  }
+  for (auto& [topic, sum] : rates) {
+    for (double* value : {&sum.records_in, &sum.bytes_in, &sum.bytes_out})
+      *value = facts.rate(std::max(static_cast<std::int64_t>(*value), std::int64_t{0}));
+  }
+  return rates;
+}
+
+}  // namespace
+
+Workspace::Workspace(runtime::Shard& shard, runtime::Network& network,
+                     client::ClientOptions options)
+    : shard_(shard),
+      network_(network),
+      surveyor_(shard, network, options, time_for_ages),
+      admin_(shard, network, options),
+      access_admin_(shard, network, std::move(options)),
+      tasks_(shard.context()) {}
+
+Task<> Workspace::stop() {
+  tasks_.cancel();
+  co_await tasks_.join();
+  co_await surveyor_.stop();
+  co_await admin_.stop();
+  co_await access_admin_.stop();
+}
+
+/// A survey costs the brokers time in proportion to their partitions and groups.
+Duration Workspace::refresh_interval() const {
+  constexpr std::size_t items_per_second = 5'000;
+  std::size_t items = latest_->facts->groups.size();
+  for (const auto& logs : latest_->facts->logs) items += logs.size();
+  return seconds(2 + items / items_per_second);
+}
+
+Task<Result<std::shared_ptr<const Snapshot>>> Workspace::snapshot() {
+  constexpr Duration worth_waiting_for = milliseconds(150), tolerated_staleness = seconds(10);
+  runtime::Clock& clock = shard_.clock();
+  const Instant arrived = clock.now();
+  const Instant valid_from = valid_from_;
+  const auto is_newer_than = [&](Duration age) {
+    return latest_ && !failure_ && begun_ >= valid_from && begun_ + took_ + age > arrived;
+  };
+  if (latest_ && is_newer_than(refresh_interval())) co_return latest_;
+  while (true) {
+    if (!std::exchange(is_refreshing_, true)) tasks_.spawn(refresh());
+    if (latest_ && is_newer_than(refresh_interval() + tolerated_staleness)) {
+      if (took_ < worth_waiting_for)
+        co_await refreshed_.wait_until(clock, arrived + worth_waiting_for);
+      co_return latest_;
+    }
+    if (!co_await refreshed_.wait())
+      co_return fail(ErrorCode::broker_not_available, "the broker is stopping");
+    if (failure_) co_return std::unexpected(*failure_);
+    if (begun_ >= valid_from) co_return latest_;
+  }
+}
+
+Task<> Workspace::refresh() {
+  const Instant begun = shard_.clock().now();
+  const diagnosis::Question whole_cluster;
+  auto facts = co_await surveyor_.survey(whole_cluster);
+  failure_.reset();
+  if (facts) {
+    adopt(*std::move(facts));
+  } else {
+    failure_ = facts.error();
+  }
+  begun_ = begun;
+  took_ = shard_.clock().now() - begun;
+  is_refreshing_ = false;
+  refreshed_.set();
+}
+
+void Workspace::adopt(Facts surveyed) {
+  auto facts = std::make_shared<Facts>(std::move(surveyed));
+  if (baselines_.empty() || facts->taken - baselines_.back()->taken >= shortest_sample)
+    baselines_.push_back(facts);
+  if (baselines_.size() > 2) baselines_.pop_front();
+  if (baselines_.front() != facts) {
+    baselines_.front()->earlier.reset();  // or else all surveys would stay in memory, as a chain
+    facts->earlier = baselines_.front();
+  }
+  sample_lag(*facts);
+  latest_ = std::make_shared<const Snapshot>(
+      Snapshot{facts, diagnose(*facts, {}), rates_of_topics(*facts)});
+}
+
+void Workspace::sample_lag(const Facts& facts) {
+  std::erase_if(trends_,
+                [&facts](const auto& trend) { return facts.group(trend.first) == nullptr; });
+  if (facts.groups.size() <= most_trends) {
+    for (const diagnosis::GroupFacts& group : facts.groups) trends_.try_emplace(group.id());
+  }
+  for (auto& [id, samples] : trends_) {
+    if (const auto lag = facts.lag_of(*facts.group(id)).records)
+      samples.push_back({facts.taken, *lag});
+    if (samples.size() > samples_per_trend) samples.pop_front();
+  }
+}
+
+const std::deque<LagSample>& Workspace::lag_trend(const Facts& facts,
+                                                  const diagnosis::GroupFacts& group) {
+  if (!trends_.contains(group.id()) && trends_.size() >= most_trends)
+    trends_.erase(trends_.begin());
+  std::deque<LagSample>& samples = trends_[group.id()];
+  const auto lag = facts.lag_of(group).records;
+  if (samples.empty() && lag) samples.push_back({facts.taken, *lag});
+  return samples;
+}
+
+}  // namespace cairn::console

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "vitals.hpp"
+
+#include <cairn/base/version.hpp>
+#include <cairn/controller/controller.hpp>
+
+namespace cairn::server {
+namespace {
+
+constexpr std::chrono::milliseconds sample_interval(5'000);
+constexpr std::size_t kept_samples = 180;
+
+struct StorageCondition {
+  std::size_t recovering = 0, uncleanable = 0;
+  std::vector<std::string> full_directories;
+};
+
+StorageCondition condition_of(DataSide& side) {
+  return {.recovering = side.directories.recovering_count(),
+          .uncleanable = side.directories.cleaner().uncleanable_count(),
+          .full_directories = side.directories.full_paths()};
+}
+
+double quantile_ms(Histogram now, const Histogram& before, double quantile) {
+  now.forget(before);
+  return now.quantile(quantile) * 1'000;
+}
+
+}  // namespace
+
+Vitals::Vitals(const Seams& seams, const std::vector<std::unique_ptr<DataSide>>& shards,
+               const NodeSecurity& security)
+    : seams_(seams),
+      shards_(shards),
+      security_(security),
+      shard_(shards.front()->shard()),
+      started_(shard_.clock().wall()) {}
+
+Vitals::Totals Vitals::totals_of(const DataSide& side) {
+  const auto copy_of = [&side](std::string_view name, const Labels& labels) {
+    const Histogram* const histogram = side.shard().metrics().find_histogram(name, labels);
+    return histogram == nullptr ? Histogram() : *histogram;
+  };
+  const Labels produce = {{"request", "Produce"}};
+  const broker::Traffic& traffic = side.broker->traffic;
+  return {.bytes_in = traffic.bytes_in.value,
+          .bytes_out = traffic.bytes_out.value,
+          .records_in = traffic.messages_in.value,
+          .produce_times = copy_of("kafka_network_requestmetrics_totaltimems", produce),
+          .produce_waits = copy_of("kafka_network_requestmetrics_remotetimems", produce),
+          .flush_times = *side.environment.flush_times};
+}
+
+runtime::Task<Vitals::Totals> Vitals::totals() {
+  const std::vector<Totals> of_shards = co_await runtime::call_on_each(shard_, shards_, totals_of);
+  Totals sum;
+  for (const Totals& one : of_shards) {
+    sum.bytes_in += one.bytes_in;
+    sum.bytes_out += one.bytes_out;
+    sum.records_in += one.records_in;
+    sum.produce_times.merge(one.produce_times);
+    sum.produce_waits.merge(one.produce_waits);
+    sum.flush_times.merge(one.flush_times);
+  }
+  co_return sum;
+}
+
+/// Samples are taken at multiples of the interval, so that those of all brokers can be added up.
+runtime::Task<> Vitals::sample_traffic() {
+  runtime::Clock& clock = shard_.clock();
+  Totals before = co_await totals();
+  Instant sampled = clock.now();
+  while (true) {
+    const WallTime earliest = clock.wall() + sample_interval / 5;
+    const WallTime next =
+        earliest + sample_interval - earliest.time_since_epoch() % sample_interval;
+    if (!co_await clock.sleep_for(next - clock.wall())) co_return;
+    const Totals now = co_await totals();
+    const Instant earlier = std::exchange(sampled, clock.now());
+    const double seconds = to_seconds(sampled - earlier);
+    if (traffic_.size() == kept_samples) traffic_.pop_front();
+    traffic_.push_back(
+        {.time = to_timestamp(next),
+         .bytes_in = (now.bytes_in - before.bytes_in) / seconds,
+         .bytes_out = (now.bytes_out - before.bytes_out) / seconds,
+         .records_in = (now.records_in - before.records_in) / seconds,
+         .produce_p50_ms = quantile_ms(now.produce_times, before.produce_times, 0.5),
+         .produce_p99_ms = quantile_ms(now.produce_times, before.produce_times, 0.99),
+         .produce_wait_p99_ms = quantile_ms(now.produce_waits, before.produce_waits, 0.99),
+         .flush_p99_ms = quantile_ms(now.flush_times, before.flush_times, 0.99)});
+    before = now;
+  }
+}
+
+runtime::Task<> Vitals::describe(status::Report& report) {
+  const auto conditions = co_await runtime::call_on_each(shard_, shards_, condition_of);
+  auto ask = [&controller = shards_.front()->broker->controller] {
+    return controller.quorum_status();
+  };
+  const controller::QuorumStatus quorum = co_await runtime::call_on(shard_, seams_.control, ask);
+  status::Node node{.version = std::string(version()),
+                    .now = to_timestamp(shard_.clock().wall()),
+                    .started = to_timestamp(started_),
+                    .open_files = static_cast<std::int64_t>(seams_.process_usage().open_files),
+                    .max_files = static_cast<std::int64_t>(seams_.descriptors),
+                    .metadata_disk_full = quorum.disk_is_full};
+  for (const StorageCondition& condition : conditions) {
+    node.recovering_logs += static_cast<std::int64_t>(condition.recovering);
+    node.uncleanable_logs += static_cast<std::int64_t>(condition.uncleanable);
+    for (const std::string& path : condition.full_directories)
+      report.full_directories.push_back({path});
+  }
+  report.nodes = {std::move(node)};
+  for (const BrokerId voter : quorum.foreign_voters) report.foreign_voters.push_back({voter});
+  std::map<std::string, WallTime> certificates;
+  for (const config::ListenerConfig& listener : shards_.front()->config.listeners) {
+    const auto tls = security_.tls_of(listener.name);
+    if (tls == nullptr || !tls->own_certificate()) continue;
+    WallTime& expires =
+        certificates.try_emplace(tls->own_certificate()->subject, WallTime::max()).first->second;
+    expires = std::min(expires, tls->own_certificate()->expires);
+  }
+  for (const auto& [subject, expires] : certificates)
+    report.certificates.push_back({subject, to_timestamp(expires)});
+  report.traffic.assign(traffic_.begin(), traffic_.end());
+}
+
+}  // namespace cairn::server

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "web_side.hpp"
+
+#include <cairn/base/log.hpp>
+
+namespace cairn::server {
+
+using runtime::Task;
+
+namespace {
+
+Task<http::Response> respond_with(http::Response response) { co_return response; }
+
+}  // namespace
+
+WebSide::WebSide(Exposed exposed, const std::optional<DataSeams>& seams, NodeSecurity& security,
+                 console::Settings settings)
+    : exposed_(std::move(exposed)),
+      seams_(seams),
+      security_(security),
+      settings_(std::move(settings)) {
+  if (!seams_ || !exposed_.config.broker_role) return;
+  lag_ = std::make_unique<LagMetrics>(seams_->shard, seams_->network, exposed_.config.node_id);
+  exposed_.write_lag = [this](http::MetricsText& text) { return write_lag(text); };
+  if (settings_.is_on())
+    console_ = std::make_unique<console::Console>(seams_->shard, seams_->network, exposed_.config,
+                                                  settings_);
+}
+
+void WebSide::add_console(http::Routes& routes) {
+  const std::string prefix(console::path_prefix);
+  if (console_ != nullptr) {
+    routes.mount(prefix,
+                 [this](http::Request request) { return serve_console(std::move(request)); });
+    const http::Response redirect{
+        .status = 302, .body = "", .headers = {{"Location", prefix.substr(1) + "/"}}};
+    routes.add("/", [redirect](const http::Request&) { return respond_with(redirect); });
+  } else if (!settings_.is_on()) {
+    const http::Response off{
+        .status = 404, .body = fmt::format("the web console is off: {}\n", settings_.why_off)};
+    routes.mount(prefix, [off](const http::Request&) { return respond_with(off); });
+  }
+}
+
+std::unique_ptr<http::Server> WebSide::make_server(http::Routes routes) {
+  const bool offers_tls = settings_.requires_tls && routes.has_application();
+  auto server = std::make_unique<http::Server>(
+      exposed_.data, exposed_.shards.front()->seams.network, std::move(routes));
+  if (offers_tls) server->offer_tls([this] { return security_.tls_of(settings_.listener); });
+  return server;
+}
+
+Task<std::expected<void, std::string>> WebSide::start() {
+  const config::HttpConfig& shared = exposed_.config.http;
+  const bool is_separate = console_ != nullptr && settings_.own_address;
+  const auto cannot_listen = [](const runtime::Endpoint& at, const char* key, const Error& error) {
+    return fmt::format("cannot listen on {} (key {}): {}", to_string(at), key, error.why);
+  };
+  if (shared.enabled) {
+    http::Routes routes = make_routes(exposed_);
+    if (!is_separate) add_console(routes);
+    servers_.push_back(make_server(std::move(routes)));
+    const runtime::Endpoint at{shared.host, shared.port};
+    if (const Result<> listening = co_await servers_.back()->listen(at); !listening) {
+      servers_.pop_back();
+      const std::string why = cannot_listen(at, "cairn.http.listener", listening.error());
+      if (shared.configured) co_return std::unexpected(why);
+      logging::warn("metrics and health checks are disabled: {}", why);
+    }
+  }
+  if (is_separate) {
+    http::Routes routes;
+    add_console(routes);
+    servers_.push_back(make_server(std::move(routes)));
+    const runtime::Endpoint at{settings_.own_address->host, settings_.own_address->port};
+    const Result<> listening = co_await servers_.back()->listen(at);
+    if (!listening)
+      co_return std::unexpected(
+          cannot_listen(at, "cairn.console.http.listener", listening.error()));
+  }
+  if (console_ != nullptr && !servers_.empty()) {
+    logging::info("web console at {}://{}{}/", settings_.requires_tls ? "https" : "http",
+                  to_string(servers_.back()->local()), console::path_prefix);
+  }
+  co_return std::expected<void, std::string>{};
+}
+
+Task<> WebSide::stop() {
+  for (const auto& server : servers_) co_await server->stop();
+  auto stop_console = [this] { return console_->stop(); };
+  if (console_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_console);
+  auto stop_lag = [this] { return lag_->stop(); };
+  if (lag_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_lag);
+}
+
+std::shared_ptr<const metadata::Image> WebSide::running_image() const {
+  return exposed_.state == NodeState::running ? exposed_.shards.front()->broker->image() : nullptr;
+}
+
+Task<http::Response> WebSide::serve_console(http::Request request) {
+  const auto tls = security_.as_client_of(settings_.listener);
+  if (!tls)
+    co_return http::Response{.status = 503,
+                             .body = fmt::format("the console cannot connect to its listener: {}\n",
+                                                 tls.error().message())};
+  const console::NodeState node{running_image(), *tls, security_.mechanisms_of(settings_.listener)};
+  auto serve = [this, &request, &node] { return console_->serve(std::move(request), node); };
+  co_return co_await runtime::call_on(exposed_.data, seams_->shard, serve);
+}
+
+Task<> WebSide::write_lag(http::MetricsText& text) {
+  const auto image = running_image();
+  const config::ServerConfig& config = exposed_.config;
+  const metadata::Broker* const self = image == nullptr ? nullptr : image->broker(config.node_id);
+  const metadata::Endpoint* const address =
+      self == nullptr ? nullptr : self->endpoint(config.inter_broker_listener_name);
+  if (address == nullptr || image->topic(coordinator::offsets_topic) == nullptr) co_return;
+  client::ClientOptions options;
+  options.bootstrap = {{address->host, address->port}};
+  options.client_id = fmt::format("broker-{}-lag", config.node_id);
+  options.security = security_.towards(security::Towards::brokers, seams_->disk);
+  auto ask = [this, &options] { return lag_->text(std::move(options)); };
+  const std::string families = co_await runtime::call_on(exposed_.data, seams_->shard, ask);
+  text.append(families);
+}
+
+}  // namespace cairn::server
