@@ -36,6 +36,7 @@ class Setup(enum.Enum):
     THREE_NODES = enum.auto()
     TLS = enum.auto()
     SHARDS = enum.auto()
+    FRESH_CONSOLE = enum.auto()
     FRESH_NODE = enum.auto()
     FRESH_THREE_NODES = enum.auto()
 

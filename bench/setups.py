@@ -40,6 +40,10 @@ def running(setup: Setup, context: Context) -> Iterator[list[Server]]:
 def create(setup: Setup, context: Context, root: pathlib.Path) -> list[Server]:
     if setup is Setup.SHARDS:
         return [with_shards(root, 1 << power) for power in range(7) if 1 << power <= max(2, watch.CORES)]
+    if setup is Setup.FRESH_CONSOLE:
+        with_console = Cairn(root / "console", label="Console")
+        with_console.settings["cairn.http.listener"] = f"127.0.0.1:{free_port()}"
+        return [Cairn(root / "plain", label="No HTTP listener"), with_console]
     nodes = 3 if setup in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES) else 1
     servers: list[Server] = [Kafka(root / "kafka", context.kafka, nodes)] if context.kafka else []
     servers.append(Cairn(root / "cairn", nodes))

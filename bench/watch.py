@@ -24,6 +24,11 @@ def cpu_seconds(pids: list[int]) -> float:
     return sum(int(fields[USER]) + int(fields[SYSTEM]) for fields in map(stat_fields, pids) if fields) / TICKS
 
 
+def exact_cpu_seconds(pid: int) -> float:
+    """From the scheduler's nanoseconds, for loads too small for cpu_seconds(). Threads that have exited do not count."""
+    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
+
+
 def resident_kib(pid: int) -> int:
     lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith("VmRSS:"))

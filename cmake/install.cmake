@@ -13,6 +13,7 @@ install(FILES config/completion/cairn.bash DESTINATION share/bash-completion/com
 install(FILES config/completion/cairn.fish DESTINATION share/fish/vendor_completions.d COMPONENT programs)
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md LICENSE DESTINATION share/doc/cairn COMPONENT programs)
 install(DIRECTORY docs DESTINATION share/doc/cairn COMPONENT programs)
+install(DIRECTORY config/monitoring DESTINATION share/cairn COMPONENT programs)
 
 # The systemd service and a first configuration. Their paths depend on the prefix, which is known only at installation.
 install(CODE "set(source ${PROJECT_SOURCE_DIR})\nset(build ${PROJECT_BINARY_DIR})")

@@ -24,5 +24,10 @@ log.retention.hours: 168
 # to the operating system, which is Kafka's default.
 log.flush.interval.messages: 1
 
-# Metrics (/metrics) and health checks (/health/live, /health/ready); empty disables them.
+# Metrics (/metrics), health checks (/health/live, /health/ready) and the web console (/console/);
+# empty disables them.
 cairn.http.listener: 127.0.0.1:9404
+
+# The console shows records, so on other addresses than loopback it is off until it is enabled.
+# cairn.console.enable: true
+# cairn.console.changes.enable: true

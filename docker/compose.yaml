@@ -5,8 +5,9 @@
 #   docker compose --file docker/compose.yaml exec broker-1 cairn topic create orders --partitions 3
 #
 # Clients on the host connect to 127.0.0.1:9092, 127.0.0.1:9094 and 127.0.0.1:9096 (listener EXTERNAL).
-# Metrics are on ports 9404, 9405 and 9406. Containers in the same network connect to broker-1:19092,
-# broker-2:19092 and broker-3:19092 (listener INTERNAL, which is also the inter-broker listener).
+# Metrics are on ports 9404, 9405 and 9406, and so is the web console: http://127.0.0.1:9404/console/
+# Containers in the same network connect to broker-1:19092, broker-2:19092 and broker-3:19092 (listener INTERNAL,
+# which is also the inter-broker listener).
 
 x-node: &node
   image: ${CAIRN_IMAGE:-cairn}
@@ -26,6 +27,8 @@ x-settings: &settings
   KAFKA_MIN_INSYNC_REPLICAS: 2
   KAFKA_LOG_DIRS: /var/lib/cairn
   KAFKA_CAIRN_HTTP_LISTENER: 0.0.0.0:9404
+  KAFKA_CAIRN_CONSOLE_ENABLE: ${CAIRN_CONSOLE:-true}
+  KAFKA_CAIRN_CONSOLE_CHANGES_ENABLE: ${CAIRN_CONSOLE_CHANGES:-false}
   CAIRN_BOOTSTRAP: broker-1:19092,broker-2:19092,broker-3:19092  # for the cairn command in the container
 
 services:

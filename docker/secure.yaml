@@ -5,6 +5,8 @@
 #   export CAIRN_ADMIN_PASSWORD=...
 #   docker compose --file docker/compose.yaml --file docker/secure.yaml up --build --detach
 #   docker compose --file docker/compose.yaml --file docker/secure.yaml cp broker-1:/etc/cairn/certificates .
+#
+# The web console is at https://127.0.0.1:9407/console/ (and ports 9408 and 9409). It requires a login.
 
 x-protected: &protected
   environment:
@@ -12,12 +14,19 @@ x-protected: &protected
     CAIRN_COMMAND_CONFIG: /etc/cairn/certificates/client.properties  # for the cairn command in the container
     # Metrics expose topic names without authentication. To publish them: CAIRN_HTTP_LISTENER=0.0.0.0:9404
     KAFKA_CAIRN_HTTP_LISTENER: ${CAIRN_HTTP_LISTENER:-127.0.0.1:9404}
+    KAFKA_CAIRN_CONSOLE_HTTP_LISTENER: 0.0.0.0:9400
   volumes: ["certificates:/etc/cairn/certificates"]
 
 services:
-  broker-1: *protected
-  broker-2: *protected
-  broker-3: *protected
+  broker-1:
+    <<: *protected
+    ports: ["127.0.0.1:${CAIRN_CONSOLE_PORT_1:-9407}:9400"]
+  broker-2:
+    <<: *protected
+    ports: ["127.0.0.1:${CAIRN_CONSOLE_PORT_2:-9408}:9400"]
+  broker-3:
+    <<: *protected
+    ports: ["127.0.0.1:${CAIRN_CONSOLE_PORT_3:-9409}:9400"]
 
 volumes:
   certificates:
