@@ -50,6 +50,7 @@ foreach(module ${modules})
     target_include_directories(cairn_${name}_tests PRIVATE ${PROJECT_SOURCE_DIR}/src/${module})
   endif()
 endforeach()
+target_compile_definitions(cairn_diagnosis_tests PRIVATE CAIRN_DIAGNOSIS_MANUAL="${PROJECT_SOURCE_DIR}/docs/DIAGNOSIS.md")
 
 if(CAIRN_MUTANTS)
   add_test(NAME guards_test

@@ -46,6 +46,10 @@ std::string human_count(std::int64_t count) {
   return text;
 }
 
+std::string counted(std::int64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", human_count(count), noun, count == 1 ? "" : "s");
+}
+
 std::string human_duration(Duration time) {
   constexpr double minute = 60, hour = 60 * minute, day = 24 * hour;
   const double seconds = to_seconds(time);

@@ -39,7 +39,7 @@ std::span<const Option> network() {
       {"cairn.console.tls.enable", Type::string, "auto", one_of("auto|true|false"), read_only,
        internal, honoured, "",
        "Whether the web console requires HTTPS, with the certificate of its Kafka listener; auto: "
-       "if that listener uses TLS and cairn.http.listener is not a loopback address."},
+       "if that listener uses TLS and the console's address is not on loopback."},
       {"cairn.http.listener", Type::string, "127.0.0.1:9404", any, read_only, internal, honoured,
        "",
        "host:port of the HTTP server for metrics, health checks and the web console; empty "

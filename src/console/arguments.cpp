@@ -89,7 +89,13 @@ std::int64_t Arguments::required_integer(const char* name, std::int64_t least, s
   return number.value_or(least);
 }
 
-bool Arguments::flag(const char* name) { return choice(name, {"false", "true"}) == 1; }
+bool Arguments::flag(const char* name) {
+  // An empty flag is not false: a change that was meant as a preview must not be applied.
+  const auto found = values_.find(name);
+  if (found != values_.end() && found->second.value_or("").empty())
+    reject(fmt::format("{} must be true or false", name));
+  return choice(name, {"false", "true"}) == 1;
+}
 
 std::size_t Arguments::choice(const char* name, const std::vector<std::string_view>& choices) {
   const std::string value = text(name);

@@ -203,6 +203,9 @@ Reply produce_record(Call call) {
   const auto key = arguments.optional("key"), value = arguments.optional("value");
   const auto partition = arguments.integer("partition");
   const Arguments::Pairs named = arguments.pairs("headers");
+  for (const auto& [name, content] : named) {
+    if (name.contains('=')) arguments.reject("a header's name must not contain '='");
+  }
   CO_TRY(arguments.check());
   const auto bytes_of = [](const std::optional<std::string>& text) {
     return text ? record::OptionalBytes(as_bytes(*text)) : std::nullopt;
@@ -218,6 +221,8 @@ Reply produce_record(Call call) {
     change.add_option("header", name + "=" + content.value_or(""));
   }
   change.add_words({topic});
+  if (change.command.contains('\0'))
+    co_return invalid("a record with a zero byte cannot be produced here: use cairn produce --raw");
   // The producer would create a missing topic.
   CO_TRY(const auto described, co_await describe_topic(call.workspace, topic));
   if (partition >= std::ssize(described.partitions))
@@ -271,9 +276,9 @@ Reply reset_group(Call call) {
   if (!change.is_preview) {
     CO_TRY(co_await commit_reset(call.workspace, *group, change.to));
   }
-  co_return change.conclude(call.workspace,
-                            fmt::format("Resets {} offsets of the group {}.", change.to.size(), id),
-                            fmt::format("Reset {} offsets of the group {}.", change.to.size(), id));
+  const std::string what =
+      fmt::format("{} of the group {}.", counted(std::ssize(change.to), "offset"), id);
+  co_return change.conclude(call.workspace, "Resets " + what, "Reset " + what);
 }
 
 Reply elect_leaders(Call call) {
@@ -295,15 +300,14 @@ Reply elect_leaders(Call call) {
         partitions.push_back({topic.name, partition.index});
     }
   }
-  if (change.is_preview)
-    co_return change.conclude(
-        call.workspace,
-        fmt::format("Elects the preferred leader of {} partitions that another broker leads.",
-                    partitions.size()),
-        "");
+  constexpr std::string_view nothing_to_do = "Every partition already has its preferred leader.";
+  if (partitions.empty()) co_return change.conclude(call.workspace, nothing_to_do, nothing_to_do);
+  const std::string planned = fmt::format("Elects the preferred leader of {}.",
+                                          counted(std::ssize(partitions), "partition"));
+  if (change.is_preview) co_return change.conclude(call.workspace, planned, "");
   CO_TRY(const auto answers, co_await call.workspace.admin().elect_leaders(
                                  client::Election::preferred, std::move(partitions)));
-  std::size_t elected = 0, unavailable = 0;
+  std::int64_t elected = 0, unavailable = 0;
   for (const auto& [partition, answer] : answers) {
     if (answer.error == ErrorCode::preferred_leader_not_available) {
       ++unavailable;
@@ -313,8 +317,11 @@ Reply elect_leaders(Call call) {
     }
   }
   co_await let_metadata_spread(call, change);
-  std::string done = fmt::format("Elected the preferred leader of {} partitions.", elected);
-  if (unavailable > 0) done += fmt::format(" That of {} others is not in sync.", unavailable);
+  std::string done =
+      fmt::format("Elected the preferred leader of {}.", counted(elected, "partition"));
+  if (unavailable > 0)
+    done += fmt::format(" In {}, the preferred leader is not in sync.",
+                        counted(unavailable, "partition"));
   co_return change.conclude(call.workspace, "", done);
 }
 

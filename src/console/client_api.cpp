@@ -32,6 +32,7 @@ const char* state_of(const OpenTransaction& open) {
 Reply get_connections(Call call) {
   const Listing listing = Listing::of(call.arguments, {"client_id", "host", "opened", "requests",
                                                        "bytes_in", "bytes_out", "throttled_ms"});
+  const auto client = call.arguments.optional("client_id");
   CO_TRY(call.arguments.check());
   CO_TRY(const auto snapshot, co_await call.workspace.snapshot());
   CO_TRY(check_reports(*snapshot->facts));
@@ -40,6 +41,7 @@ Reply get_connections(Call call) {
   std::vector<ConnectionRow> rows;
   for (const auto& [id, report] : reports) {
     for (const status::Connection& one : report.connections) {
+      if (client && one.client_id != *client) continue;
       if (listing.matches({one.client_id, one.principal, one.host, one.software}))
         rows.push_back({id, &one});
     }

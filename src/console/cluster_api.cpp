@@ -206,6 +206,7 @@ Reply get_findings(Call call) {
 Reply get_events(Call call) {
   const Listing listing = Listing::of(call.arguments);
   const std::string topic = call.arguments.text("topic"), group = call.arguments.text("group");
+  const auto client = call.arguments.optional("client_id");
   const auto broker = call.arguments.integer("broker");
   const std::vector<std::string> kind_names = config::split_list(call.arguments.text("kinds"));
   std::set<EventKind> kinds;
@@ -222,6 +223,7 @@ Reply get_events(Call call) {
     if (!kinds.empty() && !kinds.contains(event.kind)) continue;
     if ((!topic.empty() && event.topic != topic) || (!group.empty() && event.group != group))
       continue;
+    if (client && event.client_id != *client) continue;
     const bool is_about_reporter =
         event.broker == no_broker || event.kind == EventKind::replication;
     if (broker && (is_about_reporter ? event.reported_by : event.broker).value() != *broker)

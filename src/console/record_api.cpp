@@ -65,17 +65,21 @@ Task<> position(client::Cluster& cluster, Browsing& browsing,
   const Cursor starts = co_await look_up(cluster, browsing, partitions, earliest_offset);
   Cursor ends = co_await look_up(cluster, browsing, partitions, latest_offset);
   std::erase_if(ends, [&](const auto& one) { return !starts.contains(one.first); });
-  const bool continues = !browsing.cursor.empty();
-  Cursor at_time;
-  if (from == From::time && !continues)
-    at_time = co_await look_up(cluster, browsing, partitions, at);
+  for (const PartitionIndex index : partitions) browsing.cursor.try_emplace(index, no_offset);
+  std::erase_if(partitions, [&](auto index) { return browsing.cursor.at(index) != no_offset; });
+  Cursor at_time, begun;
+  if (from == From::time) at_time = co_await look_up(cluster, browsing, partitions, at);
   for (const auto& [index, end] : ends) {
+    const bool continues = browsing.cursor.at(index) != no_offset;
+    if (!continues && from == From::time && !at_time.contains(index)) continue;
     Offset wanted = from == From::oldest ? Offset(0) : from == From::offset ? Offset(at) : end;
     if (at_time.contains(index) && at_time.at(index) != no_offset) wanted = at_time.at(index);
     if (continues) wanted = browsing.cursor.at(index);
-    browsing.cursor[index] = std::max(starts.at(index), std::min(wanted, end));
+    (continues ? browsing.cursor : begun)[index] =
+        std::max(starts.at(index), std::min(wanted, end));
   }
-  if (from == From::newest && !continues) step_back(browsing.cursor, starts, browsing.limit);
+  if (from == From::newest) step_back(begun, starts, browsing.limit);
+  for (const auto& [index, offset] : begun) browsing.cursor[index] = offset;
 }
 
 Result<std::vector<PartitionIndex>> choose_partitions(const Browsing& browsing,

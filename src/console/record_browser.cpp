@@ -58,6 +58,7 @@ class Round {
     const Cursor before = browsing_.cursor;
     std::map<BrokerId, std::map<TopicPartition, Offset>> by_leader;
     for (const auto& [index, offset] : before) {
+      if (offset == no_offset) continue;
       const BrokerId leader =
           browsing_.topic.partitions[static_cast<std::size_t>(index.value())].leader;
       by_leader[leader].emplace(TopicPartition{browsing_.topic.name, index}, offset);
@@ -81,12 +82,7 @@ class Round {
 
  private:
   Task<> fetch(BrokerId leader, std::map<TopicPartition, Offset> from, survey::FetchLimits limits) {
-    const TopicPartition first = from.begin()->first;
-    if (leader == no_broker) {
-      browsing_.problems.insert(
-          fmt::format("{} partitions have no leader, among them {}", from.size(), first));
-      co_return;
-    }
+    if (leader == no_broker) co_return;  // the lookup of its offsets has reported that
     const auto logs = co_await survey::fetch_logs(cluster_, leader, std::move(from), limits,
                                                   cluster_.call_deadline());
     if (!logs) {
@@ -196,10 +192,10 @@ Result<Cursor> parse_cursor(std::string_view text) {
   const char* const end = text.data() + text.size();
   for (const char* at = text.data(); at != end;) {
     std::int32_t index = -1;
-    std::int64_t offset = -1;
+    std::int64_t offset = INT64_MIN;
     at = std::from_chars(at, end, index).ptr;
     if (at != end && *at == '.') at = std::from_chars(at + 1, end, offset).ptr;
-    if (index < 0 || offset < 0 || (at != end && *at++ != '_'))
+    if (index < 0 || offset < no_offset.value() || (at != end && *at++ != '_'))
       return invalid("cursor is not one that this API has returned");
     cursor[PartitionIndex(index)] = Offset(offset);
   }
@@ -213,7 +209,6 @@ std::int64_t Browsing::remaining() const {
 }
 
 Task<Result<>> browse(client::Cluster& cluster, Browsing& browsing) {
-  if (browsing.cursor.empty()) co_return Result<>{};
   const Instant deadline = cluster.now() + longest_call;
   std::size_t budget = most_decompressed;
   // A wait occupies the connection to the leader, so it is short, and happens only at the end.

@@ -34,7 +34,7 @@ class RecordFilter {
   std::shared_ptr<const re2::RE2> expression_;  // null: every record matches
 };
 
-/// The offset of the next record in each partition.
+/// The offset of the next record in each partition; no_offset until its leader has responded.
 using Cursor = std::map<PartitionIndex, Offset>;
 std::string cursor_text(const Cursor& cursor);
 Result<Cursor> parse_cursor(std::string_view text);

@@ -21,6 +21,12 @@ Bytes stored_key_of(const metadata::Image& image, const std::string& user, Mecha
   return credential == nullptr ? Bytes() : credential->stored_key;
 }
 
+/// PLAIN accepts the password of a SCRAM credential too, so a session depends on both kinds.
+std::pair<Bytes, Bytes> stored_keys_of(const metadata::Image& image, const std::string& user) {
+  return {stored_key_of(image, user, Mechanism::scram_sha_256),
+          stored_key_of(image, user, Mechanism::scram_sha_512)};
+}
+
 /// One attempt with the right mechanism, so that a good login counts no failed one.
 std::optional<Mechanism> choose_mechanism(const NodeState& node, const std::string& user) {
   std::optional<Mechanism> fallback;
@@ -105,8 +111,8 @@ Task<Result<std::string>> Sessions::log_in(const NodeState& node, Credentials cr
   }
   const std::string token = new_token();
   const Instant now = shard_.clock().now();
-  Bytes stored_key = stored_key_of(*node.image, credentials.user, *mechanism);
-  sessions_[token] = {std::move(credentials), std::move(stored_key), now, now};
+  auto stored_keys = stored_keys_of(*node.image, credentials.user);
+  sessions_[token] = {std::move(credentials), std::move(stored_keys), now, now};
   if (!releasing_.running()) tasks_.spawn(release_idle(), releasing_);
   co_return token;
 }
@@ -121,8 +127,7 @@ const Credentials* Sessions::find(const NodeState& node, const std::string& toke
   if (found == sessions_.end()) return nullptr;
   Session& session = found->second;
   if (has_expired(session) ||
-      session.stored_key !=
-          stored_key_of(*node.image, session.credentials.user, session.credentials.mechanism)) {
+      session.stored_keys != stored_keys_of(*node.image, session.credentials.user)) {
     sessions_.erase(found);
     return nullptr;
   }

@@ -32,7 +32,7 @@ class Sessions {
  private:
   struct Session {
     security::Credentials credentials;
-    Bytes stored_key;  // of the SCRAM credential at the login; empty if there was none
+    std::pair<Bytes, Bytes> stored_keys;  // of the user's SCRAM credentials at the login
     Instant begun, used;
   };
   struct Active {

@@ -58,8 +58,8 @@ Result<ListenerConfig> choose_listener(const ServerConfig& config, bool& require
                 [&](const auto& one) { return requires_login && !takes_passwords(config, one); });
   if (!listeners.empty()) return listeners.front();
   return invalid(fmt::format(
-      "the cluster is secured, so the console needs a listener with SASL PLAIN or SCRAM for its "
-      "login, but {}",
+      "the console of a secured cluster needs a listener with SASL PLAIN or SCRAM for its login, "
+      "and {}",
       named.empty() ? "the node has none" : "cairn.console.listener.name names another"));
 }
 
@@ -78,6 +78,19 @@ Result<std::optional<config::HostPort>> read_own_address(const ServerConfig& con
   return config::HostPort{parsed->front().host, parsed->front().port};
 }
 
+Result<std::vector<std::string>> read_hosts(const ServerConfig& config) {
+  std::vector<std::string> hosts;
+  for (const std::string& host : config::split_list(setting(config, "cairn.console.hosts"))) {
+    if (host.find_first_of("/:*") != std::string::npos) {
+      return invalid(fmt::format(
+          "cairn.console.hosts has '{}': expected a host name without scheme, port or wildcard",
+          host));
+    }
+    hosts.push_back(lower_case(host));
+  }
+  return hosts;
+}
+
 }  // namespace
 
 Result<Settings> read_settings(const ServerConfig& config) {
@@ -87,6 +100,10 @@ Result<Settings> read_settings(const ServerConfig& config) {
   Settings settings{.allows_changes =
                         lower_case(setting(config, "cairn.console.changes.enable")) == "true"};
   TRY(settings.own_address, read_own_address(config));
+  TRY(settings.hosts, read_hosts(config));
+  const auto listener = choose_listener(config, settings.requires_login);
+  if (!listener && !setting(config, "cairn.console.listener.name").empty())
+    return std::unexpected(listener.error());
   const auto off = [&](std::string why) -> Result<Settings> {
     if (wanted == "true") return invalid("cairn.console.enable is true, but " + why);
     return Settings{.why_off = std::move(why)};
@@ -97,7 +114,6 @@ Result<Settings> read_settings(const ServerConfig& config) {
   if (!is_local && wanted != "true")
     return off(
         "its HTTP listener is not on loopback; set cairn.console.enable=true to serve it there");
-  const auto listener = choose_listener(config, settings.requires_login);
   if (!listener) return off(listener.error().message());
   settings.listener = listener->name;
   const std::string tls = setting(config, "cairn.console.tls.enable");
@@ -109,14 +125,6 @@ Result<Settings> read_settings(const ServerConfig& config) {
                     listener->name));
   }
   settings.requires_tls = tls == "true" || (tls == "auto" && has_certificate && !is_local);
-  for (const std::string& host : config::split_list(setting(config, "cairn.console.hosts"))) {
-    if (host.find_first_of("/:*") != std::string::npos) {
-      return invalid(fmt::format(
-          "cairn.console.hosts has '{}': expected a host name without scheme, port or wildcard",
-          host));
-    }
-    settings.hosts.push_back(lower_case(host));
-  }
   return settings;
 }
 

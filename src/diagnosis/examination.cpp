@@ -93,10 +93,6 @@ std::string with_detail(std::string_view text, std::string_view detail) {
   return detail.empty() ? std::string(text) : fmt::format("{} ({})", text, detail);
 }
 
-std::string counted(std::int64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", human_count(count), noun, count == 1 ? "" : "s");
-}
-
 std::string as_evidence(const ReportedEvent& event) {
   const std::string text =
       fmt::format("{}: {}", utc_text(to_timestamp(event.last)), describe(event));

@@ -65,8 +65,6 @@ std::string member_name(std::string_view client_id, std::string_view host);
 std::string partition_names(std::span<const TopicPartition> partitions);
 /// "text (detail)", or the text alone.
 std::string with_detail(std::string_view text, std::string_view detail);
-/// "1 record", "48,210 records".
-std::string counted(std::int64_t count, std::string_view noun);
 /// The sentence of the event, with its time and repetitions.
 std::string as_evidence(const ReportedEvent& event);
 /// `command` followed by a name as its argument.

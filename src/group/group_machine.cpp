@@ -53,8 +53,8 @@ bool is_downgraded(const protocol::GroupMetadataValue& stored) {
 GroupMachine::GroupMachine(const GroupConfig& config, std::shared_ptr<const ClusterView> cluster,
                            RebalanceCounters rebalances)
     : config_(config),
-      history_(cluster ? cluster->history() : nullptr),
-      classic_(config, history_),
+      offsets_(or_no_topics(cluster)->history()),
+      classic_(config, or_no_topics(cluster)->history()),
       consumer_(config, or_no_topics(cluster)),
       share_(or_no_topics(cluster)),
       streams_(or_no_topics(cluster), config),

@@ -221,6 +221,7 @@ bool OffsetTable::remove_expired(std::vector<Record>& out, const std::string& id
     if (offset.expire_timestamp != no_timestamp) return time >= offset.expire_timestamp;
     return time - unused_since.value_or(offset.commit_timestamp) >= retention.count();
   };
+  const std::size_t records_before = out.size();
   bool nothing_left = true;
   for (const auto& [topic, partitions] : offsets) {
     const bool subscribed = is_subscribed(group, topic);
@@ -232,6 +233,9 @@ bool OffsetTable::remove_expired(std::vector<Record>& out, const std::string& id
       out.push_back(offset_commit_tombstone(id, {topic, partition}));
     }
   }
+  if (history_ != nullptr && out.size() > records_before)
+    history_->record({.kind = EventKind::group, .code = event_code::offsets_expired, .group = id},
+                     now);
   return nothing_left;
 }
 

@@ -46,13 +46,8 @@ void GroupMachine::sweep_offsets(Decision& out, Now now) {
       share_.remove_deleted_topics(id, *share, out.records);
       continue;
     }
-    const std::size_t records_before = out.records.size();
     const bool nothing_left =
         offsets_.remove_expired(out.records, id, group, now.wall, config_.offsets_retention);
-    if (history_ != nullptr && out.records.size() > records_before) {
-      history_->record({.kind = EventKind::group, .code = event_code::offsets_expired, .group = id},
-                       now.wall);
-    }
     if (out.records.size() >= OffsetTable::most_removed_at_once) {
       sweep_cursor_ = id;  // it may have more
       break;

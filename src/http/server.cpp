@@ -55,18 +55,27 @@ Response rejection_of(int status, const Limits& limits) {
                               limits.header_bytes, limits.body_bytes)};
 }
 
+Response busy_response() {
+  return {.status = 429,
+          .content_type = "application/json",
+          .body = R"({"error":{"code":"BUSY",)"
+                  R"("message":"too many requests are in progress; try again"}})",
+          .headers = {{"Retry-After", "1"}}};
+}
+
 }  // namespace
 
 struct Server::Connection {
-  enum class Activity : std::uint8_t { reading, serving, serving_application };
+  enum class Activity : std::uint8_t { reading, writing, serving };
 
   Connection(std::unique_ptr<runtime::Stream> accepted, const Limits& limits)
       : stream(std::move(accepted)), reader(limits.header_bytes, limits.body_bytes) {}
 
   std::unique_ptr<runtime::Stream> stream;
   RequestReader reader;
-  Instant deadline{};
+  Instant deadline{}, writing_since{};
   Activity activity = Activity::reading;
+  bool is_of_application = false;  // its request is; that lasts until the response is written
   bool is_tls = false;
   runtime::Canceller watcher;
 };
@@ -116,10 +125,26 @@ bool Server::make_room() {
   if (connections_.size() < limits_.connections) return true;
   const auto idlest = std::ranges::min_element(
       connections_, {}, [](const auto& one) { return std::pair(one->activity, one->deadline); });
-  if (idlest == connections_.end() || (*idlest)->activity != Connection::Activity::reading)
+  if (idlest == connections_.end() || (*idlest)->activity == Connection::Activity::serving)
     return false;
   (*idlest)->stream->close();
   connections_.erase(idlest);
+  return true;
+}
+
+/// A response keeps its place until it is written, which bounds the memory that responses take. A
+/// client that has not read it within a second loses the place to the next request.
+bool Server::make_room_in_application() {
+  const auto taken = std::ranges::count_if(connections_, &Connection::is_of_application);
+  if (std::cmp_less(taken, limits_.application_requests)) return true;
+  const Instant long_ago = shard_.clock().now() - std::chrono::seconds(1);
+  const auto stuck = std::ranges::find_if(connections_, [long_ago](const auto& one) {
+    return one->is_of_application && one->activity == Connection::Activity::writing &&
+           one->writing_since < long_ago;
+  });
+  if (stuck == connections_.end()) return false;
+  (*stuck)->stream->close();
+  connections_.erase(stuck);
   return true;
 }
 
@@ -168,12 +193,15 @@ runtime::Task<bool> Server::serve_one(Connection& connection) {
   }
   if (tasks_.stopping()) co_return false;
 
+  connection.activity = Connection::Activity::writing;
+  connection.writing_since = shard_.clock().now();
   const std::string head = head_of(response, keep_alive);
   const std::array<BytesView, 2> parts = {as_bytes(head), as_bytes(response.body)};
   const std::span<const BytesView> sent(parts.data(), parsed.is_head ? 1 : 2);
   const auto written = co_await connection.stream->write(sent);
+  connection.is_of_application = false;
   if (written && is_refused && routes_.has_application()) co_await discard_input(connection);
-  co_return written&& keep_alive;
+  co_return written.has_value() && keep_alive;
 }
 
 runtime::Task<Response> Server::respond(Connection& connection, Request request) {
@@ -181,17 +209,8 @@ runtime::Task<Response> Server::respond(Connection& connection, Request request)
   request.is_tls = connection.is_tls;
   const Handler* handler = routes_.find_mounted(request.path);
   if (handler != nullptr) {
-    constexpr auto busy = Connection::Activity::serving_application;
-    const auto in_progress = std::ranges::count(connections_, busy, &Connection::activity);
-    if (std::cmp_greater_equal(in_progress, limits_.application_requests)) {
-      co_return Response{
-          .status = 429,
-          .content_type = "application/json",
-          .body =
-              R"({"error":{"code":"BUSY","message":"too many requests are in progress; try again"}})",
-          .headers = {{"Retry-After", "1"}}};
-    }
-    connection.activity = busy;
+    if (!make_room_in_application()) co_return busy_response();
+    connection.is_of_application = true;
   } else if (request.method != "GET") {
     co_return Response{.status = 405,
                        .body = "only GET and HEAD are supported\n",

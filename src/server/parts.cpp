@@ -6,6 +6,8 @@
 
 #include <cairn/base/log.hpp>
 
+#include "vitals.hpp"
+
 namespace cairn::server {
 
 using runtime::Task;
@@ -180,8 +182,8 @@ Task<StartResult> Node::Parts::start_http(console::Settings settings) {
 /// A simulated node is not a process, and has no vitals.
 void Node::Parts::start_vitals() {
   if (!seams.process_usage) return;
-  vitals = std::make_unique<Vitals>(seams, shards, protection);
-  data.broker->activity.describe_process = [this](status::Report& report) {
+  const auto vitals = std::make_shared<Vitals>(seams, shards, protection);
+  data.broker->activity.describe_process = [vitals](status::Report& report) {
     return vitals->describe(report);
   };
   tasks.spawn(vitals->sample_traffic());

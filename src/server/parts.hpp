@@ -14,7 +14,6 @@
 #include "data_side.hpp"
 #include "exposure.hpp"
 #include "node_security.hpp"
-#include "vitals.hpp"
 #include "web_side.hpp"
 
 namespace cairn::server {
@@ -49,7 +48,6 @@ struct Node::Parts {
   std::string machine_name;  // once it was asked for
   std::unique_ptr<Acceptors> acceptors;
   std::unique_ptr<WebSide> web;
-  std::unique_ptr<Vitals> vitals;
   runtime::Latch failed;
   NodeState state = NodeState::starting;
   BrokerEpoch broker_epoch = no_broker_epoch;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The part of a broker's status report that belongs to the process: its traffic over the last
 // fifteen minutes, its descriptors, certificates and disks. Invariant: it holds a fixed number of
-// samples. Used on the first data shard. Owner: Node::Parts.
+// samples. Used on the first data shard. Owner: that shard's broker.
 #pragma once
 
 #include <deque>

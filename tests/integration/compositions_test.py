@@ -28,7 +28,7 @@ PASSWORD = "not-a-secret"
 class Composition:
     def __init__(self, compose, name, image=IMAGE):
         self.port = free_port()
-        own_ports = {f"CAIRN_{kind}PORT_{node}": str(free_port()) for kind in ("", "HTTP_") for node in (1, 2, 3)}
+        own_ports = {f"CAIRN_{kind}PORT_{node}": str(free_port()) for kind in ("", "HTTP_", "CONSOLE_") for node in (1, 2, 3)}
         self.environment = {**os.environ, **own_ports, "CAIRN_IMAGE": image, "HOST_PORT": str(self.port),
                             "CAIRN_ADMIN_PASSWORD": PASSWORD}
         files = OWN if name == own_secure.__name__ else [FOLDER / f"{name}.yaml"]

@@ -15,6 +15,8 @@ namespace cairn {
 std::string human_bytes(double bytes);
 /// "48,210".
 std::string human_count(std::int64_t count);
+/// "1 record", "48,210 records".
+std::string counted(std::int64_t count, std::string_view noun);
 /// "250 ms", "42 s", "6 min", "3 h", "12 days".
 std::string human_duration(Duration time);
 /// "2026-01-31 12:00:00 UTC" of ms since 1970.

@@ -187,7 +187,6 @@ class GroupMachine {
   std::map<std::string, DurableGroup, std::less<>> durable_;
   OffsetTable offsets_;
   std::map<std::string, Group, std::less<>> groups_;  // since the load
-  History* history_;                                  // may be null
   ClassicProtocol classic_;
   ConsumerProtocol consumer_;
   ShareProtocol share_;

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include <cairn/base/history.hpp>
 #include <cairn/group/group.hpp>
 #include <cairn/group/pending_offsets.hpp>
 #include <cairn/group/records.hpp>
@@ -33,6 +34,9 @@ class OffsetTable {
   /// A group, and the time of its commit, ms since 1970.
   using Committed = std::pair<std::string, std::int64_t>;
   static constexpr std::size_t most_removed_at_once = 1'000;  // tombstones of one batch
+
+  /// Expired offsets are recorded in `history`, if there is one.
+  explicit OffsetTable(History* history = nullptr) : history_(history) {}
 
   /// An offset, or its tombstone. In a transaction an offset does not count before the marker.
   void apply(OffsetCommitted committed, machine::Place at);
@@ -92,6 +96,7 @@ class OffsetTable {
   void withhold_pending(FetchedGroup& told, bool by_topic) const;
   const Offsets& of(std::string_view group) const;
 
+  History* history_;
   std::map<std::string, OfGroup, std::less<>> by_group_;
   PendingOffsets pending_;
   Offset forgotten_at_ = no_offset;  // changed_at of the last group that lost all its offsets

@@ -55,6 +55,7 @@ class Server {
   runtime::Task<Response> respond(Connection& connection, Request request);
   runtime::Task<> discard_input(Connection& connection);
   bool make_room();
+  bool make_room_in_application();
 
   runtime::Shard& shard_;
   runtime::Network& network_;

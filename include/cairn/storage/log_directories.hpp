@@ -101,8 +101,7 @@ class LogDirectories : private Cleaner::Logs {
   std::vector<DirectoryId> cordoned_ids() const;
   DirectoryId directory_id_of(const PartitionLog& log) const;
   std::size_t online_count() const;
-  /// The directories in which this shard rejects clients' records for lack of space.
-  std::vector<std::string> full_paths() const;
+  std::vector<std::string> full_paths() const;  // where this shard rejects clients' records
   bool metadata_directory_online() const;
   /// The broker epoch that clean markers held at start; -1 if any was missing or they differ. Known
   /// once the directories are locked: a broker registers before it loads its logs.

@@ -16,6 +16,15 @@
 namespace cairn::storage {
 namespace {
 
+std::vector<DirectoryId> ids_of(const std::vector<std::unique_ptr<LogDirectory>>& directories,
+                                bool (*is_wanted)(const LogDirectory&)) {
+  std::vector<DirectoryId> ids;
+  for (const auto& directory : directories) {
+    if (is_wanted(*directory) && directory->id) ids.push_back(*directory->id);
+  }
+  return ids;
+}
+
 runtime::Task<Result<bool>> try_sync_all(runtime::Shard& here, runtime::Shard& first,
                                          DirectoryRoot& root) {
   return runtime::call_on(here, first, [&root] { return root.try_sync_all(); });
@@ -218,23 +227,11 @@ runtime::Task<> LogDirectories::forget_removed() {
 // ---- what others ask ----
 
 std::vector<DirectoryId> LogDirectories::directory_ids() const {
-  std::vector<DirectoryId> ids;
-  for (const auto& directory : directories_) {
-    if (directory->health.online() && directory->id) {
-      ids.push_back(*directory->id);
-    }
-  }
-  return ids;
+  return ids_of(directories_, [](const LogDirectory& one) { return one.health.online(); });
 }
 
 std::vector<DirectoryId> LogDirectories::cordoned_ids() const {
-  std::vector<DirectoryId> ids;
-  for (const auto& directory : directories_) {
-    if (directory->cordoned && directory->id) {
-      ids.push_back(*directory->id);
-    }
-  }
-  return ids;
+  return ids_of(directories_, [](const LogDirectory& one) { return one.cordoned; });
 }
 
 DirectoryId LogDirectories::directory_id_of(const PartitionLog& log) const {

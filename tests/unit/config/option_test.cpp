@@ -64,14 +64,27 @@ TEST(Options, add_only_documented_keys_of_our_own) {
     const auto line = "\n" + std::string(option.name) + "|";
     if (facts::broker.find(line) == facts::broker.npos) own.emplace_back(option.name);
   }
-  EXPECT_EQ(own, (std::vector<std::string>{
-                     "allow.everyone.if.no.acl.found", "cairn.audit.log", "cairn.cluster.id",
-                     "cairn.data.shards", "cairn.group.consumer.fast.rebalance.enable",
-                     "cairn.group.share.fair.enable", "cairn.hanging.transactions.end",
-                     "cairn.http.listener", "cairn.journal.max.bytes",
-                     "cairn.max.connections.before.login.per.ip", "cairn.scram.allowed.users",
-                     "cairn.scram.initial.users", "cairn.scram.initial.users.created",
-                     "cairn.scram.node.logins", "super.users"}));
+  EXPECT_EQ(own, (std::vector<std::string>{"allow.everyone.if.no.acl.found",
+                                           "cairn.audit.log",
+                                           "cairn.cluster.id",
+                                           "cairn.console.changes.enable",
+                                           "cairn.console.enable",
+                                           "cairn.console.hosts",
+                                           "cairn.console.http.listener",
+                                           "cairn.console.listener.name",
+                                           "cairn.console.tls.enable",
+                                           "cairn.data.shards",
+                                           "cairn.group.consumer.fast.rebalance.enable",
+                                           "cairn.group.share.fair.enable",
+                                           "cairn.hanging.transactions.end",
+                                           "cairn.http.listener",
+                                           "cairn.journal.max.bytes",
+                                           "cairn.max.connections.before.login.per.ip",
+                                           "cairn.scram.allowed.users",
+                                           "cairn.scram.initial.users",
+                                           "cairn.scram.initial.users.created",
+                                           "cairn.scram.node.logins",
+                                           "super.users"}));
 }
 
 TEST(Options, pass_their_own_defaults) {

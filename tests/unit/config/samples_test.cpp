@@ -47,7 +47,8 @@ TEST(SampleOfOneNode, is_what_a_node_without_configuration_is) {
 TEST(Samples, say_nothing_that_a_start_would_warn_of) {
   int found = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(samples_test::folder())) {
-    if (entry.path().extension() != ".yaml") continue;  // a service's unit, say
+    if (entry.path().extension() != ".yaml") continue;                    // a service's unit, say
+    if (entry.path().parent_path().filename() == "monitoring") continue;  // Prometheus reads it
     ++found;
     const auto name = std::filesystem::relative(entry.path(), samples_test::folder()).string();
     EXPECT_THAT(samples_test::sample(name).notices(), ::testing::IsEmpty()) << name;

@@ -200,16 +200,15 @@ TEST(HttpServer, closes_a_connection_that_sends_no_request_in_time) {
       {.request_timeout = 50ms});
 }
 
-TEST(HttpServer, closes_connections_above_its_limit) {
+TEST(HttpServer, closes_an_idle_connection_to_admit_one_above_its_limit) {
   run(
       [](World& world) -> Task<> {
         auto first = co_await connect(world);
         co_await send(*first, "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n");
         Bytes buffer(1024);
         EXPECT_TRUE(co_await first->read_some(buffer));
-        auto second = co_await connect(world);
-        EXPECT_THAT(co_await read_all(*second), IsEmpty());
-        EXPECT_EQ(world.server.connection_count(), 1u);
+        EXPECT_THAT(co_await ask(world, "GET /health/live"), StartsWith("HTTP/1.1 200 "));
+        EXPECT_THAT(co_await read_all(*first), IsEmpty());
       },
       {.connections = 1});
 }

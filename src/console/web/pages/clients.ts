@@ -23,32 +23,32 @@ export function clientsPage(scope: Scope): Child {
 export function clientPage(scope: Scope, id: string): Child {
   return [
     pageHeader(id === "" ? "Clients without an ID" : id, "Clients"),
-    findingsAbout(scope, "client", id),
+    id !== "" && findingsAbout(scope, "client", id),
     tabs(scope, clientTabs(id)),
   ];
 }
 
-function clientTabs(fixedSearch?: string): [Tab, Tab] {
+function clientTabs(clientId?: string): [Tab, Tab] {
   return [
     {
       id: "connections",
       title: "Connections",
-      build: (tab) => connectionListing(tab, fixedSearch),
+      build: (tab) => connectionListing(tab, clientId),
     },
     {
       id: "events",
       title: "Throttling and rejections",
-      build: (tab) => eventListing(tab, { kinds: CLIENT_KINDS, fixedSearch }),
+      build: (tab) => eventListing(tab, { kinds: CLIENT_KINDS, query: { client_id: clientId } }),
     },
   ];
 }
 
-function connectionListing(scope: Scope, fixedSearch?: string): HTMLElement {
+function connectionListing(scope: Scope, clientId?: string): HTMLElement {
   const twoLines = (first: Child, second: Child) => [first, h("p.documentation", {}, second)];
   return listing(scope, "connections", {
     noun: "connection",
     emptyHint: "Open connections of producers, consumers and tools appear here.",
-    fixedSearch,
+    query: () => ({ client_id: clientId }),
     key: ({ broker, host, port }) => `${broker} ${host} ${port}`,
     columns: [
       {

@@ -61,12 +61,12 @@ function aclListing(scope: Scope): HTMLElement {
       {
         title: "Permission",
         cell: ({ permission }) =>
-          badge(permission, /allow/i.test(permission) ? "good" : "critical"),
+          badge(sentence(permission), permission === "allow" ? "good" : "critical"),
       },
       { title: "Operation", cell: ({ operation }) => operation },
       { title: "Resource", cell: ({ resource_type }) => resource_type },
       { title: "Name", kind: "wide", cell: ({ name }) => h("code", {}, name) },
-      { title: "Pattern", cell: ({ pattern }) => pattern },
+      { title: "Pattern", cell: ({ pattern }) => sentence(pattern) },
       { title: "Host", cell: ({ host }) => host },
     ],
   });

@@ -93,9 +93,8 @@ export class Reader {
 
   private async request(running: Scope, limit: number): Promise<Records | undefined> {
     const { cursor } = this;
-    const position = cursor !== undefined && { cursor, from: undefined, at: undefined };
     const wait = this.isTail && this.hasPosition();
-    const query = { ...this.selection.query, ...position, limit, wait: wait || undefined };
+    const query = { ...this.selection.query, cursor, limit, wait: wait || undefined };
     try {
       return await get("records", query, running.signal);
     } catch (error) {

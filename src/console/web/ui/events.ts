@@ -55,17 +55,15 @@ interface Selection {
   /** The kinds to show. The user can narrow them down to one. */
   kinds: string[];
   query?: Query;
-  fixedSearch?: string;
 }
 
-export function eventListing(scope: Scope, { kinds, query, fixedSearch }: Selection): HTMLElement {
+export function eventListing(scope: Scope, { kinds, query }: Selection): HTMLElement {
   const labels = Object.fromEntries(kinds.map((kind) => [kind, KINDS[kind]?.[0] ?? kind]));
   return listing(scope, "events", {
     ...eventLayout,
     noun: "event",
     emptyHint: "Each broker keeps its recent events in memory, until it restarts.",
     query: () => ({ ...query, kinds: parameter("kind") ?? kinds.join(",") }),
-    fixedSearch,
     filters: filterSelect(scope, "kind", "Kind of event", { "": "All kinds", ...labels }),
   });
 }

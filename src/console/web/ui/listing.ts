@@ -20,8 +20,6 @@ interface Listing<Row> extends Layout<Row> {
   /** Shown if there are no rows and no search. */
   emptyHint: Child;
   query?: () => Query;
-  /** Replaces the search box. */
-  fixedSearch?: string;
   filters?: Child;
 }
 
@@ -30,10 +28,10 @@ export function listing<Path extends PagedPath>(
   path: Path,
   options: Listing<Reads[Path]["items"][number]>,
 ): HTMLElement {
-  const { noun, fixedSearch } = options;
+  const { noun } = options;
   const source = feed(scope, path, () => ({
     ...pageQuery(),
-    search: fixedSearch ?? parameter("q"),
+    search: parameter("q"),
     sort: parameter("sort"),
     order: parameter("order"),
     ...options.query?.(),
@@ -43,7 +41,7 @@ export function listing<Path extends PagedPath>(
     : emptyState(`No ${noun}s match`, "Change or clear the search.", "search");
   return card(null,
     h("div.toolbar", {},
-      fixedSearch === undefined && searchBox(scope, `Search ${noun}s`),
+      searchBox(scope, `Search ${noun}s`),
       options.filters,
       h("div.total", {}, dependent(scope, source, ({ total }) => plural(total, noun)))),
     live(scope, source, ({ total, items }) =>
