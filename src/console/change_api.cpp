@@ -20,7 +20,8 @@ struct Change {
   /// Options have the form --name=value, and positional words follow "--" if one could pass for an
   /// option, so that no name changes the meaning of the command.
   void add_option(std::string_view name, std::string_view value) {
-    command += fmt::format(" --{}={}", name, shell_word(value));
+    // After a bare --name=, the command would take the next word as the value.
+    command += fmt::format(" --{}{}{}", name, value.empty() ? " " : "=", shell_word(value));
   }
   void add_words(const std::vector<std::string>& words) {
     if (std::ranges::any_of(words, [](const std::string& word) { return word.starts_with('-'); }))

@@ -131,6 +131,8 @@ Reply get_configs(Call call) {
   CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
   const BrokerId asked =
       is_broker ? BrokerId(static_cast<std::int32_t>(broker)) : call.config.node_id;
+  if (call.image.broker(asked) == nullptr)
+    co_return not_found(ErrorCode::broker_id_not_registered, "broker", name);
   CO_TRY(auto response, co_await cluster.call(asked, client::Channel::control, std::move(request),
                                               cluster.api_deadline()));
   if (response.results.empty())

@@ -27,10 +27,21 @@ std::string show_broker(const ReportedEvent& event) {
   return fmt::format("cairn config get broker {}", event.reported_by);
 }
 
+/// The two most common of OpenSSL's reasons do not say what is wrong.
+std::string explain_handshake(const std::string& reason) {
+  if (reason == "wrong version number")
+    return "it sends plaintext to a TLS listener; set its security.protocol to SSL or SASL_SSL";
+  if (reason.ends_with("alert unknown ca") || reason.ends_with("alert certificate unknown"))
+    return "it does not trust the broker's certificate; check its truststore";
+  return reason;
+}
+
 std::optional<Finding> explain_close(const Examination&, const ReportedEvent& event) {
   Code code = Code::wrong_protocol;
+  std::string cause = event.detail;
   if (event.code == event_code::tls_handshake) {
     code = Code::tls_handshake_failed;
+    cause = explain_handshake(event.detail);
   } else if (event.code == event_code::connection_limit) {
     code = Code::connection_limit;
   } else if (event.code == event_code::unsupported_request) {
@@ -38,7 +49,7 @@ std::optional<Finding> explain_close(const Examination&, const ReportedEvent& ev
   } else if (event.code != event_code::invalid_frame) {
     return std::nullopt;
   }
-  return about_client(code, event, "is disconnected by the broker", event.detail,
+  return about_client(code, event, "is disconnected by the broker", std::move(cause),
                       show_broker(event));
 }
 
@@ -130,7 +141,7 @@ std::optional<Finding> explain_rejection(const Examination& exam, const Reported
   std::string cause = event.detail;
   if (is(message_too_large) || is(record_list_too_large)) {
     code = Code::record_too_large;
-    cause = with_detail(cause, "see max.message.bytes");
+    if (!cause.contains("max.message.bytes")) cause = with_detail(cause, "see max.message.bytes");
   } else if (is(invalid_timestamp)) {
     code = Code::record_timestamp;
     cause = with_detail(cause,

@@ -17,7 +17,8 @@ foreach(name kcat_test kafka_tools_test kafka_names_test transactions_tool_test
     elr_test kill_clients_test transactions_test cluster_commands_test security_clients_test authorization_tools_test
     delegation_tokens_tool_test oauth_test kerberos_test authorizer_test transaction_states_test returned_group_test
     dead_broker_test tutorial_test group_states_test consumer_clients_test share_streams_states_test
-    share_streams_clients_test group_tools_test migration_test mixed_quorum_test)
+    share_streams_clients_test group_tools_test migration_test mixed_quorum_test
+    diagnosis_kafka_test)
   cairn_compatibility_test(${name})
 endforeach()
 # Long comparisons with Kafka.

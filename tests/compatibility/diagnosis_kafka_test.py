@@ -42,7 +42,7 @@ def a_group_with_lag_and_no_members_is_found(operator):
 
 def the_cause_is_unknown_where_only_a_history_has_it(operator):
     member_of(operator, "stuck").commit_at(2)
-    finding = operator.await_diagnosis("group stuck", bool, "a finding", SOON)["findings"][0]
+    finding = operator.await_diagnosis("group stuck", bool, "a finding", (*SOON, "--sample", 5.2))["findings"][0]
     assert finding["cause"].startswith("unknown") and "stuck-worker" in finding["cause"] and "8 records" in finding["summary"], finding
     printed = operator.attempt("why", "client", "stuck-worker", "--sample", 0)
     assert "Apache Kafka" in printed.stdout + printed.stderr, printed

@@ -10,7 +10,8 @@ foreach(name kill_test traps_test protocol_traps_test start_test first_contact_t
     secure_image_test node_login_test node_limits_test zero_copy_test journal_test
     compositions_test testcontainers_test exactly_once_test security_test authorization_test delegation_tokens_test quotas_test
     transaction_traps_test advisories_test shard_order_test shard_count_test replication_connections_test
-    protection_faults_test bench_page_test manual_test scripts_test consumer_groups_test share_groups_test)
+    protection_faults_test bench_page_test manual_test scripts_test consumer_groups_test share_groups_test
+    diagnosis_test diagnosis_faults_test monitoring_test console_api_test console_security_test console_browser_test)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300 LABELS integration
     ENVIRONMENT CAIRN_BUILD=${PROJECT_BINARY_DIR})
@@ -29,6 +30,7 @@ set_tests_properties(released_test released_5b542d8_test PROPERTIES TIMEOUT 900 
 set_tests_properties(docker_test PROPERTIES TIMEOUT 2400)
 set_tests_properties(compositions_test secure_image_test testcontainers_test PROPERTIES TIMEOUT 900)
 set_property(TEST chaos_test released_test released_5b542d8_test compositions_test secure_image_test testcontainers_test
-  APPEND PROPERTY LABELS with-clients)
+  console_browser_test APPEND PROPERTY LABELS with-clients)
 set_property(TEST released_test released_5b542d8_test APPEND PROPERTY ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
-set_property(TEST docker_test APPEND PROPERTY LABELS all)
+set_tests_properties(diagnosis_faults_test PROPERTIES TIMEOUT 1200)
+set_property(TEST docker_test diagnosis_faults_test APPEND PROPERTY LABELS all)

@@ -16,9 +16,11 @@ import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from browser import ENTER, ESCAPE, TAB, chromium, need_browser  # noqa: E402
-from cairn_process import CAIRN, Cairn, cairn_cluster, free_port, run  # noqa: E402
+from cairn_process import CAIRN, Cairn, cairn_cluster, free_port, run, wait_until  # noqa: E402
 from checks import run_checks  # noqa: E402
+from console_client import eventually  # noqa: E402
 from findings import NamedClient  # noqa: E402
+from left_open import Producer  # noqa: E402
 from protection import ADMIN, PASSWORD, jaas, running  # noqa: E402
 from share_streams_wire import NewerGroup  # noqa: E402
 from transaction_wire import coordinator_of  # noqa: E402
@@ -80,7 +82,7 @@ def every_page_shows_the_cluster(console, _):
             ("brokers", "tr", f"127.0.0.1:{console.cluster.nodes[2].port}"),
             ("brokers", "tr", "Node 3"),
             ("brokers/2", "td", str(console.cluster.nodes[1].directory)),
-            ("brokers/2?tab=configuration&q=min.insync", "tr", "File"),
+            ("brokers/2?tab=configuration&q=log.dirs", "tr", "File"),
             ("topics", "tr", "orders"),
             ("topics/orders", "tr:has(.replica[data-state=leader])", "Partition 2"),
             ("topics/orders?tab=records", ".record-row", "order-299"),
@@ -404,7 +406,8 @@ def hostile_value():
 def workload(console):
     """Topics with records, a stopped group, a running group of each type, and an open transaction."""
     console.cairn("topic", "create", "orders", "--partitions", 3)
-    console.cairn("topic", "create", "hostile", "many", "tailed", "pending")
+    console.cairn("topic", "create", "hostile", "many", "tailed")
+    console.cairn("topic", "create", "pending", "--assign", "1,2,3")
     console.cairn("produce", "orders", "-K", ":", stdin="".join(f"{number}:order-{number}\n" for number in range(300)))
     console.cairn("produce", "many", "--timestamp", NEEDLE_TIME - 1, stdin="hay\n" * 20_000)
     console.cairn("produce", "many", "--timestamp", NEEDLE_TIME, stdin="the needle\n")
@@ -412,13 +415,21 @@ def workload(console):
     console.cairn("consume", "orders", "--group", "billing", "--exit")
     console.cairn("quota", "set", "--client-id", "limited", "producer_byte_rate=1024")
     join_streams_group(console.cluster, "counting", "counter")
+    leave_transaction_open(console.cluster, f"unfinished{MARKUP}", "pending")
     with (background(console, HOSTILE_CLIENT, "consume", "hostile", "--group", HOSTILE_GROUP),
           background(console, "analyzer", "consume", "orders", "--group", "analytics", "--group-protocol", "consumer"),
-          background(console, "worker", "consume", "orders", "--share", "workers"),
-          background(console, "undecided", "-X", "transaction.timeout.ms=900000", "produce", "pending",
-                     "--transactional-id", f"unfinished{MARKUP}") as producer):
-        producer.stdin.write(b"undecided\n")
+          background(console, "worker", "consume", "orders", "--share", "workers")):
         yield
+
+
+def leave_transaction_open(cluster, name, topic):
+    """Node 1 leads the topic."""
+    leader = Producer(cluster.nodes[0].bootstrap)
+    _, id_ = wait_until(lambda: (found := coordinator_of(leader.client, name, 1))[0] == 0 and found, 30, "a coordinator")
+    coordinator = Producer(cluster.nodes[id_ - 1].bootstrap)
+    owner = coordinator.own(name, 900_000)
+    eventually(lambda: coordinator.add(name, owner, topic, 0))
+    leader.write(name, owner, topic, 0, [b"undecided"])
 
 
 def join_streams_group(cluster, name, client_id):
@@ -432,8 +443,8 @@ def join_streams_group(cluster, name, client_id):
 
 @contextlib.contextmanager
 def background(console, client_id, *words):
-    with subprocess.Popen([CAIRN, "-b", console.cluster.bootstrap, "-X", f"client.id={client_id}", *words], bufsize=0,
-                          stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+    with subprocess.Popen([CAIRN, "-b", console.cluster.bootstrap, "-X", f"client.id={client_id}", *words],
+                          stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         try:
             yield process
         finally:

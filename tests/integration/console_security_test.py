@@ -336,7 +336,8 @@ def the_console_acts_as_the_user_and_never_as_the_broker(node):
     Member(node.bootstrap, "worker", "public", "public").commit_at(0)
     Member(node.bootstrap, "worker", "public", "private").commit_at(0)
     # A commit from outside the group that moves its offset is a finding.
-    Member(node.bootstrap, "private-client", "private-reset", "private").commit_at(1).commit_at(0)
+    Member(node.bootstrap, "private-client", "private-reset", "private").enter().commit_at(1).exit()
+    node.cairn("group", "reset", "private-reset", "--to", 0)
     allow(node, "bob", "--operation", "Describe", "--topic", "public")
     allow(node, "bob", "--operation", "Describe", "--group", "public")
     bob = browser_of(node, "bob")

@@ -74,8 +74,8 @@ def a_fetch_quota_causes_lag(operator):
     operator("quota", "set", "--client-id", "limited-worker", "consumer_byte_rate=1000")
     member = member_of(operator, "limited").enter().commit_at(2)
     member.client.write("limited", values=[bytes(5000)])
-    member.client.fetch("limited", 0, 2)
-    operator.expect("group limited", "lag_fetch_quota", "limited-worker", "consumer_byte_rate", options=SOON)
+    with repeating(lambda: member.client.fetch("limited", 0, 10)):
+        operator.expect("group limited", "lag_fetch_quota", "limited-worker", "consumer_byte_rate", options=SOON)
 
 
 # ---- transactions ----
@@ -376,14 +376,14 @@ def plaintext_meets_a_tls_listener(operator):
     client = NamedClient(operator.tls, "plain", source="127.0.0.7")
     client.send(wire.API_VERSIONS, 0, b"")
     assert is_closed(client.socket)
-    operator.expect("client 127.0.0.7", "tls_handshake_failed")
+    operator.expect("client 127.0.0.7", "tls_handshake_failed", "plaintext")
 
 
 def a_client_does_not_trust_the_certificate(operator):
     client = NamedClient(operator.tls, "", source="127.0.0.4")
     with contextlib.suppress(ssl.SSLError):
         ssl.create_default_context().wrap_socket(client.socket, server_hostname="127.0.0.1")
-    operator.expect("client 127.0.0.4", "tls_handshake_failed")
+    operator.expect("client 127.0.0.4", "tls_handshake_failed", "truststore")
 
 
 # ---- nodes with a wrong setting ----
@@ -436,12 +436,14 @@ def latent_risks_are_found(operator):
 
 
 def a_follower_is_throttled(operator):
-    operator("topic", "create", "moving", "--assign", "1,2")
-    operator("produce", "moving", stdin=("x" * 100_000 + "\n") * 40)
-    operator("cluster", "reassign", "--topic", "moving", "--partition", 0, "--replicas", "1,2,3", "--throttle", 1000)
-    operator.expect("topic moving", "follower_throttled", "broker 3", "throttle")
-    operator("cluster", "reassign", "--cancel")
+    operator("topic", "create", "throttled", "--assign", "1,2,3", "--config", "leader.replication.throttled.replicas=*")
+    operator("config", "set", "broker", 1, "leader.replication.throttled.rate=1000")
+    operator.nodes[2].stop()
+    operator("produce", "throttled", stdin=("x" * 100_000 + "\n") * 40)
+    operator.nodes[2].start()
+    operator.expect("topic throttled", "follower_throttled", "broker 3", "throttle")
     operator("cluster", "reassign", "--unthrottle")
+    operator.expect_none("topic throttled")
 
 
 def a_broker_stops(operator):

@@ -45,6 +45,7 @@ struct Control {
   std::uint32_t journal;        // 1: keep the journal
   std::atomic<std::uint32_t> injected;
   std::uint32_t short_reads_ppm;  // reads that bring less than there is
+  std::uint32_t read_delay_us;    // each read takes so much longer
   char only[32];                  // what fails does so for paths with this in them
 };
 
@@ -304,6 +305,7 @@ ssize_t preadv2(int descriptor, const iovec* parts, int count, off_t offset, int
   const OpenFile file = here.file(descriptor);
   if (!file.ours) return REAL(preadv2)(descriptor, parts, count, offset, flags);
   if (here.fails(op_read, file.path)) return -1;
+  if (here.control->read_delay_us) usleep(here.control->read_delay_us);
   const std::vector<iovec> now = here.cut(parts, count, here.control->short_reads_ppm);
   return REAL(preadv2)(descriptor, now.data(), count, offset, flags);
 }

@@ -9,7 +9,8 @@ import shutil
 import struct
 
 READ, WRITE, SYNC, OPEN, RENAME, TRUNCATE, ALLOCATE = (1 << i for i in range(7))
-FIELDS = ["failing", "error", "failures_ppm", "short_ppm", "sync_delay_us", "journal", "injected", "short_reads_ppm"]
+FIELDS = ["failing", "error", "failures_ppm", "short_ppm", "sync_delay_us", "journal", "injected", "short_reads_ppm",
+          "read_delay_us"]
 ONLY = 4 * len(FIELDS), 32
 HEADER = struct.Struct("=IIQQQQQ")
 KINDS = [None, "write", "truncate", "synced", "create", "rename", "unlink", "mkdir", "names_synced", "sync_failed"]
@@ -24,9 +25,9 @@ class FaultyDisk:
         self.control = pathlib.Path(directory) / "control"
         self.journal.mkdir(parents=True)
         self.root.mkdir()  # nobody flushes the name of a log directory itself
-        self.control.write_bytes(bytes(64))
+        self.control.write_bytes(bytes(sum(ONLY)))
         with open(self.control, "r+b") as file:
-            self.block = mmap.mmap(file.fileno(), 64)
+            self.block = mmap.mmap(file.fileno(), sum(ONLY))
         self.environment = {"LD_PRELOAD": str(library), "CAIRN_SHIM_ROOT": str(self.root),
                             "CAIRN_SHIM_CONTROL": str(self.control), "CAIRN_SHIM_JOURNAL": str(self.journal)}
         self.set(journal=1)
@@ -44,7 +45,7 @@ class FaultyDisk:
         self.set(error=error, failures_ppm=int(share * 1e6), failing=operations)
 
     def heal(self):
-        self.set(failing=0, failures_ppm=0, short_ppm=0, short_reads_ppm=0, sync_delay_us=0)
+        self.set(failing=0, failures_ppm=0, short_ppm=0, short_reads_ppm=0, sync_delay_us=0, read_delay_us=0)
 
     @property
     def injected(self):

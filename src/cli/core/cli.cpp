@@ -26,7 +26,7 @@ client::ClientOptions Globals::client_options() const {
   auto addresses = client::parse_bootstrap(bootstrap);
   ASSERT(addresses, "run() refuses others");
   options.bootstrap = *std::move(addresses);
-  options.client_id = "cairn-cli";
+  options.client_id = client_id;
   options.security = security;
   options.api_timeout = duration_of(timeout_seconds);
   options.request_timeout = std::min<Duration>(options.request_timeout, options.api_timeout);
@@ -149,6 +149,7 @@ runtime::Task<int> run_protected(Session& session, Globals& globals, Command com
     auto properties = co_await kafka::load_properties(session, file, std::move(over));
     if (!properties)
       co_return refuse(fmt::format("--command-config: {}", properties.error().message()));
+    if (properties->contains("client.id")) globals.client_id = properties->at("client.id");
     auto security = co_await kafka::load_security(session, *std::move(properties));
     if (!security) {
       const std::string from = file.empty() ? "--command-property" : "--command-config " + file;
@@ -226,8 +227,8 @@ void declare(CLI::App& app, Program& program) {
          "Bootstrap brokers, as host:port[,host:port...]; environment variable: CAIRN_BOOTSTRAP")
       ->capture_default_str();
   app.add_option("--command-config", globals.client_properties,
-                 "Kafka client properties file (security.protocol, ssl.*, sasl.*); environment "
-                 "variable: CAIRN_COMMAND_CONFIG");
+                 "Kafka client properties file (client.id, security.protocol, ssl.*, sasl.*); "
+                 "environment variable: CAIRN_COMMAND_CONFIG");
   app.add_option("-X,--command-property", globals.more_properties,
                  "Set a client property, as key=value; overrides --command-config; repeatable")
       ->check(key_value);

@@ -17,6 +17,7 @@ struct Globals {
   std::string client_properties;  // a file that says how to connect; empty: plain text, no login
   std::vector<std::string> more_properties;  // key=value, over those of the file
   transport::ConnectionSecurity security;    // what they say
+  std::string client_id = "cairn-cli";
   bool json = false;
   bool verbose = false;
   double timeout_seconds = 15;
