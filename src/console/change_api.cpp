@@ -191,10 +191,9 @@ Reply delete_topic(Call call) {
     }
   }
   co_await let_metadata_spread(call, change);
-  co_return change.conclude(
-      call.workspace,
-      fmt::format("Deletes the topic {} and all its records. This cannot be undone.", name),
-      fmt::format("Deleted the topic {}.", name));
+  co_return change.conclude(call.workspace,
+                            fmt::format("Deletes the topic {} and all its records.", name),
+                            fmt::format("Deleted the topic {}.", name));
 }
 
 Reply produce_record(Call call) {

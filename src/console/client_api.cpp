@@ -22,6 +22,12 @@ struct ConnectionRow {
   }
 };
 
+/// Judged by what the client says of itself, so this only tidies the list.
+bool is_internal(const status::Connection& one) {
+  return one.software.starts_with("cairn ") &&
+         (one.client_id == client_id || one.client_id.starts_with("broker-"));
+}
+
 const char* state_of(const OpenTransaction& open) {
   constexpr const char* names[] = {"open", "overdue", "hanging", "unknown"};
   return names[static_cast<std::size_t>(open.fate)];
@@ -33,6 +39,7 @@ Reply get_connections(Call call) {
   const Listing listing = Listing::of(call.arguments, {"client_id", "host", "opened", "requests",
                                                        "bytes_in", "bytes_out", "throttled_ms"});
   const auto client = call.arguments.optional("client_id");
+  const bool with_internal = call.arguments.flag("internal");
   CO_TRY(call.arguments.check());
   CO_TRY(const auto snapshot, co_await call.workspace.snapshot());
   CO_TRY(check_reports(*snapshot->facts));
@@ -41,7 +48,7 @@ Reply get_connections(Call call) {
   std::vector<ConnectionRow> rows;
   for (const auto& [id, report] : reports) {
     for (const status::Connection& one : report.connections) {
-      if (client && one.client_id != *client) continue;
+      if (client ? one.client_id != *client : is_internal(one) && !with_internal) continue;
       if (listing.matches({one.client_id, one.principal, one.host, one.software}))
         rows.push_back({id, &one});
     }

@@ -11,6 +11,11 @@ using diagnosis::ReportedEvent;
 
 constexpr std::size_t most_findings = 100;
 
+/// A few fetches fail whenever a topic is created or a leader changes.
+bool is_brief_fetch_failure(const ReportedEvent& event) {
+  return event.kind == EventKind::replication && event.last - event.first < std::chrono::seconds(2);
+}
+
 void write_event(Json& json, const ReportedEvent& event) {
   json.field("kind", to_string(event.kind)).field("code", event.code);
   json.field("first", to_timestamp(event.first))
@@ -184,7 +189,7 @@ Reply get_overview(Call call) {
   for (const ReportedEvent& event : facts.events) {
     const bool is_routine =
         event.kind == EventKind::disconnection || event.kind == EventKind::producer_start;
-    if (is_routine || ++written > most_events) continue;
+    if (is_routine || is_brief_fetch_failure(event) || ++written > most_events) continue;
     write_event(json.begin_object(), event);
     json.end_object();
   }
@@ -220,6 +225,7 @@ Reply get_events(Call call) {
   CO_TRY(check_reports(*snapshot->facts));
   std::vector<const ReportedEvent*> rows;
   for (const ReportedEvent& event : snapshot->facts->events) {
+    if (is_brief_fetch_failure(event)) continue;
     if (!kinds.empty() && !kinds.contains(event.kind)) continue;
     if ((!topic.empty() && event.topic != topic) || (!group.empty() && event.group != group))
       continue;

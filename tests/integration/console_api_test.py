@@ -99,8 +99,8 @@ def three_nodes():
             yield cluster
             # A clean exit with open sessions, which also runs the leak check.
             for node in cluster.nodes:
-                assert node is getattr(cluster, "killed", None) or node.process.poll() is None, node.log_tail()
-            next(node for node in cluster.nodes if node.process.poll() is None).stop(60)
+                assert node.process.poll() is None, node.log_tail()
+            cluster.nodes[0].stop(60)
 
 
 def column(rows, *names):
@@ -411,10 +411,14 @@ def connections_and_rejected_requests_name_the_client(cluster):
                                "broker", "client_id", "requests", "principal", "listener", "port"),
                 [(id_, f"counted-{id_}", count, "User:ANONYMOUS", "PLAINTEXT", clients[id_ - 1].socket.getsockname()[1])
                  for id_, count in ((3, "1"), (1, "2"), (2, "3"))])
+    assert_equal([column(cluster.console.items("/connections", client_id=name), "broker") for name in ("counted-", "counted-2")], [[], [2]])
+    assert_equal([bool(cluster.console.items("/connections", search="cairn-console", internal=one)) for one in (False, True)],
+                 [False, True])
     assert_equal(clients[leader - 1].produce("strict", 0, record_batch([bytes(300)]))[0], 10)
     await_equal(lambda: column(cluster.console.items("/events", topic="strict", kinds="rejected_request", broker=leader),
                                "code", "client_id", "reported_by"), [("MESSAGE_TOO_LARGE", f"counted-{leader}", leader)])
     assert_equal(cluster.console.items("/events", topic="strict", kinds="rejected_request", broker=leader % 3 + 1), [])
+    assert_equal([bool(cluster.console.items("/events", client_id=name)) for name in ("counted-", f"counted-{leader}")], [False, True])
     finding = cluster.console.get("/findings", kind="client", name=f"counted-{leader}")["findings"][0]
     assert "max.message.bytes" in finding["cause"] + finding["next_command"], finding
 
@@ -642,8 +646,7 @@ def a_broker_that_is_down_is_shown_and_explained(cluster):
         cluster.await_topic(topic)
         cluster.write(topic, partition, record_batch([b"before"]))
     tail = cluster.console.get("/records", topic="failover", from_="oldest")["cursor"]
-    cluster.killed = cluster.nodes[down - 1]
-    cluster.killed.kill()
+    cluster.nodes[down - 1].kill()
 
     def check(console):
         assert_equal(column(console.items("/brokers"), "state"), ["fenced" if id_ == down else "running" for id_ in (1, 2, 3)])
@@ -667,6 +670,10 @@ def a_broker_that_is_down_is_shown_and_explained(cluster):
     assert down not in column(console.items("/connections", limit=500), "broker")
     apply(cluster, "/record/produce", topic="failover", value="after")
     assert_equal([content(one["value"]) for one in console.items("/records", topic="failover", cursor=tail)], [b"after"])
+    # A partition that had no leader at the first request joins when it has one.
+    assert "halved-1" in console.get("/records", topic="halved", from_="oldest", cursor=page["cursor"])["problems"][0]
+    cluster.nodes[down - 1].start()
+    await_equal(lambda: column(console.items("/records", topic="halved", from_="oldest", cursor=page["cursor"]), "partition"), [1])
 
 
 def every_operation_was_called(_):

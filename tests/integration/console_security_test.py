@@ -294,7 +294,7 @@ def clients_that_do_not_read_do_not_starve_health_probes(node):
         history = []
         wait_until(lambda: history.append(queues()) or history[-10:] == history[-1:] * 10, 30, "a stall of all connections")
         assert_healthy(node)
-    eventually(lambda: node.console.get("/session"))
+        eventually(lambda: node.console.get("/session"), 20)
 
 
 # ---- a secured node ----

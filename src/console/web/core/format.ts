@@ -80,5 +80,7 @@ export function moment(time: Time): string {
 }
 
 export function sentence(text: string): string {
+  // A first word such as orders-2 or read_committed is a name, and keeps its case.
+  if (/^\S*(-\d+,? |[_.]\S)/.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

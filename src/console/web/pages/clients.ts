@@ -3,8 +3,10 @@
 import type { Transaction } from "../api/types";
 import { type Child, h } from "../core/dom";
 import { age, ago, bytes, count, milliseconds, moment, sentence, UNKNOWN } from "../core/format";
+import { parameter } from "../core/router";
 import type { Scope } from "../core/scope";
 import { CLIENT_KINDS, eventListing } from "../ui/events";
+import { filterCheckbox } from "../ui/fields";
 import { findingsAbout } from "../ui/findings";
 import { listing } from "../ui/listing";
 import { type Tab, tabs } from "../ui/tabs";
@@ -48,7 +50,9 @@ function connectionListing(scope: Scope, clientId?: string): HTMLElement {
   return listing(scope, "connections", {
     noun: "connection",
     emptyHint: "Open connections of producers, consumers and tools appear here.",
-    query: () => ({ client_id: clientId }),
+    query: () => ({ client_id: clientId, internal: parameter("internal") }),
+    filters: clientId === undefined &&
+      filterCheckbox(scope, "internal", "Show connections of brokers and consoles"),
     key: ({ broker, host, port }) => `${broker} ${host} ${port}`,
     columns: [
       {

@@ -46,7 +46,7 @@ function totals(overview: Overview): HTMLElement {
     stat("Brokers running", `${count(brokers - down)} of ${count(brokers)}`,
       controller === null ? "No active controller" : ["Controller: ", brokerLink(controller)],
       down > 0 || controller === null ? "critical" : undefined),
-    stat("Topics", count(overview.topics)),
+    stat("Topics", count(overview.topics), "With internal topics"),
     stat("Partitions", count(overview.partitions)),
     stat("Under-replicated", count(under_replicated), null,
       under_replicated > 0 ? "warning" : undefined),
