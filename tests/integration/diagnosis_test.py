@@ -314,7 +314,8 @@ def secured_node():
     with temporary_folder() as folder:
         node = Cairn(folder / "node", **ALONE, cairn_audit_log=folder / "audit.log")
         operator = Operator(node.bootstrap)
-        operator.sasl, operator.tls, operator.folder = add_authorizer(node, alice="wonder", bob="builder"), f"127.0.0.1:{free_port()}", folder
+        operator.sasl = add_authorizer(node, alice="wonder", bob="builder")
+        operator.tls, operator.folder = f"127.0.0.1:{free_port()}", folder
         printed = operator("certificate", "broker", "--directory", folder / "certificates", "--host", "127.0.0.1", "--days", 5)
         node.settings.update(line.split("=", 1) for line in printed.splitlines() if not line.startswith("#"))
         node.settings["listeners"] += f",SSL://{operator.tls}"
