@@ -10,12 +10,14 @@ import os
 import pathlib
 import re
 import shutil
+import ssl
 import subprocess
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from cairn_process import CAIRN, ROOT, free_port, run, wait_until  # noqa: E402
+from console_client import Console, eventually  # noqa: E402
 from container_image import built_image, find_compose, need_engine  # noqa: E402
 
 FOLDER = pathlib.Path(__file__).resolve().parent / "compositions"
@@ -31,7 +33,7 @@ class Composition:
         own_ports = {f"CAIRN_{kind}PORT_{node}": str(free_port()) for kind in ("", "HTTP_", "CONSOLE_") for node in (1, 2, 3)}
         self.environment = {**os.environ, **own_ports, "CAIRN_IMAGE": image, "HOST_PORT": str(self.port),
                             "CAIRN_ADMIN_PASSWORD": PASSWORD}
-        files = OWN if name == own_secure.__name__ else [FOLDER / f"{name}.yaml"]
+        files = {"own_plain": OWN[:1], "own_secure": OWN}.get(name, [FOLDER / f"{name}.yaml"])
         project = f"cairn{os.getpid()}{name}".replace("_", "")
         self.command = [*compose, *(word for file in files for word in ("--file", file)), "--project-name", project]
 
@@ -129,6 +131,21 @@ def bitnami_sasl(composition):
                    "a login" if outcome == 0 else "a refusal")
 
 
+def own_plain(composition):
+    """The console is published on the host, shows all nodes, and changes nothing."""
+    composition("up", "--detach", "--no-build")
+    wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t || true"), PATIENCE, "a cluster")
+    console = Console(int(composition.environment["CAIRN_HTTP_PORT_2"]))
+    assert_shows_three_brokers(console)
+    assert console.rejection("POST", "/topic/delete", {"name": "t"}).code == "CHANGES_DISABLED"
+
+
+def assert_shows_three_brokers(console):
+    def check():
+        assert [broker["state"] for broker in console.items("/brokers")] == ["running"] * 3
+    eventually(check)
+
+
 def own_secure(composition):
     """Three nodes that log in to one another; a client comes from outside by what lies with the certificates."""
     composition("up", "--detach", "--no-build")
@@ -144,6 +161,10 @@ def own_secure(composition):
         run(*client, "produce", "t", stdin="hello\n")
         assert run(*client, "consume", "t", "--exit") == "hello\n"
         assert subprocess.run([CAIRN, "--bootstrap", at, "topic", "list"], capture_output=True).returncode != 0
+        trust = ssl.create_default_context(cafile=re.search(r"^ssl.truststore.location=(.*)", properties, re.M)[1])
+        console = Console(int(composition.environment["CAIRN_CONSOLE_PORT_3"]), trust)
+        assert console.rejection("GET", "/brokers").status == 401
+        assert_shows_three_brokers(console.log_in("admin", PASSWORD))
     finally:
         shutil.rmtree(folder)
 
@@ -164,7 +185,7 @@ def refused(reason):
 CHECKS = {"apache_single": apache_single, "apache_isolated": Composition.up, "apache_mounted_file": Composition.up,
           "apache_tools": Composition.up,
           "bitnami_cluster": bitnami_cluster, "bitnami_provisioning": bitnami_provisioning,
-          "bitnami_sasl": bitnami_sasl, "confluent_volumes": confluent_volumes, "own_secure": own_secure,
+          "bitnami_sasl": bitnami_sasl, "confluent_volumes": confluent_volumes, "own_plain": own_plain, "own_secure": own_secure,
           "confluent_init": Composition.up, "confluent_patched_scripts": Composition.up,
           "soldevelo_cluster": soldevelo_cluster, "zookeeper": refused("ZooKeeper.*remove the key")}
 
