@@ -18,8 +18,8 @@ from checks import run_checks  # noqa: E402
 from protection import ADMIN, PASSWORD, add_authorizer, cairn_as, client_settings, write_properties  # noqa: E402
 from transaction_wire import Owner, coordinator_of, write_markers  # noqa: E402
 from wire import (ADD_OFFSETS_TO_TXN, ADD_PARTITIONS_TO_TXN, API_VERSIONS, DESCRIBE_GROUPS, DESCRIBE_PRODUCERS,  # noqa: E402
-                  DESCRIBE_TRANSACTIONS, END_TXN, GZIP, INCREMENTAL_ALTER_CONFIGS, INIT_PRODUCER_ID, LIST_TRANSACTIONS,
-                  TXN_OFFSET_COMMIT, Client, array, compact, compact_array, record_batch, string, varint)
+                  DESCRIBE_TOPIC_PARTITIONS, DESCRIBE_TRANSACTIONS, END_TXN, GZIP, INCREMENTAL_ALTER_CONFIGS, INIT_PRODUCER_ID,
+                  LIST_TRANSACTIONS, TXN_OFFSET_COMMIT, Client, array, compact, compact_array, record_batch, string, varint)
 
 TOPIC_DENIED, GROUP_DENIED, CLUSTER_DENIED, ID_DENIED = 29, 30, 31, 53
 TOPIC, BROKER = 2, 4
@@ -199,6 +199,18 @@ def the_audit_log_has_refusals_and_acts_and_no_secret(folder):
     assert "cairn.audit.log" in refusal and "No such file" in refusal, refusal
 
 
+def a_cursor_names_no_topic_that_is_hidden(folder):
+    with guarded_node(folder / "cursor") as (node, alice):
+        node.cairn("topic", "create", "first", "hidden", "last")
+        for name in ("first", "last"):
+            allow(node, "Describe", "--topic", name)
+
+        def first_page():
+            return alice.call(DESCRIBE_TOPIC_PARTITIONS, 0, compact_array([]) + struct.pack(">i", 1) + b"\xff\0").data
+        page = wait_until(lambda: b"last" in (found := first_page()) and found, 10, "a cursor to the next visible topic")
+        assert b"first" in page and b"hidden" not in page, page
+
+
 def a_host_holds_few_connections_before_it_logs_in(folder):
     with guarded_node(folder / "strangers", cairn_max_connections_before_login_per_ip=6) as (node, _):
         def is_served(client):
@@ -217,4 +229,5 @@ def a_host_holds_few_connections_before_it_logs_in(folder):
 
 if __name__ == "__main__":
     run_checks(*[check for name, check in list(globals().items()) if "_CVE_" in name],
-               the_audit_log_has_refusals_and_acts_and_no_secret, a_host_holds_few_connections_before_it_logs_in)
+               the_audit_log_has_refusals_and_acts_and_no_secret, a_cursor_names_no_topic_that_is_hidden,
+               a_host_holds_few_connections_before_it_logs_in)

@@ -174,15 +174,7 @@ PermitFor<DescribeTopicPartitionsRequest> authorize(const Access& access,
           access.operations(AclResource::topic, topic.name.value_or(""));
     }
   };
-  if (request.topics.empty()) {
-    return {.amend = [access, show](Response& response) {
-      std::erase_if(response.topics, [&](const auto& topic) {
-        return !access.might(on_topic<DescribeTopicPartitionsRequest>, AclResource::topic,
-                             topic.name.value_or(""));
-      });
-      show(response);
-    }};
-  }
+  if (request.topics.empty()) return {.amend = show};  // the handler omits hidden topics
   const auto denied = take_out(request.topics, [&](const auto& topic) {
     return may_see<DescribeTopicPartitionsRequest>(access, topic.name);
   });

@@ -9,6 +9,7 @@
 #include <cairn/metadata/topics.hpp>
 
 #include "admin.hpp"
+#include "authorization/access.hpp"
 #include "topic_view.hpp"
 
 namespace cairn::broker {
@@ -97,7 +98,12 @@ runtime::Task<DescribeTopicPartitionsResponse> handle(Broker& broker, const Requ
     return name == from ? from_partition : 0;
   };
   if (request.topics.empty()) {
+    // Hidden topics are skipped here, or else the cursor would reveal their names.
+    const Access access(broker.config, image, context, DecidedBy::broker);
+    const bool is_limited = access.is_limited();
     for (auto at = image->topic_ids.lower_bound(from); at != image->topic_ids.end(); ++at) {
+      if (is_limited && !access.might(AclOperation::describe, AclResource::topic, at->first))
+        continue;
       if (!page.add(at->first, first_partition(at->first), false)) break;
     }
     co_return response;
