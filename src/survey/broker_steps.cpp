@@ -87,7 +87,7 @@ Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker) {
 }
 
 Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker, std::vector<std::string> keys) {
-  constexpr std::size_t keys_per_request = 20;
+  constexpr std::size_t keys_per_request = 5;
   const auto pieces = in_pieces(keys, keys_per_request);
   for (const auto piece : pieces) {
     std::vector<std::string> some(piece.begin(), piece.end());

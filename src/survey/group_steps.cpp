@@ -14,7 +14,7 @@ using diagnosis::GroupFacts;
 using runtime::Task;
 using Groups = std::map<std::string, GroupFacts>;
 
-constexpr std::size_t groups_per_request = 100;
+constexpr std::size_t groups_per_request = 50;
 
 /// Kafka capitalizes the types in some versions, and older ones name none.
 std::string type_of(std::string listed) {

@@ -8,7 +8,7 @@ namespace {
 
 /// Of one leader in one survey. These fetches count as the broker's outgoing traffic.
 constexpr std::size_t most_fetched_bytes = std::size_t{16} << 20;
-constexpr std::size_t partitions_per_fetch = 32;
+constexpr std::size_t partitions_per_fetch = 16;
 
 /// Calls visit(offset, topic, log, position) for each offset with lag in a readable topic.
 template <class Visit>

@@ -40,6 +40,17 @@ Task<> attempt(Inquiry& inquiry, std::string what, Task<Result<>> step) {
   if (!done) inquiry.note_unavailable(what, done.error());
 }
 
+using Steps = std::vector<std::pair<const char*, Task<Result<>>>>;
+
+Task<> take_steps(Inquiry& inquiry, BrokerId id, Steps steps) {
+  for (auto& [what, step] : steps) {
+    const Result<> done = co_await std::move(step);
+    if (done) continue;
+    inquiry.note_unavailable(fmt::format("the {} of broker {}", what, id), done.error());
+    if (done.error().code == ErrorCode::request_timed_out) break;
+  }
+}
+
 Task<> survey_broker(Inquiry& inquiry, BrokerId id) {
   co_await add_broker(inquiry, id);
   const diagnosis::BrokerFacts* const broker = inquiry.facts.broker(id);
@@ -47,19 +58,18 @@ Task<> survey_broker(Inquiry& inquiry, BrokerId id) {
   if (!broker->cluster_id.empty() && broker->cluster_id != inquiry.facts.status.cluster.cluster_id)
     co_return;
   const bool is_first = inquiry.facts.brokers.size() == 1;
-  std::vector<std::pair<const char*, Task<Result<>>>> steps;
-  if (inquiry.facts.knows_reports) steps.emplace_back("history", add_node_report(inquiry, id));
+  // With two requests in flight, the broker works on one while the other's response is read.
+  Steps of_node, of_topics;
+  if (inquiry.facts.knows_reports) of_node.emplace_back("history", add_node_report(inquiry, id));
   if (inquiry.may(AclOperation::describe))
-    steps.emplace_back("log directories", add_directories(inquiry, id));
-  steps.emplace_back("groups", add_groups(inquiry, id, Members::wanted));
-  steps.emplace_back("offsets", add_offsets(inquiry, id));
-  if (is_first) steps.emplace_back("topic settings", add_min_isr(inquiry, id));
-  for (auto& [what, step] : steps) {
-    const Result<> done = co_await std::move(step);
-    if (done) continue;
-    inquiry.note_unavailable(fmt::format("the {} of broker {}", what, id), done.error());
-    if (done.error().code == ErrorCode::request_timed_out) break;
-  }
+    of_node.emplace_back("log directories", add_directories(inquiry, id));
+  of_node.emplace_back("groups", add_groups(inquiry, id, Members::wanted));
+  of_topics.emplace_back("offsets", add_offsets(inquiry, id));
+  if (is_first) of_topics.emplace_back("topic settings", add_min_isr(inquiry, id));
+  std::vector<Task<>> both;
+  both.push_back(take_steps(inquiry, id, std::move(of_node)));
+  both.push_back(take_steps(inquiry, id, std::move(of_topics)));
+  co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(both));
 }
 
 Task<> survey_controller(Inquiry& inquiry, Admin& admin) {

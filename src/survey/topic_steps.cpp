@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of a survey that are about topics: metadata, settings and offsets.
 #include <cairn/protocol/messages/describe_configs.hpp>
+#include <cairn/protocol/messages/describe_topic_partitions.hpp>
 #include <cairn/protocol/messages/list_offsets.hpp>
 
 #include "inquiry.hpp"
@@ -12,7 +13,7 @@ using client::TopicMetadata;
 using runtime::Task;
 
 /// Each such request occupies a broker for well under a millisecond.
-constexpr std::size_t partitions_per_request = 500, topics_per_request = 100;
+constexpr std::size_t partitions_per_request = 250, topics_per_request = 100;
 
 using SettingsByTopic = std::map<std::string, diagnosis::Settings, std::less<>>;
 
@@ -75,6 +76,48 @@ Task<Result<>> list_led_offsets(Inquiry& inquiry, BrokerId leader,
   co_return Result<>{};
 }
 
+/// `listed` is a topic of either response. It continues the last topic if it has the same name.
+void add_topic(Inquiry& inquiry, auto& listed) {
+  if (!listed.name || listed.partitions.empty()) return;
+  std::vector<TopicMetadata>& topics = inquiry.facts.status.topics;
+  if (topics.empty() || topics.back().name != *listed.name) {
+    TopicMetadata& topic = topics.emplace_back();
+    topic.name = *listed.name;
+    topic.id = listed.topic_id;
+    topic.internal = listed.is_internal;
+    topic.partitions.reserve(listed.partitions.size());
+    inquiry.facts.logs.emplace_back();
+    inquiry.topic_operations.push_back(listed.topic_authorized_operations);
+  }
+  std::ranges::sort(listed.partitions, {}, [](const auto& one) { return one.partition_index; });
+  for (const auto& one : listed.partitions) {
+    topics.back().partitions.push_back(
+        {PartitionIndex(one.partition_index), BrokerId(one.leader_id), Epoch(one.leader_epoch),
+         client::broker_ids(one.replica_nodes), client::broker_ids(one.isr_nodes),
+         client::broker_ids(one.offline_replicas)});
+  }
+  inquiry.facts.logs.back().resize(topics.back().partitions.size());
+}
+
+/// One Metadata request for all topics would occupy a large cluster's broker for too long.
+Task<Result<>> add_pages_of_topics(Inquiry& inquiry) {
+  protocol::DescribeTopicPartitionsRequest request;
+  request.response_partition_limit = partitions_per_request;
+  while (true) {
+    CO_TRY(auto page, co_await inquiry.cluster.call_any(request, inquiry.cluster.api_deadline()));
+    for (auto& listed : page.topics) add_topic(inquiry, listed);
+    if (!page.next_cursor) co_return Result<>{};
+    auto& cursor = request.cursor.emplace();
+    cursor.topic_name = page.next_cursor->topic_name;
+    cursor.partition_index = page.next_cursor->partition_index;
+  }
+}
+
+/// A topic that was recreated between two pages may lack its first partitions.
+bool has_all_partitions(const TopicMetadata& topic) {
+  return topic.partitions.back().index.value() + 1 == std::ssize(topic.partitions);
+}
+
 }  // namespace
 
 diagnosis::LogFacts* Inquiry::log(const TopicMetadata* topic, std::int32_t partition) {
@@ -85,6 +128,18 @@ diagnosis::LogFacts* Inquiry::log(const TopicMetadata* topic, std::int32_t parti
 }
 
 Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>> names) {
+  std::vector<TopicMetadata>& topics = inquiry.facts.status.topics;
+  if (!names) {
+    const Result<> paged = co_await add_pages_of_topics(inquiry);
+    if (paged && std::ranges::is_sorted(topics, {}, &TopicMetadata::name) &&
+        std::ranges::all_of(topics, has_all_partitions))
+      co_return paged;
+    topics.clear();
+    inquiry.facts.logs.clear();
+    inquiry.topic_operations.clear();
+    // Kafka before 3.8 does not have that request.
+    if (!paged && paged.error().code != ErrorCode::unsupported_version) co_return paged;
+  }
   protocol::MetadataRequest request;
   request.topics = std::nullopt;
   if (names) {
@@ -95,27 +150,10 @@ Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>>
   request.include_topic_authorized_operations = true;
   CO_TRY(auto response,
          co_await inquiry.cluster.call_any(std::move(request), inquiry.cluster.api_deadline()));
-  std::erase_if(response.topics,
-                [](const auto& topic) { return !topic.name || topic.partitions.empty(); });
+  std::erase_if(response.topics, [](const auto& topic) { return !topic.name; });
   std::ranges::sort(response.topics, {},
                     [](const auto& topic) -> const std::string& { return *topic.name; });
-  Facts& facts = inquiry.facts;
-  for (auto& listed : response.topics) {
-    TopicMetadata& topic = facts.status.topics.emplace_back();
-    topic.name = *listed.name;
-    topic.id = listed.topic_id;
-    topic.internal = listed.is_internal;
-    std::ranges::sort(listed.partitions, {}, [](const auto& one) { return one.partition_index; });
-    topic.partitions.reserve(listed.partitions.size());
-    for (const auto& one : listed.partitions) {
-      topic.partitions.push_back({PartitionIndex(one.partition_index), BrokerId(one.leader_id),
-                                  Epoch(one.leader_epoch), client::broker_ids(one.replica_nodes),
-                                  client::broker_ids(one.isr_nodes),
-                                  client::broker_ids(one.offline_replicas)});
-    }
-    facts.logs.emplace_back(topic.partitions.size());
-    inquiry.topic_operations.push_back(listed.topic_authorized_operations);
-  }
+  for (auto& listed : response.topics) add_topic(inquiry, listed);
   co_return Result<>{};
 }
 

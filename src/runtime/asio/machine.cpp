@@ -8,6 +8,7 @@
 #include <iterator>
 
 #include <sched.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cairn/runtime/asio.hpp>
@@ -73,6 +74,12 @@ ProcessUsage process_usage() {
   std::uint64_t resident = 0;
   std::ifstream("/proc/self/statm") >> pages >> resident;
   usage.resident_bytes = static_cast<double>(resident) * static_cast<double>(sysconf(_SC_PAGESIZE));
+  // Since Linux 6.2 the size of this directory is the count, which saves listing thousands of
+  // files.
+  if (struct stat status{}; ::stat("/proc/self/fd", &status) == 0 && status.st_size > 0) {
+    usage.open_files = static_cast<double>(status.st_size);
+    return usage;
+  }
   std::error_code error;
   for (std::filesystem::directory_iterator file("/proc/self/fd", error), end; !error && file != end;
        file.increment(error)) {

@@ -52,24 +52,28 @@ class Replicas {
   std::map<std::string, std::size_t> place_;
 };
 
-Directory describe(const storage::DirectoryReport& report,
-                   const std::optional<std::set<TopicPartition>>& only) {
+/// Other requests run between slices, because tens of thousands of logs take tens of milliseconds.
+runtime::Task<Directory> describe(storage::DirectoryReport& report,
+                                  const std::optional<std::set<TopicPartition>>& only) {
+  constexpr std::size_t logs_per_slice = 256;
   Directory directory{.log_dir = report.path};
   if (!report.online) {
     directory.error_code = ErrorCode::kafka_storage_error;
-    return directory;
+    co_return directory;
   }
   directory.total_bytes = static_cast<std::int64_t>(report.total_bytes);
   directory.usable_bytes = static_cast<std::int64_t>(report.usable_bytes);
   Replicas replicas(directory, only);
-  for (const auto& log : report.logs) {
+  for (std::size_t i = 0; i < report.logs.size(); ++i) {
+    if (i % logs_per_slice == logs_per_slice - 1) co_await runtime::let_others();
+    const auto log = std::move(report.logs[i]);
     // Behind the high watermark, as a follower that was told of it and has not fetched yet.
     replicas.add(*log, std::max<std::int64_t>(log->high_watermark() - log->log_end(), 0), false);
   }
   for (const auto& [copy, of] : report.copies) {
     replicas.add(*copy, of->log_end() - copy->log_end(), true);
   }
-  return directory;
+  co_return directory;
 }
 
 }  // namespace
@@ -78,10 +82,10 @@ runtime::Task<protocol::DescribeLogDirsResponse> handle(Broker& broker, const Re
                                                         protocol::DescribeLogDirsRequest request) {
   protocol::DescribeLogDirsResponse response;
   const auto only = wanted(request);
-  const auto reports = co_await broker.partitions.directories().describe();
+  auto reports = co_await broker.partitions.directories().describe();
   const bool tells_cordoned = metadata::supports_cordoning(broker.image()->metadata_version());
-  for (const storage::DirectoryReport& report : reports) {
-    response.results.push_back(describe(report, only));
+  for (storage::DirectoryReport& report : reports) {
+    response.results.push_back(co_await describe(report, only));
     response.results.back().is_cordoned = report.online && report.cordoned && tells_cordoned;
   }
   co_return response;
