@@ -134,6 +134,8 @@ std::vector<std::string> topics_to_examine(const Facts& facts, const Question& q
     for (const GroupOffset& offset : group->offsets) {
       if (is_late(facts, offset, question)) topics.add(offset.partition.topic);
     }
+    if (question.subject != group_subject(id)) continue;
+    for (const auto& [partition, owner] : group->owners()) topics.add(partition.topic);
   }
   add_troubled_topics(facts, topics);
   for (const auto& [id, broker] : facts.brokers) {

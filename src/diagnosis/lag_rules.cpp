@@ -68,7 +68,8 @@ class LagRules {
       late.push_back(&offset);
       if (is_stalled(offset)) stalled.push_back(&offset);
     }
-    if (late.empty() || explain_quota(late)) return;
+    if (late.empty()) return explain_uncommitted();
+    if (explain_quota(late)) return;
     if (stalled.empty()) return explain_growth(late);
     if (group_.description.members.empty()) return explain_absence(stalled);
     // Members that have just joined need time for their first commit.
@@ -185,6 +186,33 @@ class LagRules {
           fmt::format("{} and fetches at offset {}, but does not commit", owns, reader->offset);
     }
     return finding;
+  }
+
+  /// Without a committed offset there is no lag, but the owner's last fetch shows its position.
+  void explain_uncommitted() {
+    const bool is_about_group = exam_.question.subject.kind == Subject::Kind::group;
+    for (const auto& [partition, member] : owners_) {
+      if (!index_.fetches.contains(partition) || group_.offset(partition) != nullptr) continue;
+      const LogFacts* const log = facts_.log(partition);
+      if (log == nullptr || !(is_about_group || exam_.covers(partition))) continue;
+      const auto fetch = last_fetch(*member, partition).value_or(std::nullopt);
+      if (!fetch || fetch->reader->offset >= log->end ||
+          facts_.age(fetch->reader->time, fetch->broker) < exam_.question.stalled_after)
+        continue;
+      return exam_.add(
+          {.code = Code::owner_not_fetching,
+           .subject = group_subject(group_.id()),
+           .summary = fmt::format("group {} has no committed offset on {} and is not progressing",
+                                  group_.id(), partition),
+           .cause = fmt::format("member {} owns {} and has not fetched since {}",
+                                member_name(member->client_id, member->host), partition,
+                                utc_text(fetch->reader->time)),
+           .evidence = {fmt::format("it last fetched at offset {}, and the log ends at {}",
+                                    fetch->reader->offset, log->end)},
+           .since = from_timestamp(fetch->reader->time),
+           .next_command = command_on("cairn group describe", group_.id()),
+           .related = {partition_subject(partition), {Subject::Kind::client, member->client_id}}});
+    }
   }
 
   /// Nothing if the member has not fetched. Fails if the reports do not tell.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The order of a survey: the cluster and its topics; then each broker, side by side with the
 // controller; then the lag; and last the details of what looks wrong.
+#include <cairn/base/display.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
 #include <cairn/survey/surveyor.hpp>
@@ -157,9 +158,9 @@ void note_unknown_ages(Facts& facts) {
       facts.groups, [&facts](const auto& group) { return !facts.lag_of(group).seconds; });
   if (unknown == 0) return;
   facts.unavailable.push_back(fmt::format(
-      "the age of the lag of {} groups: it needs the Read permission on their topics, a leader, "
+      "the age of the lag of {}: it needs the Read permission on their topics, a leader, "
       "and record timestamps, and each survey reads only a limited number of records",
-      unknown));
+      counted(unknown, "group")));
 }
 
 }  // namespace

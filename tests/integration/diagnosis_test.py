@@ -60,6 +60,15 @@ def an_owner_does_not_fetch(operator):
     operator.expect("client stuck-worker", "owner_not_fetching", "has not fetched since", options=SOON)
 
 
+def an_owner_stops_before_its_first_commit(operator):
+    operator.fill("poisoned")
+    member = member_of(operator, "poisoned").enter()
+    assert member.client.fetch("poisoned", 0, 4)[0] == 0
+    assert "no committed offset" in operator.expect("group poisoned", "owner_not_fetching", "poisoned-worker", options=SOON)["summary"]
+    member.client.fetch("poisoned", 0, 10)
+    operator.expect_none("group poisoned", ("--stalled-after", 0))
+
+
 def an_owner_does_not_commit(operator):
     operator.fill("uncommitted")
     member = member_of(operator, "uncommitted").enter().commit_at(2)
@@ -469,6 +478,7 @@ def the_quorum_is_lost(operator):
 def main():
     cases = Cases()
     cases.run(one_node, a_member_is_idle, a_group_has_no_members, a_partition_is_unassigned, an_owner_does_not_fetch,
+              an_owner_stops_before_its_first_commit,
               an_owner_does_not_commit, a_fetch_quota_causes_lag, an_open_transaction_blocks_readers, a_transaction_hangs,
               a_lag_of_markers_is_none, sessions_expire, the_poll_interval_is_exceeded, a_subscription_keeps_changing,
               a_member_keeps_restarting, a_member_does_not_rejoin, a_leader_does_not_sync, a_member_does_not_revoke,

@@ -68,11 +68,12 @@ void print(const std::vector<Finding>& findings, const Facts& facts, const Subje
     out.line("");
   }
   if (findings.size() > most)
-    out.line(fmt::format("and {} more findings: use --all to list them", findings.size() - most));
+    out.line(fmt::format("and {} more: use --all to list them", findings.size() - most));
   if (findings.empty() && subject.kind == Subject::Kind::cluster) {
-    out.line(fmt::format("no findings in cluster {}: {} brokers, {} topics, {} groups",
-                         facts.status.cluster.cluster_id, facts.brokers.size(),
-                         facts.status.topics.size(), facts.groups.size()));
+    out.line(fmt::format("no findings in cluster {}: {}, {}, {}", facts.status.cluster.cluster_id,
+                         counted(std::ssize(facts.brokers), "broker"),
+                         counted(std::ssize(facts.status.topics), "topic"),
+                         counted(std::ssize(facts.groups), "group")));
   } else if (findings.empty()) {
     out.line(
         fmt::format("no findings for {} {}", to_string(subject.kind), printable(subject.name)));
