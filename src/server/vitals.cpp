@@ -52,7 +52,8 @@ Vitals::Totals Vitals::totals_of(const DataSide& side) {
 }
 
 runtime::Task<Vitals::Totals> Vitals::totals() {
-  const std::vector<Totals> of_shards = co_await runtime::call_on_each(shard_, shards_, totals_of);
+  auto count = [](const DataSide& side) { return totals_of(side); };
+  const std::vector<Totals> of_shards = co_await runtime::call_on_each(shard_, shards_, count);
   Totals sum;
   for (const Totals& one : of_shards) {
     sum.bytes_in += one.bytes_in;
@@ -93,7 +94,8 @@ runtime::Task<> Vitals::sample_traffic() {
 }
 
 runtime::Task<> Vitals::describe(status::Report& report) {
-  const auto conditions = co_await runtime::call_on_each(shard_, shards_, condition_of);
+  auto examine = [](DataSide& side) { return condition_of(side); };
+  const auto conditions = co_await runtime::call_on_each(shard_, shards_, examine);
   auto ask = [&controller = shards_.front()->broker->controller] {
     return controller.quorum_status();
   };
