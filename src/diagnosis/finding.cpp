@@ -26,6 +26,8 @@ bool overlaps(const Subject& a, const Subject& b) {
 bool concerns(const Finding& finding, const Subject& subject) {
   using enum Subject::Kind;
   if (subject.kind == cluster) return true;
+  if (finding.code == Code::too_few_brokers_for_groups)
+    return subject.kind == group || subject.kind == client;
   if (finding.subject.kind == cluster && severity_of(finding.code) == Severity::critical)
     return true;
   const auto matches = [&subject](const Subject& other) { return overlaps(other, subject); };

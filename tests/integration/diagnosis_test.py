@@ -400,7 +400,10 @@ def a_client_does_not_trust_the_certificate(operator):
 
 def the_offsets_topic_needs_more_brokers(_):
     with cairn(offsets_topic_replication_factor=3) as node:
-        Operator(node.bootstrap).expect("group any", "too_few_brokers_for_groups", "offsets.topic.replication.factor is 3")
+        operator = Operator(node.bootstrap)
+        operator.expect("group any", "too_few_brokers_for_groups", "offsets.topic.replication.factor is 3")
+        operator("topic", "create", "unaffected")
+        operator.expect_none("topic unaffected")
 
 
 def an_advertised_address_is_unreachable(_):
