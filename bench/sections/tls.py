@@ -11,7 +11,7 @@ from driver import CPU_PER_GB, THROUGHPUT
 from rows import Context, Metric, Row, Run, Sample, Section, Setup
 from servers import Kafka, Server
 
-AUTHORIZE = pathlib.Path(__file__).resolve().parents[2] / "tests/compatibility/kafka/Authorize.java"
+AUTHORIZE = pathlib.Path(__file__).resolve().parents[2] / "tests/clients/kafka/Authorize.java"
 ACLS = 10_000
 CPU_PER_CONNECTION = Metric("server_us_per_connection", "CPU per connection, µs")
 

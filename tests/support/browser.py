@@ -12,7 +12,9 @@ import tempfile
 import urllib.error
 import urllib.request
 
-from cairn_process import free_port, need_clients, wait_until
+from cairn_process import free_port
+from needs import need_clients
+from waiting import wait_until
 
 CHROMIUM = pathlib.Path(shutil.which("chromium") or "/usr/bin/chromium")
 CHROMEDRIVER = pathlib.Path(shutil.which("chromedriver") or "/usr/bin/chromedriver")

@@ -6,47 +6,23 @@ import os
 import pathlib
 import random
 import select
-import shutil
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
 import threading
 import time
 
+from waiting import TimedOut
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("CAIRN_BUILD", ROOT / "build/test"))
-CAIRND = BUILD / "bin/cairnd"
-CAIRN = BUILD / "bin/cairn"
+BUILD = pathlib.Path(os.environ.get("CAIRN_BUILD", ROOT / "build/test")).resolve()
+CAIRND = pathlib.Path(os.environ.get("CAIRND", BUILD / "bin/cairnd"))
+CAIRN = pathlib.Path(os.environ.get("CAIRN", BUILD / "bin/cairn"))
 CACHE = pathlib.Path(os.environ.get("CAIRN_TEST_CACHE",
                                     pathlib.Path.home() / ".cache/cairn-tests"))
-SKIPPED = 77
 # Other people's clients, as scripts/fetch-clients leaves them.
 PYTHON = CACHE / "python/bin/python"
 GO_CLIENT = CACHE / "go-client-5"
-
-
-def skip(why):
-    """Ends the program as a skipped test, by name and with the reason."""
-    print(f"SKIPPED {pathlib.Path(sys.argv[0]).stem}: {why}")
-    sys.exit(SKIPPED)
-
-
-def need_clients(*programs):
-    for program in programs:
-        if not program.exists():
-            skip(f"{program.name} is not there (scripts/test --with-clients fetches it)")
-
-
-def need_long_tests():
-    if not os.environ.get("CAIRN_LONG_TESTS"):
-        skip("a long test: scripts/test --all or CAIRN_LONG_TESTS=1 runs it")
-
-
-def go_without(part, why):
-    """Names a part that this test passes without; scripts/test shows it in the end, which ctest does not."""
-    print(f"SKIPPED in {pathlib.Path(sys.argv[0]).stem}: {part} ({why})")
 
 
 PORTS = random.Random()  # its own: tests seed the other
@@ -65,15 +41,6 @@ def free_port():
             SIGNS.append(sign)
             return port
         sign.close()
-
-
-def wait_until(condition, seconds, what):
-    deadline = time.monotonic() + seconds
-    while not (value := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"{what} did not happen within {seconds} s")
-        time.sleep(0.02)
-    return value
 
 
 class Cairn:
@@ -123,11 +90,13 @@ class Cairn:
         readable, _, _ = select.select([self.process.stdout], [], [], seconds)
         line = self.process.stdout.readline().decode() if readable else ""
         if not line.startswith("ready "):
+            if readable and not line:  # the node closed its output, so it is exiting: keep its exit code
+                self.process.wait(seconds)
             self.kill()
-            raise AssertionError(f"no ready line, but {line!r}; its log ends:\n{self.log_tail()}")
+            raise (AssertionError if readable else TimedOut)(f"no ready line, but {line!r}; its log ends:\n{self.log_tail()}")
 
     def log_tail(self, lines=30):
-        return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:])
+        return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:]) if self.log.exists() else ""
 
     def stop(self, seconds=30):
         """SIGTERM; it must end by itself with 0."""
@@ -142,25 +111,6 @@ class Cairn:
             self.process.wait()
 
 
-@contextlib.contextmanager
-def cairn(**overrides):
-    """A running cairnd in a fresh directory, gone afterwards."""
-    if not CAIRND.exists():
-        raise AssertionError(f"{CAIRND} is not built")
-    directory = tempfile.mkdtemp(prefix="cairn-test-")
-    node = Cairn(directory, **overrides)
-    try:
-        node.start()
-        yield node
-        assert node.process.poll() is None, f"cairnd died:\n{node.log_tail()}"
-    except BaseException:
-        sys.stderr.write(f"--- the end of cairnd's log\n{node.log_tail()}\n")
-        raise
-    finally:
-        node.kill()
-        shutil.rmtree(directory, ignore_errors=True)
-
-
 def start_all(nodes, seconds=60):
     """All at once, for each waits for the others, and in vain where one does not start."""
     failures = []
@@ -168,7 +118,7 @@ def start_all(nodes, seconds=60):
     def start(node):
         try:
             node.start(seconds=seconds)
-        except AssertionError as failure:
+        except Exception as failure:
             failures.append(failure)
             for other in nodes:
                 other.kill()
@@ -180,59 +130,6 @@ def start_all(nodes, seconds=60):
         thread.join()
     if failures:
         raise failures[0]
-
-
-class Nodes:
-    """What clients of a cluster need of `nodes`."""
-
-    @property
-    def bootstrap(self):
-        return ",".join(node.bootstrap for node in self.nodes)
-
-    @property
-    def bootstrap_controller(self):
-        return ",".join(f"127.0.0.1:{node.controller_port}" for node in self.nodes)
-
-
-class CairnCluster(Nodes):
-    """Nodes that are brokers and controllers, with every topic on three of them and two needed for acks=all."""
-
-    def __init__(self, directory, size=3, **overrides):
-        self.directory = pathlib.Path(directory)
-        self.nodes = [Cairn(self.directory / str(id_), node_id=id_) for id_ in range(1, size + 1)]
-        voters = ",".join(f"{id_}@127.0.0.1:{node.controller_port}" for id_, node in enumerate(self.nodes, 1))
-        for node in self.nodes:
-            node.settings.update({
-                "controller.quorum.voters": voters, "cairn.http.listener": f"127.0.0.1:{node.http_port}",
-                "default.replication.factor": 3, "min.insync.replicas": 2, "offsets.topic.replication.factor": 3,
-                **{key.replace("_", "."): value for key, value in overrides.items()}})
-
-    def start(self):
-        start_all(self.nodes)
-
-    def kill(self):
-        for node in self.nodes:
-            node.kill()
-
-
-@contextlib.contextmanager
-def cairn_cluster(**overrides):
-    """A running cluster of three in a fresh directory, gone afterwards."""
-    directory = tempfile.mkdtemp(prefix="cairn-test-")
-    cluster = CairnCluster(directory, **overrides)
-    try:
-        cluster.start()
-        yield cluster
-        for node in cluster.nodes:
-            assert node.process.poll() is None, f"cairnd died:\n{node.log_tail()}"
-    except BaseException:
-        for node in cluster.nodes:
-            sys.stderr.write(f"--- the end of the log of {node.directory.name}\n{node.log_tail()}\n")
-        raise
-    finally:
-        cluster.kill()
-        if not os.environ.get("CAIRN_KEEP"):
-            shutil.rmtree(directory, ignore_errors=True)
 
 
 def run(*command, stdin=None, seconds=120, check=True, **options):

@@ -6,10 +6,10 @@ import contextlib
 import http.client
 import json
 import re
-import time
 import urllib.parse
 
 from cairn_process import ROOT
+from waiting import eventually
 
 API = "/console/api/v1"
 SPECIFICATION = json.loads((ROOT / "src/console/openapi.json").read_text(encoding="utf-8"))
@@ -87,18 +87,6 @@ def arguments_of(method, path):
 def content(field):
     """The bytes of a record's key, value or header value."""
     return None if field is None else base64.b64decode(field["base64"], validate=True)
-
-
-def eventually(check, seconds=40):
-    """Repeats the check until its assertions hold, because the console shows a survey that may be seconds old."""
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            return check()
-        except AssertionError:
-            if time.monotonic() > deadline:
-                raise
-        time.sleep(0.2)
 
 
 class SchemaError(LookupError):

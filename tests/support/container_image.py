@@ -7,7 +7,8 @@ import shutil
 import subprocess
 import tempfile
 
-from cairn_process import CAIRN, CAIRND, ROOT, run, skip
+from cairn_process import CAIRN, CAIRND, ROOT, run
+from needs import skip
 
 # In containers the sanitizers cannot look for leaks: the process must not trace itself there.
 NO_LEAKS = {"ASAN_OPTIONS": "detect_leaks=0"}

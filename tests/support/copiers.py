@@ -7,7 +7,7 @@ import subprocess
 from cairn_process import BUILD, CAIRN, PYTHON, run
 from kafka_process import java
 
-TRANSFORM = pathlib.Path(__file__).resolve().parents[1] / "compatibility/python/transform.py"
+TRANSFORM = pathlib.Path(__file__).resolve().parents[1] / "clients/python/transform.py"
 JAVA_TRANSFORM = TRANSFORM.parents[1] / "kafka/Transform.java"
 
 

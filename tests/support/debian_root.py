@@ -7,7 +7,8 @@ import shutil
 import subprocess
 import tempfile
 
-from cairn_process import CACHE, run, skip
+from cairn_process import CACHE, run
+from needs import skip
 
 RELEASES = {12: "bookworm", 13: "trixie"}
 MIRROR = "http://deb.debian.org/debian"

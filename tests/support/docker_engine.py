@@ -4,7 +4,7 @@
 with all that it held, and with the base image of docker/Dockerfile in it. For machines where no engine
 runs and no registry is reached: it takes root, and Debian's packages docker.io and debootstrap.
 
-    python3 tests/support/docker_engine.py python3 tests/integration/docker_test.py
+    python3 tests/support/docker_engine.py python3 tests/features/deployment/docker_test.py
 """
 import contextlib
 import os
@@ -15,9 +15,9 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from cairn_process import ROOT, run, wait_until  # noqa: E402
-from debian_root import RELEASES, archive_of  # noqa: E402
+from cairn_process import ROOT, run
+from waiting import wait_until
+from debian_root import RELEASES, archive_of
 
 NOWHERE = "http://127.0.0.1:9"  # what is missing is refused at once, and no registry is asked for it
 

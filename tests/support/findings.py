@@ -18,7 +18,8 @@ import time
 import traceback
 
 import wire
-from cairn_process import CAIRN, wait_until
+from cairn_process import CAIRN
+from waiting import wait_until
 from group_wire import Group
 from transaction_wire import coordinator_of
 from wire import array, data, record_batch, string

@@ -5,13 +5,12 @@ import contextlib
 import os
 import pathlib
 import select
-import shutil
 import socket
 import subprocess
-import tempfile
 import time
 
-from cairn_process import CACHE, ROOT, Nodes, free_port, run, skip, start_all, wait_until
+from cairn_process import CACHE, ROOT, free_port, run
+from waiting import wait_until
 
 VERSION, BEFORE = "4.4.0", "4.3.1"
 JARS = CACHE / f"kafka-{VERSION}"
@@ -47,13 +46,6 @@ TOOLS = {
     "groups": "org.apache.kafka.tools.GroupsCommand",
     "config-types": "ConfigTypes",  # ours, in the Toolbox only
 }
-
-
-def need_jars():
-    if not shutil.which("java"):
-        skip("java is not installed (scripts/test --with-clients installs it)")
-    if not all(any((CACHE / f"kafka-{version}").glob("kafka-tools-*.jar")) for version in (VERSION, BEFORE)):
-        skip("Kafka's jars are not there (scripts/test --with-clients fetches them)")
 
 
 def java(main_class, *arguments, heap="256m", version=VERSION):
@@ -161,7 +153,13 @@ class Kafka:
         time.sleep(1)
 
     def log_tail(self):
-        return (self.directory / "kafka.log").read_text(errors="replace")[-4000:]
+        log = self.directory / "kafka.log"
+        return log.read_text(errors="replace")[-4000:] if log.exists() else ""
+
+    def kill(self):
+        if self.process is not None:
+            self.process.kill()
+            self.stop()
 
     def stop(self, seconds=60):
         if self.process is None:
@@ -174,44 +172,3 @@ class Kafka:
             self.process.wait()
         self.process = None
         self.log.close()
-
-
-@contextlib.contextmanager
-def kafka(**overrides):
-    """A running Kafka of one node in a fresh directory; yields an object with .bootstrap and .directory.
-    Formatted as Cairn formats itself: with a quorum that keeps its voters."""
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-kafka-"))
-    node = Kafka(directory, kraft_version=1, **overrides)
-    try:
-        node.format()
-        node.start()
-        yield node
-    finally:
-        node.stop()
-        if not os.environ.get("CAIRN_KEEP"):
-            shutil.rmtree(directory, ignore_errors=True)
-
-
-class KafkaCluster(Nodes):
-    """Three of them as one cluster whose quorum keeps its voters; heavy, for when expected output is recorded."""
-
-    def __init__(self, directory, size=3, **overrides):
-        self.nodes = []
-        for id_ in range(1, size + 1):
-            (pathlib.Path(directory) / str(id_)).mkdir()
-            self.nodes.append(Kafka(pathlib.Path(directory) / str(id_), kraft_version=1, node_id=id_, **overrides))
-        for node in self.nodes:
-            node.settings.update({"controller.quorum.bootstrap.servers": self.bootstrap_controller,
-                                  "default.replication.factor": 3, "min.insync.replicas": 2,
-                                  "offsets.topic.replication.factor": 3})
-
-    def start(self):
-        voters = ",".join(f"{id_}@127.0.0.1:{node.controller_port}:Y2Fpcm4tdGVzdC1kaXItM{'AQg'[id_ - 1]}"
-                          for id_, node in enumerate(self.nodes, 1))
-        for node in self.nodes:
-            node.format("--initial-controllers", voters)
-        start_all(self.nodes, 150)  # none answers before a majority is there
-
-    def kill(self):
-        for node in self.nodes:
-            node.stop()

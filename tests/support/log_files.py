@@ -2,14 +2,13 @@
 """What nodes left on disk: whether replicas are equal to the byte, and whether Kafka's own reader finds every file
 sound."""
 import itertools
-import shutil
 import struct
 import subprocess
 import tempfile
 import time
 
 import kafka_process
-from cairn_process import go_without
+from needs import go_without, has_jars, lacks_client
 
 KAFKA_READS = {".log", ".index", ".timeindex", ".txnindex", ".snapshot"}
 # Of its complaints; the offsets that compaction took are none.
@@ -49,10 +48,6 @@ def differences(data_directories):
     return found, (len(names), compared)
 
 
-def kafka_can_read():
-    return shutil.which("java") and any(kafka_process.JARS.glob("kafka-tools-*.jar"))
-
-
 def outermost(files, most):
     """The newest and the oldest segment of each partition with all that belongs to them, then the next ones inwards,
     up to that many bytes. Larger segments are left out."""
@@ -77,8 +72,8 @@ def check_with_kafka(*roots, most=None):
     """Kafka's dump-log goes through every record and every index entry of all partitions' directories below, in one
     process; of about `most` bytes, where that would take too long. Their nodes are stopped: what a kill cuts short,
     the next start mends."""
-    if not kafka_can_read():
-        return go_without("Kafka's dump-log of every file", "no java, or no jars of Kafka")
+    if not has_jars():
+        return go_without("Kafka's dump-log of every file", lacks_client("Java or Kafka"))
     began = time.monotonic()
     files = sorted(path for root in roots for path in root.rglob("*") if path.suffix in KAFKA_READS and path.is_file()
                    and "-delete" not in path.parent.name)

@@ -5,7 +5,8 @@ import signal
 import subprocess
 import time
 
-from cairn_process import CAIRN, CAIRND, free_port, run, wait_until
+from cairn_process import CAIRN, CAIRND, free_port, run
+from waiting import wait_until
 from kafka_process import CONFIGURATION, VERSION, Kafka, java
 from links import Links
 from protection import ADMIN, PASSWORD, client_settings, issue, jaas, secure_everywhere, write_properties

@@ -5,7 +5,8 @@ import pathlib
 import subprocess
 import sys
 
-from cairn_process import CAIRN, CairnCluster, free_port, run
+from cairn_process import CAIRN, free_port, run
+from clusters import Cluster
 
 ADMIN, PASSWORD = "admin", "admin-secret"
 MODULES = {"PLAIN": "org.apache.kafka.common.security.plain.PlainLoginModule",
@@ -89,7 +90,7 @@ def secure_cluster(folder, mechanism, module=None, **settings):
     """Three running nodes with TLS and this login everywhere; `trust` is what clients need for their certificate."""
     folder.mkdir()
     tls = issue(folder, "node", "127.0.0.1", "localhost")
-    cluster = CairnCluster(folder)
+    cluster = Cluster(folder)
     cluster.trust = {key: tls[key] for key in ("ssl.truststore.type", "ssl.truststore.location")}
     for node in cluster.nodes:
         secure_everywhere(node, tls, mechanism, module)

@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Installs the packages of scripts/package into fresh Debian roots, and uses them as docs/INSTALL.md describes."""
+import pathlib
+import platform
+import re
+import shutil
+import sys
+
+from cairn_process import ROOT, free_port, run
+from needs import skip
+from debian_root import RELEASES, debian, need_debootstrap
+
+PACKAGES = ROOT / "build/packages"
+APT = "apt-get -y -qq --no-install-recommends"
+
+
+def cluster_produces_and_consumes(root, programs):
+    output = root.shell(f"""
+        PATH={programs}:$PATH
+        eval "$(cairn local start --brokers 3 --port 0 --directory /tmp/cluster | grep '^export CAIRN_BOOTSTRAP=')"
+        cairn topic create orders --partitions 3 --replicas 3
+        seq 1000 | cairn produce orders -z snappy
+        cairn consume 'ord.*' --regex --group billing --exit | sort -n | cmp - <(seq 1000)
+        cairn cluster health --wait 30
+        cairn local stop --directory /tmp/cluster
+        cairnd --version""")
+    assert "brokers 3" in output and re.search(r"^cairnd \d+\.\d+\.\d+ .*commit [0-9a-f]{7}", output, re.M), output
+
+
+def documents_are_complete(prefix):
+    documents = prefix / "share/doc/cairn"
+    table = (documents / "THIRD-PARTY.md").read_text()
+    contained = re.findall(r"^\| (\S+) \| \S+ \| .+ \| (?:compiled in|bundled).*\|$", table, re.M)
+    assert {"Boost", "fmt", "ISA-L"} <= set(contained) and "| OpenSSL | 3." in table, table
+    for name in contained:
+        assert "Copyright" in (documents / f"licenses/{name}.txt").read_text(), name
+    for name in ("share/man/man1/cairn.1.gz", "share/man/man1/cairnd.1.gz", "share/bash-completion/completions/cairn",
+                 "share/fish/vendor_completions.d/cairn.fish", "share/doc/cairn/LICENSE", "share/doc/cairn/docs/RUNBOOK.md",
+                 "lib/systemd/system/cairnd.service"):
+        assert (prefix / name).stat().st_size > 0, name
+
+
+def archive_runs(root):
+    root.shell(f"""
+        apt-get update -qq && {APT} install libssl3
+        mkdir /opt/cairn && tar -C /opt/cairn --strip-components=1 -xf /tmp/packages/*.tar.gz""")
+    documents_are_complete(root.path / "opt/cairn")
+    cluster_produces_and_consumes(root, "/opt/cairn/bin")
+
+
+def with_service(root, port, commands):
+    """Runs the commands beside a node that is started as the unit file says. The root has no running systemd."""
+    unit = dict(re.findall(r"^(\w+)=(.*)", (root.path / "usr/lib/systemd/system/cairnd.service").read_text(), re.M))
+    return root.shell(f"""
+        setpriv --reuid {unit["User"]} --regid {unit["Group"]} --clear-groups env {unit["Environment"]} {unit["ExecStart"]} &
+        export CAIRN_BOOTSTRAP=127.0.0.1:{port}
+        cairn cluster health --wait 30
+        {commands}
+        kill $! && wait $!""")
+
+
+def deb_keeps_data_and_configuration(root):
+    root.shell(f"apt-get update -qq && {APT} install /tmp/packages/*.deb")
+    documents_are_complete(root.path / "usr")
+    cluster_produces_and_consumes(root, "/usr/bin")
+    assert root.shell("stat -c '%U %G %a' /var/lib/cairn /etc/cairn").split() == "cairn cairn 750 root cairn 750".split()
+
+    configuration, port = root.path / "etc/cairn/cairn.yaml", free_port()
+    edited = configuration.read_text().replace(":9092", f":{port}").replace(":9093", f":{free_port()}")
+    edited = edited.replace(":9404", f":{free_port()}")
+    configuration.write_text(edited)
+    with_service(root, port, "cairn topic create kept && seq 100 | cairn produce kept")
+    assert (root.path / "var/lib/cairn/kept-0").is_dir()
+    is_kept = "cairn consume kept --exit | cmp - <(seq 100)"
+
+    root.shell(f"""
+        dpkg-deb --raw-extract /tmp/packages/*.deb /tmp/next
+        sed -i 's/^Version: .*/&+next/' /tmp/next/DEBIAN/control
+        dpkg-deb -Znone --build /tmp/next /tmp/next.deb
+        {APT} install /tmp/next.deb
+        dpkg-query --show cairn | grep +next""")
+    assert configuration.read_text() == edited
+    with_service(root, port, is_kept)
+
+    root.shell(f"{APT} remove cairn")
+    assert not (root.path / "usr/bin/cairnd").exists() and configuration.read_text() == edited
+    root.shell(f"{APT} purge cairn")
+    assert not configuration.exists()
+    root.shell(f"{APT} install /tmp/packages/*.deb")
+    configuration.write_text(edited)
+    with_service(root, port, is_kept)
+
+
+def main():
+    need_debootstrap()
+    if not (PACKAGES / "SHA256SUMS").exists():
+        skip("the packages are not built: scripts/package")
+    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=PACKAGES).splitlines()) == 3
+    built_on = int(platform.freedesktop_os_release()["VERSION_ID"])
+    for release in (one for one in RELEASES if one >= built_on):
+        for check in (archive_runs, deb_keeps_data_and_configuration):
+            with debian(release) as root:
+                shutil.copytree(PACKAGES, root.path / "tmp/packages")
+                check(root)
+            print(f"ok {check.__name__} on Debian {release}", flush=True)
+
+
+if __name__ == "__main__":
+    main()

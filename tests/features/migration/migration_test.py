@@ -1,0 +1,184 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""migration_test.py [VARIANT]: replaces the nodes of a Kafka cluster with Cairn and back, in the order that `cairn migrate check`
+gives, under the clients of kafka/MigrationLoad.java. While the cluster is mixed, the active controller of each kind is killed or
+cut off. No record may be lost, duplicated or reordered, and the replicas must be identical afterwards."""
+import collections
+import contextlib
+import hashlib
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+from cairn_process import CACHE
+from needs import need_clients
+from waiting import wait_until
+from kafka_process import BEFORE, java
+from needs import need_jars
+from mixed_cluster import BLOCKED, COMPLETE, DEDICATED, SAFE, MixedCluster
+from protection import PASSWORD
+from wire import API_VERSIONS, Client
+
+SMALL = {f"{topic}.num.partitions": 3 for topic in ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")}
+VARIANTS = {
+    "short": SMALL,
+    "partitions": {"partitions": 3000},
+    "cut": {"gated": True, **SMALL},
+    "secure": {"secure": True, "dynamic": True, **SMALL},
+    "dedicated": {"version": BEFORE, "layout": DEDICATED, **SMALL},
+    "old": {"version": "3.9.1", "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3},
+}
+PLAIN_TEXT = "nrecognized"  # Java says "Unrecognized" or "Unsupported or unrecognized"
+COMPARED = ("input", "wide", "output", "counts", "__consumer_offsets", "__transaction_state")
+
+
+class Migration:
+    def __init__(self, cluster, partitions, stack):
+        self.cluster, self.began = cluster, time.monotonic()
+        for topic in ("input", "output", "counts", "wide"):
+            cluster.cairn("topic", "create", topic, "--partitions", partitions if topic == "wide" else 3, "--timeout", 100)
+        is_old = cluster.version.startswith("3.")
+        if not is_old:
+            cluster.cairn("group", "reset", "share", "--share", "--topic", "input", "--to", "beginning", "--timeout", 100)
+        log = stack.enter_context(open(cluster.directory / "clients.log", "wb"))
+        command = java(HERE / "kafka/MigrationLoad.java", cluster.client_file, cluster.directory / "state", "classic" if is_old else "all",
+                       heap="512m")
+        self.load = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+        stack.callback(lambda: (self.load.kill(), self.load.wait()))
+
+    def expect_progress(self, step, command="sync"):
+        with contextlib.suppress(BrokenPipeError):
+            print(command, file=self.load.stdin, flush=True)
+        acknowledged = self.load.stdout.readline().strip()
+        assert acknowledged, f"{step}: a client failed:\n{(self.cluster.directory / 'clients.log').read_text()[-4000:]}"
+        kinds = "".join(node.kind[0] for node in self.cluster.nodes)
+        print(f"{time.monotonic() - self.began:4.0f} s  {kinds}  {acknowledged:>6} records  {step}", flush=True)
+
+    def settle(self, step):
+        """Afterwards each node leads some partitions and coordinates some groups."""
+        self.cluster.await_health()
+        subprocess.run(self.cluster.command("cluster", "elect", "preferred", "--all"), capture_output=True, timeout=120, check=False)
+        self.expect_progress(step)
+
+    def fail_active_controller(self):
+        cluster, node = self.cluster, self.cluster.active()
+        others = [other.id for other in cluster.nodes if other is not node]
+        if cluster.links:
+            cluster.links.cut([pair for other in others for pair in ((node.id, other), (other, node.id))], "hold")
+            time.sleep(20)
+            cluster.links.heal()
+        else:
+            node.kill()
+            assert cluster.check()[0] != SAFE, "no node may be replaced while another is down"
+            self.expect_progress(f"killed the active controller, {node.kind} node {node.id}")
+            node.start(node.kind)
+        self.settle(f"{node.kind} node {node.id} is back")
+
+    def pause_kafka_broker(self):
+        """As long as a full garbage collection, and shorter than the session timeout."""
+        active, paused = self.cluster.active(), next(node for node in self.cluster.brokers if node.kind == "kafka")
+        before = len(active.logged("cairn"))
+        paused.process.send_signal(signal.SIGSTOP)
+        time.sleep(3)
+        paused.process.send_signal(signal.SIGCONT)
+        self.expect_progress(f"paused Kafka node {paused.id}")
+        assert f"fencing broker.id={paused.id}" not in active.logged("cairn")[before:]
+
+    def migrate(self, target):
+        cluster = self.cluster
+        while (checked := cluster.check("--to", target, "--wait", 120))[0] != COMPLETE:
+            assert checked[0] == SAFE, checked
+            node = cluster.nodes[checked[1]["next"] - 1]
+            node.stop()
+            node.start(target)
+            self.settle(f"replaced node {node.id}")
+            if [voter.kind for voter in cluster.voters].count("kafka") != 1:
+                continue
+            # On the way there the last Kafka voter is the active controller; on the way back a Cairn voter is.
+            source = "kafka" if target == "cairn" else "cairn"
+            cluster.make_active(source)
+            if source == "cairn" and any(broker.kind == "kafka" for broker in cluster.brokers):
+                self.pause_kafka_broker()
+            self.fail_active_controller()
+
+
+def digests_of_replicas(cluster):
+    digests = collections.defaultdict(dict)
+    for node in cluster.brokers:
+        for folder in (node.directory / "data").iterdir():
+            content = b"".join(segment.read_bytes() for segment in sorted(folder.glob("*.log")))
+            if content and folder.name.rpartition("-")[0] in COMPARED:
+                digests[folder.name][node.id] = hashlib.sha256(content).hexdigest()
+    return digests
+
+
+def expect_quiet_kafka_logs(cluster):
+    """Java's clients abandon some handshakes too, so only those in plain text count."""
+    for node in cluster.nodes:
+        lines = [line for line in node.logged("kafka").splitlines()
+                 if PLAIN_TEXT in line or ("UPDATE_RAFT_VOTER" in line and "UnsupportedVersion" in line)]
+        assert not lines, lines[:3]
+    if cluster.is_secure:
+        with contextlib.suppress(OSError, AssertionError):
+            Client(cluster.nodes[0].bootstrap).call(API_VERSIONS, 0, b"")
+        wait_until(lambda: PLAIN_TEXT in cluster.nodes[0].logged("kafka"), 30, "the log line for a request in plain text")
+
+
+def expect_wrong_credentials_to_block(cluster):
+    file, text = cluster.directory / "wrong.properties", cluster.brokers[0].properties().read_text()
+    for wrong, code in ((text.replace(f'password="{PASSWORD}"', 'password="wrong"'), "login-failed"),
+                        (text.replace("ssl.truststore.location=", "ssl.truststore.location=/missing"), "config-rejected")):
+        file.write_text(wrong)
+        status, report = cluster.check(file=file)
+        assert status == BLOCKED and code in [finding["code"] for finding in report["findings"]], report
+
+
+def run_migration(cluster, partitions, stack):
+    cluster.start()
+    migration = Migration(cluster, partitions, stack)
+    migration.settle("started")
+    features = cluster.cairn("feature", "list", "--json")
+    code, report = cluster.check("--to", "kafka")
+    assert code != BLOCKED and report["quorum"] == ("dynamic" if cluster.dynamic else "static"), report
+    if cluster.is_secure:
+        expect_wrong_credentials_to_block(cluster)
+    migration.migrate("cairn")
+    status = cluster.status()
+    assert status["flushed_partitions"] == status["partitions"] and status["fencing_after_stall_ms"] == 1000, status
+    migration.migrate("kafka")
+    migration.expect_progress("read everything again", "finish")
+    assert cluster.cairn("feature", "list", "--json") == features and cluster.status()["flushed_partitions"] == 0
+    time.sleep(2)  # for the last markers and commits
+    digests = digests_of_replicas(cluster)
+    different = [name for name, replicas in digests.items() if len(replicas) != 3 or len(set(replicas.values())) != 1]
+    assert len(digests) > partitions and not different, (len(digests), different)
+    expect_quiet_kafka_logs(cluster)
+    print(f"{len(digests)} partitions have three identical replicas")
+
+
+def main():
+    variant = sys.argv[1] if len(sys.argv) > 1 else "short"
+    need_jars()
+    if variant != "short":
+        need_long_tests()
+    options = dict(VARIANTS[variant])
+    need_clients(*(CACHE / f"kafka-{options[key]}" for key in options if key == "version"))
+    partitions = options.pop("partitions", 3)
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-migration-"))
+    with contextlib.ExitStack() as stack:
+        cluster = MixedCluster(directory, **options)
+        stack.callback(cluster.kill)
+        print(f"the logs are in {directory}, which is kept if the test fails", flush=True)
+        run_migration(cluster, partitions, stack)
+    if not os.environ.get("CAIRN_KEEP"):
+        shutil.rmtree(directory)
+
+
+if __name__ == "__main__":
+    main()

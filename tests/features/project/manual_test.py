@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The manual matches the programs: docs/CLI.md is up to date, the man pages are complete, and all links resolve."""
+import collections
+import difflib
+import functools
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.parse
+
+from cairn_process import CAIRN, ROOT, run
+
+REFERENCE = ROOT / "scripts/reference"
+PAGES = [*(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "docker/README.md")),
+         *sorted(ROOT.glob("docs/**/*.md"))]
+# Inline links and images, link definitions, and HTML attributes.
+LINK = re.compile(r"""\]\(\s*<?([^\s)>]+)|^ {0,3}\[[^]^]+\]:[ \t]+<?([^\s>]+)|\b(?:href|src|srcset)="([^"]+)["]""", re.MULTILINE)
+
+# Options as CLI11 2.1 and CLI11 2.4 print them, and the table row that both must produce.
+LAYOUTS = [
+    ("-f,--format TEXT=%s\\n", "-f,--format TEXT [%s\\n] ", "a|b <c> *d* `e*`",
+     r"| `-f, --format TEXT` | a\|b \<c\> \*d\* `e*`. Default: `%s\n`. |"),
+    ("--listener TEXT=CONTROLLER", "--listener TEXT [CONTROLLER] ", ".name",
+     "| `--listener TEXT` | .name. Default: `CONTROLLER`. |"),
+    ("--days INT:INT in [1 - 9]=3", "--days INT:INT in [1 - 9] [3] ", "Days",
+     "| `--days INT` | Days. Range: 1 to 9. Default: `3`. |"),
+    ("--acks TEXT:{1,all}=all ... Needs: --b --a", "--acks TEXT:{1,all} [all]  ... Needs: --a --b", "Acks",
+     "| `--acks TEXT...` | Acks. Values: `1`, `all`. Default: `all`. Requires `--a`, `--b`. |"),
+    ("--set KEY=VALUE ...", "--set KEY=VALUE ...", "Keys", "| `--set KEY=VALUE...` | Keys. |"),
+    ("--default-ip Excludes: --ip", "--default-ip Excludes: --ip", "All", "| `--default-ip` | All. Cannot be combined with `--ip`. |"),
+]
+
+
+def commands(*words):
+    """The name of a command and of every command below it, found independently of scripts/reference."""
+    yield " ".join(["cairn", *words])
+    listed = run(CAIRN, *words, "--help").partition("\nSubcommands:\n")[2].partition("\n\n")[0]
+    for name in re.findall(r"^  (\S+)", listed, re.MULTILINE):
+        yield from commands(*words, name)
+
+
+def blank_out(pattern, text):
+    """Removes the matches but keeps the line numbers."""
+    return re.sub(pattern, lambda match: "\n" * match[0].count("\n"), text, flags=re.MULTILINE | re.DOTALL)
+
+
+def prose(page):
+    return blank_out(r"^[ \t]*(```+|~~~+).*?^[ \t]*\1|<!--.*?-->", page.read_text())
+
+
+@functools.cache
+def anchors(page):
+    """The anchors that GitHub derives from a page's headings, and the explicit ones."""
+    text = prose(page)
+    found = set(re.findall(r'<a (?:id|name)="([^"]+)"', text))
+    seen = collections.Counter()
+    for heading in re.findall(r"^#{1,6} +(.*?)[ #]*$", text, re.MULTILINE):
+        slug = re.sub(r"[^\w -]", "", re.sub(r"\]\([^)]*\)", "", heading).lower()).replace(" ", "-")
+        found.add(f"{slug}-{seen[slug]}" if seen[slug] else slug)
+        seen[slug] += 1
+    return found
+
+
+def broken_links(page):
+    """The line number and target of each relative link that does not resolve."""
+    text = blank_out(r"(`+)(?:(?!\n\n).)+?\1", prose(page))
+    for match in LINK.finditer(text):
+        link = match[match.lastindex]
+        url = urllib.parse.urlsplit(link)
+        if url.scheme or url.netloc:
+            continue
+        target = page.parent / urllib.parse.unquote(url.path) if url.path else page
+        if not target.exists() or (url.fragment and target.suffix == ".md" and urllib.parse.unquote(url.fragment) not in anchors(target)):
+            yield text.count("\n", 0, match.start()) + 1, link
+
+
+class Manual(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="cairn-test-")))
+        run(sys.executable, REFERENCE, CAIRN.parent, "--markdown", cls.directory / "CLI.md", "--man", cls.directory)
+
+    def test_cli_reference_is_up_to_date(self):
+        committed, generated = ((folder / "CLI.md").read_text().splitlines(keepends=True) for folder in (ROOT / "docs", self.directory))
+        if difference := list(difflib.unified_diff(committed, generated, "docs/CLI.md", "generated", n=0)):
+            self.fail(f"docs/CLI.md differs from the help texts. Regenerate it with\n"
+                      f"  scripts/reference {CAIRN.parent} --markdown docs/CLI.md\n{''.join(difference[:40])}")
+
+    def test_man_pages_name_every_command(self):
+        _, *subcommands = commands()
+        self.assertIn("cairn topic create", subcommands)
+        page = (self.directory / "cairn.1").read_text().replace(r"\-", "-")
+        self.assertEqual(re.findall(r'^\.SS "(.*)"$', page, re.MULTILINE), subcommands)
+        for program in ("cairn", "cairnd"):
+            page = (self.directory / f"{program}.1").read_text().replace(r"\-", "-")
+            self.assertIn(f".SH NAME\n{program} - ", page)
+            for option in re.findall(r"^  (?:-\w,)?(--[\w-]+)", run(CAIRN.parent / program, "--help"), re.MULTILINE):
+                self.assertIn(option, page)
+
+    @unittest.skipUnless(shutil.which("groff"), "groff is not installed")
+    def test_man_pages_format_without_warnings(self):
+        for name in ("cairn.1", "cairnd.1"):
+            done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", self.directory / name], capture_output=True, text=True)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_both_cli11_layouts_give_the_same_reference(self):
+        for version in (0, 1):
+            folder = self.directory / f"layout-{version}"
+            folder.mkdir()
+            options = ""
+            for *signatures, description, _ in LAYOUTS:
+                left = f"  {signatures[version]}"
+                options += (left.ljust(30) if len(left) < 30 else left + "\n" + " " * 30) + description + "\n"
+            for name in ("cairn", "cairnd"):
+                (folder / name).write_text(f"#!/bin/sh\nprintf %s 'A program\nUsage: {name} [OPTIONS]\n\nOptions:\n{options}'\n")
+                (folder / name).chmod(0o755)
+            run(sys.executable, REFERENCE, folder, "--markdown", folder / "CLI.md")
+            rows = [line for line in (folder / "CLI.md").read_text().splitlines() if line.startswith("| `")]
+            self.assertEqual(rows, [row for *_, row in LAYOUTS] * 2)
+
+    def test_links_resolve(self):
+        broken = [f"{page.relative_to(ROOT)}: the page is missing" for page in PAGES if not page.exists()]
+        broken += [f"{page.relative_to(ROOT)}:{line}: {link}" for page in PAGES if page.exists() for line, link in broken_links(page)]
+        if broken:
+            self.fail("broken links:\n" + "\n".join(broken))
+
+    def test_broken_links_are_detected(self):
+        page = self.directory / "page.md"
+        page.write_text("# The node's `login`\n## Twice\n## Twice\n[a](#the-nodes-login) [b](page.md#twice-1) `[c](code.md)`\n"
+                        "```\n# Comment\n[d](fenced.md)\n```\n[e](#comment) ![f](missing.svg)\n\n[g]: page.md#twice-2\n")
+        self.assertEqual(list(broken_links(page)), [(9, "#comment"), (9, "missing.svg"), (11, "page.md#twice-2")])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What was acknowledged with acks=all outlives losses of three real nodes: all processes at once, of which one stays
+away and then comes with an empty disk; one of the two disks that hold a record."""
+import contextlib
+import json
+import pathlib
+import shutil
+import socket
+import sys
+import time
+
+from cairn_process import CAIRN, run, start_all
+from clusters import temporary_cluster
+from waiting import wait_until
+
+RECORDS = 300
+PATIENCE = 60
+
+
+def cairn(node, *arguments, **options):
+    return run(CAIRN, "--bootstrap", node.bootstrap, *arguments, **options)
+
+
+def produce(node, topic):
+    cairn(node, "produce", topic, "--key-separator", ":", stdin="".join(f"k{i}:{i}\n" for i in range(RECORDS)))
+
+
+def count(node, topic):
+    return len(cairn(node, "consume", topic, "--exit").split())
+
+
+def partitions(node, topic):
+    return json.loads(cairn(node, "topic", "describe", topic, "--json"))[0]["partitions"]
+
+
+def wait_for_leaders(node, topic):
+    wait_until(lambda: all(one["leader"] > 0 for one in partitions(node, topic)), PATIENCE, f"leaders of {topic}")
+
+
+def wait_for_copies(node, topic):
+    whole = lambda: all(len(one["isr"]) == len(one["replicas"]) for one in partitions(node, topic))
+    wait_until(whole, PATIENCE, f"all replicas of {topic} in sync")
+
+
+@contextlib.contextmanager
+def silent(port):
+    """A machine that is gone does not even refuse."""
+    with socket.socket() as deaf:
+        deaf.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        deaf.bind(("127.0.0.1", port))
+        deaf.listen(500)
+        yield
+
+
+def kill_all(nodes):
+    for node in nodes:
+        node.process.kill()
+    for node in nodes:
+        node.process.wait()
+
+
+def all_at_once(cluster):
+    *back, away = cluster.nodes
+    cairn(away, "topic", "create", "power", "--partitions", "6")
+    cairn(away, "topic", "create", "lenient", "--partitions", "6", "--config", "min.insync.replicas=1")
+    for topic in ("power", "lenient"):
+        produce(away, topic)
+    kill_all(cluster.nodes)
+    with silent(away.port):
+        start_all(back)
+        for topic in ("power", "lenient"):
+            wait_for_leaders(back[0], topic)
+    shutil.rmtree(away.directory / "data")
+    away.start()
+    for topic in ("power", "lenient"):
+        wait_for_copies(away, topic)
+        assert count(away, topic) == RECORDS, f"{count(away, topic)} records of {topic} are left"
+
+
+def one_of_two_copies(cluster):
+    one, two, three = cluster.nodes
+    cairn(three, "topic", "create", "pair", "--assign", "1,2")
+    produce(three, "pair")
+    two.stop()
+    kill_all([one])
+    shutil.rmtree(one.directory / "data")
+    two.start()
+    one.start()
+    wait_for_copies(three, "pair")
+    assert count(three, "pair") == RECORDS, f"{count(three, 'pair')} records are left"
+
+
+def main():
+    for part in (all_at_once, one_of_two_copies):
+        with temporary_cluster() as cluster:
+            began = time.monotonic()
+            part(cluster)
+            print(f"{part.__name__}: nothing is lost, {time.monotonic() - began:.1f} s", flush=True)
+
+
+if __name__ == "__main__":
+    main()

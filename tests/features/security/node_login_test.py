@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The nodes' login in a cluster that stays up: its rotation by the steps of docs/SECURITY.md, and the upgrade of clusters
+that were set up by the examples in that page of release 5b542d8."""
+import pathlib
+import sys
+
+from cairn_process import CACHE, CAIRND
+from clusters import Cluster
+from needs import go_without
+from checks import run_checks
+from protection import (ADMIN, MODULES, PASSWORD, cairn_as, client_settings, issue, jaas, running,
+                        secure_everywhere, write_properties)
+
+RELEASED = CACHE / "cairn-5b542d8/bin/cairnd"
+SCRAM = "SCRAM-SHA-512"
+LISTENERS = ("sasl_ssl", "controller")
+AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+
+
+class SecuredCluster(Cluster):
+    """Three nodes with TLS and ACLs. Topic t needs all three replicas, so each write shows that the nodes accept one another."""
+
+    def __init__(self, folder, program):
+        super().__init__(folder, **AUTHORIZER)
+        folder.mkdir()
+        self.tls = issue(folder, "node", "127.0.0.1")
+        self.trust = {key: self.tls[key] for key in ("ssl.truststore.type", "ssl.truststore.location")}
+        self.written = []
+        for node in self.nodes:
+            node.program = program
+            node.settings["cairn.audit.log"] = node.audit = node.directory / "audit"
+
+    def login(self, user, password):
+        settings = client_settings("SASL_SSL", SCRAM, self.trust, user, password)
+        return write_properties(self.directory / f"{user}.properties", settings)
+
+    def call(self, client, *words, stdin=None):
+        code, out, errors = cairn_as(client, self.bootstrap, *words, stdin=stdin)
+        assert code == 0, (words, out, errors)
+        return out
+
+    def refuses(self, client):
+        code, _, errors = cairn_as(client, self.bootstrap, "topic", "list")
+        return code != 0 and "Authentication failed" in errors
+
+    def configure(self, settings):
+        """A value of None removes its key. Nodes read the change when they restart."""
+        for node in self.nodes:
+            node.settings = {key: value for key, value in (node.settings | settings).items() if value is not None}
+
+    def create_topic(self, admin):
+        self.call(admin, "topic", "create", "t", "--partitions", 3, "-c", "min.insync.replicas=3")
+
+    def restart_one_by_one(self, admin, writer=None):
+        for node in self.nodes:
+            node.stop()
+            node.program = CAIRND
+            node.start(seconds=60)
+            self.call(admin, "cluster", "health", "--wait", 45)
+            self.written.append(str(len(self.written)))
+            self.call(writer or admin, "produce", "t", stdin=self.written[-1] + "\n")
+        assert sorted(self.call(admin, "consume", "t", "--exit").split(), key=int) == self.written
+
+    def refused_logins(self):
+        return [line for node in self.nodes for line in node.audit.read_text().splitlines() if "login_refused" in line]
+
+
+def on_both_listeners(key, value):
+    return {f"listener.name.{listener}.{key}": value for listener in LISTENERS}
+
+
+def users_line(users):
+    options = " ".join(f'user_{name}="{password}"' for name, password in users.items())
+    return f"{MODULES[SCRAM]} required {options};"
+
+
+def the_login_is_rotated_while_the_cluster_serves(folder):
+    old, new = ("cairn-node", "old-secret"), ("cairn-node-2", "new-secret")
+    cluster = SecuredCluster(folder / "rotation", CAIRND)
+    for node in cluster.nodes:
+        secure_everywhere(node, cluster.tls, SCRAM, jaas(SCRAM, *old))
+    cluster.configure({"super.users": "User:admin;User:cairn-node", "cairn.scram.initial.users": users_line({ADMIN: PASSWORD})})
+    steps = [{"super.users": "User:admin;User:cairn-node;User:cairn-node-2",
+              **on_both_listeners("cairn.scram.node.logins", users_line(dict([old, new])))},
+             on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, *new)),
+             {"super.users": "User:admin;User:cairn-node-2", **on_both_listeners("cairn.scram.node.logins", None)}]
+    with running(*cluster.nodes, start=cluster.start):
+        admin = cluster.login(ADMIN, PASSWORD)
+        cluster.create_topic(admin)
+        assert cluster.refuses(cluster.login(*new))
+        before = cluster.refused_logins()
+        for step in steps:
+            cluster.configure(step)
+            cluster.restart_one_by_one(admin)
+        assert before and cluster.refused_logins() == before, cluster.refused_logins()
+        assert cluster.refuses(cluster.login(*old))
+        assert "cairn-node-2" in cluster.call(admin, "user", "list")
+        # With all nodes stopped, the password changes in one step.
+        cluster.kill()
+        cluster.configure(on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, new[0], "third-secret")))
+        cluster.start()
+        cluster.call(admin, "cluster", "health", "--wait", 45)
+        assert cluster.refuses(cluster.login(*new))
+
+
+def a_released_cluster_with_scram_is_upgraded(folder):
+    """The nodes log in as admin, who is not in the metadata."""
+    cluster = SecuredCluster(folder / "scram", RELEASED)
+    for node in cluster.nodes:
+        secure_everywhere(node, cluster.tls)
+    cluster.configure({"super.users": "User:admin"})
+    with running(*cluster.nodes, start=cluster.start):
+        admin = cluster.login(ADMIN, PASSWORD)
+        cluster.create_topic(admin)
+        cluster.call(admin, "user", "set", "alice", stdin="wonder\n")
+        cluster.call(admin, "acl", "allow", "--principal", "alice", "--operation", "Write", "--topic", "t")
+        alice = cluster.login("alice", "wonder")
+        cluster.restart_one_by_one(admin, alice)
+        assert cairn_as(alice, cluster.bootstrap, "topic", "create", "other")[0] != 0
+        assert cluster.refuses(cluster.login("alice", "wrong"))
+
+
+def a_released_cluster_with_certificates_is_upgraded(folder):
+    cluster = SecuredCluster(folder / "certificates", RELEASED)
+    for node in cluster.nodes:
+        node.settings["listeners"] = f"SSL://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{node.controller_port}"
+    cluster.configure(cluster.tls | {
+        "listener.security.protocol.map": "SSL:SSL,CONTROLLER:SSL", "inter.broker.listener.name": "SSL",
+        "ssl.client.auth": "required", "ssl.principal.mapping.rules": "RULE:^CN=([^,]*).*$/$1/", "super.users": "User:node;User:admin"})
+    with running(*cluster.nodes, start=cluster.start):
+        admin = write_properties(cluster.directory / "admin", client_settings("SSL", ssl=issue(cluster.directory, ADMIN)))
+        cluster.create_topic(admin)
+        cluster.restart_one_by_one(admin)
+
+
+def main():
+    upgrades = [a_released_cluster_with_scram_is_upgraded, a_released_cluster_with_certificates_is_upgraded]
+    if not RELEASED.exists():
+        go_without("the upgrades", "release 5b542d8 is not built: scripts/fetch-clients")
+        upgrades = []
+    run_checks(the_login_is_rotated_while_the_cluster_serves, *upgrades)
+
+
+if __name__ == "__main__":
+    main()

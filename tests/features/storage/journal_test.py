@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The write-ahead journal of a real node. After a power loss, acknowledged records are only in the journal: a start
+with another number of shards restores them, and so does `cairn log repair`. A clean stop leaves no journal, and
+cairn.journal.max.bytes=0 switches it off."""
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+import wire
+from cairn_process import BUILD, CAIRN, Cairn
+from fault_shim import FaultyDisk
+
+PARTITIONS, RECORDS = 6, 150
+VALUES = [b"record %d" % number for number in range(RECORDS)]
+
+
+def journals(disk):
+    return sorted(disk.root.glob("cairn-journal-*"))
+
+
+def log_tool(*arguments):
+    done = subprocess.run([CAIRN, "log", *arguments], capture_output=True, text=True, timeout=60, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def fill(node, topic):
+    client = wire.Client(node.bootstrap, 30)
+    assert client.create_topic(topic, PARTITIONS) == 0
+    for value in VALUES:
+        for partition in range(PARTITIONS):
+            assert client.produce(topic, partition, wire.record_batch([value]))[0] == 0
+    client.close()
+
+
+def check(node, topic):
+    client = wire.Client(node.bootstrap, 30)
+    for partition in range(PARTITIONS):
+        assert client.read_all(topic, partition) == list(enumerate(VALUES)), (topic, partition)
+    client.close()
+
+
+def segment_bytes(disk, topic):
+    return sum(segment.stat().st_size for segment in disk.root.glob(f"{topic}-*/*.log"))
+
+
+def fill_and_lose_power(node, disk, topic):
+    """Returns the size of the segments before the power loss."""
+    node.start(environment=disk.environment)
+    fill(node, topic)
+    node.kill()
+    written = segment_bytes(disk, topic)
+    disk.lose_power()
+    return written
+
+
+def replay_by_a_start(node, disk):
+    written = fill_and_lose_power(node, disk, "started")
+    assert journals(disk) and segment_bytes(disk, "started") < written
+    node.settings["cairn.data.shards"] = 2
+    node.start()
+    check(node, "started")
+    node.stop()
+    assert not journals(disk)
+
+
+def replay_by_the_tool(node, disk):
+    written = fill_and_lose_power(node, disk, "repaired")
+    assert "batches that are missing from their segments" in log_tool("verify", disk.root)
+    log_tool("repair", "--dry-run", disk.root)
+    assert journals(disk) and segment_bytes(disk, "repaired") < written
+    assert "batches restored from the journal" in log_tool("repair", disk.root)
+    assert not journals(disk) and segment_bytes(disk, "repaired") == written
+    node.start()
+    check(node, "repaired")
+    node.stop()
+
+
+def without_a_journal(node, disk):
+    node.settings["cairn.journal.max.bytes"] = 0
+    written = fill_and_lose_power(node, disk, "direct")
+    assert not journals(disk) and segment_bytes(disk, "direct") == written
+
+
+def main():
+    with tempfile.TemporaryDirectory(prefix="cairn-test-") as directory:
+        disk = FaultyDisk(BUILD / "tests/libcairn_fault_shim.so", directory)
+        node = Cairn(directory, cairn_data_shards=3, log_initial_task_delay_ms=600_000)
+        try:
+            for scenario in (replay_by_a_start, replay_by_the_tool, without_a_journal):
+                scenario(node, disk)
+                print(scenario.__name__, "passed")
+        finally:
+            node.kill()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Fetches that a real node sends with sendfile: a consumer gets the stored bytes, also if they leave the page cache
+while it is slow, and never gets corrupt ones."""
+import os
+import pathlib
+import struct
+import sys
+import time
+
+import wire
+from clusters import temporary_node
+from needs import go_without
+
+BATCHES = 200
+CORRUPT_MESSAGE = 2
+EVERYTHING = 40 << 20  # more than socket buffers take
+
+
+def fill(node, topic, **settings):
+    client = wire.Client(node.bootstrap, 60)
+    assert client.create_topic(topic, **settings) == 0
+    batch = wire.record_batch([os.urandom(100_000)])
+    for _ in range(BATCHES):
+        assert client.produce(topic, 0, batch)[0] == 0
+    client.close()
+    return min((node.directory / "data" / f"{topic}-0").glob("*.log"))
+
+
+def begin_fetch(node, topic):
+    """Returns once the node has begun its response, which the client does not read yet."""
+    client = wire.Client(node.bootstrap, 60)
+    partition = struct.pack(">iqi", 0, 0, EVERYTHING)
+    client.send(wire.FETCH, 4, struct.pack(">iiiib", -1, 100, 1, EVERYTHING, 0) +
+                wire.array([wire.string(topic) + wire.array([partition])]))
+    return client, struct.unpack(">i", client.read(4))[0]
+
+
+def times_open(node, segment):
+    descriptors = pathlib.Path(f"/proc/{node.process.pid}/fd")
+    return sum(os.path.realpath(each) == str(segment.resolve()) for each in descriptors.iterdir())
+
+
+def flip(segment, position):
+    with segment.open("r+b") as file:
+        byte = os.pread(file.fileno(), 1, position)
+        os.pwrite(file.fileno(), bytes([byte[0] ^ 1]), position)
+
+
+def evict(segment):
+    """False: the file system keeps its files in memory."""
+    with segment.open("rb") as file:
+        os.fsync(file.fileno())
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        try:
+            os.preadv(file.fileno(), [bytearray(1)], segment.stat().st_size - 1, os.RWF_NOWAIT)
+        except BlockingIOError:
+            return True
+        except OSError:
+            pass
+        return False
+
+
+def slow_consumer(node):
+    segment = fill(node, "slow")
+    stored = segment.read_bytes()
+    client, size = begin_fetch(node, "slow")
+    assert times_open(node, segment) == 2, "the response holds no file: its records were copied"
+    evict(segment)
+    assert client.read(size).endswith(stored)
+    client.close()
+
+
+def corrupt_in_flight(node):
+    segment = fill(node, "in-flight")
+    client, size = begin_fetch(node, "in-flight")
+    flip(segment, segment.stat().st_size - 3_000_000)
+    if not evict(segment):
+        client.close()
+        go_without("corruption on the disk", "the file system does not drop cached pages")
+        return
+    received = 0
+    while piece := client.socket.recv(1 << 20):
+        received += len(piece)
+    assert received < size - 3_000_000, "corrupt records were sent"
+    assert "the records of a fetch response are corrupt" in node.log.read_text()
+    client = wire.Client(node.bootstrap, 60)
+    sound = client.fetch("in-flight", 0, 0, EVERYTHING)[-1]
+    assert len(sound) < size - 3_000_000, "the next fetch got corrupt records"
+
+
+def corrupt_rolled_segment(node):
+    segment = fill(node, "rolled", segment_bytes=4 << 20)
+    client = wire.Client(node.bootstrap, 60)
+    assert client.fetch("rolled", 0, 0)[0] == 0
+    time.sleep(0.02)  # modification times have the precision of a clock tick
+    flip(segment, 5_000)
+    assert client.fetch("rolled", 0, 0)[0] == CORRUPT_MESSAGE
+
+
+def main():
+    with temporary_node(**{"cairn.data.shards": 3}) as node:
+        for check in (slow_consumer, corrupt_in_flight, corrupt_rolled_segment):
+            check(node)
+            print(check.__name__, "passed")
+
+
+if __name__ == "__main__":
+    main()

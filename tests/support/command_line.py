@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The `cairn` command. The fixture `cli` provides it for the test's cluster."""
+import contextlib
+import json
+import subprocess
+
+from cairn_process import CAIRN
+
+
+class Cli:
+    """Runs `cairn` against these bootstrap servers, with these global options."""
+
+    def __init__(self, bootstrap, *options, program=CAIRN):
+        self.bootstrap, self.options, self.program = bootstrap, options, program
+
+    def command(self, *words):
+        return [str(word) for word in (self.program, "-b", self.bootstrap, *self.options, *words)]
+
+    def attempt(self, *words, stdin="", seconds=120):
+        """The CompletedProcess, whatever its exit code."""
+        return subprocess.run(self.command(*words), input=stdin, capture_output=True, text=True, timeout=seconds)
+
+    def __call__(self, *words, code=0, **options):
+        """The standard output of a command that must exit with `code`."""
+        done = self.attempt(*words, **options)
+        assert done.returncode == code, f"{words} exited with {done.returncode}:\n{done.stdout}\n{done.stderr}"
+        return done.stdout
+
+    def json(self, *words, **options):
+        return json.loads(self(*words, "--json", **options))
+
+    @contextlib.contextmanager
+    def in_background(self, *words):
+        process = subprocess.Popen(self.command(*words), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        try:
+            yield process
+        finally:
+            process.kill()
+            process.wait()
