@@ -8,6 +8,9 @@ import random
 import shutil
 import struct
 
+from cairn_process import BUILD
+
+SHIM = BUILD / "tests/libcairn_fault_shim.so"
 READ, WRITE, SYNC, OPEN, RENAME, TRUNCATE, ALLOCATE = (1 << i for i in range(7))
 FIELDS = ["failing", "error", "failures_ppm", "short_ppm", "sync_delay_us", "journal", "injected", "short_reads_ppm",
           "read_delay_us"]
@@ -106,3 +109,8 @@ class FaultyDisk:
             os.rename(paths[1], paths[0])
             if inode:
                 os.link(backup, paths[1])
+
+
+def preloaded(disk):
+    """The environment of a node on that disk. ASan would refuse to start behind a preloaded library."""
+    return {**disk.environment, "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")}
