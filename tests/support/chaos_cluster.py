@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes that chaos_test.py breaks: gates between them that can be cut, one of them on a small disk."""
+import ctypes
 import errno
+import functools
 import os
 import shutil
-import subprocess
-import sys
 import time
 
 import fault_shim
@@ -17,20 +17,16 @@ from wire import Client
 SIZE, PARTITIONS = 3, 6
 PATIENCE = 240  # long enough for a machine that does other things too: what does not come by then never does
 SMALL_DISK = 768 << 20
+CLONE_NEWNS, MS_REC, MS_PRIVATE = 0x20000, 0x4000, 0x40000
 SHIM = BUILD / "tests/libcairn_fault_shim.so"
 
 
+@functools.cache
 def private_mounts():
-    """Whether this process may mount: it then runs on in a mount namespace of its own."""
-    if os.environ.get("CAIRN_CHAOS_MOUNTS"):
-        return os.environ["CAIRN_CHAOS_MOUNTS"] == "yes"
-    apart = ["unshare", "-m", "--propagation", "private"]
-    able = os.geteuid() == 0 and shutil.which("unshare") and subprocess.run(
-        [*apart, "sh", "-c", "mount -t tmpfs none /mnt"], capture_output=True).returncode == 0
-    os.environ["CAIRN_CHAOS_MOUNTS"] = "yes" if able else "no"
-    if able:
-        os.execvp("unshare", [*apart, sys.executable, *sys.argv])
-    return False
+    """Whether this process may mount. If so, the calling thread enters a private mount namespace, which its later threads and
+    child processes inherit. The mounts disappear with the last of them."""
+    libc = ctypes.CDLL(None)
+    return libc.unshare(CLONE_NEWNS) == 0 and libc.mount(b"none", b"/", None, ctypes.c_ulong(MS_REC | MS_PRIVATE), None) == 0
 
 
 class Node(Cairn):
