@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Certificates and the settings of nodes and clients for TLS and SASL, as people write them."""
+"""Certificates and the settings of nodes and clients for TLS and SASL, as operators write them."""
 import contextlib
 import pathlib
 import subprocess
@@ -22,7 +22,7 @@ def issue(folder, name, *hosts):
 
 
 def jaas(mechanism, user=ADMIN, password=PASSWORD, **users):
-    """`users`: those of the server, as PLAIN has them."""
+    """`users` are the server's users, in the form of the PLAIN login module."""
     others = "".join(f' user_{name}="{secret}"' for name, secret in users.items())
     return f'{MODULES[mechanism]} required username="{user}" password="{password}"{others};'
 
@@ -42,8 +42,8 @@ def write_properties(path, settings):
 
 
 def add_all_kinds(node, folder):
-    """A listener of each protocol beside those of the node, be it Cairn or Kafka; PLAIN and SCRAM at those with SASL.
-    The address of each, and what makes clients trust them."""
+    """Adds a listener for each protocol to a Cairn or Kafka node. The SASL listeners accept PLAIN and SCRAM. Returns the
+    address of each listener, and the clients' trust store settings."""
     ports = {name: free_port() for name in ("ssl", "sasl_plaintext", "sasl_ssl")}
     node.settings.update(issue(folder, "broker", "localhost", "127.0.0.1"))
     node.settings["listeners"] += "".join(f",{name.upper()}://127.0.0.1:{port}" for name, port in ports.items())
@@ -58,7 +58,7 @@ def add_all_kinds(node, folder):
 
 
 def secure_everywhere(node, ssl, mechanism="SCRAM-SHA-512", module=None):
-    """TLS and a login at both listeners of a node; it logs in to others as ADMIN, or as its login module says."""
+    """Requires TLS and SASL at both listeners. The node authenticates to other nodes as ADMIN, or with `module`."""
     node.settings.update(ssl)
     node.settings.update({
         "listeners": f"SASL_SSL://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{node.controller_port}",
@@ -72,10 +72,14 @@ def secure_everywhere(node, ssl, mechanism="SCRAM-SHA-512", module=None):
 
 @contextlib.contextmanager
 def running(*nodes, start=None):
-    """Started, and gone afterwards; with the ends of their logs where a check fails."""
+    """Starts the nodes and kills them at the end. Fails if a node has exited although the test neither ended it nor
+    expected its exit. After a failure it prints the ends of their logs."""
     try:
         (start or nodes[0].start)()
         yield nodes[0]
+        for node in nodes:
+            if node.process and (code := node.process.poll()) is not None:
+                assert node.process.is_exit_expected, f"the node in {node.directory} exited unexpectedly with {code}"
     except BaseException:
         for node in nodes:
             sys.stderr.write(f"--- {node.directory.name}\n{node.log_tail()}\n")
@@ -87,7 +91,7 @@ def running(*nodes, start=None):
 
 @contextlib.contextmanager
 def secure_cluster(folder, mechanism, module=None, **settings):
-    """Three running nodes with TLS and this login everywhere; `trust` is what clients need for their certificate."""
+    """Three running nodes with TLS and this mechanism at every listener. `trust` holds the clients' trust store settings."""
     folder.mkdir()
     tls = issue(folder, "node", "127.0.0.1", "localhost")
     cluster = Cluster(folder)
@@ -100,30 +104,30 @@ def secure_cluster(folder, mechanism, module=None, **settings):
 
 
 def carries_records_over_a_kill(cluster, properties):
-    """`cairn` writes to all nodes, one is killed and comes back, and all is read."""
-    def ask(*words, stdin=None):
+    """Produces to all nodes before and after one is killed, restarts that node, and checks that every record is read once."""
+    def cairn(*words, stdin=None):
         code, out, err = cairn_as(properties, cluster.bootstrap, *words, stdin=stdin)
         assert code == 0, (words, out, err)
         return out
-    ask("topic", "create", "t", "--partitions", 3)
-    ask("produce", "t", stdin="".join(f"{i}\n" for i in range(100)))
+    cairn("topic", "create", "t", "--partitions", 3)
+    cairn("produce", "t", stdin="".join(f"{i}\n" for i in range(100)))
     cluster.nodes[0].kill()
-    ask("produce", "t", stdin="".join(f"{i}\n" for i in range(100, 200)))
+    cairn("produce", "t", stdin="".join(f"{i}\n" for i in range(100, 200)))
     cluster.nodes[0].start()
-    read = ask("consume", "t", "--from-beginning", "--exit").split()
+    read = cairn("consume", "t", "--from-beginning", "--exit").split()
     assert sorted(map(int, read)) == list(range(200)), len(read)
 
 
 def cairn_as(properties, bootstrap, *words, stdin=None):
-    """What `cairn` did with this client.properties: exit code, output, errors."""
+    """Runs `cairn` with this client.properties. Returns its exit code, standard output and standard error."""
     done = subprocess.run([CAIRN, "--command-config", properties, "-b", bootstrap, "--timeout", "10",
                            *map(str, words)], input=stdin, capture_output=True, text=True, timeout=60)
     return done.returncode, done.stdout, done.stderr
 
 
 def add_authorizer(node, **users):
-    """Rules for everybody but ADMIN, who may do all, at a listener where they log in; its address. The node's other
-    listeners are those of a super user, too: tests look in there, and nodes reach one another."""
+    """Enables ACLs, adds a PLAIN listener for ADMIN and these users, and returns its address. ADMIN is a super user. So is
+    ANONYMOUS, which tests and other nodes use at the plaintext listeners."""
     port = free_port()
     node.settings["listeners"] += f",SASL_PLAINTEXT://127.0.0.1:{port}"
     node.settings.update({
@@ -136,7 +140,7 @@ def add_authorizer(node, **users):
 
 
 def add_tokens(node, **more):
-    """Delegation tokens, and SCRAM beside PLAIN for who logs in by one, at the listener of add_authorizer()."""
+    """Enables delegation tokens, and the SCRAM mechanisms that they need, at the listener of add_authorizer()."""
     node.settings.update({"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
                           "delegation.token.secret.key": "token-secret", **more})
     for mechanism in ("scram-sha-256", "scram-sha-512"):
