@@ -16,8 +16,8 @@ using runtime::Task;
 namespace {
 
 constexpr Option api_versions_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
 };
 
 std::string check_api_versions(const Given& given) {
@@ -36,14 +36,14 @@ std::string versions_line(const protocol::ApiVersionsResponse::ApiVersion& api) 
   return out + fmt::format(" [usable: {}]", std::min(ours->supported.max, api.max_version));
 }
 
-/// In order of key, with those that clients know and the broker does not serve.
-std::string versions_text(const protocol::ApiVersionsResponse& told) {
+/// Lists the APIs by key, including those that the client knows and the broker does not support.
+std::string versions_text(const protocol::ApiVersionsResponse& response) {
   std::map<std::int16_t, std::string> lines;
   for (const auto& ours : protocol::api_table()) {
     const auto key = static_cast<std::int16_t>(ours.key);
     if (ours.on_broker) lines[key] = fmt::format("{}({}): UNSUPPORTED", ours.name, key);
   }
-  for (const auto& api : told.api_keys)
+  for (const auto& api : response.api_keys)
     lines[static_cast<std::int16_t>(api.api_key)] = versions_line(api);
   std::string out = "(";
   for (const auto& [key, line] : lines) out += (out.size() == 1 ? "\n\t" : ",\n\t") + line;
@@ -69,7 +69,7 @@ Task<int> ask_api_versions(Session&, client::Admin& admin, Given) {
 }  // namespace
 
 const Tool broker_api_versions_tool{.name = "kafka-broker-api-versions",
-                                    .what = "shows which requests each broker serves",
+                                    .what = "lists the API versions that each broker supports",
                                     .instead = "cairn cluster info",
                                     .options = api_versions_options,
                                     .main_class = "BrokerApiVersionsCommand",

@@ -21,9 +21,9 @@ using runtime::Task;
 namespace {
 
 struct Kind {
-  std::string_view plural;    // as --entity-type has it
-  std::string_view singular;  // "--user", and in what is said of it
-  const char* type;           // as the protocol has it
+  std::string_view plural;    // the value of --entity-type
+  std::string_view singular;  // the option name ("--user"), also used in messages
+  const char* type;           // the entity type in the protocol
   std::string_view shown;
 };
 
@@ -37,7 +37,8 @@ constexpr std::string_view quota_keys[] = {"producer_byte_rate", "consumer_byte_
                                            "request_percentage", "controller_mutation_rate",
                                            "connection_creation_rate"};
 
-/// A part of a client; without `name` each that has one, and its default if `is_default`.
+/// One component of a quota entity. Without `name` it matches all entities of its kind, or only the
+/// default entity if `is_default` is set.
 struct Part {
   const Kind* kind = nullptr;
   std::optional<std::string> name = {};
@@ -51,7 +52,7 @@ const Kind* kind_of(std::string_view plural) {
   return found == std::end(kinds) ? nullptr : &*found;
 }
 
-/// Names and defaults go to the types in the order in which both came.
+/// Pairs names and defaults with entity types in command-line order.
 std::vector<Part> parts_of(const Given& given) {
   std::vector<Part> parts;
   for (const std::string& type : given.texts("entity-type")) {
@@ -80,7 +81,7 @@ bool fits(const ClientQuota& quota, const std::vector<Part>& parts) {
          });
 }
 
-/// As Java writes it: 1024.0, 1.048576E7.
+/// Formats a double as Java does: 1024.0, 1.048576E7.
 std::string java_number(double number) {
   constexpr double least_scientific = 1e7;
   const std::string text = fmt::format("{}", number);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-configs for users, clients and addresses: their quotas, and the passwords of SCRAM. Owner:
-// the tool.
+// kafka-configs for users, clients and IP addresses: quotas and SCRAM credentials.
+// Owner: the tool.
 #pragma once
 
 #include "clients.hpp"
@@ -8,7 +8,7 @@
 namespace cairn::cli::kafka {
 
 bool is_about_clients(const Given& given);
-/// Why the options make no sense together; empty: they do.
+/// Returns a usage error, or an empty string if the options are valid.
 std::string check_client_configs(const Given& given);
 runtime::Task<int> ask_client_configs(Session& session, client::Admin& admin, Given given);
 

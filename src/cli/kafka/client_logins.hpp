@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What Java's clients take from outside their properties: the values of config providers, and the
-// section KafkaClient of the JAAS file that KAFKA_OPTS names. Owner: the command.
+// Resolves what Java clients read from outside their properties: config provider values, and the
+// KafkaClient section of the JAAS file named in KAFKA_OPTS. Owner: the command.
 #pragma once
 
 #include <string>
@@ -11,8 +11,7 @@
 
 namespace cairn::cli::kafka {
 
-/// The properties with their placeholders replaced and, for SASL, with a login module if there is
-/// one anywhere.
+/// Replaces placeholders. For SASL, sets a missing sasl.jaas.config from the JAAS file, if any.
 runtime::Task<Result<Properties>> complete_logins(Session& session, Properties properties);
 
 }  // namespace cairn::cli::kafka

@@ -19,7 +19,7 @@ using runtime::Task;
 
 namespace {
 
-/// Reads the properties that are there into options; keeps the first complaint.
+/// Copies the properties that are set into options, and keeps the first error.
 class PropertyReader {
  public:
   explicit PropertyReader(const Properties& properties) : properties_(properties) {}
@@ -60,7 +60,7 @@ class PropertyReader {
   }
 
  private:
-  /// People write Long.MAX_VALUE for "never".
+  /// Clamps to 32 bits, because users write Long.MAX_VALUE for "never".
   std::optional<std::int64_t> number(std::string_view key) {
     const std::string* text = find(key);
     if (!text) return std::nullopt;
@@ -77,7 +77,7 @@ class PropertyReader {
   std::string complaint_;
 };
 
-/// Without what protects the connections.
+/// The client options without TLS and SASL.
 Result<client::ClientOptions> plain_options(const Properties& properties) {
   client::ClientOptions options;
   PropertyReader read(properties);
@@ -223,18 +223,18 @@ Result<client::ConsumerOptions> consumer_options(const Properties& properties) {
 }
 
 Task<Result<>> await_broker(Session& session, client::ClientOptions options,
-                            std::optional<Duration> patience) {
+                            std::optional<Duration> timeout) {
   const auto first = options.bootstrap.front();
   client::Cluster cluster(session.shard, session.network, std::move(options));
-  const Instant deadline = patience ? cluster.now() + *patience : cluster.api_deadline();
+  const Instant deadline = timeout ? cluster.now() + *timeout : cluster.api_deadline();
   client::Backoff backoff(cluster.options());
   Result<> outcome;
-  for (bool told = false, again = true; again;) {
+  for (bool has_warned = false, again = true; again;) {
     const auto reached = co_await cluster.any_peer(cluster.call_deadline());
     again = !reached && !session.stop.is_set();
     if (again) again = co_await cluster.pause(backoff, deadline);
     if (!reached && !again) outcome = std::unexpected(reached.error());
-    if (!again || std::exchange(told, true)) continue;
+    if (!again || std::exchange(has_warned, true)) continue;
     complain(fmt::format("WARN Connection to {} could not be established: {}. Trying on.",
                          to_string(first), reached.error().message()));
   }

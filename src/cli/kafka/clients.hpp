@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How Kafka's tools come by a client: --bootstrap-server, a file of client properties, single
-// properties over it. Keys that mean nothing to our clients are passed over, as Kafka's clients do
-// with those they do not know. Owner: the tool that was called.
+// Builds client options for the Kafka tools from --bootstrap-server, a client properties file and
+// individual properties that override the file. Unknown keys are ignored, as in Kafka's clients.
+// Owner: the tool that was called.
 #pragma once
 
 #include <map>
@@ -16,31 +16,31 @@ namespace cairn::cli::kafka {
 
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-/// Keys and values of "key=value"; what has no '=' has an empty value.
+/// Parses "key=value" pairs. A text without '=' is a key with an empty value.
 Properties read_properties(const std::vector<std::string>& texts);
 
-/// As Java reads it.
+/// Parses a boolean as Java does.
 bool is_true(std::string_view text);
 
-/// What the file says (none if it has no name), and the options over it.
+/// Reads the file, unless `file` is empty. The entries of `over` take precedence.
 runtime::Task<Result<Properties>> load_properties(Session& session, std::string file,
                                                   Properties over);
 
-/// What they say of TLS and of the login.
+/// Loads the TLS and SASL settings.
 runtime::Task<Result<transport::ConnectionSecurity>> load_security(Session& session,
                                                                    Properties properties);
-/// With what protects the connections; the files that this takes are read.
+/// Includes TLS and SASL, and reads the files that those settings name.
 runtime::Task<Result<client::ClientOptions>> client_options(Session& session,
                                                             Properties properties);
 Result<client::ProducerOptions> producer_options(const Properties& properties);
 Result<client::ConsumerOptions> consumer_options(const Properties& properties);
 
-/// Waits until a broker answers, as Kafka's clients do, and says what for. Without `patience` until
-/// the time of a whole call is up; with none left, one attempt is made.
+/// Waits until a broker responds, as Kafka's clients do, and warns after the first failure. The
+/// default timeout is the API timeout. A zero timeout allows one attempt.
 runtime::Task<Result<>> await_broker(Session& session, client::ClientOptions options,
-                                     std::optional<Duration> patience = std::nullopt);
+                                     std::optional<Duration> timeout = std::nullopt);
 
-/// A line on standard error; returns 1.
+/// Prints a line on standard error and returns 1.
 int complain(std::string_view why);
 inline int complain(const Error& error) { return complain(error.message()); }
 

@@ -16,11 +16,11 @@ using runtime::Task;
 namespace {
 
 constexpr Option cluster_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port", 'b'},
-    {"command-config", Takes::text, "A file of properties for the client", 'c'},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port", 'b'},
+    {"command-config", Takes::text, "Client properties file", 'c'},
     other_name("config", "command-config"),
-    {"id", Takes::integer, "unregister: the broker that is gone", 'i'},
-    {"include-fenced-brokers", Takes::nothing, "list-endpoints: also brokers that do not serve"},
+    {"id", Takes::integer, "unregister: ID of the broker to unregister", 'i'},
+    {"include-fenced-brokers", Takes::nothing, "list-endpoints: include fenced brokers"},
 };
 
 std::string check_cluster(const Given& given) {
@@ -80,7 +80,7 @@ Task<int> ask_cluster(Session& session, Admin& admin, Given given) {
 }  // namespace
 
 const Tool cluster_tool{.name = "kafka-cluster",
-                        .what = "shows the cluster's id and brokers, forgets a broker",
+                        .what = "shows the cluster ID and brokers, or unregisters a broker",
                         .instead = "cairn cluster info, cairn cluster unregister",
                         .commands = "cluster-id|list-endpoints|unregister|api-versions",
                         .options = cluster_options,

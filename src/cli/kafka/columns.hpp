@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tables as Kafka's tools lay them out, for scripts that cut them: each column is as wide as it is
-// declared, some grow with their longest cell, and all but the last end in blanks. Pure. Owner: the
-// tool.
+// Tables in the layout of Kafka's tools, which scripts parse. Each column is padded to its declared
+// width, or to its longest cell if it grows. Pure. Owner: the tool.
 #pragma once
 
 #include <string>

@@ -23,37 +23,39 @@ using runtime::Task;
 namespace {
 
 constexpr Option configs_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"bootstrap-controller", Takes::text, "Controllers instead: not with cairn's brokers"},
-    {"command-config", Takes::text, "A file of properties for the client"},
-    {"describe", Takes::nothing, "Show settings"},
-    {"alter", Takes::nothing, "Change settings"},
-    {"all", Takes::nothing, "Describe: defaults, too"},
-    {"add-config", Takes::text, "key=value,key=[value,value]"},
-    {"add-config-file", Takes::text, "A file of settings"},
-    {"delete-config", Takes::text, "Keys that go back to their default: key,key"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"bootstrap-controller", Takes::text,
+     "Bootstrap controllers; not supported with Cairn's brokers"},
+    {"command-config", Takes::text, "Client properties file"},
+    {"describe", Takes::nothing, "List the configurations of an entity"},
+    {"alter", Takes::nothing, "Alter the configurations of an entity"},
+    {"all", Takes::nothing, "With --describe: include default values"},
+    {"add-config", Takes::text, "Configurations to set, as key=value,key=[value,value]"},
+    {"add-config-file", Takes::text, "Properties file with configurations to set"},
+    {"delete-config", Takes::text, "Keys to reset to their defaults, as key,key"},
     {"entity-type", Takes::texts, "topics, brokers, broker-loggers, groups, users, clients or ips"},
-    {"entity-name", Takes::texts, "The topic, the broker's id, the group, the user, ..."},
-    {"entity-default", Takes::nothing, "All brokers, or each user, client or address"},
-    {"topic", Takes::text, "The settings of this topic"},
-    {"broker", Takes::text, "Those of this broker"},
-    {"broker-defaults", Takes::nothing, "Those of all brokers"},
-    {"broker-logger", Takes::text, "The log levels of this broker"},
-    {"group", Takes::text, "Those of this group"},
-    {"user", Takes::text, "The quotas and passwords of this user"},
-    {"user-defaults", Takes::nothing, "The quotas of each user without one"},
-    {"client", Takes::text, "The quotas of this client id"},
-    {"client-defaults", Takes::nothing, "Those of each client id without one"},
-    {"ip", Takes::text, "The quotas of this address"},
-    {"ip-defaults", Takes::nothing, "Those of each address without one"},
-    {"client-metrics", Takes::text, "Not there"},
+    {"entity-name", Takes::texts, "Entity name, such as a topic, broker ID, group or user"},
+    {"entity-default", Takes::nothing,
+     "Select the default entity for brokers, users, clients or ips"},
+    {"topic", Takes::text, "Select this topic"},
+    {"broker", Takes::text, "Select this broker"},
+    {"broker-defaults", Takes::nothing, "Select the cluster-wide broker defaults"},
+    {"broker-logger", Takes::text, "Select the log levels of this broker"},
+    {"group", Takes::text, "Select this group"},
+    {"user", Takes::text, "Select the quotas and SCRAM credentials of this user"},
+    {"user-defaults", Takes::nothing, "Select the default user quotas"},
+    {"client", Takes::text, "Select the quotas of this client ID"},
+    {"client-defaults", Takes::nothing, "Select the default client ID quotas"},
+    {"ip", Takes::text, "Select the quotas of this IP address"},
+    {"ip-defaults", Takes::nothing, "Select the default IP address quotas"},
+    {"client-metrics", Takes::text, "Not supported"},
 };
 
 struct Entity {
   std::string_view type;      // "topics"
   std::string_view singular;  // "topic"
   ResourceKind kind = ResourceKind::topic;
-  std::int8_t own_source = 0;  // of what was set on one of them
+  std::int8_t own_source = 0;  // the ConfigSource of values set on the entity itself
 };
 
 constexpr Entity entities[] = {
@@ -63,7 +65,7 @@ constexpr Entity entities[] = {
     {"groups", "group", ResourceKind::group, 8},
 };
 
-/// What the options are about; without a name all of the type.
+/// The entity that the options select; without a name, all entities of the type.
 struct Chosen {
   const Entity* entity = nullptr;
   std::optional<std::string> name;
@@ -188,7 +190,7 @@ Task<Result<>> describe_entity(Admin& admin, const Entity& entity, std::string n
   co_return Result<>{};
 }
 
-/// Also groups that have settings and nothing else yet.
+/// Includes groups that so far exist only as a configuration.
 Task<Result<std::vector<std::string>>> group_names(Admin& admin) {
   const auto groups = co_await admin.list_groups();
   if (!groups) co_return invalid(exception_text(groups.error().code));
@@ -198,7 +200,7 @@ Task<Result<std::vector<std::string>>> group_names(Admin& admin) {
   request.resource_types.push_back(static_cast<std::int8_t>(ResourceKind::group));
   auto& cluster = admin.cluster();
   const auto configured = co_await cluster.call_any(std::move(request), cluster.api_deadline());
-  if (configured) {  // a broker before 4.1 does not tell
+  if (configured) {  // brokers before 4.1 do not support this request
     for (const auto& resource : configured->config_resources) {
       names.push_back(resource.resource_name);
     }
@@ -220,13 +222,13 @@ Task<Result<std::vector<std::string>>> names_of(Admin& admin, ResourceKind kind)
   const auto cluster = co_await admin.describe_cluster();
   if (!cluster) co_return invalid(exception_text(cluster.error().code));
   for (const auto& broker : cluster->brokers) names.push_back(fmt::to_string(broker.id.value()));
-  if (kind == ResourceKind::broker) names.emplace_back();  // what holds for all
+  if (kind == ResourceKind::broker) names.emplace_back();  // the cluster-wide default
   co_return names;
 }
 
 Task<int> ask_configs(Session& session, Admin& admin, Given given) {
   if (is_about_clients(given)) co_return co_await ask_client_configs(session, admin, given);
-  const auto chosen = chosen_entity(given);  // as it was checked
+  const auto chosen = chosen_entity(given);  // validated by check_configs()
   if (given.has("alter")) co_return co_await alter_entity(session, admin, given, *chosen);
   std::vector<std::string> names;
   if (chosen->name) {
@@ -237,8 +239,8 @@ Task<int> ask_configs(Session& session, Admin& admin, Given given) {
     names = *std::move(all);
   }
   for (const auto& name : names) {
-    const auto told = co_await describe_entity(admin, *chosen->entity, name, given.has("all"));
-    if (!told) co_return configs_failed(told.error().message());
+    const auto described = co_await describe_entity(admin, *chosen->entity, name, given.has("all"));
+    if (!described) co_return configs_failed(described.error().message());
   }
   co_return 0;
 }

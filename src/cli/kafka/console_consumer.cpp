@@ -15,30 +15,30 @@ using runtime::Task;
 namespace {
 
 constexpr Option consumer_options_taken[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"topic", Takes::text, "What to read"},
-    {"include", Takes::text, "The same for topics whose names match a regular expression"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"topic", Takes::text, "Topic to consume from"},
+    {"include", Takes::text, "Regular expression that selects the topics to consume"},
     other_name("whitelist", "include"),
-    {"from-beginning", Takes::nothing, "From the first record on, if nothing is committed"},
-    {"max-messages", Takes::integer, "End after so many"},
-    {"timeout-ms", Takes::number, "End when no record has come for so long"},
-    {"group", Takes::text, "Join this group"},
-    {"partition", Takes::integer, "Only this one; from its end on, if there is no --offset"},
+    {"from-beginning", Takes::nothing, "Start at the earliest offset if none is committed"},
+    {"max-messages", Takes::integer, "Exit after this many records"},
+    {"timeout-ms", Takes::number, "Exit if no record arrives for this many milliseconds"},
+    {"group", Takes::text, "Consumer group to join"},
+    {"partition", Takes::integer, "Partition to consume; starts at its end without --offset"},
     {"offset", Takes::text, "earliest, latest, or the offset to begin at"},
     {"isolation-level", Takes::text, "read_uncommitted or read_committed"},
     {"formatter-property", Takes::texts,
      "print.key, print.timestamp, print.headers, key.separator, ... =VALUE"},
     other_name("property", "formatter-property"),
-    {"formatter-config", Takes::text, "A file of such properties"},
+    {"formatter-config", Takes::text, "Formatter properties file"},
     {"formatter", Takes::text, "DefaultMessageFormatter or NoOpMessageFormatter"},
     {"key-deserializer", Takes::text, "StringDeserializer, LongDeserializer, ..."},
-    {"value-deserializer", Takes::text, "The same for values"},
-    {"command-property", Takes::texts, "One of the consumer: fetch.max.bytes=1000000"},
+    {"value-deserializer", Takes::text, "Deserializer for values; see --key-deserializer"},
+    {"command-property", Takes::texts, "Consumer property, such as fetch.max.bytes=1000000"},
     other_name("consumer-property", "command-property"),
-    {"command-config", Takes::text, "A file of such properties"},
+    {"command-config", Takes::text, "Consumer properties file"},
     other_name("consumer.config", "command-config"),
-    {"skip-message-on-error", Takes::nothing, "Not needed: each record can be printed"},
-    {"enable-systest-events", Takes::nothing, "Not used"},
+    {"skip-message-on-error", Takes::nothing, "Ignored: every record can be printed"},
+    {"enable-systest-events", Takes::nothing, "Ignored"},
 };
 
 bool is_offset(const std::string& text) {
@@ -73,13 +73,13 @@ Properties consumer_properties(const Given& given) {
   return properties;
 }
 
-/// What `cairn consume` would have been told.
+/// Translates the options into the equivalent arguments of `cairn consume`.
 Result<std::pair<ConsumeArguments, ConsumePlan>> plan_consuming(
     const Given& given, const client::ConsumerOptions& options) {
   ConsumeArguments arguments;
   ConsumePlan plan;
   plan.options = options;
-  plan.options.auto_commit = false;  // what is printed is committed
+  plan.options.auto_commit = false;  // only printed records are committed
   arguments.group = options.group_id;
   arguments.topics = {given.text("topic", given.text("include"))};
   if (!given.has("topic")) {

@@ -19,18 +19,18 @@ using runtime::Task;
 namespace {
 
 constexpr Option producer_options_taken[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
     other_name("broker-list", "bootstrap-server"),
-    {"topic", Takes::text, "Where to"},
+    {"topic", Takes::text, "Topic to produce to"},
     {"reader-property", Takes::texts,
      "parse.key, parse.headers, key.separator, null.marker, ignore.error, ... =VALUE"},
     other_name("property", "reader-property"),
-    {"reader-config", Takes::text, "A file of such properties"},
-    {"command-property", Takes::texts, "One of the producer: linger.ms=5"},
+    {"reader-config", Takes::text, "Reader properties file"},
+    {"command-property", Takes::texts, "Producer property, such as linger.ms=5"},
     other_name("producer-property", "command-property"),
-    {"command-config", Takes::text, "A file of such properties"},
+    {"command-config", Takes::text, "Producer properties file"},
     other_name("producer.config", "command-config"),
-    {"sync", Takes::nothing, "Send a record when the one before is acknowledged"},
+    {"sync", Takes::nothing, "Wait for each record's acknowledgement before sending the next"},
     {"compression-codec", Takes::maybe, "none, gzip, snappy, lz4 or zstd; without a value gzip"},
     {"request-required-acks", Takes::text, "0, 1 or all"},
     {"batch-size", Takes::integer, "batch.size"},
@@ -41,9 +41,9 @@ constexpr Option producer_options_taken[] = {
     {"request-timeout-ms", Takes::integer, "request.timeout.ms"},
     {"retry-backoff-ms", Takes::number, "retry.backoff.ms"},
     {"metadata-expiry-ms", Takes::number, "metadata.max.age.ms"},
-    {"message-send-max-retries", Takes::integer, "Not used: retries end by delivery.timeout.ms"},
-    {"socket-buffer-size", Takes::integer, "Not used"},
-    {"line-reader", Takes::text, "Only Kafka's own: org.apache.kafka.tools.LineMessageReader"},
+    {"message-send-max-retries", Takes::integer, "Ignored: delivery.timeout.ms limits retries"},
+    {"socket-buffer-size", Takes::integer, "Ignored"},
+    {"line-reader", Takes::text, "Only org.apache.kafka.tools.LineMessageReader is supported"},
 };
 
 std::string check_console_producer(const Given& given) {
@@ -55,7 +55,7 @@ std::string check_console_producer(const Given& given) {
   return rules.complaint();
 }
 
-/// What the options say over what properties say.
+/// Dedicated options override --command-property.
 Properties producer_properties(const Given& given) {
   Properties properties = read_properties(given.texts("command-property"));
   constexpr std::pair<std::string_view, std::string_view> keys[] = {
@@ -79,7 +79,7 @@ Properties producer_properties(const Given& given) {
   return properties;
 }
 
-/// Sends lines, and says of each record that did not arrive why.
+/// Sends each input line as a record, and prints the error of each record that fails.
 class ConsoleProducing {
  public:
   ConsoleProducing(Session& session, Given given, LineReader reader,
@@ -107,7 +107,7 @@ class ConsoleProducing {
   client::Producer producer_;
   std::vector<record::Header> headers_;
   std::deque<client::Delivery> under_way_;
-  std::uint64_t number_ = 0;  // of the line
+  std::uint64_t number_ = 0;  // the current line number
   std::uint64_t lost_ = 0;
 };
 
@@ -115,7 +115,7 @@ Task<int> ConsoleProducing::run() {
   session_.takes_its_time = true;
   const auto sent = co_await send_all();
   const Instant deadline = session_.shard.clock().now() + std::chrono::minutes(2);
-  static_cast<void>(co_await producer_.close(deadline));  // each record's fate is in under_way_
+  static_cast<void>(co_await producer_.close(deadline));  // reap() reports each record's result
   reap();
   if (!sent) co_return complain(sent.error());
   co_return lost_ == 0 ? 0 : 1;
@@ -130,7 +130,7 @@ Task<Result<>> ConsoleProducing::send_all() {
   bool more = true;
   while (more && !session_.stop.is_set()) {
     const auto filled = co_await lines_.fill();
-    if (session_.stop.is_set()) break;  // what is left may be half a line
+    if (session_.stop.is_set()) break;  // the remaining input may be a partial line
     if (!filled) co_return invalid(fmt::format("standard input: {}", filled.error().why));
     more = *filled;
     while (const auto line = lines_.next()) {
@@ -155,7 +155,7 @@ Task<Result<>> ConsoleProducing::send(std::string_view line) {
     lost_++;
     complain(fmt::format("ERROR Error when sending message to topic {}: {}: {}", topic_,
                          to_string(sent->error().code), sent->error().message()));
-    // Another line may be smaller, and may find a leader; but not a topic that there is not.
+    // Continue unless --sync is set: the next line may be smaller, or may find a leader.
     if (waits_) co_return invalid("The record was not sent.");
     co_return Result<>{};
   }

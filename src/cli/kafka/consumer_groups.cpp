@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-consumer-groups. Like the tool it ends with 0 also where it could not do what it was asked:
-// only a wrong command line ends with 1.
+// kafka-consumer-groups. Like Kafka's tool, it exits with 0 even if the operation fails, and with 1
+// for an invalid command line.
 #include "consumer_groups.hpp"
 
 #include <algorithm>
@@ -24,35 +24,36 @@ using runtime::Task;
 namespace {
 
 constexpr Option consumer_groups_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
     {"list", Takes::nothing, "List groups"},
-    {"describe", Takes::nothing, "Show where groups stand, who is in them, or their state"},
+    {"describe", Takes::nothing, "Show the offsets, members or state of groups"},
     {"delete", Takes::nothing, "Delete groups that have no members"},
-    {"reset-offsets", Takes::nothing, "Set where groups without members go on"},
-    {"delete-offsets", Takes::nothing, "Forget what a group has committed of topics"},
-    {"group", Takes::texts, "A group; may be given again"},
-    {"all-groups", Takes::nothing, "All groups"},
-    {"topic", Takes::texts, "topic or topic:0,1,2; may be given again"},
-    {"all-topics", Takes::nothing, "Reset: all topics of which something is committed"},
-    {"state", Takes::maybe, "List: with states, or only of these; describe: the state"},
-    {"type", Takes::maybe, "List: with types, or only of these"},
-    {"members", Takes::nothing, "Describe: the members"},
-    {"offsets", Takes::nothing, "Describe: the offsets, as without it"},
-    {"verbose", Takes::nothing, "Describe: more"},
-    {"timeout", Takes::number, "For so many ms at most"},
-    {"dry-run", Takes::nothing, "Reset: only show what it would do"},
-    {"execute", Takes::nothing, "Reset: do it"},
-    {"export", Takes::nothing, "Reset: print it as CSV"},
-    {"to-earliest", Takes::nothing, "Reset: to the beginning"},
-    {"to-latest", Takes::nothing, "Reset: to the end"},
-    {"to-current", Takes::nothing, "Reset: to where it stands"},
+    {"reset-offsets", Takes::nothing, "Reset the offsets of groups that have no members"},
+    {"delete-offsets", Takes::nothing, "Delete a group's committed offsets for topics"},
+    {"group", Takes::texts, "Consumer group; repeatable"},
+    {"all-groups", Takes::nothing, "Select all consumer groups"},
+    {"topic", Takes::texts, "Topic, as topic or topic:0,1,2; repeatable"},
+    {"all-topics", Takes::nothing, "Reset: all topics with committed offsets"},
+    {"state", Takes::maybe, "List: show states, or filter by these; describe: show the state"},
+    {"type", Takes::maybe, "List: show group types, or filter by these"},
+    {"members", Takes::nothing, "Describe: show the members"},
+    {"offsets", Takes::nothing, "Describe: show the offsets (default)"},
+    {"verbose", Takes::nothing, "Describe: show additional columns"},
+    {"timeout", Takes::number, "Timeout in milliseconds"},
+    {"dry-run", Takes::nothing, "Reset: show the new offsets without committing them"},
+    {"execute", Takes::nothing, "Reset: commit the new offsets"},
+    {"export", Takes::nothing, "Reset: print the new offsets as CSV"},
+    {"to-earliest", Takes::nothing, "Reset: to the earliest offset"},
+    {"to-latest", Takes::nothing, "Reset: to the latest offset"},
+    {"to-current", Takes::nothing, "Reset: to the current offset"},
     {"to-offset", Takes::number, "Reset: to an offset"},
-    {"shift-by", Takes::number, "Reset: so far from where it stands, back if negative"},
+    {"shift-by", Takes::number,
+     "Reset: shift the current offset by this number, which may be negative"},
     {"to-datetime", Takes::text, "Reset: to a time, 2026-01-31T12:00:00.000"},
-    {"by-duration", Takes::text, "Reset: to so long ago, P1DT2H30M"},
-    {"from-file", Takes::text, "Reset: to what a file of CSV says"},
-    {"validate-regex", Takes::text, "Not there: cairn's patterns are RE2"},
+    {"by-duration", Takes::text, "Reset: to this duration before now, such as P1DT2H30M"},
+    {"from-file", Takes::text, "Reset: to the offsets in a CSV file"},
+    {"validate-regex", Takes::text, "Not supported: Cairn uses RE2 patterns"},
 };
 
 constexpr std::string_view scenarios[] = {"to-datetime", "by-duration", "to-latest", "to-current",
@@ -101,7 +102,7 @@ std::string check_consumer_groups(const Given& given) {
   return rules.complaint();
 }
 
-/// Groups of consumers, not of workers of Connect and the like.
+/// True for consumer groups; false for other groups, such as those of Connect workers.
 bool is_of_consumers(const client::GroupListing& group) {
   const bool has_type = group.type.empty() || group.type == "classic" || group.type == "consumer";
   return has_type && (group.protocol_type.empty() || group.protocol_type == "consumer");
@@ -112,7 +113,8 @@ std::string capitalised(std::string word) {
   return word.empty() ? "Unknown" : word;
 }
 
-/// Whether one of a list like "Stable,Empty" is the word; an empty list has all.
+/// Whether a list such as "Stable,Empty" contains the word, ignoring case. An empty list matches
+/// all.
 bool is_among(const std::string& word, const std::string& list) {
   const auto alike = [](const std::string& a, const std::string& b) {
     return std::ranges::equal(a, b, [](char x, char y) { return (x | 32) == (y | 32); });
@@ -155,7 +157,7 @@ Task<Result<>> list_groups(Admin& admin, Given given) {
     if (!is_of_consumers(group) || !is_among(group.state, states) || !is_among(type, types)) {
       continue;
     }
-    constexpr std::size_t room = 10;  // behind the longest
+    constexpr std::size_t room = 10;  // padding after the longest group ID
     columns.front().width = std::max(columns.front().width, group.id.size() + room);
     auto& row = rows.emplace_back();
     row.push_back(group.id);
@@ -198,7 +200,7 @@ Task<Result<>> delete_groups(Admin& admin, std::vector<std::string> groups) {
   co_return Result<>{};
 }
 
-std::string describe_forgetting(ErrorCode code, const std::string& group) {
+std::string offset_deletion_error(ErrorCode code, const std::string& group) {
   using enum ErrorCode;
   switch (code) {
     case none:
@@ -219,7 +221,8 @@ std::string describe_forgetting(ErrorCode code, const std::string& group) {
   }
 }
 
-Task<Result<>> forget_offsets(Admin& admin, std::string group, std::vector<std::string> topics) {
+Task<Result<>> delete_committed_offsets(Admin& admin, std::string group,
+                                        std::vector<std::string> topics) {
   std::map<TopicPartition, std::string> outcomes;
   client::Partitions partitions;
   for (const auto& topic : topics) {
@@ -247,7 +250,7 @@ Task<Result<>> forget_offsets(Admin& admin, std::string group, std::vector<std::
   if (worst == ErrorCode::none) {
     say("Request succeeded for deleting offsets from group {}.\n", group);
   } else {
-    print_group_error(describe_forgetting(worst, group));
+    print_group_error(offset_deletion_error(worst, group));
   }
   Columns table({{"TOPIC", 15, true}, {"PARTITION", 10}, {"STATUS", 15}});
   for (const auto& [partition, outcome] : outcomes) {
@@ -281,7 +284,7 @@ Task<int> ask_consumer_groups(Session& session, Admin& admin, Given given) {
   } else if (given.has("delete")) {
     outcome = co_await delete_groups(admin, *groups);
   } else if (given.has("delete-offsets")) {
-    outcome = co_await forget_offsets(admin, groups->front(), given.texts("topic"));
+    outcome = co_await delete_committed_offsets(admin, groups->front(), given.texts("topic"));
   } else {
     outcome = co_await reset_offsets(session, admin, given, *groups);
   }

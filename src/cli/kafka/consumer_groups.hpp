@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of kafka-consumer-groups that have files of their own. What each has
-// printed before it fails stays. Owner: the tool.
+// The actions of kafka-consumer-groups that have separate files. An action may print output before
+// it fails. Owner: the tool.
 #pragma once
 
 #include "clients.hpp"
@@ -13,7 +13,7 @@ runtime::Task<Result<>> describe_groups(client::Admin& admin, Given given,
 runtime::Task<Result<>> reset_offsets(Session& session, client::Admin& admin, Given given,
                                       std::vector<std::string> groups);
 
-/// "\nError: ..." on standard output, where the tool says what went wrong.
+/// Prints "\nError: ..." on standard output, as Kafka's tool does.
 void print_group_error(std::string_view why);
 
 }  // namespace cairn::cli::kafka

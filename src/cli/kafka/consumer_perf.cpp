@@ -16,23 +16,23 @@ using runtime::Task;
 namespace {
 
 constexpr Option consumer_perf_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"topic", Takes::text, "What to read"},
-    {"num-records", Takes::number, "How many"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"topic", Takes::text, "Topic to consume from"},
+    {"num-records", Takes::number, "Number of records"},
     other_name("messages", "num-records"),
-    {"group", Takes::text, "As a member of this group"},
-    {"command-property", Takes::texts, "A property of the consumer: fetch.max.bytes=1000000"},
-    {"command-config", Takes::text, "A file of such properties"},
+    {"group", Takes::text, "Consumer group to join"},
+    {"command-property", Takes::texts, "Consumer property, such as fetch.max.bytes=1000000"},
+    {"command-config", Takes::text, "Consumer properties file"},
     other_name("consumer.config", "command-config"),
     {"fetch-size", Takes::integer, "max.partition.fetch.bytes"},
-    {"from-latest", Takes::nothing, "Not used: it reads what there is"},
-    {"hide-header", Takes::nothing, "Without the line of names"},
-    {"timeout", Takes::number, "Not used: it ends at the end of the topic"},
-    {"print-metrics", Takes::nothing, "Not used"},
-    {"reporting-interval", Takes::number, "Not used"},
-    {"socket-buffer-size", Takes::integer, "Not used"},
-    {"show-detailed-stats", Takes::nothing, "Not there"},
-    {"include", Takes::text, "Not there: name one topic"},
+    {"from-latest", Takes::nothing, "Ignored: the existing records are read"},
+    {"hide-header", Takes::nothing, "Do not print the header line"},
+    {"timeout", Takes::number, "Ignored: the test stops at the end of the topic"},
+    {"print-metrics", Takes::nothing, "Ignored"},
+    {"reporting-interval", Takes::number, "Ignored"},
+    {"socket-buffer-size", Takes::integer, "Ignored"},
+    {"show-detailed-stats", Takes::nothing, "Not supported"},
+    {"include", Takes::text, "Not supported: use --topic"},
 };
 
 std::string check_consumer_perf(const Given& given) {
@@ -104,7 +104,7 @@ Task<int> run_consumer_perf(Session& session, Given given) {
 }  // namespace
 
 const Tool consumer_perf_tool{.name = "kafka-consumer-perf-test",
-                              .what = "measures consuming",
+                              .what = "measures consumer performance",
                               .instead = "cairn perf consume TOPIC",
                               .options = consumer_perf_options,
                               .main_class = "ConsumerPerformance",

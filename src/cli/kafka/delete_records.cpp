@@ -19,8 +19,8 @@ namespace {
 using Marks = std::map<TopicPartition, Offset>;
 
 constexpr Option delete_records_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
     {"offset-json-file", Takes::text,
      R"({"partitions":[{"topic":"orders","partition":0,"offset":17}],"version":1}; -1 is the end)"},
 };

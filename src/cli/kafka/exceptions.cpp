@@ -9,7 +9,8 @@ namespace cairn::cli::kafka {
 
 namespace {
 
-/// UNKNOWN_TOPIC_OR_PARTITION is UnknownTopicOrPartitionException, with few exceptions.
+/// Derives the Java name, with a few special cases: UNKNOWN_TOPIC_OR_PARTITION becomes
+/// UnknownTopicOrPartitionException.
 std::string exception_name(ErrorCode code) {
   using enum ErrorCode;
   switch (code) {

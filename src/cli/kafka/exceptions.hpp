@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Errors as Kafka's tools print them: the name of Java's exception and its message, for which
-// scripts search. Owner: none; pure functions.
+// Formats errors as Kafka's tools do, with the Java exception name and message that scripts search
+// for. Owner: none; pure functions.
 #pragma once
 
 #include <string>
@@ -9,9 +9,10 @@
 
 namespace cairn::cli::kafka {
 
-/// What Kafka says of the code where the broker said nothing.
+/// Kafka's default message for the code, used if the broker sent none.
 std::string message_of(ErrorCode code);
-/// "org.apache.kafka.common.errors.GroupIdNotFoundException: ..."; without a message Kafka's own.
+/// "org.apache.kafka.common.errors.GroupIdNotFoundException: ...". An empty message selects Kafka's
+/// default.
 std::string exception_text(ErrorCode code, std::string message = "");
 
 }  // namespace cairn::cli::kafka

@@ -22,15 +22,16 @@ using Levels = std::map<std::string, std::int16_t>;
 constexpr std::string_view metadata_version = "metadata.version";
 
 constexpr Option features_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"bootstrap-controller", Takes::text, "Controllers instead"},
-    {"command-config", Takes::text, "A file of properties for the client"},
-    {"feature", Takes::texts, "group.version=1; disable: group.version. May be given again"},
-    {"release-version", Takes::text, "All features as a release has them: 4.4, 4.4-IV2"},
-    {"metadata", Takes::text, "metadata.version alone: 4.4-IV2"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"bootstrap-controller", Takes::text, "Bootstrap controllers, instead of --bootstrap-server"},
+    {"command-config", Takes::text, "Client properties file"},
+    {"feature", Takes::texts,
+     "Feature level, such as group.version=1; disable: only the name; repeatable"},
+    {"release-version", Takes::text, "Use the feature levels of a release, such as 4.4 or 4.4-IV2"},
+    {"metadata", Takes::text, "Set only metadata.version, such as 4.4-IV2"},
     {"unsafe", Takes::nothing, "Downgrade although metadata may be lost"},
-    {"dry-run", Takes::nothing, "Only ask whether it could be done"},
-    {"node-id", Takes::integer, "Describe: ask this broker"},
+    {"dry-run", Takes::nothing, "Validate the change without applying it"},
+    {"node-id", Takes::integer, "Describe: ID of the broker to query"},
 };
 
 std::string check_features(const Given& given) {
@@ -62,13 +63,15 @@ Task<int> describe_features(Admin& admin, Given given) {
     peer = co_await cluster.any_peer(cluster.api_deadline());
   }
   if (!peer) co_return complain(exception_text(peer.error().code));
-  const auto& told = (*peer)->api_versions();
+  const auto& versions = (*peer)->api_versions();
   Levels finalized;
-  for (const auto& each : told.finalized_features) finalized[each.name] = each.max_version_level;
-  auto supported = told.supported_features;
+  for (const auto& each : versions.finalized_features)
+    finalized[each.name] = each.max_version_level;
+  auto supported = versions.supported_features;
   std::ranges::sort(supported, {}, [](const auto& each) { return each.name; });
-  const std::string epoch =
-      told.finalized_features_epoch < 0 ? "-" : fmt::to_string(told.finalized_features_epoch);
+  const std::string epoch = versions.finalized_features_epoch < 0
+                                ? "-"
+                                : fmt::to_string(versions.finalized_features_epoch);
   Printer out;
   for (const auto& each : supported) {
     out.line(fmt::format(
@@ -80,7 +83,7 @@ Task<int> describe_features(Admin& admin, Given given) {
   co_return 0;
 }
 
-/// What of a release's features the cluster knows at all.
+/// The feature levels of a release, limited to the features that the cluster supports.
 Task<Levels> levels_of_release(Admin& admin, std::int16_t version, bool upgrades) {
   Levels levels = {{std::string(metadata_version), version}};
   const auto peer = co_await admin.cluster().any_peer(admin.cluster().api_deadline());

@@ -18,16 +18,17 @@ using runtime::Task;
 namespace {
 
 constexpr Option get_offsets_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
     other_name("broker-list", "bootstrap-server"),
-    {"command-config", Takes::text, "A file of properties for the client"},
-    {"topic", Takes::text, "Topics, a regular expression; default: all"},
-    {"partitions", Takes::text, "Only these: 0,1,2"},
-    {"topic-partitions", Takes::text, "In place of both: topic:0,topic:1-3,topic:4-,:0"},
+    {"command-config", Takes::text, "Client properties file"},
+    {"topic", Takes::text, "Regular expression that selects topics; default: all topics"},
+    {"partitions", Takes::text, "Partitions, such as 0,1,2"},
+    {"topic-partitions", Takes::text,
+     "Replaces --topic and --partitions: topic:0,topic:1-3,topic:4-,:0"},
     {"time", Takes::text,
      "latest (-1), earliest (-2), max-timestamp (-3), earliest-local (-4), latest-tiered (-5), or "
      "ms since 1970"},
-    {"exclude-internal-topics", Takes::nothing, "Without the cluster's own topics"},
+    {"exclude-internal-topics", Takes::nothing, "Exclude internal topics"},
 };
 
 std::string check_get_offsets(const Given& given) {
@@ -62,7 +63,7 @@ struct PartitionRule {
   std::int64_t last = std::numeric_limits<std::int32_t>::max();
 };
 
-/// "topic:3", "topic:1-3" (3 is not among them), "topic:4-", "topic:-3", "topic", ":0"
+/// Parses "topic:3", "topic:1-3" (3 is excluded), "topic:4-", "topic:-3", "topic" or ":0".
 Result<PartitionRule> read_rule(std::string_view text) {
   const auto colon = text.rfind(':');
   const auto name = text.substr(0, colon);
@@ -147,7 +148,7 @@ Task<int> ask_get_offsets(Session&, Admin& admin, Given given) {
 }  // namespace
 
 const Tool get_offsets_tool{.name = "kafka-get-offsets",
-                            .what = "shows where partitions begin and end",
+                            .what = "shows the offsets of partitions",
                             .instead = "cairn group describe GROUP, cairn consume TOPIC --exit",
                             .options = get_offsets_options,
                             .main_class = "GetOffsetShell",

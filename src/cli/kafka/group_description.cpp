@@ -27,8 +27,8 @@ std::string or_dash(const std::optional<Number>& number) {
   return number ? fmt::to_string(*number) : unknown;
 }
 
-/// Whether there is more to say of the group than its state.
-bool tell_state(const GroupDescription& group) {
+/// Prints a notice unless the group is stable. Returns false if the group does not exist.
+bool print_state_notice(const GroupDescription& group) {
   if (group.state == "Dead") {
     print_group_error(fmt::format("Consumer group '{}' does not exist.", group.id));
   } else if (group.state == "Empty") {
@@ -39,7 +39,8 @@ bool tell_state(const GroupDescription& group) {
   return group.state != "Dead";
 }
 
-/// The partitions of members, those with most of them first, then what is committed of others.
+/// Assigned partitions, starting with the member that has the most, then unassigned partitions with
+/// committed offsets.
 std::vector<std::pair<TopicPartition, const GroupMember*>> rows_of(
     const GroupDescription& group, const client::CommittedOffsets& committed) {
   std::vector<const GroupMember*> members;
@@ -68,7 +69,7 @@ Task<Result<>> print_offsets(Admin& admin, const GroupDescription& group, bool v
   const auto committed = co_await admin.group_offsets(group.id);
   if (!committed) co_return invalid(exception_text(committed.error().code));
   const auto rows = rows_of(group, *committed);
-  if (!tell_state(group) || rows.empty()) co_return Result<>{};
+  if (!print_state_notice(group) || rows.empty()) co_return Result<>{};
   std::map<TopicPartition, std::int64_t> wanted;
   constexpr std::int64_t latest = -1;
   for (const auto& [partition, member] : rows) wanted[partition] = latest;
@@ -125,7 +126,7 @@ std::string assignment_text(client::Partitions partitions) {
 }
 
 void print_members(const GroupDescription& group, bool verbose) {
-  if (!tell_state(group)) return;
+  if (!print_state_notice(group)) return;
   const bool has_instances = std::ranges::any_of(
       group.members, [](const GroupMember& member) { return member.instance_id.has_value(); });
   std::vector<Column> columns = {{"GROUP", 15, true}, {"CONSUMER-ID", 15, true}};
@@ -157,7 +158,7 @@ void print_members(const GroupDescription& group, bool verbose) {
 }
 
 void print_state(Admin& admin, const GroupDescription& group, bool verbose) {
-  if (!tell_state(group)) return;
+  if (!print_state_notice(group)) return;
   const auto* node = admin.cluster().metadata().broker(group.coordinator);
   const std::string coordinator =
       fmt::format("{}  ({})", node ? to_string(node->endpoint) : unknown, group.coordinator);

@@ -17,14 +17,14 @@ using runtime::Task;
 namespace {
 
 constexpr Option groups_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
     {"list", Takes::nothing, "List groups of all types"},
-    {"group-type", Takes::text, "Only classic, consumer, share or streams"},
-    {"protocol", Takes::text, "Only of this protocol, as consumer or connect"},
-    {"consumer", Takes::nothing, "Only groups of consumers, of either protocol"},
-    {"share", Takes::nothing, "Only share groups"},
-    {"streams", Takes::nothing, "Only groups of Kafka Streams"},
+    {"group-type", Takes::text, "Filter by type: classic, consumer, share or streams"},
+    {"protocol", Takes::text, "Filter by protocol, such as consumer or connect"},
+    {"consumer", Takes::nothing, "List only consumer groups, of either protocol"},
+    {"share", Takes::nothing, "List only share groups"},
+    {"streams", Takes::nothing, "List only streams groups"},
 };
 
 std::string check_groups(const Given& given) {

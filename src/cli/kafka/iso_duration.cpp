@@ -8,7 +8,7 @@ namespace cairn::cli::kafka {
 
 namespace {
 
-/// Of a letter of the date or the time; 0 if it has none there.
+/// The length in seconds of a unit letter in the date or time part; 0 if it is invalid there.
 double seconds_in(char unit, bool of_time) {
   if (!of_time) return unit == 'D' ? 86400 : 0;
   return unit == 'H' ? 3600 : unit == 'M' ? 60 : unit == 'S' ? 1 : 0;
@@ -40,7 +40,7 @@ std::optional<std::chrono::milliseconds> read_iso_duration(std::string_view text
     any = true;
     text.remove_prefix(static_cast<std::size_t>(end - text.data()) + 1);
   }
-  constexpr double longest = 1e12;  // ms in some thousand years still fit
+  constexpr double longest = 1e12;  // seconds; fits in 64 bits as milliseconds
   if (!any || !(std::abs(seconds) < longest)) return std::nullopt;
   const auto ms = static_cast<std::int64_t>(std::llround(seconds * 1000));
   return std::chrono::milliseconds(negative ? -ms : ms);

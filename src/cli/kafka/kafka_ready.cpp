@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-ready, as Confluent's images have it (cub kafka-ready): waits until so many brokers serve.
+// kafka-ready, as in Confluent's images (cub kafka-ready): waits for a number of live brokers.
 #include <fmt/format.h>
 
 #include "clients.hpp"
@@ -12,8 +12,8 @@ using runtime::Task;
 namespace {
 
 constexpr Option ready_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port", 'b'},
-    {"config", Takes::text, "A file of properties for the client", 'c'},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port", 'b'},
+    {"config", Takes::text, "Client properties file", 'c'},
     {"security-protocol", Takes::text, "PLAINTEXT", 's'},
 };
 
@@ -28,7 +28,7 @@ std::string check_ready(const Given& given) {
 
 Task<int> run_ready(Session& session, Given given) {
   const std::int64_t wanted = *read_number(given.words()[0]);
-  const std::chrono::seconds patience(*read_number(given.words()[1]));
+  const std::chrono::seconds timeout(*read_number(given.words()[1]));
   Properties over = {{"bootstrap.servers", given.text("bootstrap-server")}};
   if (given.has("security-protocol")) over["security.protocol"] = given.text("security-protocol");
   const auto properties = co_await load_properties(session, given.text("config"), std::move(over));
@@ -36,28 +36,29 @@ Task<int> run_ready(Session& session, Given given) {
   const auto options = co_await client_options(session, *properties);
   if (!options) co_return complain(options.error());
   auto& clock = session.shard.clock();
-  const Instant deadline = clock.now() + patience;
-  const auto reached = co_await await_broker(session, *options, patience);
+  const Instant deadline = clock.now() + timeout;
+  const auto reached = co_await await_broker(session, *options, timeout);
   client::Admin admin(session.shard, session.network, *options);
-  std::size_t there = 0;
+  std::size_t live_brokers = 0;
   while (reached && clock.now() < deadline) {
     const auto cluster = co_await admin.describe_cluster();
-    there = cluster ? cluster->brokers.size() : 0;
-    if (static_cast<std::int64_t>(there) >= wanted) break;
+    live_brokers = cluster ? cluster->brokers.size() : 0;
+    if (static_cast<std::int64_t>(live_brokers) >= wanted) break;
     if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) break;
   }
   co_await admin.stop();
-  if (static_cast<std::int64_t>(there) >= wanted) co_return 0;
-  co_return complain(fmt::format("Expected {} brokers but found only {}.", wanted, there));
+  if (static_cast<std::int64_t>(live_brokers) >= wanted) co_return 0;
+  co_return complain(fmt::format("Expected {} brokers but found only {}.", wanted, live_brokers));
 }
 
 }  // namespace
 
-const Tool kafka_ready_tool{.name = "kafka-ready",
-                            .what = "waits until so many brokers serve: -b HOST:PORT COUNT SECONDS",
-                            .instead = "cairn cluster health --wait SECONDS",
-                            .options = ready_options,
-                            .check = check_ready,
-                            .run = run_ready};
+const Tool kafka_ready_tool{
+    .name = "kafka-ready",
+    .what = "waits for a number of live brokers: -b HOST:PORT COUNT SECONDS",
+    .instead = "cairn cluster health --wait SECONDS",
+    .options = ready_options,
+    .check = check_ready,
+    .run = run_ready};
 
 }  // namespace cairn::cli::kafka

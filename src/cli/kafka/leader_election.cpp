@@ -20,18 +20,19 @@ using runtime::Task;
 namespace {
 
 constexpr Option election_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
     other_name("admin.config", "command-config"),
     {"election-type", Takes::text, "preferred or unclean"},
     {"topic", Takes::text, "The topic of --partition"},
-    {"partition", Takes::integer, "Elect the leader of this one"},
-    {"all-topic-partitions", Takes::nothing, "Elect the leaders of all that need it"},
+    {"partition", Takes::integer, "Partition whose leader is elected"},
+    {"all-topic-partitions", Takes::nothing,
+     "Elect leaders for all partitions that need an election"},
     {"path-to-json-file", Takes::text,
-     R"(Elect those of {"partitions":[{"topic":"orders","partition":0}]})"},
+     R"(JSON file with the partitions: {"partitions":[{"topic":"orders","partition":0}]})"},
 };
 
-/// As Java's enums are read.
+/// Kafka's tool parses enum values case-insensitively.
 std::string lower(std::string text) {
   for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
   return text;
@@ -128,7 +129,7 @@ Task<int> ask_election(Session& session, Admin& admin, Given given) {
 }  // namespace
 
 const Tool leader_election_tool{.name = "kafka-leader-election",
-                                .what = "gives partitions their preferred leader, or any",
+                                .what = "triggers preferred or unclean leader elections",
                                 .instead = "cairn cluster elect",
                                 .options = election_options,
                                 .main_class = "LeaderElectionCommand",

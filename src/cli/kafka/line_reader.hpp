@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How kafka-console-producer makes a record of a line, by its reader's properties: parse.key,
-// parse.headers, their separators, null.marker, ignore.error. Pure. Owner: the tool.
+// Converts a line into a record for kafka-console-producer, according to the reader properties:
+// parse.key, parse.headers, their separators, null.marker and ignore.error. Pure. Owner: the tool.
 #pragma once
 
 #include <cairn/base/result.hpp>
@@ -12,11 +12,11 @@ namespace cairn::cli::kafka {
 
 class LineReader {
  public:
-  /// Else which properties contradict each other.
+  /// Fails if a separator is empty or properties conflict.
   static Result<LineReader> make(const Properties& properties);
 
-  /// Sets key, value and headers, all views into the line. Else what the line lacks; `number` is
-  /// its own, from 1.
+  /// Sets the key, value and headers as views into `line`. Fails if a separator is missing.
+  /// `number` is the 1-based line number, for the error message.
   Result<> read(std::string_view line, std::uint64_t number, client::ProducerRecord& record,
                 std::vector<record::Header>& headers) const;
 

@@ -20,11 +20,11 @@ using runtime::Task;
 namespace {
 
 constexpr Option log_dirs_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
     {"describe", Takes::nothing, "Show the log directories"},
-    {"topic-list", Takes::text, "Only these topics: a,b"},
-    {"broker-list", Takes::text, "Only these brokers: 1,2"},
+    {"topic-list", Takes::text, "Topics to include, such as a,b"},
+    {"broker-list", Takes::text, "Brokers to query, such as 1,2"},
 };
 
 std::string check_log_dirs(const Given& given) {
@@ -72,7 +72,7 @@ Task<int> ask_log_dirs(Session&, Admin& admin, Given given) {
   }
   if (wanted.empty()) wanted = existing;
   say("Querying brokers for log directories information\n");
-  // Metadata name the addresses of brokers.
+  // The broker addresses come from the metadata.
   const auto known = co_await admin.cluster().refresh(admin.cluster().api_deadline());
   if (!known) co_return complain(exception_text(known.error().code));
   Json json;
@@ -97,7 +97,7 @@ Task<int> ask_log_dirs(Session&, Admin& admin, Given given) {
 }  // namespace
 
 const Tool log_dirs_tool{.name = "kafka-log-dirs",
-                         .what = "shows the log directories of brokers and what lies there",
+                         .what = "shows the log directories of brokers and the replicas in them",
                          .instead = "cairn topic describe TOPIC, cairn cluster info",
                          .options = log_dirs_options,
                          .main_class = "LogDirsCommand",

@@ -24,16 +24,16 @@ using runtime::Task;
 namespace {
 
 constexpr Option quorum_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"bootstrap-controller", Takes::text, "Controllers instead"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"bootstrap-controller", Takes::text, "Bootstrap controllers, instead of --bootstrap-server"},
     {"command-config", Takes::text,
-     "A file of properties for the client; add-controller: the configuration of the new one"},
-    {"status", Takes::nothing, "Who leads, who votes, how far they are"},
-    {"replication", Takes::nothing, "Each node that holds the metadata"},
+     "Client properties file; add-controller: the new controller's configuration file"},
+    {"status", Takes::nothing, "Show the leader, the voters and their lag"},
+    {"replication", Takes::nothing, "Show the replication state of each voter and observer"},
     {"human-readable", Takes::nothing, "With --replication: times as \"17 ms ago\""},
     {"controller-id", Takes::integer, "remove-controller: its node.id", 'i'},
     {"controller-directory-id", Takes::text, "remove-controller: its directory.id", 'd'},
-    {"dry-run", Takes::nothing, "Add, remove: only show what it would do"},
+    {"dry-run", Takes::nothing, "Add, remove: show the change without applying it"},
 };
 
 std::string check_quorum(const Given& given) {
@@ -138,7 +138,7 @@ void print_replication(const QuorumDescription& quorum, std::int64_t now, bool r
   say("{}", table.text('\t'));
 }
 
-/// Also of a controller, which tells nothing of brokers.
+/// Also works at a controller, which does not describe brokers.
 Task<Result<std::string>> cluster_id_of(Admin& admin, bool of_controllers) {
   protocol::DescribeClusterRequest request;
   request.endpoint_type = of_controllers ? 2 : 1;
@@ -162,7 +162,7 @@ Task<int> describe_quorum(Session& session, Admin& admin, Given given) {
   co_return 0;
 }
 
-/// 0, or 1 with why it was refused.
+/// Returns 0, or prints the error and returns 1.
 int conclude(const Result<client::Answered>& answer) {
   if (!answer) return complain(exception_text(answer.error().code));
   if (answer->error == ErrorCode::none) return 0;
@@ -189,7 +189,7 @@ struct NewVoter {
   std::vector<client::ControllerListener> listeners;
 };
 
-/// The node whose configuration --command-config is.
+/// Reads the new voter's identity from its configuration file (--command-config).
 Task<Result<NewVoter>> new_voter(Session& session, std::string file) {
   CO_TRY(const auto server, co_await load_server(session, std::move(file)));
   if (!server.controller_role) {

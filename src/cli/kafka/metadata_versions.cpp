@@ -19,7 +19,7 @@ constexpr std::string_view level_names[] = {
 struct FeatureLevel {
   std::string_view feature;
   std::int16_t level;
-  std::int16_t since;  // the metadata.version with which it came
+  std::int16_t since;  // the metadata.version that introduced the level
 };
 constexpr FeatureLevel feature_levels[] = {
     {"eligible.leader.replicas.version", 1, 26},

@@ -11,11 +11,11 @@
 
 namespace cairn::cli::kafka {
 
-/// "4.4-IV2"; "UNKNOWN 99" of one that is not known.
+/// Returns a name such as "4.4-IV2", or "UNKNOWN 99" for an unknown level.
 std::string metadata_version_name(std::int16_t level);
-/// Of "4.4-IV2", or of "4.4", which means the last of that release.
+/// Accepts "4.4-IV2", or "4.4" for the last level of that release.
 std::optional<std::int16_t> metadata_version_named(std::string_view name);
-/// The levels that a cluster of this metadata.version has if nobody says otherwise, without 0.
+/// The default feature levels for this metadata.version. Features at level 0 are omitted.
 std::map<std::string, std::int16_t> features_with(std::int16_t metadata_version);
 
 }  // namespace cairn::cli::kafka

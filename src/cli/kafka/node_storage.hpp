@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node's configuration and log directories, as tools look at them that work beside it. Owner: the
-// tool.
+// Reads a node's configuration and log directories, for tools that run on the node's host. Owner:
+// the tool.
 #pragma once
 
 #include <optional>
@@ -13,21 +13,21 @@
 
 namespace cairn::cli::kafka {
 
-/// Else all that is wrong with the file. It must say where data lies: cairnd's own default is not
-/// known here.
+/// The error lists all problems in the file. The file must set log.dirs or log.dir, because
+/// cairnd's default is not known here.
 runtime::Task<Result<config::ServerConfig>> load_server(Session& session, std::string file);
 
 /// What was found in a directory.
 struct Storage {
   std::string path;
   std::optional<storage::MetaProperties> meta;
-  std::string problem;  // if it has none
+  std::string problem;  // set if `meta` is missing
   bool is_new = false;
 
   std::string file() const { return path + "/meta.properties"; }
 };
 
-/// Each directory once, that of the metadata too.
+/// Inspects each log directory and the metadata log directory once.
 runtime::Task<std::vector<Storage>> look_at_storage(Session& session, config::ServerConfig server);
 
 }  // namespace cairn::cli::kafka

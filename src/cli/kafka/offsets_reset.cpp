@@ -21,7 +21,7 @@ using runtime::Task;
 
 namespace {
 
-/// What the lines of a file of CSV ask for: [GROUP,]TOPIC,PARTITION,OFFSET.
+/// The target offsets from a CSV file, whose lines are [GROUP,]TOPIC,PARTITION,OFFSET.
 using ResetPlan = std::map<std::string, std::map<TopicPartition, Offset>>;
 
 Result<ResetPlan> read_plan(std::string_view text, const std::vector<std::string>& groups) {
@@ -40,7 +40,7 @@ Result<ResetPlan> read_plan(std::string_view text, const std::vector<std::string
   return plan;
 }
 
-/// What the options say to any group.
+/// The reset target that the options specify for all groups.
 Result<ResetGoal> goal_of(const Given& given, WallTime now) {
   using Kind = StartPoint::Kind;
   ResetGoal goal;
@@ -65,7 +65,7 @@ struct Prepared {
   client::CommittedOffsets committed;
 };
 
-/// The partitions that the options mean in this group, and what it has committed.
+/// The partitions that the options select in this group, and the group's committed offsets.
 Task<Result<Prepared>> prepare(Admin& admin, Given given, std::string group,
                                const ResetPlan& plan) {
   Prepared out;

@@ -29,7 +29,7 @@ bool is_number(std::string_view text, Takes takes) {
          (takes == Takes::number || (*number >= Narrow::min() && *number <= Narrow::max()));
 }
 
-/// An argument that begins with a dash, taken apart.
+/// A parsed argument that begins with a dash.
 struct Word {
   const Option* option = nullptr;
   std::string_view name;  // as it was written, without dashes

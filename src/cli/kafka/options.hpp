@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The command line of one of Kafka's tools, read as those tools read it: `--name value`,
-// `--name=value`, `-name value`, `-n value`. An option that takes a value takes the next word,
-// whatever it looks like; words that belong to no option are kept aside. Pure. Owner: the tool that
-// was called.
+// Parses a command line as Kafka's tools do: `--name value`, `--name=value`, `-name value` and `-n
+// value`. An option that takes a value consumes the next word, even if it begins with a dash.
+// Positional arguments are collected separately. Pure. Owner: the tool that was called.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +20,11 @@ namespace cairn::cli::kafka {
 enum class Takes : std::uint8_t {
   nothing,
   text,
-  texts,    // the option may be given again
+  texts,    // repeatable
   many,     // the words up to the next option
-  integer,  // of 32 bits
-  number,   // of 64 bits
-  maybe,    // a text, or nothing
+  integer,  // 32 bits
+  number,   // 64 bits
+  maybe,    // an optional value
 };
 
 struct Option {
@@ -33,7 +32,7 @@ struct Option {
   Takes takes = Takes::nothing;
   std::string_view what = {};
   char letter = 0;
-  std::string_view meant = {};  // the option that this is another name of
+  std::string_view meant = {};  // for an alias, the option that it refers to
 };
 
 constexpr Option other_name(std::string_view name, std::string_view meant) {
@@ -42,7 +41,7 @@ constexpr Option other_name(std::string_view name, std::string_view meant) {
 
 class Given {
  public:
-  /// Else what is wrong, in the words that Kafka's tools have for it.
+  /// Errors use the wording of Kafka's tools.
   static Result<Given> read(std::span<const Option> options,
                             std::span<const std::string> arguments);
 
@@ -50,9 +49,9 @@ class Given {
   std::string text(std::string_view name, std::string_view otherwise = "") const;
   std::vector<std::string> texts(std::string_view name) const;
   std::optional<std::int64_t> number(std::string_view name) const;
-  /// The names of all options, in the order in which they came.
+  /// The names of the given options, in command-line order.
   const std::vector<std::string>& order() const { return order_; }
-  /// Those of no option.
+  /// The positional arguments.
   const std::vector<std::string>& words() const { return words_; }
 
  private:
@@ -61,16 +60,16 @@ class Given {
   std::vector<std::string> words_;
 };
 
-/// Which options go together; keeps the first complaint.
+/// Validates combinations of options, and keeps the first error.
 class Rules {
  public:
   explicit Rules(const Given& given) : given_(given) {}
 
   Rules& needs(std::string_view name);
-  /// If it is given, none of the others may be.
+  /// If `name` is given, none of `others` may be.
   Rules& excludes(std::string_view name, std::initializer_list<std::string_view> others);
   Rules& demand(bool holds, std::string_view complaint);
-  /// Empty if all is well.
+  /// Empty if all rules hold.
   const std::string& complaint() const { return complaint_; }
 
  private:
@@ -78,9 +77,9 @@ class Rules {
   std::string complaint_;
 };
 
-/// A whole number as Java reads it: a plus is allowed.
+/// Parses an integer as Java does: a leading plus sign is allowed.
 std::optional<std::int64_t> read_number(std::string_view text);
-/// "a, b,c" in pieces, without blanks around them; empty ones are left out.
+/// Splits the text, trims each piece and drops empty pieces.
 std::vector<std::string> split(std::string_view text, char separator);
 std::string_view trimmed(std::string_view text);
 

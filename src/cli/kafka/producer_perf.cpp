@@ -15,21 +15,21 @@ using runtime::Task;
 namespace {
 
 constexpr Option producer_perf_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"topic", Takes::text, "Where to"},
-    {"num-records", Takes::number, "How many"},
-    {"record-size", Takes::integer, "Bytes of each"},
-    {"throughput", Takes::text, "Records a second, at most; -1: no limit"},
-    {"command-property", Takes::many, "Properties of the producer: acks=1 linger.ms=10"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"topic", Takes::text, "Topic to produce to"},
+    {"num-records", Takes::number, "Number of records"},
+    {"record-size", Takes::integer, "Record size in bytes"},
+    {"throughput", Takes::text, "Maximum records per second; -1: no limit"},
+    {"command-property", Takes::many, "Producer properties, such as acks=1 linger.ms=10"},
     other_name("producer-props", "command-property"),
-    {"command-config", Takes::text, "A file of such properties"},
+    {"command-config", Takes::text, "Producer properties file"},
     other_name("producer.config", "command-config"),
-    {"print-metrics", Takes::nothing, "Not used"},
-    {"reporting-interval", Takes::number, "Not used: progress is shown on a terminal"},
-    {"payload-file", Takes::text, "Not there: see cairn produce TOPIC FILE --report"},
-    {"payload-monotonic", Takes::nothing, "Not there"},
-    {"transactional-id", Takes::text, "Not there: cairn's producer has no transactions"},
-    {"transaction-duration-ms", Takes::number, "Not there"},
+    {"print-metrics", Takes::nothing, "Ignored"},
+    {"reporting-interval", Takes::number, "Ignored: progress is shown on a terminal"},
+    {"payload-file", Takes::text, "Not supported: see cairn produce TOPIC FILE --report"},
+    {"payload-monotonic", Takes::nothing, "Not supported"},
+    {"transactional-id", Takes::text, "Not supported: see cairn produce --transactional-id"},
+    {"transaction-duration-ms", Takes::number, "Not supported"},
 };
 
 std::string check_producer_perf(const Given& given) {
@@ -97,7 +97,7 @@ Task<int> run_producer_perf(Session& session, Given given) {
 }  // namespace
 
 const Tool producer_perf_tool{.name = "kafka-producer-perf-test",
-                              .what = "measures producing",
+                              .what = "measures producer performance",
                               .instead = "cairn perf produce TOPIC",
                               .options = producer_perf_options,
                               .main_class = "ProducerPerformance",

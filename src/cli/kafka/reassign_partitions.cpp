@@ -24,25 +24,26 @@ using runtime::Task;
 namespace {
 
 constexpr Option reassign_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
-    {"generate", Takes::nothing, "Propose where topics could lie on --broker-list"},
-    {"execute", Takes::nothing, "Start the moves of --reassignment-json-file"},
-    {"verify", Takes::nothing, "Show how far they are; takes throttles away when all is done"},
-    {"cancel", Takes::nothing, "Stop them, and leave replicas where they were"},
-    {"list", Takes::nothing, "Show the moves under way"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
+    {"generate", Takes::nothing, "Propose an assignment of topics to the brokers of --broker-list"},
+    {"execute", Takes::nothing, "Start the reassignments in --reassignment-json-file"},
+    {"verify", Takes::nothing,
+     "Show the status of the reassignments; remove throttles once all are complete"},
+    {"cancel", Takes::nothing, "Cancel the reassignments and keep the original replicas"},
+    {"list", Takes::nothing, "List the reassignments in progress"},
     {"reassignment-json-file", Takes::text,
      R"({"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}],"version":1})"},
     {"topics-to-move-json-file", Takes::text, R"({"topics":[{"topic":"orders"}],"version":1})"},
     {"broker-list", Takes::text, "The brokers of --generate: 1,2,3"},
-    {"disable-rack-aware", Takes::nothing, "Generate: look at no racks"},
-    {"throttle", Takes::number, "Execute: copy so many bytes a second at most"},
-    {"preserve-throttles", Takes::nothing, "Verify, cancel: leave throttles"},
-    {"additional", Takes::nothing, "Execute: although others are under way"},
-    {"timeout", Takes::number, "For so many ms at most"},
-    {"replica-alter-log-dirs-throttle", Takes::number, "Not used"},
+    {"disable-rack-aware", Takes::nothing, "Generate: ignore racks"},
+    {"throttle", Takes::number, "Execute: limit replication to this many bytes per second"},
+    {"preserve-throttles", Takes::nothing, "Verify, cancel: do not remove throttles"},
+    {"additional", Takes::nothing, "Execute: proceed even if other reassignments are in progress"},
+    {"timeout", Takes::number, "Timeout in milliseconds"},
+    {"replica-alter-log-dirs-throttle", Takes::number, "Ignored"},
     {"disallow-replication-factor-change", Takes::nothing,
-     "Execute: not if a partition got more or fewer replicas"},
+     "Execute: fail if the replication factor of a partition would change"},
 };
 
 std::string check_reassign(const Given& given) {
@@ -73,7 +74,7 @@ Result<std::vector<std::string>> read_topics(std::string_view text) {
   return topics;
 }
 
-/// As the tool writes it: replicas lie in any directory of their brokers.
+/// Formats a plan as Kafka's tool does, with "any" as the log directory of each replica.
 std::string plan_text(const Plan& plan) {
   std::vector<std::string> partitions;
   for (const auto& [id, replicas] : plan) {
@@ -85,7 +86,7 @@ std::string plan_text(const Plan& plan) {
   return fmt::format(R"({{"version":1,"partitions":[{}]}})", fmt::join(partitions, ","));
 }
 
-/// Where partitions are now, without what moves are adding; of all partitions of the topics.
+/// The current replicas of all partitions of the topics.
 Task<Result<Plan>> current_places(Admin& admin, std::vector<std::string> topics) {
   const auto described = co_await admin.describe_topics(std::move(topics));
   if (!described) co_return invalid(exception_text(described.error().code));
@@ -151,7 +152,7 @@ Task<Result<>> propose(Session& session, Admin& admin, Given given) {
   co_return Result<>{};
 }
 
-/// What the moves are from; the partitions of the plan alone.
+/// The current replicas of the plan's partitions.
 Task<Result<Plan>> places_before(Admin& admin, Given given, const Plan& plan) {
   auto all = co_await current_places(admin, topics_in(plan));
   if (!all) co_return all;
@@ -303,7 +304,7 @@ Task<Result<>> reassign(Session& session, Admin& admin, Given given) {
 Task<int> ask_reassign(Session& session, Admin& admin, Given given) {
   const auto done = co_await reassign(session, admin, std::move(given));
   if (done) co_return 0;
-  say("{}\n", done.error().message());  // where the tool prints it
+  say("{}\n", done.error().message());  // Kafka's tool uses standard output too
   co_return 1;
 }
 

@@ -68,7 +68,7 @@ Result<RecordPrinter> RecordPrinter::make(std::string_view formatter,
 
 namespace {
 
-/// As Java prints it: never like a whole number.
+/// Appends ".0" to a whole number, as Java does.
 std::string decimal(std::string text) {
   return text.find_first_of(".en") == std::string::npos ? text + ".0" : text;
 }
@@ -102,7 +102,7 @@ void RecordPrinter::add(std::string& to, const record::OptionalBytes& bytes, For
 void RecordPrinter::print(std::string& to, const client::PolledRecords& among,
                           const record::RecordView& record) const {
   if (silent_) return;
-  // Each column ends with the separator, the last that there is with the line's.
+  // Each column ends with key.separator, except the last, which ends with line.separator.
   int left = timestamp_ + partition_ + offset_ + delivery_ + epoch_ + headers_ + key_ + value_;
   const auto end_column = [&] { to += --left > 0 ? key_separator_ : line_separator_; };
   if (timestamp_) {

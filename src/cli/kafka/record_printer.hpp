@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How kafka-console-consumer prints a record, by its formatter's properties: print.key,
-// print.headers, ..., separators, null.literal, deserializers. Pure. Owner: the tool.
+// Prints a record for kafka-console-consumer, according to the formatter properties: print.key,
+// print.headers and similar flags, separators, null.literal and deserializers. Pure. Owner: the
+// tool.
 #pragma once
 
 #include <cairn/base/result.hpp>
@@ -12,14 +13,14 @@ namespace cairn::cli::kafka {
 
 class RecordPrinter {
  public:
-  /// `formatter` is a class of Kafka's. Else what cannot be had.
+  /// `formatter` is a Kafka class name. Fails if the formatter or a deserializer is not supported.
   static Result<RecordPrinter> make(std::string_view formatter, const Properties& properties);
 
   void print(std::string& to, const client::PolledRecords& among,
              const record::RecordView& record) const;
 
  private:
-  /// What a value is to those who wrote it; text for most.
+  /// How a deserializer interprets the bytes.
   enum class Form : std::uint8_t { text, int16, int32, int64, float32, float64 };
 
   static Result<Form> form_named(const std::string& deserializer);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-run-class and cub, by which scripts call other tools.
+// kafka-run-class and cub, which scripts use to call other tools.
 #include <algorithm>
 
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-server-start and kafka-server-stop: cairnd in the place of this process, or beside it with
-// -daemon. What was started beside is noted in a file, and only that is stopped.
+// kafka-server-start and kafka-server-stop. The first replaces this process with cairnd, or with
+// -daemon starts cairnd in the background and writes a PID file. The second stops only the process
+// in that file.
 #include <fmt/format.h>
 
 #include "clients.hpp"
@@ -47,7 +48,7 @@ ServerLine read_server_line(const std::vector<std::string>& words) {
   return line;
 }
 
-/// Where Kafka's scripts put what a daemon prints.
+/// The directory for a daemon's output, as in Kafka's scripts.
 std::string folder_of_logs(Machine& machine) {
   return machine.variable("LOG_DIR").value_or("logs");
 }
@@ -104,7 +105,7 @@ const Tool server_start_tool{.name = "kafka-server-start",
                              .relay = start_server};
 
 const Tool server_stop_tool{.name = "kafka-server-stop",
-                            .what = "stops what kafka-server-start -daemon has started",
+                            .what = "stops the server started by kafka-server-start -daemon",
                             .instead = "cairn local stop",
                             .relay = stop_server};
 

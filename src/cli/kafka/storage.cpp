@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-storage. cairnd needs no formatting: it forms its cluster when it first starts. Here
-// directories get what tells it, and Kafka, to which cluster they belong, and with a quorum that
-// keeps its voters also who those are.
+// kafka-storage. cairnd needs no formatting, because it forms its cluster on first start. This tool
+// writes the cluster ID to the log directories, and for a dynamic quorum also the initial voters.
+// Both cairnd and Kafka can read the result.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -69,15 +69,19 @@ Result<protocol::UserScramCredentialRecord> read_scram_user(const std::string& t
 }
 
 constexpr Option storage_options[] = {
-    {"config", Takes::text, "The node's configuration", 'c'},
-    {"cluster-id", Takes::text, "Format: the cluster it belongs to", 't'},
-    {"ignore-formatted", Takes::nothing, "Format: leave those that are formatted", 'g'},
-    {"standalone", Takes::nothing, "Format: this controller alone votes at first", 's'},
-    {"initial-controllers", Takes::text, "Format: id@host:port:directory,... vote at first", 'I'},
-    {"no-initial-controllers", Takes::nothing, "Format: others vote", 'N'},
-    {"release-version", Takes::text, "Not used: a new cluster begins at the node's own level", 'r'},
-    {"feature", Takes::texts, "Not used, likewise", 'f'},
-    {"add-scram", Takes::texts, "Format: a first user, SCRAM-SHA-512=[name=...,password=...]", 'S'},
+    {"config", Takes::text, "The node's configuration file", 'c'},
+    {"cluster-id", Takes::text, "Format: the cluster ID", 't'},
+    {"ignore-formatted", Takes::nothing, "Format: skip directories that are already formatted",
+     'g'},
+    {"standalone", Takes::nothing, "Format: make this controller the only initial voter", 's'},
+    {"initial-controllers", Takes::text,
+     "Format: the initial voters, as id@host:port:directory,...", 'I'},
+    {"no-initial-controllers", Takes::nothing,
+     "Format: set no initial voters; the node joins an existing quorum", 'N'},
+    {"release-version", Takes::text, "Ignored: a new cluster starts at the node's own level", 'r'},
+    {"feature", Takes::texts, "Ignored, like --release-version", 'f'},
+    {"add-scram", Takes::texts, "Format: an initial user, as SCRAM-SHA-512=[name=...,password=...]",
+     'S'},
 };
 
 std::string check_storage(const Given& given) {
@@ -151,7 +155,7 @@ Result<raft::VoterSet> read_voters(const std::string& text, const std::string& l
   return raft::VoterSet(std::move(voters));
 }
 
-/// Those that vote at first, as the options say; none where the configuration names them.
+/// The initial voters that the options specify. Empty if controller.quorum.voters is set.
 Result<raft::VoterSet> first_voters(const Given& given, const config::ServerConfig& server,
                                     DirectoryId directory) {
   const bool named = given.has("standalone") || given.has("initial-controllers");
@@ -180,7 +184,7 @@ Result<raft::VoterSet> first_voters(const Given& given, const config::ServerConf
   return raft::VoterSet({std::move(self)});
 }
 
-/// What the metadata log begins with: who votes.
+/// Writes the initial snapshot of the metadata log, which lists the voters.
 Task<Result<>> write_voters(Session& session, std::string metadata_directory,
                             raft::VoterSet voters) {
   const std::string folder = fmt::format("{}/{}", metadata_directory, log::metadata_log_directory);
@@ -197,7 +201,7 @@ Task<Result<>> write_voters(Session& session, std::string metadata_directory,
                                            std::move(content));
 }
 
-/// What a new cluster's metadata begins with, where users come with the format.
+/// Writes bootstrap.checkpoint if --add-scram specifies initial users.
 Task<Result<>> write_first_users(Session& session, const Given& given, std::string directory) {
   const std::vector<std::string> users = given.texts("add-scram");
   if (users.empty()) co_return Result<>{};
@@ -215,7 +219,7 @@ Task<Result<>> write_first_users(Session& session, const Given& given, std::stri
                                            std::move(content));
 }
 
-/// One whose directory is named among the first controllers has that id.
+/// The directory ID that --initial-controllers lists for this node, otherwise a random ID.
 DirectoryId metadata_directory_id(Session& session, const Given& given, BrokerId self) {
   const auto named = read_voters(given.text("initial-controllers"), "");
   const raft::Voter* own = named ? named->find(self) : nullptr;
@@ -257,7 +261,7 @@ Task<int> format_storage(Session& session, Given given, config::ServerConfig ser
       done = co_await write_voters(session, found.path, *voters);
     }
     if (done && of_metadata) done = co_await write_first_users(session, given, found.path);
-    if (done) {  // last: it says that the directory is formatted
+    if (done) {  // written last, because it marks the directory as formatted
       done = co_await runtime::replace_file(session.disk, found.file(),
                                             storage::encode_meta_properties(meta));
     }
@@ -278,7 +282,7 @@ Task<int> run_storage(Session& session, Given given) {
   const auto status = co_await session.disk.stat(file);
   const bool absent = status && !status->exists;
   if (absent && command == "format" && given.has("ignore-formatted")) {
-    // A container's script formats what its own start script would have written.
+    // Container scripts call this with a file that only Kafka's start script would have written.
     complain(fmt::format("{} is not there: nothing is formatted, cairnd does that when it starts",
                          file));
     co_return 0;
@@ -295,7 +299,7 @@ Task<int> run_storage(Session& session, Given given) {
 }  // namespace
 
 const Tool storage_tool{.name = "kafka-storage",
-                        .what = "formats log directories, and shows whose they are",
+                        .what = "formats log directories and shows their cluster and node IDs",
                         .instead = "none is needed: cairnd formats its directories",
                         .commands = "info|format|random-uuid",
                         .options = storage_options,

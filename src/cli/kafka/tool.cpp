@@ -33,14 +33,15 @@ std::string help_of(const Tool& tool) {
   for (const Option& option : tool.options) {
     table.add({as_written(option), option.meant.empty()
                                        ? std::string(option.what)
-                                       : fmt::format("The same as --{}", option.meant)});
+                                       : fmt::format("Alias of --{}", option.meant)});
   }
-  table.add({"--help", "Print this."});
-  table.add({"--version", "Print the version of Kafka whose tool this is."});
-  return out + table.text() + fmt::format("The same by cairn's own command: {}\n", tool.instead);
+  table.add({"--help", "Print this help"});
+  table.add({"--version", "Print the Kafka version that this tool is compatible with"});
+  return out + table.text() + fmt::format("Equivalent cairn command: {}\n", tool.instead);
 }
 
-/// Kafka's newer tools have a command before their options, and print help as if it was no mistake.
+/// Kafka's tools with subcommands print help on standard output and exit with 0. The others use
+/// standard error and exit with 1.
 int print_help(const Tool& tool) {
   if (tool.commands.empty()) return complain(help_of(tool));
   say("{}", help_of(tool));
@@ -63,7 +64,7 @@ std::string complaint_about(const Tool& tool, const Given& given) {
   return tool.check ? tool.check(given) : "";
 }
 
-/// With an Admin as --bootstrap-server and --command-config say.
+/// Runs the tool with an Admin configured by --bootstrap-server and --command-config.
 Task<int> run_with_admin(const Tool& tool, Session& session, Given given) {
   Properties over;
   const auto servers = given.text("bootstrap-server", given.text("bootstrap-controller"));
@@ -74,8 +75,8 @@ Task<int> run_with_admin(const Tool& tool, Session& session, Given given) {
   if (!properties) co_return complain(properties.error());
   const auto options = co_await client_options(session, *properties);
   if (!options) co_return complain(options.error());
-  const auto patience = tool.awaits_broker ? std::nullopt : std::optional(Duration::zero());
-  if (const auto reached = co_await await_broker(session, *options, patience); !reached) {
+  const auto timeout = tool.awaits_broker ? std::nullopt : std::optional(Duration::zero());
+  if (const auto reached = co_await await_broker(session, *options, timeout); !reached) {
     co_return complain(
         fmt::format("Timed out waiting for a node assignment: no broker answers at {}: {}",
                     properties->at("bootstrap.servers"), reached.error().message()));

@@ -11,7 +11,7 @@ namespace cairn::cli::kafka {
 
 namespace {
 
-/// One that cairn does not have.
+/// A tool that cairn does not implement.
 constexpr Tool missing(std::string_view name, std::string_view what, std::string_view instead) {
   return {.name = name, .what = what, .instead = instead, .commands = "", .options = {}};
 }
@@ -97,12 +97,11 @@ namespace cairn::cli {
 
 void add_kafka_tools(CLI::App& app, Program& program) {
   auto names = std::make_shared<bool>(false);
-  auto* command =
-      add_command(app, "kafka-tools", "List the tools of Kafka by whose names cairn can be called",
-                  "cairn kafka-tools --names\n"
-                  "  cairn kafka-topics --bootstrap-server 127.0.0.1:9092 --list\n"
-                  "  ln -s $(which cairn) /usr/local/bin/kafka-topics.sh");
-  command->add_flag("--names", *names, "Only the names, one a line");
+  auto* command = add_command(app, "kafka-tools", "List the Kafka tools that cairn emulates",
+                              "cairn kafka-tools --names\n"
+                              "  cairn kafka-topics --bootstrap-server 127.0.0.1:9092 --list\n"
+                              "  ln -s $(which cairn) /usr/local/bin/kafka-topics.sh");
+  command->add_flag("--names", *names, "Print only the names, one per line");
   command->callback([&program, names] {
     Printer out;
     Table table({"NAME", "WHAT IT DOES", "CAIRN'S OWN COMMAND"});

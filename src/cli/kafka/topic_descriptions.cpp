@@ -19,34 +19,35 @@ std::optional<std::vector<BrokerId>> brokers_in(
   return numbers ? std::optional(client::broker_ids(*numbers)) : std::nullopt;
 }
 
-DescribedPartition partition_of(const Response::DescribeTopicPartitionsResponsePartition& told) {
+DescribedPartition partition_of(
+    const Response::DescribeTopicPartitionsResponsePartition& reported) {
   DescribedPartition out;
-  out.index = PartitionIndex(told.partition_index);
-  out.leader = BrokerId(told.leader_id);
-  out.leader_epoch = Epoch(told.leader_epoch);
-  out.replicas = client::broker_ids(told.replica_nodes);
-  out.isr = client::broker_ids(told.isr_nodes);
-  out.offline = client::broker_ids(told.offline_replicas);
-  out.eligible = brokers_in(told.eligible_leader_replicas);
-  out.last_eligible = brokers_in(told.last_known_elr);
+  out.index = PartitionIndex(reported.partition_index);
+  out.leader = BrokerId(reported.leader_id);
+  out.leader_epoch = Epoch(reported.leader_epoch);
+  out.replicas = client::broker_ids(reported.replica_nodes);
+  out.isr = client::broker_ids(reported.isr_nodes);
+  out.offline = client::broker_ids(reported.offline_replicas);
+  out.eligible = brokers_in(reported.eligible_leader_replicas);
+  out.last_eligible = brokers_in(reported.last_known_elr);
   return out;
 }
 
-/// A page may end within a topic, which goes on in the next.
+/// A topic may continue on the next page.
 void take_in(const Response& page, std::vector<DescribedTopic>& topics) {
-  for (const auto& told : page.topics) {
-    const std::string name = told.name.value_or("");
+  for (const auto& reported : page.topics) {
+    const std::string name = reported.name.value_or("");
     if (topics.empty() || topics.back().name != name) topics.emplace_back().name = name;
     DescribedTopic& topic = topics.back();
-    topic.id = told.topic_id;
-    topic.error = told.error_code;
-    for (const auto& partition : told.partitions) {
+    topic.id = reported.topic_id;
+    topic.error = reported.error_code;
+    for (const auto& partition : reported.partitions) {
       topic.partitions.push_back(partition_of(partition));
     }
   }
 }
 
-/// Of brokers before 3.7.
+/// The fallback for brokers before 3.7, which lack DescribeTopicPartitions.
 Task<Result<std::vector<DescribedTopic>>> describe_plainly(Admin& admin,
                                                            std::vector<std::string> names) {
   CO_TRY(const auto known, co_await admin.describe_topics(std::move(names)));
@@ -68,7 +69,7 @@ Task<Result<std::vector<DescribedTopic>>> describe_plainly(Admin& admin,
 Task<Result<std::vector<DescribedTopic>>> describe_topics(Admin& admin,
                                                           std::vector<std::string> names,
                                                           std::int32_t page) {
-  if (names.empty()) co_return std::vector<DescribedTopic>();  // to the broker that means all
+  if (names.empty()) co_return std::vector<DescribedTopic>();  // an empty request means all topics
   std::ranges::sort(names);
   protocol::DescribeTopicPartitionsRequest request;
   request.response_partition_limit = page;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Topics as kafka-topics describes them: with the replicas that may still be elected (KIP-966),
-// which plain metadata do not name. Owner: the tool.
+// Describes topics for kafka-topics, including the eligible leader replicas (KIP-966), which a
+// Metadata response lacks. Owner: the tool.
 #pragma once
 
 #include <cairn/client/admin.hpp>
@@ -8,7 +8,7 @@
 namespace cairn::cli::kafka {
 
 struct DescribedPartition : client::PartitionMetadata {
-  /// None: the broker does not tell.
+  /// Nullopt if the broker does not report them.
   std::optional<std::vector<BrokerId>> eligible;
   std::optional<std::vector<BrokerId>> last_eligible;
 };
@@ -20,7 +20,7 @@ struct DescribedTopic {
   std::vector<DescribedPartition> partitions;
 };
 
-/// In order of name. `page`: so many partitions are asked for at once.
+/// Returns the topics sorted by name. `page` is the maximum number of partitions per response.
 runtime::Task<Result<std::vector<DescribedTopic>>> describe_topics(client::Admin& admin,
                                                                    std::vector<std::string> names,
                                                                    std::int32_t page);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The topics that an option of Kafka's tools means: a regular expression of whole names, where a
-// comma stands for "or". Pure. Owner: the tool.
+// A topic filter of Kafka's tools: a regular expression that must match the whole name, in which a
+// comma means "or". Pure. Owner: the tool.
 #pragma once
 
 #include <memory>
@@ -17,11 +17,11 @@ namespace cairn::cli::kafka {
 
 class TopicPattern {
  public:
-  /// Else why the text is none.
+  /// Fails if the text is not a valid regular expression.
   static Result<TopicPattern> parse(std::string_view text);
 
   bool matches(const std::string& topic) const;
-  /// As our clients take it.
+  /// The pattern in RE2 syntax, as the consumer expects it.
   const std::string& text() const;
 
  private:

@@ -20,29 +20,32 @@ using runtime::Task;
 namespace {
 
 constexpr Option topics_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
     {"list", Takes::nothing, "List topics"},
     {"create", Takes::nothing, "Create the topic"},
     {"describe", Takes::nothing, "Show topics with their partitions"},
     {"alter", Takes::nothing, "Add partitions (settings: kafka-configs)"},
     {"delete", Takes::nothing, "Delete topics"},
-    {"topic", Takes::text, "Its name; a regular expression but for --create"},
+    {"topic", Takes::text, "Topic name; a regular expression except with --create"},
     {"topic-id", Takes::text, "Describe the topic with this id"},
-    {"partitions", Takes::integer, "How many it shall have"},
-    {"replication-factor", Takes::integer, "Replicas of each partition"},
+    {"partitions", Takes::integer, "Number of partitions"},
+    {"replication-factor", Takes::integer, "Number of replicas of each partition"},
     {"replica-assignment", Takes::text, "Brokers of each partition: 1:2,2:3"},
-    {"config", Takes::texts, "name=value, with --create; may be given again"},
+    {"config", Takes::texts, "With --create: a topic configuration, as name=value; repeatable"},
     {"delete-config", Takes::texts, "No longer supported: see kafka-configs"},
-    {"if-exists", Takes::nothing, "Be content if there is no such topic"},
-    {"if-not-exists", Takes::nothing, "Be content if the topic exists"},
-    {"exclude-internal", Takes::nothing, "Without the cluster's own topics"},
-    {"topics-with-overrides", Takes::nothing, "Describe: topics with settings of their own"},
-    {"under-replicated-partitions", Takes::nothing, "Describe: replicas are missing"},
-    {"under-min-isr-partitions", Takes::nothing, "Describe: acks=all is refused"},
-    {"at-min-isr-partitions", Takes::nothing, "Describe: one replica fewer and it is"},
-    {"unavailable-partitions", Takes::nothing, "Describe: no leader"},
-    {"partition-size-limit-per-response", Takes::integer, "Describe so many at a time"},
+    {"if-exists", Takes::nothing, "Do not fail if the topic does not exist"},
+    {"if-not-exists", Takes::nothing, "Do not fail if the topic already exists"},
+    {"exclude-internal", Takes::nothing, "Exclude internal topics"},
+    {"topics-with-overrides", Takes::nothing, "Describe: only topics with configuration overrides"},
+    {"under-replicated-partitions", Takes::nothing, "Describe: only under-replicated partitions"},
+    {"under-min-isr-partitions", Takes::nothing,
+     "Describe: only partitions whose ISR is below min.insync.replicas"},
+    {"at-min-isr-partitions", Takes::nothing,
+     "Describe: only partitions whose ISR size equals min.insync.replicas"},
+    {"unavailable-partitions", Takes::nothing, "Describe: only partitions without a live leader"},
+    {"partition-size-limit-per-response", Takes::integer,
+     "Describe: maximum number of partitions per response"},
 };
 
 std::string check_topics(const Given& given) {
@@ -75,7 +78,7 @@ std::string check_topics(const Given& given) {
   return rules.complaint();
 }
 
-/// Where scripts look for it, and where people do.
+/// Prints the error on standard output, where scripts expect it, and on standard error.
 int topics_failed(std::string_view why) {
   say("Error while executing topic command : {}\n", why);
   return complain(fmt::format("ERROR {}", why));
@@ -153,7 +156,7 @@ Task<int> create_topic(Admin& admin, Given given) {
   co_return 0;
 }
 
-/// The names that --topic and --exclude-internal leave, in order.
+/// The topics that --topic, --topic-id and --exclude-internal select, in order.
 Task<Result<std::vector<std::string>>> chosen_topics(Admin& admin, Given given) {
   std::optional<TopicPattern> pattern;
   if (given.has("topic")) {
@@ -211,7 +214,7 @@ Task<int> remove_topics(Admin& admin, std::vector<std::string> names) {
   co_return 0;
 }
 
-/// What of a cluster the filters of --describe look at.
+/// The cluster state that the filters of --describe need.
 struct TopicSurroundings {
   std::set<BrokerId> live;
   std::map<TopicPartition, client::Reassignment> moves;
@@ -231,7 +234,7 @@ struct TopicSurroundings {
   }
 };
 
-/// Without those that a move is adding.
+/// Excludes replicas that a reassignment is adding.
 std::size_t replication_factor(const DescribedPartition& partition,
                                const client::Reassignment* move) {
   return move ? move->replicas.size() - move->adding.size() : partition.replicas.size();
@@ -319,7 +322,7 @@ Task<int> describe_chosen(Admin& admin, Given given, std::vector<std::string> na
   const bool overrides = given.has("topics-with-overrides");
   Printer out;
   for (const auto& topic : *topics) {
-    // It may have gone since it was listed.
+    // The topic may have been deleted since it was listed.
     if (topic.partitions.empty() || !around->configs.contains(topic.name)) continue;
     const bool has_own = std::ranges::any_of(around->configs.at(topic.name),
                                              [](const auto& entry) { return !entry.is_default(); });

@@ -21,19 +21,21 @@ using runtime::Task;
 namespace {
 
 constexpr Option transactions_options[] = {
-    {"bootstrap-server", Takes::text, "Brokers to begin with: host:port,host:port"},
-    {"command-config", Takes::text, "A file of properties for the client"},
-    {"duration-filter", Takes::number, "List: only those open for more than so many ms"},
-    {"transactional-id-pattern", Takes::text, "List: only ids that this expression matches"},
-    {"transactional-id", Takes::text, "Describe: whose transaction"},
-    {"transactionalId", Takes::text, "forceTerminateTransaction: whose transaction"},
+    {"bootstrap-server", Takes::text, "Bootstrap brokers, as host:port,host:port"},
+    {"command-config", Takes::text, "Client properties file"},
+    {"duration-filter", Takes::number,
+     "List: only transactions open for more than this many milliseconds"},
+    {"transactional-id-pattern", Takes::text,
+     "List: only transactional IDs that match this regular expression"},
+    {"transactional-id", Takes::text, "Describe: the transactional ID"},
+    {"transactionalId", Takes::text, "forceTerminateTransaction: the transactional ID"},
     {"topic", Takes::text, "Describe-producers, find-hanging, abort: the topic"},
-    {"partition", Takes::integer, "The same: its partition"},
+    {"partition", Takes::integer, "Describe-producers, find-hanging, abort: the partition"},
     {"broker-id", Takes::integer, "Describe-producers, find-hanging: this broker's replicas"},
     {"max-transaction-timeout", Takes::integer,
-     "Find-hanging: minutes that a transaction may take; 15 by default"},
-    {"start-offset", Takes::number, "Abort: where the transaction begins"},
-    {"producer-id", Takes::number, "Abort, instead of --start-offset: whose it is"},
+     "Find-hanging: maximum transaction timeout in minutes; default: 15"},
+    {"start-offset", Takes::number, "Abort: the first offset of the transaction"},
+    {"producer-id", Takes::number, "Abort: the producer ID, instead of --start-offset"},
     {"producer-epoch", Takes::integer, "Abort, with --producer-id"},
     {"coordinator-epoch", Takes::integer, "Abort, with --producer-id"},
 };
@@ -70,7 +72,7 @@ int complain_of(const std::string& doing, const Error& error) {
                               message_of(error.code)));
 }
 
-/// As wide as their content, with a tab behind each column, the last one too.
+/// A table whose columns fit their content. A tab follows every column, including the last.
 class Rows {
  public:
   explicit Rows(std::initializer_list<const char*> names) : table_(columns_of(names)) {}
@@ -152,8 +154,8 @@ BrokerId broker_of(const Given& given) {
 
 Task<Result<std::vector<ActiveProducer>>> producers_of(Admin& admin, TopicPartition partition,
                                                        BrokerId broker = no_broker) {
-  CO_TRY(auto told, co_await admin.describe_producers({partition}, broker));
-  co_return std::move(told.at(partition));
+  CO_TRY(auto by_partition, co_await admin.describe_producers({partition}, broker));
+  co_return std::move(by_partition.at(partition));
 }
 
 Task<int> describe_producers(Admin& admin, Given given) {
@@ -177,7 +179,7 @@ Task<int> describe_producers(Admin& admin, Given given) {
   co_return 0;
 }
 
-/// What there is to search: where partitions have a replica on the broker, if one is named.
+/// The partitions to search. With --broker-id, only those with a replica on that broker.
 Task<Result<PartitionsByLeader>> scope_of(Admin& admin, Given given) {
   std::vector<client::TopicMetadata> topics;
   if (given.has("topic")) {
@@ -204,7 +206,7 @@ Task<int> find_hanging(Admin& admin, Given given) {
   if (!scope) co_return complain_of("Failed to describe topics", scope.error());
   const auto found = co_await find_open_transactions(admin, *std::move(scope));
   if (!found) co_return complain_of("Failed to list transactions", found.error());
-  if (!found->is_judged) {  // a coordinator that is away may know what looks forsaken
+  if (!found->is_judged) {  // an unavailable coordinator may own a transaction
     co_return complain_of("Failed to list transactions", {ErrorCode::coordinator_not_available});
   }
   constexpr std::int64_t minute_ms = 60'000;
@@ -225,7 +227,7 @@ Task<int> find_hanging(Admin& admin, Given given) {
   co_return 0;
 }
 
-/// As Kafka's tool, this asks nobody whether the transaction hangs.
+/// Like Kafka's tool, this does not verify that the transaction is hanging.
 Task<int> abort_transaction(Admin& admin, Given given) {
   const TopicPartition partition = partition_given(given);
   ActiveProducer producer;
