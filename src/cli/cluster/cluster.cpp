@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn cluster info; the commands beside it are in the files of their names.
+// cairn cluster info. Each other subcommand has a file of its own.
 #include <fmt/format.h>
 
 #include <cairn/client/admin.hpp>
@@ -16,7 +16,7 @@ namespace {
 using client::Admin;
 using runtime::Task;
 
-/// What a broker has to do.
+/// The number of partitions that a broker leads, and of replicas that it hosts.
 struct Share {
   int leads = 0;
   int holds = 0;
@@ -24,13 +24,13 @@ struct Share {
 
 struct Controller {
   BrokerId id = no_broker;
-  std::string why_unknown;  // then brokers, leaders and replicas are as last known, too
+  std::string why_unknown;  // if set, brokers, leaders and replicas may be stale
 };
 
-/// The quorum's leader: a broker that is asked for the controller names any that serves (KRaft).
-/// Where there is no quorum, under a ZooKeeper, it names the controller.
+/// Returns the quorum leader, because a KRaft broker reports an arbitrary live broker as the
+/// controller. A ZooKeeper cluster has no quorum, and `named` is its controller.
 Task<Controller> active_controller(Session& session, Globals globals, BrokerId named) {
-  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_patience_seconds);
+  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_timeout_seconds);
   Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await admin.describe_quorum_as_known();
   co_await admin.stop();

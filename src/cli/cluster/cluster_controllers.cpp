@@ -21,12 +21,13 @@ using runtime::Task;
 
 struct ControllerArguments {
   std::int32_t id = 0;
-  std::string directory;  // empty: the only one that can be meant
+  std::string directory;  // empty: the node must have only one directory ID
   std::string listener = "CONTROLLER";
-  std::string address;  // empty: as the quorum knows it
+  std::string address;  // empty: the address known to the quorum
 };
 
-/// The replica that is meant. Whoever had another disk before stands there once for each.
+/// Finds the replica that the arguments select. A node whose disk was replaced is listed once for
+/// each directory ID.
 Result<QuorumReplica> find_replica(const std::vector<QuorumReplica>& replicas,
                                    const ControllerArguments& arguments, const char* none) {
   std::vector<QuorumReplica> found;
@@ -42,7 +43,8 @@ Result<QuorumReplica> find_replica(const std::vector<QuorumReplica>& replicas,
                              arguments.id, directories));
 }
 
-/// The quorum with its leader; says why it has none, and returns 1 then.
+/// Describes the quorum. If that fails or there is no leader, prints the reason and returns exit
+/// code 1.
 Task<std::expected<QuorumDescription, int>> find_quorum(Admin& admin, const Globals& globals,
                                                         const std::string& doing) {
   auto quorum = co_await admin.describe_quorum_as_known();
@@ -77,7 +79,7 @@ Task<int> remove(Session& session, Globals globals, ControllerArguments argument
       doing, fmt::format("removed controller {} from the voters", arguments.id), *answer);
 }
 
-/// Where it listens, as the quorum knows it unless that is given.
+/// The controller's listeners: --address if it is given, otherwise those known to the quorum.
 std::vector<client::ControllerListener> listeners_of(const QuorumDescription& quorum,
                                                      const ControllerArguments& arguments) {
   if (!arguments.address.empty()) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn cluster health: exit code 0 if nothing needs somebody, 1 if something does.
+// cairn cluster health: exit code 0 if the cluster is healthy, 1 if a problem needs action.
 #include <fmt/format.h>
 
 #include <cairn/config/status_keys.hpp>
@@ -19,7 +19,7 @@ namespace {
 using client::Admin;
 using runtime::Task;
 
-/// One line on what is waited for: the worst, and how many more there are.
+/// The progress line: the worst problem and the number of others.
 std::string awaited(const std::vector<Problem>& problems) {
   const Problem& worst = problems.front();
   return fmt::format("waiting: {}{}{}{}", worst.subject, worst.subject.empty() ? "" : " ",
@@ -37,7 +37,7 @@ std::vector<Copying> catching_up(const std::vector<Problem>& problems) {
   return out;
 }
 
-/// Adds nothing of a broker that does not answer, or does not permit the question.
+/// Skips brokers that do not respond or do not authorize the request.
 Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& status) {
   if (status.is_as_last_known()) co_return;
   const NodeStatus answers = co_await ask_node_status(
@@ -59,7 +59,7 @@ Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
   }
 }
 
-/// Looks for transactions, too, where nothing else is wrong.
+/// Collects the cluster status. Checks open transactions only if there is no other problem.
 Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
   auto seen = co_await look_at(session, globals, admin);
   if (seen) co_await add_ending_certificates(session, admin, *seen);
@@ -69,16 +69,16 @@ Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin
 }
 
 struct HealthArguments {
-  double patience_seconds = 0;
+  double wait_seconds = 0;
   bool all = false;
 };
 
 Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
-  // A quorum without a leader does not answer: that is found after a few seconds, not all.
-  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_patience_seconds);
+  // A quorum without a leader does not respond. Detect that without waiting for the full timeout.
+  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_timeout_seconds);
   Admin admin(session.shard, session.network, globals.client_options());
   auto& clock = session.shard.clock();
-  const Instant deadline = clock.now() + duration_of(arguments.patience_seconds);
+  const Instant deadline = clock.now() + duration_of(arguments.wait_seconds);
   auto seen = co_await look(session, globals, admin);
   CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
   while (!session.stop.is_set() && clock.now() < deadline && (!seen || !judge(*seen).empty())) {
@@ -116,14 +116,14 @@ void add_cluster_health(CLI::App& cluster, Program& program) {
       "cairn cluster health --wait 30");
   command
       ->add_option(
-          "--wait", arguments->patience_seconds,
+          "--wait", arguments->wait_seconds,
           "Wait up to this many seconds for the cluster to become healthy; default: check once")
       ->check(not_negative);
   command->add_flag("--all", arguments->all, "List all partition problems, not only the first ten");
   add_json(*command, program);
   choose(*command, program, arguments, health, [&program](const HealthArguments& given) {
     program.explains_itself = true;
-    program.awaits_cluster = given.patience_seconds > 0;
+    program.awaits_cluster = given.wait_seconds > 0;
   });
 }
 

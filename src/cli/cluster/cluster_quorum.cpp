@@ -102,7 +102,7 @@ std::string quorum_as_json(const QuorumDescription& quorum) {
 
 /// Of a quorum without a leader there is little to show, and that is a failure.
 Task<int> quorum(Session& session, Globals globals) {
-  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_patience_seconds);
+  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_timeout_seconds);
   client::Admin admin(session.shard, session.network, globals.client_options());
   const auto described = co_await admin.describe_quorum_as_known();
   co_await admin.stop();

@@ -44,15 +44,15 @@ Task<Result<std::map<std::string, std::int32_t>>> min_isr_of(Admin& admin,
 
 namespace {
 
-constexpr std::chrono::days soon(30);
+constexpr std::chrono::days expiry_warning_period(30);
 
 Task<> look_at_certificate(Session& session, client::BrokerNode broker,
                            std::shared_ptr<const security::TlsContext> tls,
                            std::vector<EndingCertificate>& ending) {
-  constexpr Duration patience = std::chrono::seconds(2);
-  auto shown = co_await transport::shown_certificate(session.shard, session.network,
-                                                     broker.endpoint, std::move(tls), patience);
-  if (shown && shown->expires - session.shard.clock().wall() < soon) {
+  constexpr Duration handshake_timeout = std::chrono::seconds(2);
+  auto shown = co_await transport::shown_certificate(
+      session.shard, session.network, broker.endpoint, std::move(tls), handshake_timeout);
+  if (shown && shown->expires - session.shard.clock().wall() < expiry_warning_period) {
     ending.push_back({broker.id, *std::move(shown)});
   }
 }
@@ -73,8 +73,8 @@ Task<std::vector<EndingCertificate>> ending_certificates(Session& session,
 
 using Reassignments = std::map<TopicPartition, client::Reassignment>;
 
-/// On connections of its own, for a leader that has lost its majority answers nobody, and what is
-/// asked behind that waits, too.
+/// Uses separate connections: a leader that has lost its majority does not respond, which would
+/// block later requests on the same connection.
 Task<Result<Reassignments>> ask_moves(Session& session, Globals globals) {
   globals.timeout_seconds = std::min(globals.timeout_seconds, 2.0);
   Admin admin(session.shard, session.network, globals.client_options());
@@ -92,11 +92,11 @@ Task<Result<ClusterStatus>> look_at(Session& session, Globals globals, Admin& ad
   std::vector<std::string> names;
   for (const auto& topic : status.topics) names.push_back(topic.name);
   CO_TRY(status.min_isr, co_await min_isr_of(admin, std::move(names)));
-  // The rest is the controller's to know: without one, that is what is wrong.
+  // The remaining state comes from the controller. If there is none, that is the problem to report.
   status.quorum = co_await admin.describe_quorum_as_known();
   if (status.is_as_last_known()) co_return status;
   auto moves = co_await ask_moves(session, globals);
-  if (!moves && is_retriable(moves.error().code)) {  // has it lost its majority meanwhile?
+  if (!moves && is_retriable(moves.error().code)) {  // the leader may have lost its majority
     status.quorum = co_await admin.describe_quorum_as_known();
     if (status.is_as_last_known()) co_return status;
     moves = co_await ask_moves(session, std::move(globals));

@@ -24,7 +24,7 @@ struct FeatureArguments {
   FeatureChange change = FeatureChange::upgrade;
 };
 
-/// "metadata.version=33", and "metadata.version=4.4" for the same.
+/// Parses FEATURE=LEVEL. metadata.version also accepts a release: "metadata.version=4.4".
 std::optional<std::pair<std::string, std::int16_t>> read_level(const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0) return std::nullopt;
@@ -62,7 +62,8 @@ std::map<std::string, std::int16_t> read_levels(const std::vector<std::string>& 
   return levels;
 }
 
-/// Those that are below what the broker that is asked can do. The controller knows of all others.
+/// The highest level that the responding broker supports, for each feature that is below it. The
+/// controller checks the other nodes.
 Task<Result<std::map<std::string, std::int16_t>>> highest_levels(Admin& admin) {
   CO_TRY(const auto features, co_await admin.describe_features());
   std::map<std::string, std::int16_t> levels;

@@ -29,7 +29,7 @@ void add_ids(Json& json, const char* name, const std::vector<BrokerId>& ids) {
   json.end_array();
 }
 
-/// In JSON.
+/// The name used in JSON output.
 const char* name_of(Problem::Kind kind) {
   switch (kind) {
     case Kind::no_quorum_leader:
@@ -72,8 +72,7 @@ std::string line_of(const Problem& problem) {
                      problem.what);
 }
 
-/// "  of 56 partitions and topics 40 refuse acks=all, 16 are under-replicated; broker 3 is missing
-/// in 56".
+/// Counts the problems by kind, and the partitions whose ISR lacks each broker.
 std::string sums_of(std::span<const Problem> problems) {
   struct Sum {
     Kind kind;

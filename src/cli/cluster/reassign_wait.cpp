@@ -15,7 +15,7 @@ namespace {
 using client::Admin;
 using runtime::Task;
 
-/// Of the partitions that are being moved those of the plan, with who has them and who gets them.
+/// The plan's partitions that are still being reassigned, with their source and target brokers.
 std::vector<Copying> still_moving(const Plan& plan,
                                   const std::map<TopicPartition, client::Reassignment>& moves) {
   std::vector<Copying> out;
@@ -29,7 +29,7 @@ std::vector<Copying> still_moving(const Plan& plan,
   return out;
 }
 
-/// How many partitions still move when the waiting ends.
+/// Returns the number of reassignments still in progress when the wait ends.
 Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, Admin& admin,
                                       const Plan& plan) {
   auto& clock = session.shard.clock();
@@ -45,7 +45,7 @@ Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, 
   }
 }
 
-/// Those of the plan's partitions whose replicas are others, with these.
+/// The plan's partitions whose replicas differ from the plan, with their actual replicas.
 Task<Result<Plan>> not_arrived(Admin& admin, const Plan& plan) {
   std::vector<std::string> names;
   for (const auto& [id, replicas] : plan) {
@@ -64,7 +64,7 @@ Task<Result<Plan>> not_arrived(Admin& admin, const Plan& plan) {
   co_return others;
 }
 
-/// After the moves have ended; the broker that is asked may hear of that a little later.
+/// Verifies the replicas after the reassignments end. Retries, because broker metadata may lag.
 Task<int> check_arrival(Session& session, Admin& admin, const Globals& globals, const Plan& plan) {
   auto& clock = session.shard.clock();
   const Instant deadline = clock.now() + std::chrono::seconds(10);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Waits for moves of replicas, and looks whether they ended as they were meant to. Owner:
-// `cairn cluster reassign`.
+// Waits for reassignments and verifies that the resulting replicas match the plan. Owner: `cairn
+// cluster reassign`.
 #pragma once
 
 #include "reassign_plan.hpp"
@@ -10,8 +10,8 @@ namespace cairn::cli {
 /// "1,2,3"; "-" if there are none.
 std::string with_commas(const std::vector<BrokerId>& brokers);
 
-/// Until none of the plan's partitions is being moved. Says what went wrong; returns 0 or 1. A stop
-/// ends the waiting, not the moves.
+/// Waits until none of the plan's partitions is being reassigned. Prints any failure and returns
+/// the exit code, 0 or 1. A stop signal ends the wait but does not cancel the reassignments.
 runtime::Task<int> await_arrival(Session& session, const Globals& globals, client::Admin& admin,
                                  const Plan& plan);
 

@@ -15,7 +15,7 @@ using runtime::Task;
 
 namespace {
 
-/// Who sends and who receives a topic's partitions, as "partition:broker".
+/// The source and target replicas of a topic's partitions, as "partition:broker".
 struct MovedReplicas {
   std::set<std::string> senders;
   std::set<std::string> receivers;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Guesses when work ends, from how much of it was left at each look. It goes by the pace of the
-// last half minute, and says nothing where nothing gets done. Pure. Owner: a command that waits.
+// Estimates the remaining time from samples of the remaining work, using the rate of the last 30
+// seconds. Pure. Owner: a command that waits.
 #pragma once
 
 #include <deque>
@@ -13,9 +13,9 @@ namespace cairn::cli {
 
 class TimeLeft {
  public:
-  /// `left` in any unit; less each time as a rule.
+  /// Records a sample. `left` is the remaining work in any unit, and normally decreases.
   void note(Instant now, double left);
-  /// Nothing before it can be told, or while nothing gets done.
+  /// Returns nullopt if there are too few samples or they show no progress.
   std::optional<Duration> guess() const;
 
  private:
@@ -23,7 +23,7 @@ class TimeLeft {
     Instant at;
     double left;
   };
-  std::deque<Seen> seen_;  // of the last while: the pace changes
+  std::deque<Seen> seen_;  // only recent samples, because the rate changes
 };
 
 /// "40 s", "3 min", "2 h".

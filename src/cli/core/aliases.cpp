@@ -7,11 +7,11 @@ namespace cairn::cli {
 
 namespace {
 
-/// Another name of an option or of an argument.
+/// An alias of an option or a positional argument.
 struct OtherName {
   const char* name;
   const char* meant;  // "--count" or "TOPIC"
-  /// What it stands for if it takes no value; else what goes before the one that it takes.
+  /// For an alias without a value, the implied value; otherwise a prefix for the given value.
   const char* value = "";
   enum Kind : std::uint8_t { with_value, without_value, in_ms } kind = with_value;
 };
@@ -56,7 +56,7 @@ std::string meant_by(const OtherName& other, const std::string& text) {
   return other.value + text;
 }
 
-/// As if it had been given under its own name.
+/// Sets the option as if it had been given under its own name.
 void pass_on(CLI::Option& meant, const std::string& value) {
   meant.add_result(value);
   meant.run_callback();

@@ -73,7 +73,7 @@ int report(const Globals& globals, const std::string& doing, const Error& error)
   report(doing, error.code, error.message());
   using enum ErrorCode;
   if (error.code == network_exception || error.code == request_timed_out) {
-    if (globals.was_reached) {  // so it is another node, or the controllers
+    if (globals.was_reached) {  // so another broker or the controllers failed
       fmt::print(stderr, "  Run `cairn cluster health` to find the cause.\n");
     } else {
       fmt::print(stderr,
@@ -117,11 +117,12 @@ client::Configs read_configs(const std::vector<std::string>& texts) {
 
 runtime::Task<Result<>> find_topic(client::Cluster& cluster, std::string name) {
   const Instant deadline = cluster.api_deadline();
-  const Instant patience = std::min<Instant>(deadline, cluster.now() + std::chrono::seconds(1));
-  const auto found = co_await cluster.await_topic(name, patience);
+  const Instant first_deadline =
+      std::min<Instant>(deadline, cluster.now() + std::chrono::seconds(1));
+  const auto found = co_await cluster.await_topic(name, first_deadline);
   const ErrorCode code = code_of(found);
   if (code == ErrorCode::unknown_topic_or_partition || !is_retriable(code)) co_return found;
-  co_return co_await cluster.await_topic(name, deadline);  // brokers that are slow, or electing
+  co_return co_await cluster.await_topic(name, deadline);  // slow brokers, or a leader election
 }
 
 int report_stopped(const char* before) {
@@ -141,7 +142,7 @@ bool is_controller(const transport::Peer& peer) {
   return !peer.advertised().contains(metadata) && peer.advertised().contains(vote);
 }
 
-/// What --command-config says holds for all that the command connects to.
+/// Applies --command-config and --command-property to all connections of the command.
 runtime::Task<int> run_protected(Session& session, Globals& globals, Command command) {
   const std::string& file = globals.client_properties;
   if (!file.empty() || !globals.more_properties.empty()) {
@@ -160,8 +161,7 @@ runtime::Task<int> run_protected(Session& session, Globals& globals, Command com
   co_return co_await command(session);
 }
 
-/// Fails at once if nothing answers at the bootstrap addresses: the commands themselves are
-/// patient.
+/// Fails fast if no bootstrap broker responds; the command itself would retry until its timeout.
 runtime::Task<int> run_with_cluster(Session& session, Globals& globals, Command command) {
   client::Cluster cluster(session.shard, session.network, globals.client_options());
   const auto reached = co_await cluster.any_peer(cluster.api_deadline());
@@ -177,14 +177,14 @@ runtime::Task<int> run_with_cluster(Session& session, Globals& globals, Command 
   co_return co_await command(session);
 }
 
-/// Those that read or write records have their own words for what they wait for, or may well wait.
+/// Commands that produce or consume report their own delays, or are expected to wait.
 bool explains_itself(const CLI::App& app) {
   constexpr std::string_view names[] = {"produce", "consume", "perf"};
   const auto chosen = app.get_subcommands();
   return chosen.empty() || std::ranges::count(names, chosen.front()->get_name()) > 0;
 }
 
-/// One that may be given again would take the words behind its value, too: the name of a topic.
+/// Otherwise a repeatable option would also consume the following arguments, such as a topic name.
 void take_one_value_each(CLI::App& app) {
   for (CLI::Option* option : app.get_options()) {
     if (option->nonpositional()) option->allow_extra_args(false);
@@ -198,7 +198,7 @@ void take_one_value_each(CLI::App& app) {
 
 namespace {
 
-/// Without the other names of commands.
+/// Omits command aliases from the help.
 class HelpFormatter : public CLI::Formatter {
  public:
   HelpFormatter() { label("Positionals", "Arguments"); }
@@ -216,7 +216,7 @@ void declare(CLI::App& app, Program& program) {
   auto& globals = program.globals;
   app.require_subcommand(1);
   app.fallthrough();
-  app.formatter(std::make_shared<HelpFormatter>());  // before commands, which take it over
+  app.formatter(std::make_shared<HelpFormatter>());  // subcommands added later inherit it
   app.set_version_flag("--version", fmt::format("cairn {} (commit {})", version(), build_commit()));
   app.footer(
       "Start with:\n  cairn topic create orders --partitions 3\n"
@@ -263,7 +263,8 @@ void declare(CLI::App& app, Program& program) {
 
 namespace {
 
-/// Called as one of Kafka's tools, or with its name as the first word; else nothing.
+/// Runs a Kafka tool if the program name or the first argument names one; otherwise returns
+/// nullopt.
 std::optional<int> run_as_kafka(std::span<const char* const> words, Machine& machine) {
   for (std::size_t i = 0; i < std::min<std::size_t>(words.size(), 2); i++) {
     const kafka::Tool* tool = kafka::tool_named(words[i]);
@@ -317,7 +318,7 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
 int run(int argc, const char* const* argv, Machine& machine) {
   const int exit_code = run_line(argc, argv, machine);
   const int error = output_error();
-  if (error == 0 || error == EPIPE) return exit_code;  // a reader that has gone wants no more
+  if (error == 0 || error == EPIPE) return exit_code;  // a closed pipe is not a failure
   return std::max(exit_code, report_lost_output(std::strerror(error)));
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn completion bash|zsh|fish. The scripts know nothing: at each word they ask the program,
-// which knows its own command line and asks the cluster for names.
+// cairn completion bash|zsh|fish. The scripts contain no command names: they call the program for
+// each word, and the program looks up topic and group names in the cluster.
 #include "completion.hpp"
 
 #include <fmt/format.h>
@@ -66,7 +66,7 @@ end
 complete -c cairn -f -a '(__cairn_complete)'
 )";
 
-/// Of the cluster, if it answers in time.
+/// Fetches names from the cluster. Returns none if the request fails or times out.
 Task<std::vector<std::string>> look_up(Session& session, Globals globals,
                                        CompletionPlace::Names kind) {
   client::Admin admin(session.shard, session.network, globals.client_options());
@@ -100,8 +100,8 @@ int complete_line(const CLI::App& app, Program& program, std::string_view line) 
   if (!place.bootstrap.empty()) program.globals.bootstrap = place.bootstrap;
   const bool reachable = client::parse_bootstrap(program.globals.bootstrap).has_value();
   if (place.names != Names::none && place.names != Names::files && reachable) {
-    constexpr double patience = 0.8;  // whoever presses Tab waits
-    program.globals.timeout_seconds = patience;
+    constexpr double lookup_seconds = 0.8;  // seconds; the user is waiting after Tab
+    program.globals.timeout_seconds = lookup_seconds;
     program.machine.run([&](Session& session) -> Task<int> {
       const auto names = co_await look_up(session, program.globals, place.names);
       for (const auto& name : names) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the completion scripts call at each word: `cairn complete-line LINE` prints what may stand
-// at its end, each on a line with a tab before what it means. Owner: run().
+// The command behind the completion scripts. `cairn complete-line LINE` prints the candidates for
+// the last word, one per line, with a tab before the description. Owner: run().
 #pragma once
 
 #include "program.hpp"
 
 namespace cairn::cli {
 
-/// Within a second, whether the cluster answers or not.
+/// Returns within a second, even if the cluster does not respond.
 int complete_line(const CLI::App& app, Program& program, std::string_view line);
 
 }  // namespace cairn::cli

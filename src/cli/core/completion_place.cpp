@@ -16,7 +16,7 @@ using Names = CompletionPlace::Names;
 
 std::string first_line(const std::string& text) { return text.substr(0, text.find('\n')); }
 
-/// As a shell splits it, as far as names of topics and options go.
+/// Splits a line as a shell does, with enough quoting rules for topic names and options.
 std::vector<std::string> words_of(std::string_view line) {
   std::vector<std::string> words(1);
   char quote = 0;
@@ -36,7 +36,7 @@ std::vector<std::string> words_of(std::string_view line) {
   return words;
 }
 
-/// CLI11 has them in the type's name alone: "TEXT:{a,b,c}".
+/// CLI11 exposes the allowed values only in the type name: "TEXT:{a,b,c}".
 std::vector<std::string> fixed_values(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   const auto begin = type.find('{');
@@ -45,7 +45,7 @@ std::vector<std::string> fixed_values(const CLI::Option& option) {
   return CLI::detail::split(type.substr(begin + 1, end - begin - 1), ',');
 }
 
-/// Walks along the words that are complete.
+/// Tracks the current command and option while it reads the complete words of a line.
 class Walk {
  public:
   explicit Walk(const CLI::App& root) : root_(root), at_(&root) {}
@@ -66,9 +66,9 @@ class Walk {
 
   const CLI::App& root_;
   const CLI::App* at_;
-  const CLI::Option* due_ = nullptr;  // its value comes next
+  const CLI::Option* due_ = nullptr;  // the option whose value comes next
   std::vector<const CLI::Option*> given_;
-  std::vector<std::string> arguments_;  // of no option
+  std::vector<std::string> arguments_;  // positional arguments
   CompletionPlace place_;
 };
 
@@ -136,7 +136,7 @@ config::Scope Walk::scope() const {
   return kind == "group" ? config::Scope::group : config::Scope::topic;
 }
 
-/// Behind "KEY=", where only few words may stand.
+/// Completes the value after "KEY=", if the key has a fixed set of values.
 void Walk::add_values_of(const config::Option& key) {
   std::string_view words = key.check.words;
   if (key.type == config::Type::boolean) words = "true|false";
@@ -158,7 +158,7 @@ void Walk::add_keys(config::Scope scope, std::string_view ending) {
   }
 }
 
-/// NAME of KIND.
+/// Completes the NAME argument that follows KIND.
 void Walk::add_named(const std::string& kind) {
   place_.names = kind == "topic" ? Names::topics : kind == "group" ? Names::groups : Names::brokers;
   if (kind == "broker") add("default", "Cluster-wide default for all brokers");

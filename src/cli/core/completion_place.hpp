@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What may stand where a shell's cursor is, by the command line's own declaration: words that are
-// fixed, and names that only the cluster knows. An option that was given is not offered again, and
-// where a value is due nothing but values is. Pure. Owner: the completion command.
+// Computes the completions at the cursor from the command-line declaration: fixed words, and the
+// kind of names to look up in the cluster. An option that was given is not offered again, and only
+// values are offered where a value is expected. Pure. Owner: the completion command.
 #pragma once
 
 #include <cstdint>
@@ -23,10 +23,10 @@ struct Candidate {
 struct CompletionPlace {
   enum class Names : std::uint8_t { none, topics, groups, transactions, brokers, files };
 
-  std::vector<Candidate> words;  // all that begin as what is typed does
-  Names names = Names::none;     // others to look up
-  std::string begun;             // what is typed of the word
-  std::string bootstrap;         // brokers named before; empty: none
+  std::vector<Candidate> words;  // candidates that start with `begun`
+  Names names = Names::none;     // further candidates to look up
+  std::string begun;             // the partial word at the cursor
+  std::string bootstrap;         // --bootstrap in the line, or empty
 };
 
 /// `line` ends at the cursor and begins with the program's name.

@@ -15,27 +15,27 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration sign_of_life = std::chrono::seconds(1);
-/// Nearly all commands are done by then. With the search below a word comes within five seconds.
-constexpr Duration silence = std::chrono::milliseconds(1500);
+constexpr Duration probe_timeout = std::chrono::seconds(1);
+/// Most commands finish within this time. With the search below, a diagnosis takes at most 5 s.
+constexpr Duration diagnosis_delay = std::chrono::milliseconds(1500);
 constexpr double search_seconds = 2.5;
 
-Task<> listen_for(Session& session, runtime::Network& network, client::BrokerNode broker,
-                  Silent& silent) {
+Task<> probe_broker(Session& session, runtime::Network& network, client::BrokerNode broker,
+                    Silent& silent) {
   transport::Peer peer(session.shard, network, broker.endpoint, {});
-  const Instant deadline = session.shard.clock().now() + sign_of_life;
+  const Instant deadline = session.shard.clock().now() + probe_timeout;
   const auto ready = co_await peer.ready(deadline);
   const bool in_time = session.shard.clock().now() < deadline;
   co_await peer.stop();
   if (!ready) silent[broker.id] = in_time ? ready.error().message() : "no response";
 }
 
-/// One line; empty if nothing is found.
-Task<std::string> find_trouble(Session& session, Globals globals) {
+/// Returns a one-line diagnosis, or an empty string if no problem is found.
+Task<std::string> diagnose_cluster(Session& session, Globals globals) {
   globals.timeout_seconds = std::min(globals.timeout_seconds, search_seconds);
   client::Admin admin(session.shard, session.network, globals.client_options());
   client::Cluster& cluster = admin.cluster();
-  const auto reached = co_await cluster.refresh(cluster.now() + sign_of_life);
+  const auto reached = co_await cluster.refresh(cluster.now() + probe_timeout);
   Result<client::QuorumDescription> quorum;
   if (reached) quorum = co_await admin.describe_quorum_as_known();
   std::vector<client::BrokerNode> brokers;
@@ -46,14 +46,14 @@ Task<std::string> find_trouble(Session& session, Globals globals) {
   if (quorum && !describe_lost_majority(*quorum).empty()) {
     co_return describe_lost_majority(*quorum);
   }
-  // Kafka says nothing while its quorum has no leader; where the controllers are brokers, too,
-  // these are missing.
+  // Kafka does not respond while its quorum has no leader. If the controllers are also brokers,
+  // they show up as unreachable brokers.
   co_return describe_silent(co_await find_silent(session, globals, std::move(brokers)));
 }
 
 Task<> explain_silence(Session& session, Globals globals) {
-  if (!co_await session.shard.clock().sleep_for(silence)) co_return;
-  const std::string trouble = co_await find_trouble(session, std::move(globals));
+  if (!co_await session.shard.clock().sleep_for(diagnosis_delay)) co_return;
+  const std::string trouble = co_await diagnose_cluster(session, std::move(globals));
   if (trouble.empty() || co_await runtime::cancelled()) co_return;
   fmt::print(stderr, "cairn: still waiting: {}\n", trouble);
 }
@@ -66,7 +66,7 @@ Task<Silent> find_silent(Session& session, const Globals& globals,
   Silent silent;
   std::vector<Task<>> listening;
   for (auto& broker : brokers) {
-    listening.push_back(listen_for(session, network, std::move(broker), silent));
+    listening.push_back(probe_broker(session, network, std::move(broker), silent));
   }
   co_await runtime::do_all(session.shard.context(), std::move(listening));
   co_return silent;
@@ -91,14 +91,14 @@ Task<std::string> why_unacknowledged(Session& session, Globals globals, std::str
   auto min_isr = co_await min_isr_of(admin, names);
   co_await admin.stop();
   ClusterStatus seen;
-  seen.quorum = fail(ErrorCode::unsupported_version);  // it is not asked for
+  seen.quorum = fail(ErrorCode::unsupported_version);  // the quorum is not queried
   if (topics) seen.topics = *std::move(topics);
   if (min_isr) seen.min_isr = *std::move(min_isr);
   const auto problems = judge(seen);
   const auto worst = std::ranges::find_if(problems, [](const Problem& problem) {
     return problem.kind == Problem::Kind::offline || problem.kind == Problem::Kind::under_min_isr;
   });
-  if (worst == problems.end()) co_return co_await find_trouble(session, std::move(globals));
+  if (worst == problems.end()) co_return co_await diagnose_cluster(session, std::move(globals));
   const bool refuses = worst->kind == Problem::Kind::under_min_isr;
   co_return fmt::format(
       "{}{} {}{}", refuses ? "NOT_ENOUGH_REPLICAS: " : "", worst->subject, worst->what,
@@ -107,7 +107,7 @@ Task<std::string> why_unacknowledged(Session& session, Globals globals, std::str
 
 Task<int> report_silent_quorum(Session& session, Globals globals, Error error) {
   client::Cluster cluster(session.shard, session.network, globals.client_options());
-  const auto reached = co_await cluster.refresh(cluster.now() + sign_of_life);
+  const auto reached = co_await cluster.refresh(cluster.now() + probe_timeout);
   std::vector<client::BrokerNode> brokers;
   for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(node);
   co_await cluster.stop();
@@ -127,9 +127,9 @@ Task<int> run_and_explain(Session& session, Globals globals, Command command) {
   co_return code;
 }
 
-/// The controller says where brokers are in its refusal to list them.
+/// The controller's error response to DescribeCluster contains the broker addresses.
 Task<int> refuse_controller(Session& session, std::shared_ptr<transport::Peer> controller) {
-  const Instant deadline = session.shard.clock().now() + sign_of_life;
+  const Instant deadline = session.shard.clock().now() + probe_timeout;
   const auto answer =
       co_await controller->call_by(protocol::DescribeClusterRequest{}, std::nullopt, deadline);
   constexpr std::string_view sign = "brokers are at ";

@@ -16,7 +16,7 @@ namespace cairn::cli {
 
 namespace {
 
-/// Of the first failure of standard output: a FILE remembers that it failed, not why.
+/// The errno of the first failed write to standard output. A FILE keeps only an error flag.
 int first_output_error = 0;
 
 }  // namespace
@@ -103,7 +103,7 @@ int output_error() {
 
 namespace {
 
-/// What of the text fits into one line of the terminal, which would go on in a second one.
+/// Truncates the text to the terminal width, so that it does not wrap.
 std::string_view one_line_of(std::string_view text) {
   winsize size{};
   if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col < 2) return text;

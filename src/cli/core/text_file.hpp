@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Files that commands take their orders from: configurations of clients, plans of reassignments.
-// All of them are read here, so that an editor's way of saving them matters to none.
+// Reads the input files of commands, such as client properties and reassignment plans. All are read
+// here, so that every command accepts the same text encodings.
 #pragma once
 
 #include <string>
@@ -11,8 +11,7 @@
 
 namespace cairn::cli {
 
-/// The whole text in UTF-8, however an editor saved it. Else a line that names the file and what is
-/// wrong with it.
+/// Returns the file's content converted to UTF-8. The error names the file and the problem.
 runtime::Task<Result<std::string>> read_text_file(Session& session, std::string path);
 
 }  // namespace cairn::cli

@@ -60,7 +60,7 @@ Task<Result<std::string>> node_password_of(Session& session, const LocalCluster&
   co_return text;
 }
 
-/// As client.properties has it.
+/// Reads the administrator's password from client.properties.
 Task<Result<std::string>> password_of(Session& session, const LocalCluster& cluster) {
   const std::string file = cluster.client_file();
   CO_TRY(const auto properties, co_await kafka::load_properties(session, file, {}));
@@ -72,7 +72,7 @@ Task<Result<std::string>> password_of(Session& session, const LocalCluster& clus
   co_return std::string(entries->front().option("password"));
 }
 
-/// Of letters and digits: it stands in YAML, in properties and in shells.
+/// Hexadecimal, so that the password needs no escaping in YAML, properties files or shells.
 std::string new_password() {
   std::string password;
   for (const std::byte each : security::random_bytes(16)) {
@@ -96,8 +96,8 @@ Task<Result<>> create_secrets(Session& session, const LocalCluster& cluster,
                   jaas_line(administrator, new_password())));
 }
 
-/// A node's configuration in which the nodes' own login replaces the administrator's, as earlier
-/// releases wrote it. The administrator keeps its password.
+/// Upgrades a node's configuration from an earlier release, in which nodes authenticated as the
+/// administrator, to the nodes' own login. The administrator keeps its password.
 std::string with_node_login(std::string text, std::string_view node_password) {
   const std::string shared = fmt::format(R"(username="{}" password=")", administrator);
   std::string admin_password;
@@ -115,7 +115,7 @@ std::string with_node_login(std::string text, std::string_view node_password) {
   return text + (text.ends_with('\n') ? "" : "\n") + administrator_key(admin_password);
 }
 
-/// REQUIRES: no node runs, for all must change their login together.
+/// REQUIRES: no node is running, because all nodes must change their login together.
 Task<Result<>> give_nodes_their_login(Session& session, const LocalCluster& cluster) {
   if (!co_await is_there(session, node_password_file(cluster))) {
     auto made = co_await write_secret(session, node_password_file(cluster), new_password() + "\n");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What protects a local cluster that was begun with --secure: certificates of its own authority,
-// an administrator, and a separate login for the nodes. All of it lies in the cluster's folder.
+// The credentials of a local cluster created with --secure: certificates from its own CA, an
+// administrator, and a separate login for the nodes. All are stored in the cluster's directory.
 // Owner: the command.
 #pragma once
 
@@ -9,13 +9,13 @@
 
 namespace cairn::cli {
 
-/// The keys for each node's configuration, made with all that they name if they are not there yet.
-/// Else why not.
+/// Returns the security keys for each node's configuration. Creates the certificates and passwords
+/// that they refer to if those are missing.
 runtime::Task<Result<std::string>> protect_local_cluster(Session& session,
                                                          const LocalCluster& cluster);
 
-/// For `cairn local` itself: where the cluster is, and the nodes' login, which an administrator's
-/// new password leaves alone. Else why not.
+/// The client settings of `cairn local` itself: the cluster's address and the nodes' login, which
+/// keeps working if the administrator's password changes.
 runtime::Task<Result<Globals>> globals_of(Session& session, Globals globals,
                                           const LocalCluster& cluster);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Paths that commands below `cairn log` are given: which directory is meant, whose it is, and that
-// no node uses it meanwhile. Owner: the command.
+// Resolves the path arguments of `cairn log`, checks their ownership and locks them against a
+// running node. Owner: the command.
 #pragma once
 
 #include <memory>
@@ -10,22 +10,23 @@
 
 namespace cairn::cli {
 
-/// A log directory has an identity, a partition's directory has segments.
+/// A log directory contains meta.properties; a partition directory contains segments.
 enum class PathKind : std::uint8_t { partition, log_directory };
 
-/// The one path of what is given. A partition's directory that is a link in a log directory is part
-/// of that, wherever it leads: the node serves it.
+/// Returns the canonical path. A partition directory that is a symbolic link in a log directory is
+/// not resolved, because the node serves it as part of that log directory.
 runtime::Task<std::string> place_of(Session& session, std::string given);
 
-/// What is made in another user's directory, the node could not write to.
+/// Whether the current user owns the path. The node could not write to files that another user
+/// creates there.
 bool is_own(Session& session, PathKind kind, std::string path);
 
-/// Held while files are looked at or changed: a node that runs on the log directory has it. Null: a
-/// copy of a partition, which is nobody's.
+/// Takes the log directory's lock, which a running node holds. Keep it while reading or changing
+/// files. Returns null for a copy of a partition outside a log directory.
 runtime::Task<Result<std::unique_ptr<runtime::DirectoryLock>>> lock_for(runtime::Disk& disk,
                                                                         PathKind kind,
                                                                         std::string path);
-/// Says so; returns 2.
+/// Reports that the directory is locked, and returns 2.
 int in_use(const std::string& path, const Error& error);
 
 }  // namespace cairn::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn log rescue DIRECTORY...: the last resort of a cluster whose metadata is damaged or lost.
+// cairn log rescue DIRECTORY...: the last resort for a cluster whose metadata is corrupt or lost.
 #include <algorithm>
 #include <charconv>
 
@@ -35,11 +35,12 @@ struct RescueArguments {
 struct Node {
   std::vector<RescuedDirectory> directories;
   std::vector<std::unique_ptr<runtime::DirectoryLock>> locks;
-  std::size_t metadata = 0;  // which of them has the metadata log, or is to have it
+  std::size_t metadata = 0;  // index of the directory for the metadata log
   bool has_metadata = false;
 };
 
-/// The exit code if the directory cannot be worked on; it has said why.
+/// Locks the directory and adds it to `node`. On failure, prints the reason and returns the exit
+/// code.
 Task<std::expected<void, int>> take(Session& session, std::string given, Node& node) {
   const std::string path = co_await place_of(session, std::move(given));
   const auto file = co_await runtime::read_file(
@@ -75,7 +76,8 @@ Task<std::expected<void, int>> take(Session& session, std::string given, Node& n
   co_return std::expected<void, int>();
 }
 
-/// What an earlier run set aside, or left when it was cut off between its last two steps.
+/// Finds a metadata log that an earlier run set aside, or left when it was interrupted between its
+/// last two steps.
 Task<std::string> find_stray_log(runtime::Disk& disk, const std::string& directory) {
   const auto entries = co_await disk.list(directory);
   if (!entries) co_return std::string();
@@ -89,7 +91,7 @@ Task<std::string> find_stray_log(runtime::Disk& disk, const std::string& directo
   co_return std::string();
 }
 
-/// Whether it leads the quorum that it is of.
+/// Whether the voter is the leader of its quorum.
 Task<bool> leads(Session& session, const raft::Voter& voter) {
   if (voter.endpoints.empty()) co_return false;
   const raft::Endpoint& at = voter.endpoints.front();
@@ -105,7 +107,7 @@ Task<bool> leads(Session& session, const raft::Voter& voter) {
       answer->topics.front().partitions.front().error_code == ErrorCode::none;
 }
 
-/// Why another quorum than the one that is there must not be made; empty if nothing speaks against.
+/// Returns the reason why a new quorum must not replace the existing one, or an empty string.
 Task<std::string> find_objection(Session& session, const RescuedDirectory& at,
                                  const raft::VoterSet& voters) {
   std::vector<BrokerId> ids;
@@ -187,7 +189,7 @@ Task<int> rescue_node(Session& session, Node& node, std::string from,
   RescuedDirectory& at = node.directories[node.metadata];
   const std::string objection = co_await find_objection(session, at, salvaged->voters);
   if (!objection.empty()) co_return refuse(objection);
-  // Brokers know the quorum by its voters' directories. That of a lost disk goes on here.
+  // Brokers identify the quorum by its voters' directory IDs, so reuse the ID of the lost disk.
   const raft::Voter* const before = salvaged->voters.find(at.meta.node_id);
   if (before != nullptr && !before->key.directory.is_zero()) {
     at.meta.directory_id = before->key.directory;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `cairn consume` does, for the commands that do the same under other names.
+// The implementation of `cairn consume`, shared with the commands that emulate Kafka's tools.
 // Owner: none.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 namespace cairn::cli {
 
-/// Prints records until the plan, the reader or a signal ends it; the exit code.
+/// Prints records until a limit in the plan, a closed output or a signal. Returns the exit code.
 runtime::Task<int> consume(Session& session, Globals globals, ConsumeArguments arguments,
                            ConsumePlan plan, client::ClientOptions client_options);
 /// The same as a member of the share group `arguments.share`.

@@ -145,7 +145,7 @@ class ShareConsuming {
     co_return Result<>{};
   }
 
-  /// False if the reader has gone, or a signal came while it did not read.
+  /// Returns false if the output was closed, or a signal arrived while the write was blocked.
   Task<Result<bool>> write(std::string text) {
     runtime::Clock& clock = session_.shard.clock();
     Result<bool> written = false;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How much is still to be copied to replicas that come or catch up, for the line that a waiting
-// command shows. Owner: that command.
+// Computes the bytes that new or lagging replicas still have to copy, for the progress line of a
+// waiting command. Owner: that command.
 #pragma once
 
 #include <vector>
@@ -12,7 +12,7 @@
 
 namespace cairn::cli {
 
-/// A partition that some replicas have and others are to get.
+/// A partition that is being copied from some replicas to others.
 struct Copying {
   TopicPartition partition;
   std::vector<BrokerId> from;
@@ -22,8 +22,8 @@ struct Copying {
 /// Pure.
 std::int64_t bytes_left(const std::vector<Copying>& copying, const client::ReplicaSizes& sizes);
 
-/// Shows "<what>, 3.1 GiB to copy, about 2 min" and says it anew each second. Where nobody looks it
-/// asks for nothing.
+/// Shows "<what>, 3.1 GiB left to copy, about 2 min" and updates it every second. Sends no requests
+/// unless standard error is a terminal.
 class CopyProgress {
  public:
   CopyProgress(bool on_terminal, client::Admin& admin, runtime::Clock& clock)

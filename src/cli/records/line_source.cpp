@@ -10,7 +10,7 @@ runtime::Task<Result<>> LineSource::open(std::string path) {
   CO_TRY(const auto status, co_await session_.disk.stat(path));
   if (!status.exists) co_return fail(ErrorCode::unknown_server_error, Cause::not_found);
   if (status.is_directory) co_return fail(ErrorCode::unknown_server_error, "it is a directory");
-  if (status.size == 0) co_return session_.input.open(path);  // no file, or an empty one
+  if (status.size == 0) co_return session_.input.open(path);  // not a regular file, or empty
   CO_TRY(file_, co_await session_.disk.open(path, runtime::OpenMode::read));
   total_bytes_ = status.size;
   co_return Result<>{};
@@ -38,7 +38,7 @@ std::optional<std::string_view> LineSource::next() {
   return without_return(line);
 }
 
-/// All has been read, and no line feed ended a line: it is a file of a system that has none.
+/// True if the whole input contains no line feed and uses carriage returns as line endings.
 bool LineSource::has_returns_alone() const {
   return drops_returns_ && !has_found_any_ && !has_cut_any_ &&
          buffer_.find('\r', at_) != std::string::npos;
@@ -55,7 +55,7 @@ runtime::Task<Result<bool>> LineSource::fill() {
   buffer_.erase(0, at_);
   searched_ -= std::min(searched_, at_);
   at_ = 0;
-  const std::size_t kept = limit_ + 2;  // the return before a line feed included
+  const std::size_t kept = limit_ + 2;  // leaves room for a trailing carriage return
   if (searched_ > kept) {
     buffer_.erase(kept, searched_ - kept);
     searched_ = kept;
@@ -86,10 +86,10 @@ void LineSource::decode_from(std::size_t at) {
   if (ended_) decoder_->finish(buffer_);
 }
 
-/// Looks at the first bytes, once there are enough of them to tell.
+/// Detects the encoding once enough bytes have arrived.
 Result<> LineSource::begin() {
   constexpr std::size_t longest_mark = 4;
-  // Somebody who types a short line waits for it to be sent.
+  // Do not delay a short line that is typed interactively.
   const bool may_be_marked =
       !buffer_.empty() && (std::string_view("\xef\xfe\xff").contains(buffer_.front()) ||
                            buffer_.find('\0') != std::string::npos);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `cairn perf` measures, for commands that print it in other words.
+// The measurements of `cairn perf`, shared with the commands that print them in Kafka's format.
 // Owner: none.
 #pragma once
 
@@ -23,18 +23,18 @@ struct Measured {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   Duration took{};
-  Duration joined{};  // until a consumer had partitions
+  Duration joined{};  // time until the consumer was assigned partitions
   Histogram latencies;
   std::uint64_t failed = 0;
-  std::optional<Error> why;  // the first of them did
+  std::optional<Error> why;  // the error of the first failed record
 };
 
-/// Sends as many records as are asked for, as fast as it goes or at a rate.
+/// Sends the requested number of records, at the given rate or as fast as possible.
 runtime::Task<Result<Measured>> measure_producing(Session& session, Globals globals,
                                                   PerfArguments arguments,
                                                   client::ClientOptions client_options,
                                                   client::ProducerOptions options);
-/// Reads as many as are asked for, or all that there were when it began.
+/// Reads the requested number of records, or all that existed at the start.
 runtime::Task<Result<Measured>> measure_consuming(Session& session, PerfArguments arguments,
                                                   client::ClientOptions client_options,
                                                   client::ConsumerOptions options);

@@ -27,7 +27,7 @@ using runtime::Task;
 
 struct AclArguments {
   std::string topic, group, transactional_id;
-  std::string user;  // whose delegation tokens it is about
+  std::string user;  // the owner of the delegation tokens that the ACL covers
   bool cluster = false;
   bool prefix = false;
   std::string principal;
@@ -54,7 +54,7 @@ std::string check_operation(const std::string& text) {
                    text;
 }
 
-/// People write the name alone.
+/// Adds the "User:" prefix, which users often omit.
 std::string principal_of(const std::string& text) {
   const std::string name = bare_user_name(text);
   return name.contains(':') && name == text ? text : "User:" + name;
@@ -69,7 +69,7 @@ void warn_of_host_name(const std::string& host) {
              host);
 }
 
-/// Without a resource it fits all.
+/// Without a resource option, the rule matches all resources.
 AccessRule rule_of(const AclArguments& arguments) {
   AccessRule rule;
   const auto choose = [&](AclResource type, std::string_view name) {
@@ -93,7 +93,7 @@ AccessRule rule_of(const AclArguments& arguments) {
   return rule;
 }
 
-/// One for each operation that was named, or one for any.
+/// One rule for each given operation, or a single rule that matches any operation.
 std::vector<AccessRule> rules_of(const AclArguments& arguments, AclPermission permission) {
   std::vector<AccessRule> rules;
   AccessRule rule = rule_of(arguments);
@@ -156,7 +156,7 @@ Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments
   std::vector<AccessRule> filters = rules_of(arguments, AclPermission::any);
   if (arguments.principal.contains(':') &&
       principal_of(arguments.principal) != arguments.principal) {
-    for (AccessRule as_typed : rules_of(arguments, AclPermission::any)) {  // other tools store that
+    for (AccessRule as_typed : rules_of(arguments, AclPermission::any)) {  // stored by other tools
       as_typed.principal = arguments.principal;
       filters.push_back(std::move(as_typed));
     }
@@ -174,7 +174,7 @@ Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments
   co_return 0;
 }
 
-/// The rules as a broker holds them.
+/// Builds the metadata image that a broker with these ACLs would have.
 metadata::Image image_with(const std::vector<AccessRule>& rules, Random& random) {
   metadata::Image image;
   for (const AccessRule& rule : rules) {
@@ -187,7 +187,7 @@ metadata::Image image_with(const std::vector<AccessRule>& rules, Random& random)
     record.host = rule.host.value_or("");
     record.operation = rule.operation;
     record.permission_type = rule.permission;
-    static_cast<void>(metadata::apply(image, {record}));  // an id of its own never fails
+    static_cast<void>(metadata::apply(image, {record}));  // cannot fail with a unique ID
   }
   return image;
 }

@@ -21,7 +21,7 @@ struct CertificateArguments {
   int days = 365;
 };
 
-/// It becomes a file, and a name in ACLs.
+/// Validates the name, which becomes a file name and a principal in ACLs.
 std::string file_name(const std::string& text) {
   constexpr std::string_view signs = "-_.";
   const auto fits = [&](unsigned char c) {

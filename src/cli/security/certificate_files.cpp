@@ -9,7 +9,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::chrono::days authority_lasts(3650);
+constexpr std::chrono::days ca_validity(3650);
 
 std::unexpected<Error> no_file(std::string_view what, const std::string& path, const Error& error) {
   return invalid(fmt::format("cannot {} {}: {}", what, path, error.why));
@@ -41,11 +41,8 @@ Task<Result<security::IssuedCertificate>> CertificateFiles::authority(WallTime n
   if (!runtime::is_not_found(certificate.error())) {
     co_return no_file("read", trust_store(), certificate.error());
   }
-  security::IssuedCertificate made =
-      security::issue_authority({.name = "Authority for tests of Cairn",
-                                 .hosts = {},
-                                 .from = now,
-                                 .valid_for = authority_lasts});
+  security::IssuedCertificate made = security::issue_authority(
+      {.name = "Authority for tests of Cairn", .hosts = {}, .from = now, .valid_for = ca_validity});
   const auto written = co_await write_secret_file(session_.disk, key_file, made.key.value);
   if (!written) co_return no_file("write", key_file, written.error());
   const auto shown =
@@ -61,7 +58,7 @@ Task<Result<>> CertificateFiles::issue(security::CertificateWish wish) {
   const auto made = security::issue_certificate(by, wish);
   if (!made) co_return invalid(fmt::format("{}: {}", trust_store(), made.error().message()));
   const std::string path = key_store(wish.name);
-  // Without the authority: a peer has it already, and would parse it again in each handshake.
+  // Omit the CA certificate: the peer already has it, and would parse it again in each handshake.
   const auto written =
       co_await write_secret_file(session_.disk, path, made->key.value + made->certificate);
   if (!written) co_return no_file("write", path, written.error());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A folder with an authority of one's own and the certificates that it has made, as Kafka's keys
-// take them: NAME.pem is a key store with the private key in it, authority.pem a trust store. Files
-// with keys can be read by their owner alone. Owner: the command.
+// A directory with a local CA and the certificates that it has issued, in the format of Kafka's
+// ssl.* keys. NAME.pem is a keystore that includes the private key, and authority.pem is a
+// truststore. Only the file owner can read files with keys. Owner: the command.
 #pragma once
 
 #include <cairn/base/result.hpp>
@@ -11,7 +11,7 @@
 
 namespace cairn::cli {
 
-/// A file that others on this machine cannot read, in the place of one that was there.
+/// Replaces the file with one that only its owner can read.
 runtime::Task<Result<>> write_secret_file(runtime::Disk& disk, std::string path,
                                           std::string content);
 
@@ -23,7 +23,7 @@ class CertificateFiles {
   std::string key_store(std::string_view name) const;
   std::string trust_store() const { return directory_ + "/authority.pem"; }
 
-  /// Makes the authority, too, if there is none. Else why not, with the file.
+  /// Also creates the CA if there is none. The error names the file.
   runtime::Task<Result<>> issue(security::CertificateWish wish);
 
  private:

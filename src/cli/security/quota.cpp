@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn quota list|set|remove: how much clients may take.
+// cairn quota list|set|remove: client quotas.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ using client::AccessAdmin;
 using client::ClientQuota;
 using runtime::Task;
 
-/// Whom a quota is for: names of a type each, or the default of the type.
+/// One component of a quota entity: a name of this type, or the type's default.
 struct Part {
   const char* type;      // Kafka's
   const char* option;    // --user
@@ -72,7 +72,7 @@ std::string shown(const ClientQuota& quota, const char* type) {
   return part == quota.entity.end() ? "" : part->second.value_or("(default)");
 }
 
-/// A default is null, and a part that is not named is not there.
+/// A default entity is null, and a component that is not set is omitted.
 std::string as_json(const std::vector<ClientQuota>& quotas) {
   Json json;
   json.begin_array();
@@ -109,7 +109,7 @@ Task<int> list_quotas(Session& session, Globals globals, QuotaArguments) {
   co_return 0;
 }
 
-std::string whom(const ClientQuota& quota) {
+std::string entity_text(const ClientQuota& quota) {
   std::vector<std::string> names;
   for (const Part& part : parts) {
     const auto found = quota.entity.find(part.type);
@@ -138,7 +138,8 @@ Task<int> set_quota(Session& session, Globals globals, QuotaArguments arguments)
     const auto equals = text.find('=');
     change.limits[text.substr(0, equals)] = std::stod(text.substr(equals + 1));
   }
-  const std::string done = fmt::format("{}: {}", whom(change), fmt::join(arguments.limits, ", "));
+  const std::string done =
+      fmt::format("{}: {}", entity_text(change), fmt::join(arguments.limits, ", "));
   return alter_quota(session, std::move(globals), std::move(change), "set the quota", done);
 }
 
@@ -164,10 +165,10 @@ Task<int> remove_quota(Session& session, Globals globals, QuotaArguments argumen
     co_await admin.stop();
     if (!quotas) co_return report(globals, "read the quotas", quotas.error());
     const auto there = std::ranges::find(*quotas, change.entity, &ClientQuota::entity);
-    if (there == quotas->end()) co_return refuse(whom(change) + ": no quota is set");
+    if (there == quotas->end()) co_return refuse(entity_text(change) + ": no quota is set");
     for (const auto& [key, limit] : there->limits) change.limits[key] = std::nullopt;
   }
-  const std::string done = whom(change) + ": quota removed";
+  const std::string done = entity_text(change) + ": quota removed";
   co_return co_await alter_quota(session, std::move(globals), std::move(change), "remove the quota",
                                  done);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn token create|renew|expire|list: delegation tokens. A token is named by its id, for its
-// secret would be seen by all who list processes.
+// cairn token create|renew|expire|list: delegation tokens. Commands take the token ID, because an
+// HMAC on the command line would be visible in the process list.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -26,7 +26,7 @@ struct TokenArguments {
   std::optional<double> hours;
 };
 
-/// People write a user's name alone.
+/// Adds the "User:" prefix, which users often omit.
 std::string user_named(const std::string& text) {
   return text.contains(':') ? text : "User:" + text;
 }
@@ -47,7 +47,7 @@ void describe(Json& out, const DelegationToken& token) {
   out.field("expires", to_timestamp(token.expires)).field("ends", to_timestamp(token.ends));
 }
 
-/// As client.properties have it, so that the output can become a file of them.
+/// Prints the login as client properties, so that the output can be saved as a properties file.
 void print_login(const Globals& globals, const DelegationToken& token) {
   const std::string password = security::token_password(token.hmac).value;
   if (globals.json) {
@@ -106,7 +106,7 @@ Task<int> list_tokens(Session& session, Globals globals, TokenArguments) {
   co_return 0;
 }
 
-/// The secret of a token that the caller may see.
+/// The HMAC of a token that the caller is authorized to describe.
 Task<Result<Bytes>> find_hmac(TokenAdmin& admin, std::string id) {
   CO_TRY(auto tokens, co_await admin.list());
   const auto found = std::ranges::find(tokens, id, &DelegationToken::id);

@@ -37,7 +37,7 @@ ScramUser user_of(std::string name, std::string_view mechanism) {
           .iterations = usual_iterations};
 }
 
-/// The first line of standard input: an argument would be seen by all who list processes.
+/// Reads the first line of standard input. An argument would be visible in the process list.
 Task<Result<std::string>> read_password(Session& session) {
   if (session.input.is_terminal()) fmt::print(stderr, "password: ");
   std::string bytes;
@@ -106,14 +106,14 @@ Task<int> list_users(Session& session, Globals globals, UserArguments) {
   co_return 0;
 }
 
-/// The exit code if the change failed, with its message; else 0.
+/// Returns 0 on success. Otherwise prints the error and returns the exit code.
 int failure_of(const Globals& globals, const std::string& doing,
                const Result<client::Answered>& answer) {
   if (!answer) return report(globals, doing, answer.error());
   return answer->error == ErrorCode::none ? 0 : report(doing, answer->error, answer->message);
 }
 
-/// Without --mechanism an old password must not stay valid with the other one.
+/// Without --mechanism, the old password must not remain valid for the other mechanism.
 Task<std::vector<std::string_view>> mechanisms_to_set(AccessAdmin& admin, std::string name,
                                                       std::string given) {
   std::vector<std::string_view> chosen = {given == mechanisms[1] ? mechanisms[1] : mechanisms[2]};
@@ -143,7 +143,8 @@ Task<int> set_user(Session& session, Globals globals, UserArguments arguments) {
   co_return failure;
 }
 
-/// The answer of the first removal that failed; RESOURCE_NOT_FOUND if there was nothing to remove.
+/// The response to the first removal that failed; RESOURCE_NOT_FOUND if there was nothing to
+/// remove.
 Task<Result<client::Answered>> remove_credentials(AccessAdmin& admin, UserArguments arguments) {
   // An earlier release stored "User:alice" as it was typed.
   const std::set<std::string> names = {arguments.name, bare_user_name(arguments.name)};
@@ -165,7 +166,7 @@ Task<Result<client::Answered>> remove_credentials(AccessAdmin& admin, UserArgume
 
 Task<int> remove_user(Session& session, Globals globals, UserArguments arguments) {
   const std::string name = bare_user_name(arguments.name);
-  // Asked first: administrators may remove themselves.
+  // Query this first, because administrators may remove themselves.
   const ConfiguredUsers configured = co_await configured_users(session, globals);
   AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto outcome = co_await remove_credentials(admin, arguments);

@@ -34,7 +34,7 @@ Task<int> list(Session& session, Globals globals, TransactionArguments arguments
   client::TransactionFilter filter{.pattern = arguments.pattern};
   if (arguments.open_for_seconds) {
     filter.states = {"Ongoing", "PrepareCommit",
-                     "PrepareAbort"};  // idle ids pass for very old ones
+                     "PrepareAbort"};  // idle IDs would match the duration filter
     filter.open_for = std::chrono::duration_cast<std::chrono::milliseconds>(
         duration_of(*arguments.open_for_seconds));
   }
@@ -55,7 +55,7 @@ Task<int> list(Session& session, Globals globals, TransactionArguments arguments
   json.end_array();
   Printer out(globals.json ? json.text() + '\n' : table.text());
   out.flush();
-  warn_of_untold(found->untold);
+  warn_of_unlisted_brokers(found->untold);
   co_return 0;
 }
 
@@ -149,7 +149,7 @@ std::string hanging_as_json(const std::vector<OpenTransaction>& hanging) {
   return std::move(json.end_array().text()) + '\n';
 }
 
-/// All there are, or those of the topics named.
+/// All partitions, or those of the named topics.
 Task<Result<PartitionsByLeader>> where_to_look(Admin& admin, std::vector<std::string> topics) {
   CO_TRY(const auto all, co_await admin.list_topics());
   PartitionsByLeader where = by_leader(all);
@@ -180,7 +180,7 @@ Task<int> find_hanging(Session& session, Globals globals, TransactionArguments a
   std::erase_if(found->all, [](const OpenTransaction& open) { return !open.needs_somebody(); });
   Printer out(globals.json ? hanging_as_json(found->all) : hanging_as_text(found->all));
   out.flush();
-  warn_of_untold(found->untold);
+  warn_of_unlisted_brokers(found->untold);
   if (in_doubt == 0) co_return 0;
   fmt::print(stderr,
              "cairn: cannot check {} open transaction{} because a coordinator is not responding: "
@@ -191,7 +191,7 @@ Task<int> find_hanging(Session& session, Globals globals, TransactionArguments a
 
 }  // namespace
 
-void warn_of_untold(const client::Untold& untold) {
+void warn_of_unlisted_brokers(const client::Untold& untold) {
   for (const auto& [broker, error] : untold) {
     fmt::print(stderr, "cairn: cannot list the transactional IDs of broker {}: {}: {}\n", broker,
                to_string(error.code), error.message());

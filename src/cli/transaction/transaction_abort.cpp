@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn transaction abort: by transactional id, which fences its producer; or, where no coordinator
-// ends the transaction, by the place where it begins. Says first what it does to whom.
+// cairn transaction abort. Aborts by transactional ID, which fences the producer, or by partition
+// and start offset if no coordinator will end the transaction. Prints the effects first.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -31,7 +31,7 @@ int decline(const std::string& why) {
   return 1;
 }
 
-/// Where there is nothing to abort; else nothing.
+/// Returns the exit code if there is nothing to abort, otherwise nullopt.
 std::optional<int> answer_by_state(const client::TransactionDescription& found) {
   if (found.state == "Ongoing") return std::nullopt;
   if (found.state == "PrepareCommit") {
@@ -67,7 +67,8 @@ Task<int> abort_by_id(Admin& admin, Globals globals, AbortArguments arguments) {
   co_return 0;
 }
 
-/// The one that begins there; else why it cannot be aborted in this way.
+/// Finds the hanging transaction that begins at `start`, or explains why it cannot be aborted by
+/// offset.
 Result<OpenTransaction> choose_open(const OpenTransactions& found, const TopicPartition& partition,
                                     Offset start) {
   std::vector<Offset> others;
@@ -112,7 +113,7 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   where.begin()->second = {partition};
   const auto found = co_await find_open_transactions(admin, std::move(where));
   if (!found) co_return report(globals, doing, found.error());
-  warn_of_untold(found->untold);
+  warn_of_unlisted_brokers(found->untold);
   const auto chosen = choose_open(*found, partition, Offset(*arguments.start_offset));
   if (!chosen) co_return decline(chosen.error().message());
   const bool commits = chosen->outcome == machine::Outcome::commit;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the commands below `cairn transaction` share, and the one that has a file of its own.
+// Declarations shared by the subcommands of `cairn transaction`.
 // Owner: add_transaction().
 #pragma once
 
@@ -9,7 +9,7 @@ namespace cairn::cli {
 
 void add_transaction_abort(CLI::App& transaction, Program& program);
 
-/// Names brokers on standard error whose transactional ids are missing.
-void warn_of_untold(const client::Untold& untold);
+/// Warns on standard error about brokers whose transactional IDs could not be listed.
+void warn_of_unlisted_brokers(const client::Untold& untold);
 
 }  // namespace cairn::cli

@@ -31,7 +31,7 @@ runtime::Task<Result<>> Transactions::commit() {
   is_open_ = false;
   if (committed) co_return committed;
   aborted_ = records_;
-  // Where the outcome is open nothing can be said but that; closing the producer asks once more.
+  // If the outcome is unknown, do not abort: closing the producer retries the commit once more.
   if (producer_.remedy() == client::Remedy::abort) static_cast<void>(co_await producer_.abort());
   co_return committed;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Puts the records that a command sends into transactions of so many, if it is told to use any.
-// Owner: the command, beside its producer.
+// Groups the records that a command sends into transactions of a fixed size, if --transactional-id
+// is given. Owner: the command, beside its producer.
 #pragma once
 
 #include <cairn/client/producer.hpp>
@@ -16,13 +16,12 @@ class Transactions {
         are_used_(arguments.transactional_id.has_value()),
         size_(arguments.records_per_transaction) {}
 
-  /// To call before each record: begins a transaction if need be, once the last one is full and
-  /// committed.
+  /// Call before each record. Commits the open transaction if it is full, and begins one if needed.
   runtime::Task<Result<>> make_room();
-  /// Commits what is open, or aborts it: where that fails, or if `so_far` something has failed.
+  /// Commits the open transaction. Aborts it if the commit fails or `so_far` is an error.
   runtime::Task<Result<>> end(Result<> so_far);
 
-  /// How many records were sent in vain, as far as is known.
+  /// The number of records that were sent and are not known to be committed.
   std::uint64_t not_committed() const { return is_open_ ? records_ : aborted_; }
 
  private:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What Kafka's tools read and print, as far as it needs no cluster.
+// Tests the parsing and formatting of the Kafka tools that need no cluster.
 #include <algorithm>
 #include <set>
 

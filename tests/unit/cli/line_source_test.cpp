@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What becomes a line of input that people, Windows and spreadsheets saved.
+// Tests how input is split into lines, with the encodings and line endings of common editors.
 #include "src/cli/records/line_source.hpp"
 
 #include <gmock/gmock.h>
@@ -16,7 +16,7 @@ using ::testing::HasSubstr;
 
 using Lines = std::vector<std::string>;
 
-/// Arrives a byte at a time, as a pipe may give it.
+/// Delivers one byte at a time, as a pipe may.
 struct SlowInput : Input {
   explicit SlowInput(std::string_view all) : text(all) {}
   Task<Result<std::size_t>> read_some(MutableBytes into) override {
@@ -43,7 +43,7 @@ Task<Result<Lines>> read_all(Session& session, std::string delimiter, Reading re
   co_return lines;
 }
 
-/// All of a text, which must not depend on how it arrives.
+/// Reads all lines, and checks that the result does not depend on the size of each read.
 Task<Lines> lines_of(Desk& desk, std::string_view text, Reading reading = Reading::text,
                      std::string delimiter = "\n") {
   desk.input.text = text;
