@@ -26,7 +26,7 @@ constexpr ProtocolParts protocols[] = {{"PLAINTEXT", false, false},
 runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
     runtime::Disk& disk, security::Keys property) {
   property = [untrimmed =
-                  std::move(property)](std::string_view key) {  // as Java's clients read them
+                  std::move(property)](std::string_view key) {  // trimmed, as in Java's clients
     return untrimmed(key).transform([](std::string value) {
       constexpr std::string_view blanks = " \t\r\n";
       return value.erase(value.find_last_not_of(blanks) + 1)

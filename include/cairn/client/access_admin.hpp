@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Administration of who gets in, who may do what, and how much: the users of SCRAM, access rules
-// and quotas. As an
-// Admin, it asks until api_timeout. One shard. Owner: the application; stop() it before it dies.
+// Administers SCRAM users, ACLs and client quotas. Like Admin, it retries until api_timeout. One
+// shard. Owner: the application; stop() it before it is destroyed.
 #pragma once
 
 #include <vector>
@@ -20,9 +19,9 @@ class AccessAdmin {
   runtime::Task<> stop();
 
   runtime::Task<Result<std::vector<AccessRule>>> rules(AccessRule filter);
-  /// An answer for each.
+  /// Returns one result per rule.
   runtime::Task<Result<std::vector<Answered>>> add_rules(std::vector<AccessRule> rules);
-  /// How many fitted.
+  /// Returns the number of ACLs that matched the filter.
   runtime::Task<Result<std::size_t>> remove_rules(AccessRule filter);
 
   runtime::Task<Result<std::vector<ScramUser>>> users();

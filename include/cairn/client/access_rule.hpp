@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What administrators set for clients, as it is sent and got: access rules, in the numbers of the
-// protocol (as a filter a field that is not set, or `any`, fits all), users and quotas. Values.
+// The value types of AccessAdmin: ACLs, SCRAM users and quotas. An ACL uses the protocol's numeric
+// codes. In a filter, a field that is unset or `any` matches everything.
 #pragma once
 
 #include <cstdint>
@@ -23,18 +23,18 @@ struct AccessRule {
   std::int8_t permission = any;  // 2 deny, 3 allow
 };
 
-/// A user that logs in with SCRAM.
+/// A user that authenticates with SCRAM.
 struct ScramUser {
   std::string name;
   std::int8_t mechanism = 0;  // 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
   std::int32_t iterations = 0;
 };
 
-/// Limits of a client. Its entity is a name by type, such as {{"user", "a"}, {"client-id", none}};
-/// none: the default for all that have no quota of their own.
+/// The quotas of an entity. `entity` maps types to names, such as {{"user", "a"}, {"client-id",
+/// nullopt}}. Nullopt selects the default, which applies to all that have no quota of their own.
 struct ClientQuota {
   std::map<std::string, std::optional<std::string>> entity = {};
-  std::map<std::string, std::optional<double>> limits = {};  // by key; none: to be removed
+  std::map<std::string, std::optional<double>> limits = {};  // by key; nullopt removes the quota
 };
 
 }  // namespace cairn::client

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far a group has read, and who may say so. A consumer commits its offsets itself, or a
-// transactional producer does it for the consumer, with the records made of what was read. Values.
+// A group's committed offsets, and the identity of the member that commits them. A consumer commits
+// its own offsets, or a transactional producer commits them together with its output. Value types.
 #pragma once
 
 #include <map>
@@ -19,9 +19,8 @@ struct CommittedOffset {
 
 using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;
 
-/// The group, and the member that commits in one of its generations; by default no member, as in
-/// groups without any. The coordinator refuses a member that the group has gone on without
-/// (KIP-447).
+/// Identifies the group, and the committing member and its generation. The default is no member, as
+/// for an empty group. The coordinator rejects a member of an earlier generation (KIP-447).
 struct GroupMetadata {
   std::string group_id;
   std::int32_t generation = -1;

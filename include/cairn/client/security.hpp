@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// From Kafka's client properties (security.protocol, ssl.*, sasl.*) to
-// ClientOptions::security. Key stores are read here, once; a token is read or asked for when a
-// connection needs one, through `disk`, which outlives the clients and is that of their shard.
+// Builds ClientOptions::security from Kafka's client properties (security.protocol, ssl.*, sasl.*).
+// Keystores are read once, here. A token is read or requested when a connection needs one, using
+// `disk`, which must belong to the clients' shard and outlive them.
 #pragma once
 
 #include <expected>
@@ -13,7 +13,7 @@
 
 namespace cairn::client {
 
-/// `property` gives the value of a key, if it is set. Else what is wrong, with the key.
+/// `property` returns the value of a key, if it is set. An error names the invalid key.
 runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_security(
     runtime::Disk& disk, security::Keys property);
 

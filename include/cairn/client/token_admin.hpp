@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Delegation tokens (KIP-48), by which others act for a user without his password. As an Admin, it
-// asks until api_timeout. One shard. Owner: the application; stop() it before it dies.
+// Administers delegation tokens (KIP-48), which let a client act for a user without that user's
+// password. Like Admin, it retries until api_timeout. One shard. Owner: the application; stop() it
+// before it is destroyed.
 #pragma once
 
 #include <memory>
@@ -16,10 +17,10 @@ class AdminState;
 
 struct DelegationToken {
   std::string id;
-  Bytes hmac;                         // a secret: who has it can log in, and end the token
+  Bytes hmac;                         // secret: authenticates, and can expire the token
   std::string owner, requester;       // "User:alice"
-  std::vector<std::string> renewers;  // the same
-  WallTime issued, expires, ends;     // renewed until `ends` at most
+  std::vector<std::string> renewers;  // principals, as above
+  WallTime issued, expires, ends;     // renewal cannot extend it beyond `ends`
 };
 
 class TokenAdmin {
@@ -30,15 +31,15 @@ class TokenAdmin {
   ~TokenAdmin();
   runtime::Task<> stop();
 
-  /// Without an owner for oneself; without a life for as long as the cluster allows.
+  /// The default owner is the caller, and the default lifetime is the cluster's maximum.
   runtime::Task<Result<DelegationToken>> create(std::optional<std::string> owner,
                                                 std::vector<std::string> renewers,
                                                 std::optional<Period> life);
-  /// Until when it is valid now. Without a period for as long as the cluster allows.
+  /// Returns the new expiry time. The default period is the longest that the cluster allows.
   runtime::Task<Result<WallTime>> renew(Bytes hmac, std::optional<Period> period);
-  /// Without a period it ends at once.
+  /// Without a period, the token expires immediately.
   runtime::Task<Result<WallTime>> expire(Bytes hmac, std::optional<Period> period);
-  /// Those that the caller may see.
+  /// Returns the tokens that the caller is authorized to describe.
   runtime::Task<Result<std::vector<DelegationToken>>> list();
 
  private:

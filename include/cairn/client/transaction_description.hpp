@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What brokers tell of transactions (KIP-664): the coordinator of a transactional id what it is
-// about, the leader of a partition who has written there. Values only. Owner: who asked.
+// Descriptions of transactions (KIP-664): the state of a transactional ID from its coordinator, and
+// the producers of a partition from its leader. Value types. Owner: the caller.
 #pragma once
 
 #include <cairn/client/consumer.hpp>
@@ -8,10 +8,10 @@
 
 namespace cairn::client {
 
-/// Which transactional ids are wanted: those of which all of this is true.
+/// Selects the transactional IDs that meet all of these conditions.
 struct TransactionFilter {
   std::vector<std::string> states = {};                    // empty: any
-  std::vector<ProducerId> producers = {};                  // empty: of any
+  std::vector<ProducerId> producers = {};                  // empty: any
   std::optional<std::chrono::milliseconds> open_for = {};  // longer than this
   std::string pattern = {};  // a regular expression for the whole id; empty: any
 };
@@ -25,13 +25,13 @@ struct TransactionListing {
   std::string state;
 };
 
-/// Brokers that did not tell of their transactional ids, and why.
+/// The brokers whose transactional IDs could not be listed, each with its error.
 using Untold = std::map<BrokerId, Error>;
 
 struct TransactionListings {
   std::vector<TransactionListing> all;  // by id
   Untold untold;
-  /// All coordinators have answered, and none has moved meanwhile: there are no other ids.
+  /// The list is complete: all coordinators responded, and none moved during the call.
   bool is_whole = false;
 };
 
@@ -45,7 +45,7 @@ struct TransactionDescription {
   std::string state;
   std::chrono::milliseconds timeout{};
   std::int64_t started = no_timestamp;  // ms since 1970, while one is open
-  Partitions partitions;                // that have yet to learn the outcome
+  Partitions partitions;                // those that have no marker yet
 };
 
 /// A producer with a producer id, as a partition's log knows it.
@@ -59,7 +59,7 @@ struct ActiveProducer {
 };
 using ProducersByPartition = std::map<TopicPartition, Result<std::vector<ActiveProducer>>>;
 
-/// Who may use a transactional id; all others are fenced.
+/// The producer that may use a transactional ID; all others are fenced.
 struct TransactionOwner {
   ProducerId producer = no_producer;
   ProducerEpoch epoch = no_producer_epoch;

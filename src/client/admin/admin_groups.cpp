@@ -14,18 +14,19 @@ namespace cairn::client {
 
 namespace {
 
-// Within it a healthy broker answers, and one that has died has lost its groups to others.
-constexpr Duration first_patience = seconds(2);
+// Long enough for a healthy broker to respond, and for a failed broker's groups to move.
+constexpr Duration first_listing_timeout = seconds(2);
 
-runtime::Task<Result<std::vector<GroupListing>>> ask_all(Cluster& cluster, Duration patience) {
-  CO_TRY(co_await cluster.refresh(cluster.now() + patience));
+runtime::Task<Result<std::vector<GroupListing>>> ask_all(Cluster& cluster,
+                                                         Duration attempt_timeout) {
+  CO_TRY(co_await cluster.refresh(cluster.now() + attempt_timeout));
   std::vector<BrokerId> brokers;
   for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(id);
   std::vector<GroupListing> out;
   for (const BrokerId broker : brokers) {
     CO_TRY(auto response,
            co_await cluster.call(broker, Channel::control, protocol::ListGroupsRequest{},
-                                 cluster.now() + patience));
+                                 cluster.now() + attempt_timeout));
     if (response.error_code != ErrorCode::none) {
       co_return std::unexpected(error_of(response.error_code));
     }
@@ -43,13 +44,14 @@ runtime::Task<Result<std::vector<GroupListing>>> ask_all(Cluster& cluster, Durat
 
 }  // namespace
 
-/// From all brokers anew where one fails: its groups may have gone to one that was asked before.
+/// If one broker fails, queries all brokers again: its groups may have moved to a broker that has
+/// already responded.
 runtime::Task<Result<std::vector<GroupListing>>> Admin::list_groups() {
   auto& cluster = state_->cluster;
   const Instant deadline = cluster.api_deadline();
   Backoff backoff(cluster.options());
-  for (Duration patience = first_patience;; patience *= 2) {
-    auto listed = co_await ask_all(cluster, std::min(patience, deadline - cluster.now()));
+  for (Duration attempt_timeout = first_listing_timeout;; attempt_timeout *= 2) {
+    auto listed = co_await ask_all(cluster, std::min(attempt_timeout, deadline - cluster.now()));
     if (listed || !passes(listed.error().code)) co_return listed;
     if (!co_await cluster.pause(backoff, deadline)) co_return listed;
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Admin: what lies on the brokers' disks.
+// Admin: replica sizes from DescribeLogDirs.
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 
 #include "admin_state.hpp"
@@ -26,7 +26,7 @@ runtime::Task<Result<ReplicaSizes>> Admin::replica_sizes(std::set<BrokerId> brok
   for (const BrokerId broker : brokers) {
     const auto response =
         co_await state_->cluster.call(broker, Channel::control, request, deadline);
-    if (!response) continue;  // one that is gone copies nothing
+    if (!response) continue;  // an unavailable broker is not copying
     for (const auto& directory : response->results) {
       for (const auto& topic : directory.topics) {
         for (const auto& partition : topic.partitions) {

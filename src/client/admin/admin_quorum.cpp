@@ -50,7 +50,8 @@ QuorumDescription description_of(const DescribeQuorumResponse& response) {
   return out;
 }
 
-/// A broker has asked the voters. At a controller's own address only the leader says more.
+/// A broker's response includes what the voters reported. A controller that is not the leader
+/// reports only the leader's ID.
 std::string why_leaderless(const DescribeQuorumResponse::PartitionData& partition) {
   if (partition.error_message && !partition.error_message->empty()) return *partition.error_message;
   if (partition.leader_id < 0) return "no leader; connect to a broker for details";
@@ -92,7 +93,7 @@ runtime::Task<Result<QuorumDescription>> Admin::describe_quorum_as_known() {
         error.code == ErrorCode::not_leader_or_follower) {
       leaderless = description_of(*response);
       leaderless->why_leaderless = why_leaderless(response->topics.front().partitions.front());
-      leaderless->leader = no_broker;  // whom it names does not answer
+      leaderless->leader = no_broker;  // the reported leader does not respond
     }
     const bool passing = is_retriable(error.code);
     if (passing && co_await state_->cluster.pause(backoff, deadline)) continue;
@@ -104,7 +105,7 @@ runtime::Task<Result<QuorumDescription>> Admin::describe_quorum_as_known() {
 runtime::Task<Result<Answered>> Admin::add_voter(BrokerId id, DirectoryId directory,
                                                  std::vector<ControllerListener> at) {
   protocol::AddRaftVoterRequest request;
-  request.cluster_id = std::nullopt;  // whichever this is
+  request.cluster_id = std::nullopt;  // accept any cluster
   request.timeout_ms = state_->timeout_ms();
   request.voter_id = id.value();
   request.voter_directory_id = directory;
@@ -164,7 +165,7 @@ runtime::Task<Result<Answered>> Admin::update_features(std::map<std::string, std
     update.upgrade_type = static_cast<std::int8_t>(change);
   }
   CO_TRY(const auto response, co_await state_->ask_controller(std::move(request)));
-  for (const auto& result : response.results) {  // before version 2 each has its own
+  for (const auto& result : response.results) {  // per-feature errors before version 2
     if (result.error_code == ErrorCode::none) continue;
     co_return AdminState::answered(result.feature, result.error_code, result.error_message);
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Admin: transactional ids, and what their transactions left in partitions.
+// Admin: transactional IDs, and the producer state of partitions.
 #include <algorithm>
 
 #include <cairn/protocol/messages/describe_producers.hpp>
@@ -23,7 +23,7 @@ using runtime::Task;
 
 constexpr const char* state_topic = "__transaction_state";
 
-/// A filter that the broker's version lacks would be passed over: it is refused then.
+/// Requires a request version that supports the filter, because an older one would ignore it.
 Task<Result<ListTransactionsResponse>> ask_once(Cluster& cluster, BrokerId broker,
                                                 TransactionFilter filter, Instant deadline) {
   ListTransactionsRequest request;
@@ -57,14 +57,14 @@ Task<> list_of(Cluster& cluster, BrokerId broker, TransactionFilter filter, Inst
       }
       co_return;
     }
-    const bool again = response && is_retriable(error.code);  // it loads
+    const bool again = response && is_retriable(error.code);  // the coordinator is loading
     if (again && co_await cluster.pause(backoff, deadline)) continue;
     out.untold.emplace(broker, error);
     co_return;
   }
 }
 
-/// Ids whose part of the state topic has no leader: those who could lead it do not tell of them.
+/// Marks the replicas of leaderless __transaction_state partitions, whose IDs no broker lists.
 void add_leaderless(const TopicMetadata& states, Untold& untold) {
   for (const auto& partition : states.partitions) {
     if (partition.leader != no_broker) continue;
@@ -76,13 +76,14 @@ void add_leaderless(const TopicMetadata& states, Untold& untold) {
   }
 }
 
-/// Whether these leaders of the state topic have told of all ids that there are.
+/// Whether the listing is complete: every __transaction_state partition kept its leader, and that
+/// leader responded.
 bool is_whole(const TopicMetadata& before, const TopicMetadata& after, const Untold& untold) {
   const auto leader_of = [](const PartitionMetadata& partition) {
     return std::pair(partition.leader, partition.leader_epoch);
   };
   const bool is_known = after.error == ErrorCode::none ||
-                        after.error == ErrorCode::unknown_topic_or_partition;  // nobody has any
+                        after.error == ErrorCode::unknown_topic_or_partition;  // no IDs exist yet
   return is_known &&
          std::ranges::equal(before.partitions, after.partitions, {}, leader_of, leader_of) &&
          std::ranges::none_of(after.partitions, [&](const PartitionMetadata& partition) {
@@ -91,18 +92,19 @@ bool is_whole(const TopicMetadata& before, const TopicMetadata& after, const Unt
 }
 
 TransactionDescription to_description(
-    const protocol::DescribeTransactionsResponse::TransactionState& told, BrokerId coordinator) {
-  TransactionDescription out{.id = told.transactional_id,
-                             .error = told.error_code,
-                             .message = meaning_of(told.error_code),
+    const protocol::DescribeTransactionsResponse::TransactionState& reported,
+    BrokerId coordinator) {
+  TransactionDescription out{.id = reported.transactional_id,
+                             .error = reported.error_code,
+                             .message = meaning_of(reported.error_code),
                              .coordinator = coordinator,
-                             .producer = ProducerId(told.producer_id),
-                             .epoch = ProducerEpoch(told.producer_epoch),
-                             .state = told.transaction_state,
-                             .timeout = milliseconds(told.transaction_timeout_ms),
-                             .started = told.transaction_start_time_ms,
+                             .producer = ProducerId(reported.producer_id),
+                             .epoch = ProducerEpoch(reported.producer_epoch),
+                             .state = reported.transaction_state,
+                             .timeout = milliseconds(reported.transaction_timeout_ms),
+                             .started = reported.transaction_start_time_ms,
                              .partitions = {}};
-  for (const auto& topic : told.topics) {
+  for (const auto& topic : reported.topics) {
     for (const std::int32_t index : topic.partitions) {
       out.partitions.push_back({topic.topic, PartitionIndex(index)});
     }
@@ -124,7 +126,7 @@ Task<Result<TransactionListings>> Admin::list_transactions(TransactionFilter fil
     asking.push_back(list_of(cluster, id, filter, deadline, out));
   }
   co_await runtime::do_all(cluster.shard().context(), std::move(asking));
-  for (const auto& [broker, error] : out.untold) {  // what is wrong with the question, not with it
+  for (const auto& [broker, error] : out.untold) {  // a permanent error fails the whole call
     if (!passes(error.code)) co_return std::unexpected(error);
   }
   CO_TRY(const auto after, co_await describe_topics({state_topic}));
@@ -149,8 +151,8 @@ Task<Result<std::vector<TransactionDescription>>> Admin::describe_transactions(
     };
     CO_TRY(const auto response, co_await state_->ask_coordinator(id, std::move(request), error_in,
                                                                  CoordinatorKind::transaction));
-    for (const auto& told : response.transaction_states) {
-      out.push_back(to_description(told, coordinator));
+    for (const auto& reported : response.transaction_states) {
+      out.push_back(to_description(reported, coordinator));
     }
   }
   co_return out;
@@ -159,7 +161,7 @@ Task<Result<std::vector<TransactionDescription>>> Admin::describe_transactions(
 Task<Result<TransactionOwner>> Admin::end_transaction(std::string id) {
   protocol::InitProducerIdRequest request;
   request.transactional_id = id;
-  request.transaction_timeout_ms = state_->timeout_ms();  // nothing is written by this owner
+  request.transaction_timeout_ms = state_->timeout_ms();  // this producer writes no records
   CO_TRY(const auto response,
          co_await state_->ask_coordinator(
              std::move(id), std::move(request),
@@ -174,9 +176,9 @@ Task<Result<TransactionOwner>> Admin::end_transaction(std::string id) {
 namespace {
 
 std::vector<ActiveProducer> producers_in(
-    const protocol::DescribeProducersResponse::PartitionResponse& told) {
+    const protocol::DescribeProducersResponse::PartitionResponse& reported) {
   std::vector<ActiveProducer> out;
-  for (const auto& each : told.active_producers) {
+  for (const auto& each : reported.active_producers) {
     out.push_back({.id = ProducerId(each.producer_id),
                    .epoch = each.producer_epoch,
                    .last_sequence = each.last_sequence,
@@ -209,12 +211,12 @@ Task<> ask_producers(Cluster& cluster, BrokerId broker, Partitions partitions, I
     }
     if (!response) continue;
     for (const auto& topic : response->topics) {
-      for (const auto& told : topic.partitions) {
-        Result<std::vector<ActiveProducer>> producers = producers_in(told);
-        if (told.error_code != ErrorCode::none) {
-          producers = std::unexpected(error_of(told.error_code));
+      for (const auto& reported : topic.partitions) {
+        Result<std::vector<ActiveProducer>> producers = producers_in(reported);
+        if (reported.error_code != ErrorCode::none) {
+          producers = std::unexpected(error_of(reported.error_code));
         }
-        found.insert_or_assign({topic.name, PartitionIndex(told.partition_index)},
+        found.insert_or_assign({topic.name, PartitionIndex(reported.partition_index)},
                                std::move(producers));
       }
     }
@@ -260,7 +262,8 @@ Task<Result<ProducersByPartition>> Admin::describe_producers(Partitions partitio
 
 namespace {
 
-/// The high watermark first: data that comes in between does not make a partition undecided.
+/// Reads the high watermark before the last stable offset, so that records appended in between do
+/// not look like an open transaction.
 Task<> compare_offsets(Cluster& cluster, BrokerId leader, Partitions partitions, Instant deadline,
                        std::map<TopicPartition, Offset>& undecided) {
   Timestamps wanted;

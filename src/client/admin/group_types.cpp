@@ -11,7 +11,7 @@ namespace {
 
 using DescribedStreams = protocol::StreamsGroupDescribeResponse;
 
-/// Of a consumer group or a share group.
+/// For a consumer group or a share group.
 Partitions partitions_in(const auto& assignment, const auto&) {
   Partitions partitions;
   for (const auto& topic : assignment.topic_partitions) {

@@ -8,7 +8,7 @@
 namespace cairn::client {
 namespace {
 
-/// The error of the whole, or else of the first partition that has one.
+/// The top-level error, or else the first partition error.
 Result<> first_share_error(const auto& whole, const auto& topics) {
   const auto error_in = [](const auto& part) {
     return fail(part.error_code, meaning_of(part.error_code), part.error_message.value_or(""));

@@ -32,7 +32,7 @@ DelegationToken to_token(const Response& shown) {
           .ends = {}};
 }
 
-/// What was changed, or why not.
+/// The token's new expiry time, or the error.
 template <class Response>
 Result<WallTime> new_end(const Result<Response>& response) {
   if (!response) return std::unexpected(response.error());

@@ -26,7 +26,9 @@ Result<> Consumer::assign(Partitions partitions) { return state_->assign(std::mo
 runtime::Task<Result<std::vector<PolledRecords>>> Consumer::poll(Duration timeout) {
   return state_->poll(timeout);
 }
-const std::optional<FailedRead>& Consumer::failed_read() const { return state_->failures().told(); }
+const std::optional<FailedRead>& Consumer::failed_read() const {
+  return state_->failures().last_reported();
+}
 void Consumer::wakeup() { state_->wakeup(); }
 
 std::set<TopicPartition> Consumer::assignment() const { return state_->positions().assigned(); }
@@ -156,7 +158,7 @@ runtime::Task<Result<std::vector<PolledRecords>>> Consumer::State::poll(Duration
     std::vector<PolledRecords> records = fetcher_.take(options_.max_poll_records);
     const auto retry_at = fetcher_.send();  // reads ahead while these are processed
     if (!records.empty()) co_return records;
-    if (const auto error = failures_.tell()) co_return std::unexpected(*error);
+    if (const auto error = failures_.take_next()) co_return std::unexpected(*error);
     if (std::exchange(woken_, false) || cluster_.now() >= deadline) co_return records;
     Instant until = retry_at ? std::min(deadline, *retry_at) : deadline;
     if (next_commit_ && !automatic_commit_.running()) until = std::min(until, *next_commit_);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What went wrong with a consumer's partitions and does not pass: poll() fails with each once, when
-// it has no records to give. Owner: Consumer.
+// A queue of the non-retriable errors of a consumer's partitions. poll() returns each error once,
+// when it has no records to return. Owner: Consumer.
 #pragma once
 
 #include <deque>
@@ -13,23 +13,23 @@ namespace cairn::client {
 
 class ReadFailures {
  public:
-  /// `offset`: that was to be read; no_offset if it was being looked up.
+  /// `offset` is the fetch offset, or no_offset if the offset lookup failed.
   void add(Error error, const TopicPartition& partition, Offset offset = no_offset) {
-    untold_.emplace_back(error, FailedRead{partition, offset});
+    pending_.emplace_back(error, FailedRead{partition, offset});
   }
-  /// The earliest that was not told yet.
-  std::optional<Error> tell() {
-    if (untold_.empty()) return std::nullopt;
-    auto [error, read] = std::move(untold_.front());
-    untold_.pop_front();
-    told_ = std::move(read);
+  /// Removes and returns the oldest unreported error.
+  std::optional<Error> take_next() {
+    if (pending_.empty()) return std::nullopt;
+    auto [error, read] = std::move(pending_.front());
+    pending_.pop_front();
+    last_reported_ = std::move(read);
     return error;
   }
-  const std::optional<FailedRead>& told() const { return told_; }
+  const std::optional<FailedRead>& last_reported() const { return last_reported_; }
 
  private:
-  std::deque<std::pair<Error, FailedRead>> untold_;
-  std::optional<FailedRead> told_;
+  std::deque<std::pair<Error, FailedRead>> pending_;
+  std::optional<FailedRead> last_reported_;
 };
 
 }  // namespace cairn::client

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a Sender does differently for a transactional producer. Its identity changes only between
-// transactions, by the coordinator's word: where sequences break, or a record is given up, the
-// transaction is spoiled instead, and nothing more of it is sent.
+// The transactional parts of Sender. The producer ID and epoch change only between transactions,
+// and only the coordinator assigns them. A sequence gap or a failed record therefore makes the
+// transaction abort-only (spoiled), and no more of its batches are sent.
 #include <algorithm>
 
 #include <cairn/base/assert.hpp>
@@ -32,8 +32,8 @@ runtime::Task<Result<>> Producer::Sender::begin() {
   co_return Result<>{};
 }
 
-/// Between transactions no batch is left. Queues whose sequences have a gap begin anew; the others
-/// see for themselves that the identity is another.
+/// No batches remain between transactions. Queues with a sequence gap are reset here; the others
+/// detect the new identity themselves.
 void Producer::Sender::adopt_identity() {
   const Identity& identity = transactions_->transaction().identity();
   if (std::exchange(identity_, identity) == identity) return;
@@ -72,7 +72,8 @@ runtime::Task<Result<>> Producer::Sender::end(Transaction::End how, Instant dead
   co_return co_await transactions_->end(std::min(deadline, cluster_.api_deadline()));
 }
 
-/// Until nothing is under way: an end that overtook a batch would leave it to the next transaction.
+/// Waits until nothing is in flight. If EndTxn overtook a batch, that batch would become part of
+/// the next transaction.
 runtime::Task<bool> Producer::Sender::settle(Instant deadline) {
   const auto busy = [this] {
     return adding_partitions_ || offsets_under_way_ > 0 ||
@@ -93,7 +94,7 @@ runtime::Task<bool> Producer::Sender::settle(Instant deadline) {
   co_return in_time;
 }
 
-/// For close(): an open transaction would hold up readers until its time is over.
+/// Called by close(): an open transaction would block read_committed consumers until it times out.
 runtime::Task<Result<>> Producer::Sender::leave_transaction(Instant deadline) {
   using enum Transaction::State;
   const auto state = transactions_->transaction().state();
@@ -116,7 +117,7 @@ void Producer::Sender::note_refusal(const Error& why) {
   if (transactions_ && transactions_->transaction().accepts()) spoil(why);
 }
 
-/// One record that fails keeps all others of its transaction from being committed.
+/// One failed record prevents the whole transaction from committing.
 void Producer::Sender::spoil(const Error& why) {
   if (!transactions_ || !transactions_->transaction().sends()) return;
   transactions_->transaction().failed(why, TransactionStep::produce);

@@ -15,15 +15,15 @@ Remedy remedy_of(ErrorCode code, TransactionStep step, TransactionVersion versio
     case producer_fenced:
     case invalid_producer_epoch:
     case invalid_txn_state:
-      // The cluster may have aborted it for its age. In v2 an abort tells that from the loss of the
-      // transactional id, and gets the epoch to go on with.
+      // The coordinator may have aborted the transaction after its timeout. In v2, an abort
+      // distinguishes that from fencing, and returns the next epoch.
       if (step == produce) return Remedy::abort;
       return goes_on && version == TransactionVersion::v2 ? Remedy::abort : Remedy::give_up;
     case invalid_producer_id_mapping:
     case transactional_id_authorization_failed:
       return Remedy::give_up;
     case unknown_server_error:
-      // Whether it was written is not known: only the same again tells.
+      // The outcome may or may not have been written. Only a retry reveals it.
       return step == commit || step == abort ? Remedy::retry : Remedy::abort;
     default:
       if (passes(code)) return Remedy::retry;
@@ -78,7 +78,7 @@ void Transaction::failed(const Error& why, TransactionStep step) {
   using enum TransactionStep;
   const Remedy remedy = remedy_of(why.code, step, version_);
   if (step == init && why.code == ErrorCode::transactional_id_authorization_failed) {
-    return;  // it may be allowed the next time
+    return;  // a retry may be authorized
   }
   if (remedy == Remedy::give_up) {
     state_ = State::lost;
@@ -113,19 +113,19 @@ Result<> Transaction::end(End how) {
   return fail(ErrorCode::invalid_txn_state, "no transaction is open: begin() one first");
 }
 
-/// In v1 a transaction begins with the first partition that the coordinator is told of. Where no
-/// answer said that it was, there may be none.
-bool Transaction::was_never_there(ErrorCode refusal) const {
+/// In v1 a transaction begins when the coordinator adds its first partition. If no response
+/// confirmed that, the transaction may not exist.
+bool Transaction::had_nothing_to_abort(ErrorCode refusal) const {
   return refusal == ErrorCode::invalid_txn_state && state_ == State::aborting &&
          version_ == TransactionVersion::v1 && !is_joined_;
 }
 
 void Transaction::ended(Identity next, TransactionVersion next_version) {
-  // In v1 a copy of an old request that arrives late would be taken for one of the next
-  // transaction, and a new epoch keeps it out. Before the first transaction in v2 it keeps out the
-  // markers of the last one in v1 (KAFKA-18227).
+  // In v1 a delayed duplicate request would be attributed to the next transaction; a new epoch
+  // fences it. Before the first v2 transaction, a new epoch fences the markers of the last v1
+  // transaction (KAFKA-18227).
   const bool needs_epoch = version_ == TransactionVersion::v1 &&
-                           (next_version == TransactionVersion::v2 || is_end_doubled_ ||
+                           (next_version == TransactionVersion::v2 || may_have_duplicate_end_ ||
                             (is_touched_ && state_ == State::aborting));
   state_ = needs_epoch ? State::unowned : State::idle;
   identity_ = next;
@@ -133,7 +133,7 @@ void Transaction::ended(Identity next, TransactionVersion next_version) {
   trouble_ = Error{ErrorCode::none};
   to_add_.clear();
   added_.clear();
-  is_touched_ = is_joined_ = is_end_doubled_ = false;
+  is_touched_ = is_joined_ = may_have_duplicate_end_ = false;
 }
 
 }  // namespace cairn::client

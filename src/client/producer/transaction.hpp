@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a transactional producer may do next, and what the answers to its requests mean for that.
-// Pure: TransactionLink sends the requests, the Sender the records.
+// The state machine of a transactional producer: which operations are allowed, and how responses
+// change the state. Pure: TransactionLink sends the requests, and Sender the records.
 //
 //   unowned --own--> idle --begin--> open --end--> committing | aborting --ended--> idle | unowned
 //   open, committing --failed--> spoiled --end(abort)--> aborting
 //   any --failed--> lost
 //
-// Invariants: a commit that was sent is repeated until it is answered, and nothing else follows it
-// before (KAFKA-17754); a transaction in which anything failed is only aborted.
+// Invariants: a commit that was sent is retried until it gets a response, and no other request is
+// sent before then (KAFKA-17754). A transaction in which anything failed can only be aborted.
 // Owner: the producer's TransactionLink.
 #pragma once
 
@@ -19,15 +19,15 @@
 
 namespace cairn::client {
 
-/// The feature transaction.version as clients see it. In v1 the coordinator is told of each
-/// partition before records go there, and the epoch stays; in v2 (KIP-890) brokers tell it, and
-/// each transaction has an epoch of its own.
+/// The client's view of transaction.version. In v1 the client adds each partition at the
+/// coordinator before it produces there, and the epoch does not change. In v2 (KIP-890) brokers add
+/// the partitions, and each transaction has its own epoch.
 enum class TransactionVersion : std::uint8_t { v1, v2 };
 
-/// What a request is for.
+/// The purpose of a request.
 enum class TransactionStep : std::uint8_t { init, produce, add, offsets, commit, abort };
 
-/// What an error that a broker answered to that request calls for.
+/// How the producer must react to this error in the response to this step.
 Remedy remedy_of(ErrorCode code, TransactionStep step, TransactionVersion version);
 
 class Transaction {
@@ -39,39 +39,39 @@ class Transaction {
   const Identity& identity() const { return identity_; }
   TransactionVersion version() const { return version_; }
   Remedy remedy() const;
-  /// Why it is spoiled or lost.
+  /// The error that made the transaction spoiled or lost.
   const Error& trouble() const { return trouble_; }
 
-  /// The coordinator gave the transactional id to this producer.
+  /// Records that the coordinator assigned the transactional ID to this producer.
   void own(Identity identity, TransactionVersion version);
   Result<> begin();
-  /// Whether records and offsets may join it.
+  /// Whether records and offsets may be added.
   Result<> accepts() const;
-  /// Whether batches may go out: what was accepted is still sent while it is being committed.
+  /// Whether batches may be sent. Accepted records are still sent during a commit.
   bool sends() const { return state_ == State::open || state_ == State::committing; }
 
-  /// Says whether the coordinator has to be told of a partition before records go there, and
-  /// remembers to do so.
+  /// Whether the partition must be added at the coordinator before records are sent to it. If so,
+  /// queues it in to_add().
   bool must_add(const TopicPartition& partition);
   const std::set<TopicPartition>& to_add() const { return to_add_; }
   void added(const std::set<TopicPartition>& partitions);
-  /// A request leaves after which the coordinator may count something to the transaction.
+  /// Call before sending a request that may start the transaction at the coordinator.
   void touch() { is_touched_ = true; }
-  /// In v1: an answer said that it does.
+  /// In v1: a response confirmed that the transaction has started.
   void join() { is_joined_ = true; }
 
-  /// A step was refused, or tried in vain.
+  /// A step was rejected, or its retries were exhausted.
   void failed(const Error& why, TransactionStep step);
 
-  /// Begins to end it, or goes on doing so.
+  /// Starts or resumes a commit or an abort.
   Result<> end(End how);
-  /// The coordinator has to be asked.
-  bool has_an_end() const { return is_touched_; }
-  /// The request to end it got no answer, and may still arrive.
-  void end_unanswered() { is_end_doubled_ = true; }
-  /// Whether an abort that the coordinator refuses with this found nothing to abort.
-  bool was_never_there(ErrorCode refusal) const;
-  /// With what the next one is to use.
+  /// Whether ending the transaction requires an EndTxn request.
+  bool needs_end_request() const { return is_touched_; }
+  /// An EndTxn request got no response, and may still reach the coordinator.
+  void end_unanswered() { may_have_duplicate_end_ = true; }
+  /// Whether this error in response to an abort means that there was no transaction to abort.
+  bool had_nothing_to_abort(ErrorCode refusal) const;
+  /// Takes the identity and version for the next transaction.
   void ended(Identity next, TransactionVersion next_version);
 
  private:
@@ -83,7 +83,7 @@ class Transaction {
   std::set<TopicPartition> added_;
   bool is_touched_ = false;
   bool is_joined_ = false;
-  bool is_end_doubled_ = false;
+  bool may_have_duplicate_end_ = false;
 };
 
 }  // namespace cairn::client

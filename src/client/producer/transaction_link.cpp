@@ -16,31 +16,31 @@ namespace cairn::client {
 
 namespace {
 
-// A transaction that ends is in the way of the next one for some milliseconds.
+// A transaction that is completing blocks the next one for a few milliseconds.
 constexpr Duration first_pause = milliseconds(20);
-// A coordinator that went without a word is replaced within seconds.
-constexpr Duration first_patience = seconds(3);
+// A coordinator that fails without closing its connections is replaced within seconds.
+constexpr Duration first_coordinator_timeout = seconds(3);
 
-// The first versions of transaction.version 2, and the last ones for clients before it.
+// V2 requests start at the first version for transaction.version 2; V1 requests end before it.
 using EndTxnV2 = InVersions<protocol::EndTxnRequest, 5>;
 using EndTxnV1 = InVersions<protocol::EndTxnRequest, 0, 4>;
 using AddPartitionsV1 = InVersions<protocol::AddPartitionsToTxnRequest, 0, 3>;
-// Version 3 names the member (KIP-447); version 6 names topics by id, which would have to be known.
+// Version 3 adds the group member (KIP-447). Version 6 needs topic IDs, which may be unknown.
 using OffsetsV2 = InVersions<protocol::TxnOffsetCommitRequest, 5, 5>;
 using OffsetsV1 = InVersions<protocol::TxnOffsetCommitRequest, 3, 4>;
 using InitAgain = InVersions<protocol::InitProducerIdRequest, 3>;
 
-/// What the cluster has finalized counts, not what the broker could do.
+/// Uses the cluster's finalized level, not the range that the broker supports.
 TransactionVersion offered_by(const transport::Peer& peer) {
-  const auto& told = peer.api_versions();
-  const bool finalized = std::ranges::any_of(told.finalized_features, [](const auto& feature) {
+  const auto& versions = peer.api_versions();
+  const bool finalized = std::ranges::any_of(versions.finalized_features, [](const auto& feature) {
     return feature.name == "transaction.version" && feature.max_version_level >= 2;
   });
-  return finalized && told.finalized_features_epoch >= 0 ? TransactionVersion::v2
-                                                         : TransactionVersion::v1;
+  return finalized && versions.finalized_features_epoch >= 0 ? TransactionVersion::v2
+                                                             : TransactionVersion::v1;
 }
 
-/// What is worst about an answer: an error that does not pass, else one that does.
+/// Selects the worst error of a response: a non-retriable error outranks a retriable one.
 class Worst {
  public:
   void add(ErrorCode code) {
@@ -61,7 +61,7 @@ ErrorCode failure_in(const protocol::AddPartitionsToTxnResponse& response) {
   Worst worst;
   for (const auto& topic : response.results_by_topic_v3_and_below) {
     for (const auto& partition : topic.results_by_partition) {
-      // The others were not looked at because of one that was refused.
+      // This partition was skipped because another one was rejected.
       if (partition.partition_error_code == ErrorCode::operation_not_attempted) continue;
       worst.add(partition.partition_error_code);
     }
@@ -90,7 +90,7 @@ TransactionLink::TransactionLink(Cluster& cluster, const ProducerOptions& option
       options_(options),
       coordinator_(cluster, *options.transactional_id, CoordinatorKind::transaction) {}
 
-/// Until there is an answer that is none of those that pass, or the deadline.
+/// Retries until success, a non-retriable error or the deadline.
 template <class Request>
 runtime::Task<Result<typename Request::Response>> TransactionLink::ask(CoordinatorLink& coordinator,
                                                                        Request request,
@@ -98,9 +98,10 @@ runtime::Task<Result<typename Request::Response>> TransactionLink::ask(Coordinat
                                                                        Instant deadline) {
   const auto& options = cluster_.options();
   Backoff backoff(std::min(options.retry_backoff, first_pause), options.retry_backoff_max);
-  Duration patience = first_patience;
+  Duration attempt_timeout = first_coordinator_timeout;
   while (true) {
-    const Instant until = std::min({deadline, cluster_.call_deadline(), cluster_.now() + patience});
+    const Instant until =
+        std::min({deadline, cluster_.call_deadline(), cluster_.now() + attempt_timeout});
     const auto peer = co_await coordinator.connect(until);
     Error error{ErrorCode::none};
     if (!peer) {
@@ -114,7 +115,7 @@ runtime::Task<Result<typename Request::Response>> TransactionLink::ask(Coordinat
         transaction_.end_unanswered();
     }
     coordinator.noticed(error.code);
-    if (error.code == ErrorCode::request_timed_out) patience *= 2;
+    if (error.code == ErrorCode::request_timed_out) attempt_timeout *= 2;
     if (remedy_of(error.code, step, transaction_.version()) != Remedy::retry ||
         !co_await cluster_.pause(backoff, deadline)) {
       co_return std::unexpected(error);
@@ -138,7 +139,8 @@ runtime::Task<Result<>> TransactionLink::own(Instant deadline) {
   protocol::InitProducerIdRequest request;
   request.transactional_id = id();
   request.transaction_timeout_ms = timeout_ms(options_.transaction_timeout);
-  // A producer that goes on says who it is, and is refused if another has taken over (KIP-360).
+  // A producer that reinitializes sends its ID and epoch, and is rejected if it was fenced
+  // (KIP-360).
   const Identity& had = transaction_.identity();
   InitAgain again{request};
   again.producer_id = had.id.value();
@@ -216,7 +218,7 @@ runtime::Task<Result<>> TransactionLink::add_offsets(std::string group, Instant 
 
 runtime::Task<Result<>> TransactionLink::end(Instant deadline) {
   Identity next = transaction_.identity();
-  if (!transaction_.has_an_end()) {
+  if (!transaction_.needs_end_request()) {
     transaction_.ended(next, transaction_.version());
     co_return Result<>{};
   }
@@ -230,7 +232,7 @@ runtime::Task<Result<>> TransactionLink::end(Instant deadline) {
   const auto response = transaction_.version() == TransactionVersion::v2
                             ? co_await ask(coordinator_, EndTxnV2{request}, step, deadline)
                             : co_await ask(coordinator_, EndTxnV1{request}, step, deadline);
-  if (!response && !transaction_.was_never_there(response.error().code)) {
+  if (!response && !transaction_.had_nothing_to_abort(response.error().code)) {
     co_return failed(response.error(), step);
   }
   if (response && response->producer_id != no_producer.value()) {

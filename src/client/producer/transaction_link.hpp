@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests that make a transaction: each goes to its coordinator, and is repeated while the
-// failure is one that passes. What an answer means the Transaction says. Owner: the producer's
-// Sender.
+// Sends the requests of a transaction to their coordinators, and retries after retriable errors.
+// Transaction interprets the responses. Owner: the producer's Sender.
 #pragma once
 
 #include <cairn/protocol/messages/txn_offset_commit.hpp>
@@ -13,20 +12,20 @@ namespace cairn::client {
 
 class TransactionLink {
  public:
-  /// REQUIRES: the options have a transactional_id. Both outlive it.
+  /// REQUIRES: the options have a transactional_id. Both arguments outlive this object.
   TransactionLink(Cluster& cluster, const ProducerOptions& options);
 
   Transaction& transaction() { return transaction_; }
   const Transaction& transaction() const { return transaction_; }
   const std::string& id() const { return coordinator_.key(); }
 
-  /// Takes the transactional id over, unless this producer has it.
+  /// Acquires the transactional ID with InitProducerId, unless this producer already owns it.
   runtime::Task<Result<>> own(Instant deadline);
-  /// Tells the coordinator of the partitions that it has to know (v1).
+  /// Adds the pending partitions to the transaction (v1 only).
   runtime::Task<Result<>> add_partitions(Instant deadline);
   runtime::Task<Result<>> send_offsets(CommittedOffsets offsets, GroupMetadata group,
                                        Instant deadline);
-  /// Asks for the outcome that the transaction is ending with.
+  /// Sends EndTxn for the commit or abort that is in progress.
   runtime::Task<Result<>> end(Instant deadline);
 
  private:
@@ -41,7 +40,7 @@ class TransactionLink {
   const ProducerOptions& options_;
   CoordinatorLink coordinator_;
   std::optional<CoordinatorLink> group_coordinator_;     // of the group that committed last
-  TransactionVersion offered_ = TransactionVersion::v1;  // by the coordinator, when last asked
+  TransactionVersion offered_ = TransactionVersion::v1;  // as last reported by the coordinator
   Transaction transaction_;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an Admin asks about transactions, and of whom.
+// Tests which requests Admin sends about transactions, and to which brokers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ using testing::Reply;
 
 const TopicPartition partition{FakeCluster::topic, PartitionIndex(0)};
 
-/// Runs with an Admin on a cluster of that script.
+/// Runs the function with an Admin connected to a scripted cluster.
 void ask(FakeCluster::Script script, const std::function<Task<>(Admin&)>& run) {
   runtime::asio::run_until_done([&](Shard& shard) -> Task<> {
     FakeCluster cluster(shard, 2);
@@ -38,7 +38,7 @@ void ask(FakeCluster::Script script, const std::function<Task<>(Admin&)>& run) {
   });
 }
 
-/// Two brokers that cannot be told apart, but for their ports.
+/// Metadata with two brokers that differ only in ID and port.
 Reply two_brokers(std::int16_t version) {
   protocol::MetadataResponse response;
   for (const int id : {1, 2}) {
@@ -70,7 +70,7 @@ TEST(AdminTransactions, are_listed_by_all_brokers_and_one_that_is_down_is_named)
     EXPECT_EQ(found->all.front().coordinator, BrokerId(1));
     EXPECT_TRUE(found->untold.contains(BrokerId(2)));
     EXPECT_FALSE(found->untold.contains(BrokerId(1)));
-    EXPECT_TRUE(found->is_whole);  // it coordinates none: there is no state topic
+    EXPECT_TRUE(found->is_whole);  // there is no state topic, so no ID is missing
   });
 }
 
@@ -80,7 +80,7 @@ TEST(AdminTransactions, are_ended_although_the_coordinator_is_busy_with_them) {
     if (asked.key == ApiKey::find_coordinator) {
       const auto request =
           protocol::decode<protocol::FindCoordinatorRequest>(asked.body, asked.version);
-      EXPECT_EQ(request->key_type, 1);  // of transactions
+      EXPECT_EQ(request->key_type, 1);  // the transaction coordinator
       protocol::FindCoordinatorResponse response;
       response.coordinators.emplace_back().node_id = 1;
       return answer(response, asked.version);
@@ -104,7 +104,7 @@ TEST(AdminTransactions, are_ended_although_the_coordinator_is_busy_with_them) {
   EXPECT_EQ(tries, 3);
 }
 
-/// Partition 0 ends at 9 and is decided up to 5; partition 1 is empty.
+/// Partition 0 ends at offset 9, with last stable offset 5; partition 1 is empty.
 Reply offsets_of(const Asked& asked, std::vector<std::size_t>& sizes) {
   const auto request = protocol::decode<protocol::ListOffsetsRequest>(asked.body, asked.version);
   const bool committed = request->isolation_level == 1;
@@ -135,7 +135,7 @@ TEST(AdminTransactions, hold_up_partitions_that_are_found_by_two_questions_a_lea
     EXPECT_EQ(undecided->size(), 1U);
     EXPECT_EQ(undecided->at(partition), Offset(5));
   });
-  EXPECT_THAT(sizes, ::testing::ElementsAre(2, 1));  // an empty one is not asked about again
+  EXPECT_THAT(sizes, ::testing::ElementsAre(2, 1));  // the empty partition is queried once
 }
 
 TEST(AdminTransactions, that_hang_are_aborted_with_their_own_epoch) {
@@ -156,7 +156,7 @@ TEST(AdminTransactions, that_hang_are_aborted_with_their_own_epoch) {
   ASSERT_TRUE(seen);
   const auto& marker = seen->markers.front();
   EXPECT_EQ(marker.producer_epoch, 4);
-  EXPECT_EQ(marker.coordinator_epoch, 0);  // it never had one
+  EXPECT_EQ(marker.coordinator_epoch, 0);  // the producer never had a marker
   EXPECT_EQ(marker.transaction_version, 0);
   EXPECT_FALSE(marker.transaction_result);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A Processor that copies partition 0 to partition 1 exactly once. What a real group makes of it,
-// and processes that are killed, tests/integration/exactly_once_test.py shows.
+// A Processor that copies partition 0 to partition 1 exactly once.
+// tests/integration/exactly_once_test.py covers real groups and killed processes.
 #include <cairn/client/processor.hpp>
 
 #include "consuming.hpp"
@@ -100,7 +100,7 @@ Task<> together(Stage& stage) {
 }
 TEST(ExactlyOnce, commits_offsets_with_what_was_written) { on_stage(2, together); }
 
-/// By the coordinator of the group, or of the transaction, or by a leader.
+/// The group coordinator, the transaction coordinator or a leader rejects `step` twice.
 template <ErrorCode code>
 Task<> spoiled(Stage& stage, std::string step) {
   Copying copying(stage);
@@ -151,7 +151,7 @@ Task<> replaced(Stage& stage) {
   copying.start();
   EXPECT_TRUE(co_await stage.eventually([&] { return copying.is_done(); }));
   copying.transactions.bump();
-  copying.transactions.bump();  // another has the transactional id
+  copying.transactions.bump();  // another producer takes the transactional ID
   stage.group.put(0, 5);
   EXPECT_TRUE(co_await stage.eventually([&] { return copying.ended; }));
   EXPECT_EQ(code_of(copying.result), ErrorCode::producer_fenced);

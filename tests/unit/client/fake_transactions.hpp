@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The transaction coordinator of a FakeCluster, for one transactional id: epochs, what is open, and
-// which records count. Requests are noted as "produce/13", "end commit/5". Owner: the test.
+// The transaction coordinator of a FakeCluster, for one transactional ID. Tracks epochs, the open
+// transaction and the committed records. Requests are logged as "produce/13" or "end commit/5".
+// Owner: the test.
 #pragma once
 
 #include <cairn/protocol/messages/add_offsets_to_txn.hpp>
@@ -21,21 +22,21 @@ class FakeTransactions {
     cluster.script = [this](const Asked& asked) { return serve(asked); };
   }
 
-  /// What to answer instead, for each request in turn; it is called with its note.
+  /// Called with each request's note; returns an error to respond with instead of serving it.
   std::function<std::optional<ErrorCode>(const std::string&)> refuse;
-  /// Requests that are served, and whose answers get lost.
+  /// Requests that are served, but whose responses are dropped.
   std::set<std::string> lose;
-  std::function<bool()> loses;  // the same for any
+  std::function<bool()> loses;  // whether to drop any given response
   std::vector<std::string> notes;
   std::map<std::string, std::int64_t> offsets;  // committed, by "group partition"
   std::int16_t epoch = -1;
 
-  /// As the coordinator does when a transaction is too old, or another producer takes over.
+  /// Aborts and bumps the epoch, as a coordinator does on a timeout or when it fences a producer.
   void bump() {
     finish(false);
     epoch++;
   }
-  /// A reader's with read_committed.
+  /// The values that a read_committed consumer would see.
   std::vector<std::string> committed(std::int32_t partition) {
     std::vector<std::string> out;
     const auto& values = cluster_.log(partition).values;
@@ -163,7 +164,7 @@ class FakeTransactions {
     return answer(response, asked.version);
   }
 
-  /// Version 5 knows a repeat by its epoch, and gives the next one.
+  /// Version 5 recognizes a retry by its epoch, and returns the next epoch.
   Reply end(const Asked& asked, ErrorCode error) {
     const auto request = protocol::decode<protocol::EndTxnRequest>(asked.body, asked.version);
     protocol::EndTxnResponse response;

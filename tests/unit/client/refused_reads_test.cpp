@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A broker answers, but does not give what a consumer asks for: what poll() fails with, what is
-// asked again, and what the log hears of it.
+// Tests a consumer whose requests are rejected: which error poll() returns, which requests are
+// retried, and what is logged.
 #include <gmock/gmock.h>
 
 #include <cairn/protocol/messages/fetch.hpp>
@@ -93,7 +93,7 @@ Task<> passing_errors(Stage& stage) {
 }
 TEST(RefusedReads, an_error_that_passes_is_not_told) { on_stage(1, passing_errors); }
 
-/// The leader of a topic that was just made learns of it after others.
+/// The leader of a new topic may learn of it later than other brokers.
 Task<> leader_is_behind(Stage& stage) {
   stage.group.put(0, 3);
   Member member(stage, from_the_beginning(), false);
@@ -138,7 +138,7 @@ TEST(RefusedReads, offsets_of_a_new_topic_are_committed_again) {
   on_stage(1, coordinator_is_behind);
 }
 
-/// So many fetches at offset 6 of ten records find nothing there.
+/// Of ten records, the first `refusals` fetches at offset 6 fail with OFFSET_OUT_OF_RANGE.
 Task<> out_of_range(Stage& stage, int refusals, int read_from) {
   stage.group.put(0, 10);
   Member member(stage, from_the_beginning(), false);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What may follow what, and what each answer of a broker calls for.
+// Tests the allowed state transitions, and the remedy for each broker error.
 #include "src/client/producer/transaction.hpp"
 
 #include <gtest/gtest.h>
@@ -96,7 +96,7 @@ TEST(Transaction, a_commit_without_an_answer_is_followed_by_nothing_else) {
 TEST(Transaction, what_failed_is_only_aborted) {
   auto transaction = open(Version::v2);
   transaction.touch();
-  transaction.failed({request_timed_out}, Step::produce);  // tried in vain
+  transaction.failed({request_timed_out}, Step::produce);  // retries were exhausted
   EXPECT_EQ(transaction.remedy(), Remedy::abort);
   EXPECT_FALSE(transaction.sends());
   EXPECT_EQ(code_of(transaction.end(End::commit)), request_timed_out);
@@ -131,14 +131,14 @@ TEST(Transaction, tells_the_coordinator_of_partitions_only_in_version_1) {
 TEST(Transaction, has_no_end_if_nothing_was_tried) {
   auto transaction = open(Version::v2);
   EXPECT_TRUE(transaction.end(End::commit));
-  EXPECT_FALSE(transaction.has_an_end());  // KAFKA-18401
+  EXPECT_FALSE(transaction.needs_end_request());  // KAFKA-18401
   transaction.ended(first, Version::v2);
   EXPECT_TRUE(transaction.begin());
   transaction.touch();
-  EXPECT_TRUE(transaction.has_an_end());
+  EXPECT_TRUE(transaction.needs_end_request());
 }
 
-/// Version 1 cannot tell a request that comes late from one of the next transaction.
+/// Version 1 cannot distinguish a delayed request from one of the next transaction.
 TEST(Transaction, gets_a_new_epoch_in_version_1_where_an_old_request_may_come_late) {
   const auto after = [](End how, bool doubled, Version next) {
     auto transaction = open(Version::v1);
@@ -159,10 +159,10 @@ TEST(Transaction, an_abort_in_version_1_may_find_nothing) {
   transaction.touch();
   transaction.failed({topic_authorization_failed}, Step::add);
   EXPECT_TRUE(transaction.end(End::abort));
-  EXPECT_TRUE(transaction.was_never_there(invalid_txn_state));
-  EXPECT_FALSE(transaction.was_never_there(producer_fenced));
+  EXPECT_TRUE(transaction.had_nothing_to_abort(invalid_txn_state));
+  EXPECT_FALSE(transaction.had_nothing_to_abort(producer_fenced));
   transaction.join();
-  EXPECT_FALSE(transaction.was_never_there(invalid_txn_state));
+  EXPECT_FALSE(transaction.had_nothing_to_abort(invalid_txn_state));
 }
 
 }  // namespace transaction_test

@@ -132,7 +132,7 @@ Task<> empty(Scene& scene) {
 }
 TEST(TransactionalProducer, does_not_speak_of_empty_transactions) { in_both(empty); }
 
-/// What was lost is the answer, the request, or the coordinator for a moment.
+/// Loses the response, the request or, briefly, the coordinator.
 Task<> unanswered(Scene& scene) {
   scene.transactions.lose = {"end commit/4", "end commit/5"};
   EXPECT_TRUE(co_await scene.write("a"));
@@ -147,8 +147,8 @@ Task<> unanswered(Scene& scene) {
 }
 TEST(TransactionalProducer, repeats_what_has_no_answer) { in_both(unanswered); }
 
-/// Answers lost, refusals that pass and such that spoil the transaction, in any mix: what was
-/// committed is there once and in order, and nothing else.
+/// Under any mix of lost responses, retriable errors and abortable errors, the committed records
+/// appear exactly once and in order, and no others appear.
 Task<> faults(Scene& scene, std::uint64_t seed) {
   Random random(seed);
   using enum ErrorCode;
@@ -243,7 +243,7 @@ TEST(TransactionalProducer, repeats_a_commit_that_meets_an_unknown_error_R7) {
   in_both(unclear_end);
 }
 
-/// The coordinator may have added the partition, though it took no record.
+/// The coordinator may have added the partition even though no record was written to it.
 Task<> all_refused(Scene& scene) {
   scene.transactions.refuse = [&](const std::string& note) -> std::optional<ErrorCode> {
     if (!note.starts_with("produce")) return std::nullopt;
@@ -271,7 +271,7 @@ TEST(TransactionalProducer, does_not_commit_without_a_record_it_did_not_take) {
   in_both(not_taken);
 }
 
-/// The cluster aborts what is too old. In version 2 the producer can go on.
+/// The coordinator aborts a transaction that times out. In version 2 the producer can continue.
 template <bool after_sending>
 Task<> too_old(Scene& scene) {
   EXPECT_TRUE(co_await scene.producer.begin());
@@ -296,7 +296,7 @@ Task<> fenced(Scene& scene) {
   EXPECT_TRUE(co_await scene.send("b"));
   EXPECT_TRUE(co_await scene.producer.flush());
   scene.transactions.bump();
-  scene.transactions.bump();  // another has begun
+  scene.transactions.bump();  // another producer fences this one
   EXPECT_FALSE(co_await scene.producer.commit());
   if (scene.producer.remedy() == Remedy::abort) EXPECT_FALSE(co_await scene.producer.abort());
   EXPECT_EQ(scene.producer.remedy(), Remedy::give_up);
@@ -308,7 +308,7 @@ Task<> upgraded(Stage& stage) {
   Scene scene(stage, 1);
   EXPECT_TRUE(co_await scene.write("a"));
   stage.cluster.transaction_version = 2;
-  scene.transactions.lose = {"end commit/4"};  // a new connection tells
+  scene.transactions.lose = {"end commit/4"};  // a reconnect reveals the new version
   EXPECT_TRUE(co_await scene.write("b"));
   EXPECT_TRUE(co_await scene.write("c"));
   EXPECT_EQ(scene.count("init/5"), 2) << "an epoch between the versions";

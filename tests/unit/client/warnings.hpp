@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the log is told while it lives, from level warn on. One at a time, for the log has one sink;
-// it is as before afterwards, at level info.
-// Owner: the test.
+// Captures log lines of level warn and above during its lifetime. Only one may exist at a time,
+// because the log has one sink. The destructor restores the default sink at level info. Owner: the
+// test.
 #pragma once
 
 #include <string>
