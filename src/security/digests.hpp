@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// OpenSSL's hashes, base64 and comparison in constant time, as functions of bytes. They keep
-// nothing and cannot fail for the digests of Digest. Used inside this module alone.
+// Wrappers for OpenSSL's hashes, base64 and constant-time comparison. They are stateless and cannot
+// fail for any Digest. Private to this module.
 #pragma once
 
 #include <optional>
@@ -12,11 +12,11 @@
 namespace cairn::security {
 
 Bytes hash(Digest digest, BytesView data);
-/// REQUIRES: of the same size.
+/// REQUIRES: a.size() == b.size().
 Bytes exclusive_or(BytesView a, BytesView b);
 
 std::string to_base64(BytesView data);
-/// None: it is not base64.
+/// Nullopt if the text is not base64.
 std::optional<Bytes> from_base64(std::string_view text);
 /// The same in the alphabet for URLs, without padding (RFC 7515 §2).
 std::optional<Bytes> from_base64url(std::string_view text);

@@ -26,7 +26,7 @@ enum class MissingGroup : unsigned char { is_error, is_literal };
 /// name, not try the next rule.
 class JavaPattern {
  public:
-  /// Else what is wrong with the pattern.
+  /// Fails if the pattern is invalid or uses unsupported syntax.
   static Result<std::shared_ptr<const JavaPattern>> compile(std::string_view text);
   JavaPattern(pcre2_real_code_8* code, CaseFolding folding) : code_(code), folding_(folding) {}
   JavaPattern(const JavaPattern&) = delete;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view option_variables[] = {"KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS",
                                                  "KAFKA_JMX_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"};
 
-/// Each with what takes its place.
+/// Unsupported TLS properties, each with its remedy.
 constexpr std::pair<std::string_view, std::string_view> tls_properties[] = {
     {"com.sun.net.ssl.checkRevocation",
      "revocation is not checked; deny the principal with an ACL"},
@@ -67,7 +67,7 @@ JavaProperties java_properties(const Environment& environment) {
   return properties;
 }
 
-/// Java takes a second "=", which excludes other files, and a URL.
+/// Java also accepts a second "=", which excludes other files, and a file: URL.
 std::string jaas_file_of(const JavaProperties& properties) {
   std::string file = property(properties, "java.security.auth.login.config");
   for (const std::string_view prefix : {"=", "file://", "file:"}) {

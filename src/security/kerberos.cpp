@@ -23,7 +23,8 @@ bool take_prefix(std::string_view& rest, std::string_view prefix) {
   return there;
 }
 
-/// What stands before `end`, which is taken away, too; none if that is missing.
+/// Consumes the text up to and including `end`, and returns it without `end`; nullopt if `end` is
+/// missing.
 std::optional<std::string_view> take_until(std::string_view& rest, char end) {
   const std::size_t at = rest.find(end);
   if (at == rest.npos) return std::nullopt;
@@ -32,7 +33,7 @@ std::optional<std::string_view> take_until(std::string_view& rest, char end) {
   return taken;
 }
 
-/// $0 is the realm, $1 the first component. None: it names one that is not there.
+/// $0 is the realm and $1 the first component. Nullopt if the format refers to a missing component.
 std::optional<std::string> filled_in(std::string_view format,
                                      const std::vector<std::string_view>& parts) {
   std::string text;
@@ -46,7 +47,7 @@ std::optional<std::string> filled_in(std::string_view format,
   return text.append(format);
 }
 
-/// Java takes a URL there, too.
+/// Java also accepts a file: URL.
 std::string keytab_of(const JaasEntry& entry) {
   std::string_view name = entry.option("keyTab");
   if (!take_prefix(name, "file://")) take_prefix(name, "file:");

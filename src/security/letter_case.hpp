@@ -13,7 +13,7 @@ namespace cairn::security {
 
 std::string ascii_lower(std::string_view text);
 
-/// Takes the L or U off the front of a rule's rest, if one is there.
+/// Consumes a leading L or U from the rest of a rule, if present.
 LetterCase take_case(std::string_view& rest);
 /// Nothing where the result could differ from Java's: ACLs would then miss the principal.
 std::optional<std::string> in_case(std::string_view text, LetterCase letters);

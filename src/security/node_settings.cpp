@@ -16,7 +16,7 @@ std::string key_of(const std::string& listener, std::string_view key) {
   return fmt::format("listener.name.{}.{}", ascii_lower(listener), key);
 }
 
-/// The values of the listener and mechanism, else of the listener, else of all.
+/// Looks a key up for the listener and mechanism, then for the listener, then without a prefix.
 Keys keys_of(const config::ServerConfig& server, const std::string& listener,
              std::string_view mechanism) {
   const std::string prefix = ascii_lower(mechanism);
@@ -53,7 +53,7 @@ Result<Passwords> users_of(const JaasEntry& entry) {
   return users;
 }
 
-/// Of a key of Cairn's own that holds a JAAS line.
+/// Reads the users from a cairn.* key whose value is a JAAS entry.
 Result<Passwords> users_in(const config::ServerConfig& server, const std::string& key) {
   const std::string text = config::value_of(server, key).value_or("");
   if (text.empty()) return Passwords{};
@@ -186,7 +186,7 @@ Result<TlsSettings> read_listener_tls(const config::ServerConfig& server,
   auto settings = read_tls_settings(
       [&](std::string_view key) { return config::value_of(server, key_of(listener, key)); });
   if (!settings) return invalid(fmt::format("listener {}: {}", listener, settings.error()));
-  // With SASL the login says who a client is: only the listener's own key asks for more.
+  // SASL identifies the client, so only the listener-prefixed key enables client certificates.
   const std::string own = key_of(listener, "ssl.client.auth");
   if (uses_sasl(protocol) && !server.settings.contains(own) &&
       !server.dynamic_broker.contains(own)) {

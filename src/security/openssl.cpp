@@ -9,7 +9,7 @@ BioPtr reading(BytesView bytes) {
   return BioPtr(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
 }
 
-std::string openssl_trouble(std::string_view otherwise) {
+std::string take_openssl_error(std::string_view otherwise) {
   const unsigned long first = ERR_get_error();
   const char* reason = first == 0 ? nullptr : ERR_reason_error_string(first);
   ERR_clear_error();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// OpenSSL's objects with an owner each, and its last error in words. Only this module sees
-// OpenSSL's headers: the others get Cairn's own types.
+// Owning pointers for OpenSSL objects, and OpenSSL's errors as text. Only this module includes
+// OpenSSL's headers; other modules use Cairn's own types.
 #pragma once
 
 #include <memory>
@@ -29,9 +29,9 @@ using CertificatePtr = std::unique_ptr<X509, FreeBy<X509_free>>;
 using SslPtr = std::unique_ptr<SSL, FreeBy<SSL_free>>;
 using SslContextPtr = std::unique_ptr<SSL_CTX, FreeBy<SSL_CTX_free>>;
 
-/// Reads `bytes`, which outlive it.
+/// A BIO that reads `bytes`, which must outlive it.
 BioPtr reading(BytesView bytes);
-/// The first of this thread's errors, which are forgotten; `otherwise` if there is none.
-std::string openssl_trouble(std::string_view otherwise);
+/// Returns the first error in this thread's queue, or `otherwise`, and clears the queue.
+std::string take_openssl_error(std::string_view otherwise);
 
 }  // namespace cairn::security

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view between_rules = " \t\r\n,";
 
-/// Up to the next '/' without a backslash, which is taken away, too; none if there is none.
+/// Consumes the text up to and including the next unescaped '/'; nullopt if there is none.
 std::optional<std::string_view> take_field(std::string_view& rest) {
   for (std::size_t at = 0; at < rest.size(); ++at) {
     if (rest[at] == '\\') {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What makes a delegation token secret (KIP-48): its password is the HMAC of its id, by a key that
-// all nodes have. With the key each node can tell whether somebody knows the token, and no record
-// has to hold the password. Pure. Owner of a TokenKeys: the login rules of a listener on a shard.
+// The secrets of delegation tokens (KIP-48). A token's password is the HMAC of its ID under a key
+// that all nodes share, so any node can verify it and no metadata record has to store it. Pure.
+// Owner of a TokenKeys: the login rules of a listener on a shard.
 #pragma once
 
 #include <map>
@@ -15,23 +15,23 @@
 
 namespace cairn::security {
 
-/// delegation.token.secret.key; empty: the node has no tokens.
+/// delegation.token.secret.key; empty if delegation tokens are disabled.
 Secret read_token_key(const config::ServerConfig& server);
 
 Bytes token_hmac(const Secret& key, std::string_view id);
-/// Whether somebody who says this knows the token.
+/// Whether `said` is the token's HMAC. Compares in constant time.
 bool is_token_hmac(const Secret& key, std::string_view id, BytesView said);
-/// The HMAC as it is written: the password of a SCRAM login.
+/// The HMAC in base64, which is the SCRAM password.
 Secret token_password(BytesView hmac);
 
-/// What a server checks logins by tokens with. To derive it takes milliseconds, and many may log in
-/// by one token: a copy remembers what it has derived, and is for one thread.
+/// The SCRAM keys with which a server verifies token logins. Derivation takes milliseconds and many
+/// clients may share a token, so each copy caches its results. Not thread-safe.
 class TokenKeys {
  public:
   TokenKeys() = default;
   explicit TokenKeys(Secret key) : key_(std::move(key)) {}
 
-  /// Nobody logs in by a token.
+  /// True if delegation tokens are disabled.
   bool empty() const { return key_.empty(); }
   ScramKeys of(Digest digest, const std::string& id) const;
 

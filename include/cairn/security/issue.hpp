@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes certificates for first steps and tests: an authority of one's own, and what it vouches for.
-// Their keys lie in clear text and nothing can be revoked, so a company's own authority is the
-// better one. In PEM; nothing is stored here.
+// Issues a CA and certificates for development and tests. The private keys are unencrypted and
+// there is no revocation, so use your organization's CA in production. Results are in PEM; nothing
+// is stored here.
 #pragma once
 
 #include <string>
@@ -20,13 +20,13 @@ struct IssuedCertificate {
 
 struct CertificateWish {
   std::string name;                // the subject's CN
-  std::vector<std::string> hosts;  // names and addresses of a server; empty: a client's
+  std::vector<std::string> hosts;  // a server's DNS names and addresses; empty for a client
   WallTime from;
   std::chrono::days valid_for{365};
 };
 
 IssuedCertificate issue_authority(const CertificateWish& wish);
-/// Fails if the authority cannot be read.
+/// Fails if the CA's certificate or key cannot be parsed.
 Result<IssuedCertificate> issue_certificate(const IssuedCertificate& authority,
                                             const CertificateWish& wish);
 

@@ -21,14 +21,14 @@ struct JaasEntry {
   std::string module;  // a Java class
   std::map<std::string, std::string, std::less<>> options;
 
-  /// Empty if it is not there.
+  /// Empty if the option is not set.
   std::string_view option(std::string_view name) const;
 };
 
-/// The entries of one value; else what is wrong, in words that quote no value.
+/// Parses the value of a sasl.jaas.config key. Errors never quote an option's value.
 std::expected<std::vector<JaasEntry>, std::string> parse_jaas(std::string_view text);
 
-/// What parse_jaas() reads the same from.
+/// The inverse of parse_jaas().
 std::string to_text(const std::vector<JaasEntry>& entries);
 
 /// The sections of a file, by name.

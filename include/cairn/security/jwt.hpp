@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Signed JSON Web Tokens (RFC 7519, 7515) and the public keys of their issuer (RFC 7517). A token
-// counts only with a signature of RSA, ECDSA or Ed25519 by a key of the set: never without one,
-// with a shared secret, or by a key that the token brings along. Pure; both take any text. A KeySet
-// never changes, and threads share it.
+// Verifies signed JSON Web Tokens (RFC 7519, 7515) against their issuer's public keys (RFC 7517). A
+// token needs an RSA, ECDSA or Ed25519 signature by a key of the set. Unsigned tokens, shared
+// secrets and keys embedded in the token are never accepted. Pure; the input may be untrusted. A
+// KeySet is immutable and may be shared between threads.
 #pragma once
 
 #include <expected>
@@ -21,7 +21,7 @@ class KeySet {
  public:
   struct Key;
 
-  /// Keys that cannot sign tokens, or are too weak, are left out. Else why it is no key set.
+  /// Skips keys that are not for signatures or are too weak. Fails if the text is not a JWKS.
   static Result<KeySet> parse(std::string_view json);
 
   const std::vector<std::shared_ptr<const Key>>& keys() const { return keys_; }
@@ -30,27 +30,28 @@ class KeySet {
   std::vector<std::shared_ptr<const Key>> keys_;
 };
 
-/// What a token has to say.
+/// The claims that a token must have.
 struct TokenRules {
   std::optional<std::string> issuer = {};   // none: any
-  std::vector<std::string> audiences = {};  // one of them; none: any
+  std::vector<std::string> audiences = {};  // one must match; empty: any
   std::string subject_claim = "sub";
   Duration clock_skew{};
 };
 
 struct Bearer {
   std::string subject;
-  WallTime ends;  // after the time at which it was verified
+  WallTime ends;  // always later than the time of verification
 };
 
 struct TokenRefusal {
-  std::string why;         // for the log; it quotes no more of a token than its key id and claims
-  bool lacks_key = false;  // a newer set may have it
+  std::string why;         // for the log; quotes only the token's key ID and claims
+  bool lacks_key = false;  // a refreshed key set may have the key
 };
 
 std::expected<Bearer, TokenRefusal> verify_token(std::string_view token, const KeySet& keys,
                                                  const TokenRules& rules, WallTime now);
-/// What a token says of its end, unverified: for the client that holds it. None: it is no JWT.
+/// The token's unverified expiry time, for the client that holds it. Nullopt if it is not a JWT or
+/// has no expiry.
 std::optional<WallTime> claimed_end(std::string_view token);
 
 }  // namespace cairn::security

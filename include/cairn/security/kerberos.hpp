@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a Krb5LoginModule and Kafka's sasl.kerberos.* keys say, and how the name of a Kerberos
-// principal becomes that of a user. The tickets themselves: transport/kerberos.hpp. Values, pure;
-// errors name the key to set.
+// The settings from a Krb5LoginModule and Kafka's sasl.kerberos.* keys, and the mapping of Kerberos
+// principals to user names. transport/kerberos.hpp handles tickets. Pure value types; errors name
+// the key to set.
 #pragma once
 
 #include <expected>
@@ -19,13 +19,13 @@
 namespace cairn::security {
 
 /// sasl.kerberos.principal.to.local.rules: a list of DEFAULT (the first component, in the default
-/// realm) and RULE:[N:FORMAT](PATTERN)s/FROM/TO/g/L. The first that fits counts.
+/// realm) and RULE:[N:FORMAT](PATTERN)s/FROM/TO/g/L. The first matching rule applies.
 class KerberosNames {
  public:
-  /// Else what is wrong with them.
+  /// Fails if a rule is malformed.
   static Result<KerberosNames> parse(std::string_view text);
 
-  /// Of "name/host@REALM". None: no rule fits, or what it makes still holds a / or an @.
+  /// Maps "name/host@REALM". Nullopt if no rule matches, or the result still contains '/' or '@'.
   std::optional<std::string> user_of(std::string_view principal,
                                      std::string_view default_realm) const;
 
@@ -33,7 +33,7 @@ class KerberosNames {
   struct Rule {
     std::size_t components = 0;  // 0: DEFAULT
     std::string format = {};
-    std::shared_ptr<const JavaPattern> pattern = {};  // null: it fits all
+    std::shared_ptr<const JavaPattern> pattern = {};  // null: matches all names
     std::shared_ptr<const JavaPattern> from = {};     // null: nothing is replaced
     std::string to = {};
     bool repeats = false;
@@ -44,18 +44,18 @@ class KerberosNames {
   std::vector<Rule> rules_;
 };
 
-/// Who a listener is, and what it calls those who log in.
+/// A listener's Kerberos identity, and its mapping of client principals to user names.
 struct KerberosRules {
   std::string keytab;
-  std::string principal;  // empty: any of the keytab
+  std::string principal;  // empty: any principal in the keytab
   KerberosNames names;
 };
 
-/// A client's Kerberos identity, and the service that it logs in to.
+/// A client's Kerberos identity, and the service that it authenticates to.
 struct KerberosLogin {
   std::string service;       // at the host that it connects to
-  std::string principal;     // empty: that of the tickets
-  std::string keytab;        // empty: tickets are there already, by kinit
+  std::string principal;     // empty: the principal of the cached tickets
+  std::string keytab;        // empty: use existing tickets from kinit
   std::string ticket_cache;  // empty: the system's
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a node's configuration says of its listeners' protection and of its own logins at other
-// nodes. A listener's keys stand behind "listener.name.<name>.", for SASL with the mechanism behind
-// that, and before those of all listeners, as in Kafka. Pure: files that keys name are read
-// elsewhere. Errors name the key and what to write.
+// Reads the security settings of a node's listeners, and its own credentials for other nodes. As in
+// Kafka, a key with the prefix "listener.name.<name>." (for SASL, followed by the mechanism)
+// overrides the key without it. Pure: the files that keys name are read elsewhere. Errors name the
+// key and the remedy.
 #pragma once
 
 #include <functional>
@@ -29,7 +29,7 @@ constexpr bool uses_sasl(config::SecurityProtocol protocol) {
          protocol == config::SecurityProtocol::sasl_ssl;
 }
 
-/// What a listener asks of those who log in. By default it asks for no login.
+/// A listener's SASL settings. By default it requires no authentication.
 struct LoginRules {
   using Users = std::map<std::string, ConfiguredPassword, std::less<>>;
 
@@ -47,10 +47,10 @@ struct LoginRules {
   TokenKeys token_keys;
   std::optional<OAuthRules> oauth;
   std::optional<KerberosRules> kerberos;
-  /// Begins an exchange of those two, at this time. They need what a provider or the system has, so
-  /// the node that reads the rules sets these.
+  /// Factories for OAUTHBEARER and GSSAPI exchanges; they take the current time. They depend on an
+  /// identity provider or on system libraries, so the node sets them after reading the rules.
   std::map<Mechanism, std::function<std::unique_ptr<SaslServer>(WallTime)>> servers;
-  std::map<Mechanism, Duration> longest_session;  // connections.max.reauth.ms; none: without end
+  std::map<Mechanism, Duration> longest_session;  // connections.max.reauth.ms; absent: no limit
   Duration refusal_delay{};                       // connection.failed.authentication.delay.ms
   std::size_t max_request_bytes = 0;              // sasl.server.max.receive.size
 
@@ -73,7 +73,7 @@ inline bool connects(const config::ServerConfig& config, Towards to) {
   if (to == Towards::brokers) return config.broker_role;
   return !config.is_whole_quorum() && !config.controller_listener_names.empty();
 }
-/// How this node says who it is; none: the listener asks for no login.
+/// The credentials with which this node authenticates; nullopt if the listener has no SASL.
 Result<std::optional<OwnLogin>> read_own_login(const config::ServerConfig& server, Towards to);
 
 }  // namespace cairn::security

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Logins by the token of an identity provider: both sides of SASL's OAUTHBEARER (RFC 7628), what
-// Kafka's sasl.oauthbearer.* keys say of them, and the words of a provider's token endpoint
-// (RFC 6749 §4.4). Pure: files and providers are asked elsewhere. Errors name the key to set.
+// Authentication with an identity provider's tokens: both sides of SASL OAUTHBEARER (RFC 7628),
+// Kafka's sasl.oauthbearer.* keys, and the messages of a token endpoint (RFC 6749 §4.4). Pure:
+// files and providers are accessed elsewhere. Errors name the key to set.
 #pragma once
 
 #include <expected>
@@ -28,7 +28,7 @@ struct ProviderEndpoint {
   Duration patience{};
 };
 
-/// What a listener asks of tokens.
+/// How a listener validates tokens.
 struct OAuthRules {
   ProviderEndpoint keys;
   TokenRules tokens;
@@ -43,14 +43,14 @@ struct OAuthLogin {
   Secret client_secret = {};
   std::string scope = {};
   bool encodes_credentials = false;  // sasl.oauthbearer.header.urlencode
-  double renewed_after = 0;          // the share of a token's life
+  double renewed_after = 0;          // a fraction of the token's lifetime
   std::map<std::string, std::string> extensions = {};
 };
 
 Result<OAuthRules> read_oauth_rules(const Keys& keys, const JaasEntry& entry);
 std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const JaasEntry& entry);
 
-/// The value of the header Authorization, and the form to post.
+/// The Authorization header and the form body of a token request.
 struct TokenRequest {
   Secret authorization;
   std::string form;
@@ -61,11 +61,11 @@ struct IssuedToken {
   Secret token;
   std::optional<WallTime> ends;
 };
-/// Of a file's text, or of a provider's answer; else why there is no token in it.
+/// Extracts the token from a file's content or from a provider's response.
 Result<IssuedToken> token_in_file(std::string_view text);
 Result<IssuedToken> token_in_answer(std::string_view json, WallTime now);
 
-/// Else why the token is refused.
+/// An error gives the reason why the token is rejected.
 using VerifyToken = std::function<Result<Bearer>(std::string_view token)>;
 std::unique_ptr<SaslServer> serve_oauthbearer(VerifyToken verify);
 std::unique_ptr<SaslClient> log_in_by_token(Secret token,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// ssl.principal.mapping.rules: how the subject of a certificate becomes the name of a user. A list
-// of DEFAULT (the subject as it is) and RULE:PATTERN/REPLACEMENT/ with an L or U behind it for
-// lower and upper case; the first whose pattern fits the whole subject counts. As Kafka, which
-// replaces by Java's replaceAll(). A value, pure.
+// ssl.principal.mapping.rules: maps a certificate's subject to a user name. A list of DEFAULT (the
+// unchanged subject) and RULE:PATTERN/REPLACEMENT/, optionally followed by L or U for lower or
+// upper case. The first rule whose pattern matches the whole subject applies. As in Kafka,
+// replacement follows Java's replaceAll(). A pure value type.
 #pragma once
 
 #include <memory>
@@ -21,10 +21,10 @@ enum class LetterCase : unsigned char { kept, lower, upper };
 
 class PrincipalRules {
  public:
-  /// Else what is wrong with them.
+  /// Fails if a rule is malformed.
   static Result<PrincipalRules> parse(std::string_view text);
 
-  /// The name behind "User:"; none if no rule fits.
+  /// The principal's name without "User:"; nullopt if no rule matches.
   std::optional<std::string> name_of(std::string_view subject) const;
 
  private:

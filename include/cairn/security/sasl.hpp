@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tokens of a login, without the requests that carry them: both sides of SASL's PLAIN and SCRAM
-// (RFC 4616, RFC 5802 with SHA-256 and SHA-512), in the dialect that Kafka and its clients speak;
-// OAUTHBEARER is in oauth.hpp, GSSAPI in transport/kerberos.hpp. An exchange is used once. Pure:
-// what is random comes in as an argument. Owner: the connection that logs in.
+// Both sides of SASL PLAIN and SCRAM (RFC 4616; RFC 5802 with SHA-256 and SHA-512) as Kafka and its
+// clients implement them, without the requests that carry the tokens. OAUTHBEARER is in oauth.hpp,
+// and GSSAPI in transport/kerberos.hpp. An exchange is used once. Pure: randomness is an argument.
+// Owner: the connection that authenticates.
 #pragma once
 
 #include <functional>
@@ -26,7 +26,7 @@ inline constexpr std::string_view mechanism_names =
     "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI";
 
 std::string_view to_string(Mechanism mechanism);
-/// None: it is not served.
+/// Nullopt if the mechanism is not supported.
 std::optional<Mechanism> mechanism_named(std::string_view name);
 /// REQUIRES: a SCRAM mechanism.
 Digest digest_of(Mechanism mechanism);
@@ -36,17 +36,17 @@ struct Credentials {
   Mechanism mechanism = Mechanism::plain;
   std::string user;
   Secret password;
-  bool by_token = false;  // they are the id and the HMAC of a delegation token
+  bool by_token = false;  // `user` and `password` are a delegation token's ID and HMAC
 };
 
-/// What a server says to a token.
+/// The server's result for one client token.
 struct SaslStep {
   Bytes answer = {};
-  std::string user = {};     // who has logged in; empty: not yet
-  std::string refusal = {};  // why the login failed, in words for the client; empty: it has not
+  std::string user = {};     // the authenticated user; empty until the exchange succeeds
+  std::string refusal = {};  // the error for the client; empty unless authentication failed
   bool by_token = false;     // `user` is the id of a delegation token
-  std::optional<WallTime> ends = {};  // what the user has shown holds until then
-  std::string cause = {};             // of a refusal, now or to come, that the client is not told
+  std::optional<WallTime> ends = {};  // when the credential expires
+  std::string cause = {};             // why it fails or will fail; not sent to the client
 };
 
 class SaslServer {
@@ -60,13 +60,13 @@ class SaslServer {
 using Passwords = std::map<std::string, Secret, std::less<>>;
 using FindScramKeys = std::function<std::optional<ScramKeys>(const std::string& user)>;
 
-/// `users` outlive it.
+/// `users` must outlive the server.
 std::unique_ptr<SaslServer> serve_plain(const Passwords& users);
-/// Whether the password is that of one of the users; nothing: the configured password decides.
+/// Whether the password is correct for the user; nullopt defers to the configured password.
 using CheckPassword = std::function<std::optional<bool>(const std::string& user, const Secret&)>;
 std::unique_ptr<SaslServer> serve_plain(const Passwords& users, CheckPassword check);
-/// A user that is not there is refused as one with a wrong password is, at the same step. The keys
-/// of delegation tokens are found by their ids; without `find_token` none is taken.
+/// An unknown user is rejected in the same way and at the same step as a wrong password.
+/// `find_token` looks up delegation tokens by ID; without it, tokens are rejected.
 std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce, FindScramKeys find,
                                         FindScramKeys find_token = {});
 
@@ -74,7 +74,8 @@ std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce, 
 struct ScramSources {
   FindScramKeys user;
   FindScramKeys token = {};
-  /// Whose salt and iteration count an unknown name imitates; nothing: those of `cairn user set`.
+  /// The keys whose salt and iteration count an unknown user imitates; nullopt selects the defaults
+  /// of `cairn user set`.
   FindScramKeys model = {};
   /// The keys of a password in the configuration, with the salt and iteration count of `shown`.
   /// They are accepted beside those of `user`.
@@ -87,10 +88,10 @@ std::unique_ptr<SaslServer> serve_scram(Mechanism mechanism, std::string nonce,
 class SaslClient {
  public:
   virtual ~SaslClient() = default;
-  /// What the login begins with.
+  /// The client's first token.
   virtual Bytes first() = 0;
-  /// The answer to the server's token, none once the login is complete; else why the server is not
-  /// to be trusted.
+  /// Returns the response to the server's token, or nullopt once authentication is complete. Fails
+  /// if the server rejects the client or cannot be trusted.
   virtual Result<std::optional<Bytes>> next(BytesView token) = 0;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a server keeps of a SCRAM password (RFC 5802 §3): enough to check a login, too little to log
-// in with. Salts and nonces come from OpenSSL's source of randomness, since an attacker must not
-// guess them.
+// What a server stores for a SCRAM password (RFC 5802 §3): enough to verify a client, but not to
+// authenticate as one. Salts and nonces come from OpenSSL's random generator, because they must be
+// unpredictable.
 #pragma once
 
 #include <cstdint>
@@ -64,7 +64,7 @@ class ConfiguredPassword {
 };
 
 Bytes random_bytes(std::size_t count);
-/// Of printable characters without a comma.
+/// Printable characters, without commas.
 std::string random_nonce();
 
 }  // namespace cairn::security

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// TLS as an engine: bytes of the peer go in, plain text comes out, and the other way round; who
-// moves the bytes is elsewhere (transport/tls_stream.hpp). A TlsContext is what all connections of
-// a listener, or of a client, have in common; it never changes, a new certificate makes a new one.
-// An engine is used by one thread at a time and may move between them.
+// TLS without I/O: an engine converts between the peer's bytes and plaintext, and
+// transport/tls_stream.hpp moves the bytes. A TlsContext holds what all connections of a listener
+// or a client share. It is immutable; a new certificate needs a new context. An engine is used by
+// one thread at a time and may move between threads.
 #pragma once
 
 #include <expected>
@@ -20,14 +20,14 @@ namespace cairn::security {
 
 enum class TlsSide : unsigned char { server, client };
 
-/// What a certificate says: whose it is, and until when.
+/// A certificate's subject and validity period.
 struct CertificateFacts {
   std::string subject;
   WallTime expires;
   WallTime valid_from = {};
 };
 
-/// A context in the terms of a library that does TLS itself.
+/// A context's settings, for a library that implements TLS itself.
 struct ExportedTls {
   bool allows_tls_1_2 = true, allows_tls_1_3 = true;
   std::string suites_1_2 = {}, suites_1_3 = {};  // by OpenSSL's names; empty: the library's
@@ -40,7 +40,8 @@ class TlsContext {
  public:
   struct Native;
 
-  /// `identity` and `trusted` hold the files that the settings name. Else what is wrong with them.
+  /// `identity` and `trusted` are the contents of the keystore and truststore files. An error
+  /// describes the invalid setting or file.
   static std::expected<std::shared_ptr<const TlsContext>, std::string> make(TlsSide side,
                                                                             TlsSettings settings,
                                                                             BytesView identity,
@@ -71,31 +72,33 @@ class TlsEngine {
   ~TlsEngine();
 
   enum class Handshake : unsigned char { done, needs_input, failed };
-  /// Goes on as far as it can. What take_output() then has is for the peer, also after a failure.
+  /// Advances the handshake as far as the input allows. Send take_output() to the peer afterwards,
+  /// even after a failure.
   Handshake shake_hands();
-  /// Why it failed, for a person.
+  /// A human-readable reason for the failure.
   const std::string& trouble() const { return trouble_; }
-  /// After the handshake: the subject of the peer's certificate; empty: it showed none.
+  /// After the handshake: the subject of the peer's certificate; empty if it presented none.
   std::string peer_subject() const;
   std::optional<CertificateFacts> peer_certificate() const;
 
-  /// Where the peer's next bytes go, at least `size` of them.
+  /// A buffer of at least `size` bytes for the next input from the peer.
   MutableBytes space(std::size_t size);
   void filled(std::size_t size);
-  /// Whether read() may have something without more input.
+  /// Whether read() may return a result without more input.
   bool has_input() const;
-  /// Lets go of the input's memory. REQUIRES: !has_input().
+  /// Frees the input buffer. REQUIRES: !has_input().
   void release();
 
-  /// How much plain text is in `into` now; 0: the peer has ended; none: more input is needed.
+  /// Returns the number of plaintext bytes stored in `into`: 0 if the peer has closed the
+  /// connection, or nullopt if more input is needed.
   Result<std::optional<std::size_t>> read(MutableBytes into);
-  /// Adds the text to what take_output() has.
+  /// Encrypts the text and appends it to the output.
   Result<> write(BytesView text);
-  /// So much output is to come before it is taken.
+  /// Reserves space for this many bytes of output.
   void expect_output(std::size_t size) { output_.reserve(size); }
-  /// Says that nothing more comes.
+  /// Appends a close_notify alert to the output.
   void end();
-  /// What is to be sent, and was not taken yet.
+  /// Removes and returns the bytes to send to the peer.
   Bytes take_output() { return std::exchange(output_, {}); }
   std::size_t output_size() const { return output_.size(); }
 
@@ -110,7 +113,7 @@ class TlsEngine {
   std::size_t input_size_ = 0;
   std::size_t begin_ = 0;  // of the input that was not read yet
   std::size_t end_ = 0;
-  bool ended_ = false;  // by what followed the last plain text; the next read() reports it
+  bool ended_ = false;  // a close or error followed the last plaintext; the next read() reports it
   Bytes output_;
   std::string trouble_;
   std::unique_ptr<Session> session_;

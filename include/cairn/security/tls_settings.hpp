@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What Kafka's ssl.* keys say of one listener, or of one client, typed. The files that they name
-// are read elsewhere. A value; passwords in it have no formatter.
+// The typed values of Kafka's ssl.* keys for one listener or client. The files that they name are
+// read elsewhere. A value type; its passwords have no formatter.
 #pragma once
 
 #include <expected>
@@ -14,13 +14,13 @@
 
 namespace cairn::security {
 
-/// The value in force for a key such as "ssl.keystore.location"; none: there is none.
+/// Returns the effective value of a key such as "ssl.keystore.location", or nullopt if it is unset.
 using Keys = std::function<std::optional<std::string>(std::string_view key)>;
 
 /// A key store or a trust store.
 struct StoreSettings {
-  std::string key = {};           // what its keys begin with: "ssl.keystore"
-  std::string location = {};      // a file; empty: it stands in the values below, or there is none
+  std::string key = {};           // the prefix of its keys, such as "ssl.keystore"
+  std::string location = {};      // a file; empty if the store is inline (below) or absent
   Secret password = {};           // of the store
   Secret key_password = {};       // of the private key; empty: the store's
   std::string certificates = {};  // in PEM
@@ -33,18 +33,18 @@ struct StoreSettings {
 enum class ClientCertificate : unsigned char { none, requested, required };
 
 struct TlsSettings {
-  StoreSettings identity;  // what is shown to the other side
-  StoreSettings trusted;   // whose certificates are believed
+  StoreSettings identity;  // the keystore
+  StoreSettings trusted;   // the truststore
   ClientCertificate client_certificate = ClientCertificate::none;
   std::vector<std::string> protocols;
   std::vector<std::string> cipher_suites;  // by their IANA names; empty: the library's
-  bool checks_host = true;                 // a client: whether the certificate names the host
+  bool checks_host = true;                 // for a client: verify the server's host name
   std::string principal_rules;
 
   bool operator==(const TlsSettings&) const = default;
 };
 
-/// Else what is wrong, with the key.
+/// An error names the invalid key.
 std::expected<TlsSettings, std::string> read_tls_settings(const Keys& keys);
 
 }  // namespace cairn::security

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where an identity provider has its keys and tokens: http://, https:// or file:. A value; parse()
-// takes any text.
+// The location of an identity provider's keys or tokens: http://, https:// or file:. A value type;
+// parse() accepts untrusted input.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace cairn::security {
 struct Url {
   enum class Scheme : std::uint8_t { file, http, https };
 
-  /// Else what is wrong with it.
+  /// Fails if the URL is malformed or has another scheme.
   static std::expected<Url, std::string> parse(std::string_view text);
 
   std::string text;  // as it was written
@@ -21,7 +21,7 @@ struct Url {
   std::string authority = {};  // host and port as they were written
   std::string host = {};       // without brackets
   std::uint16_t port = 0;
-  std::string path = {};  // with its query; of a file: its name
+  std::string path = {};  // including the query; for file:, the file name
 };
 
 /// For a value in a form (application/x-www-form-urlencoded).

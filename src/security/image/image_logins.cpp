@@ -31,7 +31,7 @@ struct Account {
   std::string password;
 };
 
-/// Who logs in on the listeners of one kind.
+/// The accounts of nodes on one kind of listener.
 struct NodeAccounts {
   std::optional<Account> own;
   std::vector<Account> others = {};  // of nodes that are not upgraded yet

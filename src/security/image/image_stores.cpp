@@ -45,7 +45,7 @@ void translate_secrets(ImageTranslation& image) {
   }
 }
 
-/// The first that is mounted, of the wanted type if there are several; empty: there is none.
+/// The first mounted store, preferring the wanted type; empty if there is none.
 std::string mounted_store(const ImageTranslation& image, std::string_view store, bool wants_pem) {
   std::vector<std::string> found;
   for (const std::string_view folder : bitnami_config_folders) {

@@ -38,18 +38,19 @@ class ImageTranslation {
 
   /// Empty if it is not set. NAME_FILE, if that is set, names a file with the value.
   std::string variable(std::string_view name);
-  /// A file's text without its line end; a problem if it is not there. `named_by` is a variable.
+  /// A file's text without the final line ending. Records a problem if the file is missing;
+  /// `named_by` is the variable to name in that message.
   std::string text_of(const std::string& path, std::string_view named_by);
   /// Empty if the key is not set.
   std::string value(std::string_view key) const;
   /// The node's own listeners, and the controller listener that it only connects to.
   std::vector<ImageListener> listeners() const;
 
-  /// Replaces what a file or another variable says.
+  /// Overrides a value from a file or another variable.
   void force(std::string key, std::string value, std::string_view where);
-  /// Replaces what a file says. False: a variable or an option sets the key itself.
+  /// Overrides a value from a file. Returns false if a variable or an option sets the key.
   bool set(std::string key, std::string value, std::string_view where);
-  /// Holds where nothing else sets the key.
+  /// Applies only if nothing else sets the key.
   void set_default(std::string key, std::string value, std::string_view where);
 
   const Container& container;

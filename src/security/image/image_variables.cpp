@@ -43,7 +43,7 @@ bool concerns_security(std::string_view name) {
   return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
 }
 
-/// A misspelt or unsupported variable would leave the protection off that it asks for.
+/// Ignoring a misspelt or unsupported variable would leave the requested protection disabled.
 void refuse_unknown_variables(ImageTranslation& image) {
   const Environment direct = without_image_variables(image.container.environment);
   for (const config::Setting& setting : config::parse_environment(direct)) {

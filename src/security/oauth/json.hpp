@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Members of the JSON objects that identity providers and strangers send: nothing here throws,
-// whatever they hold. Used inside this module alone.
+// Reads members of untrusted JSON objects. No function here throws, whatever the input. Private to
+// this module.
 #pragma once
 
 #include <optional>
@@ -13,14 +13,14 @@ namespace cairn::security {
 
 using Json = nlohmann::json;
 
-/// None: it is no JSON, or no object.
+/// Nullopt if the text is not a JSON object.
 inline std::optional<Json> parse_object(std::string_view text) {
   Json parsed = Json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!parsed.is_object()) return std::nullopt;
   return std::optional<Json>(std::in_place, std::move(parsed));
 }
 
-/// Empty if it is missing, or no text.
+/// Empty if the member is missing or not a string.
 inline std::string text_in(const Json& object, const std::string& name) {
   const auto found = object.find(name);
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();

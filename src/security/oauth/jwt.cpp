@@ -34,7 +34,8 @@ std::optional<Json> decode_part(std::string_view part) {
   return bytes ? parse_object(as_text(*bytes)) : std::nullopt;
 }
 
-/// Seconds since 1970. What lies beyond the year 2200 is that: durations count in nanoseconds.
+/// The claim is in seconds since 1970. Clamped to about the year 2200, so that it fits in a
+/// nanosecond duration.
 std::optional<WallTime> time_in(const Json& claims, const std::string& name) {
   constexpr double latest = 7.25e9;
   const auto seconds = number_in(claims, name);
@@ -71,7 +72,7 @@ std::expected<void, TokenRefusal> check_signature(const TokenParts& parts, const
 bool is_for_one_of(const Json& claims, const std::vector<std::string>& audiences) {
   const auto named = claims.find("aud");
   if (named == claims.end() || named->is_object()) return false;
-  return std::ranges::any_of(*named, [&](const Json& one) {  // a text alone is a list of one
+  return std::ranges::any_of(*named, [&](const Json& one) {  // a string iterates as one element
     return one.is_string() &&
            std::ranges::find(audiences, one.get<std::string>()) != audiences.end();
   });

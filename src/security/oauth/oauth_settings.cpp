@@ -36,7 +36,7 @@ Result<ProviderEndpoint> read_endpoint(const Keys& keys, const JaasEntry& entry,
                   milliseconds_of(keys, "sasl.login.read.timeout.ms", usual_ms)};
 }
 
-/// A provider signs tokens for many others, too: without this key all of them would get in.
+/// A provider also signs tokens for other services. Without this key, those would be accepted too.
 Result<std::string> read_expected(const Keys& keys, std::string_view what) {
   std::string value = keys(fmt::format("sasl.oauthbearer.expected.{}", what)).value_or("");
   const std::string waiver = fmt::format("sasl.oauthbearer.allow.unverified.{}", what);
@@ -48,7 +48,7 @@ Result<std::string> read_expected(const Keys& keys, std::string_view what) {
                   what, waiver, what));
 }
 
-/// As it may stand behind "Bearer" (RFC 6750 §2.1).
+/// Whether the text may follow "Bearer" (RFC 6750 §2.1).
 bool is_token_text(std::string_view text) {
   return !text.empty() &&
          std::ranges::all_of(text, [](unsigned char c) { return c > ' ' && c < 0x7f; });

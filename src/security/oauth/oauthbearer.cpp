@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// OAUTHBEARER: "n,[a=authzid],^Aauth=Bearer TOKEN^A[key=value^A]...^A" in one message. A refusal
-// takes two trips: the server says why in JSON, the client answers ^A, and is refused.
+// OAUTHBEARER: "n,[a=authzid],^Aauth=Bearer TOKEN^A[key=value^A]...^A" in one message. A rejection
+// takes two round trips: the server sends the reason as JSON, the client responds with ^A, and the
+// server fails the exchange.
 #include <algorithm>
 #include <ranges>
 
@@ -19,7 +20,7 @@ struct BearerMessage {
   std::string_view token;
 };
 
-/// Of "Bearer TOKEN"; empty if it is another scheme.
+/// Extracts the token from "Bearer TOKEN"; empty for another scheme.
 std::string_view bearer_token(std::string_view value) {
   constexpr std::string_view scheme = "bearer";
   const auto same_letter = [](char a, char b) { return (a | 0x20) == b; };
@@ -28,7 +29,7 @@ std::string_view bearer_token(std::string_view value) {
   return value.substr(std::min(value.find_first_not_of(' ', blank), value.size()));
 }
 
-/// Commas and equals signs stand as =2C and =3D in it (RFC 5801 §4).
+/// Decodes =2C and =3D, the escapes for comma and equals sign (RFC 5801 §4).
 std::string authorization_id(std::string_view text) {
   std::string name;
   while (!text.empty()) {
@@ -51,8 +52,7 @@ std::optional<BearerMessage> parse_bearer_message(std::string_view text) {
   for (const auto part : std::views::split(pairs.substr(0, pairs.size() - 2), between_pairs)) {
     const std::string_view pair(part.begin(), part.end());
     if (!pair.contains('=')) return std::nullopt;
-    if (!pair.starts_with("auth="))
-      continue;  // extensions mean nothing here, as by default in Kafka
+    if (!pair.starts_with("auth=")) continue;  // extensions are ignored, as by default in Kafka
     message.token = bearer_token(pair.substr(std::string_view("auth=").size()));
     ++tokens;
   }
@@ -65,7 +65,7 @@ class BearerServer : public SaslServer {
   explicit BearerServer(VerifyToken verify) : verify_(std::move(verify)) {}
 
   SaslStep take(BytesView bytes) override {
-    // Kafka takes anything but ^A for another attempt, without limit.
+    // Kafka treats anything but ^A as another attempt, without limit.
     if (refused_) return {.refusal = std::string(invalid_token)};
     const auto message = parse_bearer_message(as_text(bytes));
     if (!message) return {.refusal = "Invalid OAUTHBEARER client first message"};

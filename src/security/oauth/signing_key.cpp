@@ -46,7 +46,7 @@ NumberPtr big_number(BytesView bytes) {
   return NumberPtr(BN_bin2bn(octets(bytes), static_cast<int>(bytes.size()), nullptr));
 }
 
-/// Some providers write the members of their keys with padding, or in the usual alphabet.
+/// Some providers encode key members with padding, or in the standard base64 alphabet.
 Bytes bytes_in(const Json& key, const std::string& name) {
   std::string text = text_in(key, name);
   std::erase(text, '=');
@@ -102,7 +102,7 @@ bool is_for_signatures(const Json& key) {
   return std::ranges::any_of(*operations, [](const Json& one) { return one == "verify"; });
 }
 
-/// Without `key` if it is of no use.
+/// The result's `key` is null if the key is unusable.
 KeySet::Key read_signing_key(const Json& json) {
   const std::string type = text_in(json, "kty");
   KeySet::Key key{.id = text_in(json, "kid"),
@@ -121,7 +121,7 @@ KeySet::Key read_signing_key(const Json& json) {
   return key;
 }
 
-/// Tokens have the two numbers of ECDSA side by side, OpenSSL wants them in DER.
+/// A token concatenates the two integers of an ECDSA signature; OpenSSL expects DER.
 Bytes in_der(BytesView signature) {
   const std::unique_ptr<ECDSA_SIG, FreeBy<ECDSA_SIG_free>> pair(ECDSA_SIG_new());
   const std::size_t half = signature.size() / 2;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A public key of a KeySet, and the algorithms of RFC 7518 §3 and RFC 8037 by which it vouches for
-// a token. Used inside this module alone. Owner: the KeySet.
+// A public key of a KeySet, and signature verification with the algorithms of RFC 7518 §3 and RFC
+// 8037. Private to this module. Owner: the KeySet.
 #pragma once
 
 #include <string>
@@ -15,12 +15,12 @@ namespace cairn::security {
 struct KeySet::Key {
   std::string id;
   std::string kind;       // "RSA", or the name of its curve
-  std::string algorithm;  // empty: any that its kind has
+  std::string algorithm;  // empty: any algorithm for this kind of key
   KeyPtr key;
 };
 
 bool is_signing_algorithm(std::string_view algorithm);
-/// False, too, where the key is not one for this algorithm.
+/// Also false if the key does not suit the algorithm.
 bool has_signed(const KeySet::Key& key, std::string_view algorithm, BytesView text,
                 BytesView signature);
 

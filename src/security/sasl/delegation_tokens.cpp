@@ -24,7 +24,7 @@ bool is_token_hmac(const Secret& key, std::string_view id, BytesView said) {
 
 Secret token_password(BytesView hmac) { return {to_base64(hmac)}; }
 
-/// The salt may be known: it comes from the secret key only so that it need not be kept.
+/// The salt is not secret. It is derived from the key only so that it need not be stored.
 ScramKeys TokenKeys::of(Digest digest, const std::string& id) const {
   if (derived_.size() >= most_derived) derived_.clear();
   const auto [place, is_new] = derived_.try_emplace({digest, id});

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The clients' side of each mechanism, for log_in_as() to choose from. Owner: the login
-// that it was made for.
+// The client side of each mechanism, from which log_in_as() chooses. Owner: the connection that
+// authenticates.
 #pragma once
 
 #include <cairn/security/sasl.hpp>

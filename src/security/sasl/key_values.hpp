@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Typed values of Keys. A node's were checked with its configuration; in a client's file one that
-// is no number counts as not set. Used inside this module alone.
+// Typed accessors for Keys. A node's values were validated with its configuration; in a client's
+// file, a value that is not a number counts as unset. Private to this module.
 #pragma once
 
 #include <charconv>

@@ -33,7 +33,7 @@ class PlainServer : public SaslServer {
     const auto found = users_.find(user);
     const std::string_view expected =
         found == users_.end() ? std::string_view{} : found->second.value;
-    // Hashes have one length: how long the comparison takes says nothing of the password.
+    // Compare hashes, which have a fixed length, so that timing reveals nothing about the password.
     const bool fits = equal_in_constant_time(hash(Digest::sha_256, as_bytes(expected)),
                                              hash(Digest::sha_256, as_bytes(password)));
     if (found == users_.end() || !check_(user_, Secret{std::string(password)}).value_or(fits)) {

@@ -21,7 +21,7 @@
 namespace cairn::security {
 namespace {
 
-/// The value of "x=value" among parts that commas separate; none if there is none.
+/// The value of the attribute "name=value" in a comma-separated message, if present.
 std::optional<std::string_view> attribute(std::string_view message, std::string_view name) {
   while (!message.empty()) {
     const auto comma = std::min(message.find(','), message.size());
@@ -34,7 +34,7 @@ std::optional<std::string_view> attribute(std::string_view message, std::string_
   return std::nullopt;
 }
 
-/// None: an '=' that begins neither =2C nor =3D.
+/// Nullopt if an '=' starts neither =2C nor =3D.
 std::optional<std::string> decode_name(std::string_view text) {
   std::string name;
   while (!text.empty()) {
@@ -97,11 +97,11 @@ std::optional<FirstMessage> read_first(std::string_view message) {
                       .authorized = *authorized_name};
 }
 
-/// Keys of no password, so that a client does not learn which users exist. The salt has the length
-/// and alphabet of the model's (Kafka's tools write base 36, `cairn` random bytes). It is derived
-/// from the model's secret, so it is the same on every node and after a restart, as a real one is.
-ScramKeys keys_of_nobody(Digest digest, std::string_view user,
-                         const std::optional<ScramKeys>& found) {
+/// Decoy keys that match no password, so that a client cannot learn which users exist. The salt has
+/// the length and alphabet of the model's (Kafka's tools write base 36, `cairn` random bytes). It
+/// is derived from the model's secret, so like a real salt it is the same on every node and after a
+/// restart.
+ScramKeys decoy_keys(Digest digest, std::string_view user, const std::optional<ScramKeys>& found) {
   static const ScramKeys usual{.salt = Bytes(usual_salt_size),
                                .stored_key = {},
                                .server_key = random_bytes(32),
@@ -130,7 +130,7 @@ class ScramServer : public SaslServer {
   std::string attempted_user() const override { return first_.user; }
 
   SaslStep take(BytesView token) override {
-    return asked_.empty() ? take_first(as_text(token)) : take_final(as_text(token));
+    return server_first_.empty() ? take_first(as_text(token)) : take_final(as_text(token));
   }
 
  private:
@@ -157,17 +157,17 @@ class ScramServer : public SaslServer {
     const bool of_user = !first_.by_token;
     const auto found = of_user ? sources_.user(first_.user) : sources_.token(first_.user);
     const auto model = of_user && sources_.model ? sources_.model(first_.user) : std::nullopt;
-    const ScramKeys decoy = keys_of_nobody(digest_of(mechanism_), first_.user, model);
+    const ScramKeys decoy = decoy_keys(digest_of(mechanism_), first_.user, model);
     exists_ = found.has_value();
     keys_ = found.value_or(decoy);
     if (of_user && sources_.configured) configured_ = sources_.configured(first_.user, keys_);
-    asked_ = fmt::format("r={}{},s={},i={}", first_.nonce, nonce_, to_base64(keys_.salt),
-                         keys_.iterations);
-    return {.answer = to_bytes(asked_)};
+    server_first_ = fmt::format("r={}{},s={},i={}", first_.nonce, nonce_, to_base64(keys_.salt),
+                                keys_.iterations);
+    return {.answer = to_bytes(server_first_)};
   }
 
-  /// Clients with librdkafka before 2.6.1 put their own nonce before both once more. Either form
-  /// shows that the client has seen ours.
+  /// librdkafka before 2.6.1 repeats the client nonce before the combined nonce. Either form proves
+  /// that the client has seen the server's nonce.
   bool is_our_nonce(std::string_view nonce) const {
     const std::string both = first_.nonce + nonce_;
     return nonce == both || nonce == first_.nonce + both;
@@ -182,7 +182,7 @@ class ScramServer : public SaslServer {
     if (!nonce || !is_our_nonce(*nonce) || !proof || proof->size() != keys_.stored_key.size()) {
       return refuse();
     }
-    const std::string exchanged = fmt::format("{},{},{}", first_.bare, asked_, signed_part);
+    const std::string exchanged = fmt::format("{},{},{}", first_.bare, server_first_, signed_part);
     const auto fits = [&](const ScramKeys& keys) {
       const Bytes signature = hmac(digest, keys.stored_key, as_bytes(exchanged));
       return equal_in_constant_time(hash(digest, exclusive_or(signature, *proof)), keys.stored_key);
@@ -200,7 +200,7 @@ class ScramServer : public SaslServer {
   std::string nonce_;
   ScramSources sources_;
   FirstMessage first_;
-  std::string asked_;  // the server's first message; empty until the client's has come
+  std::string server_first_;  // the server's first message; empty until it is sent
   ScramKeys keys_;
   std::optional<ScramKeys> configured_;
   bool exists_ = false;
@@ -225,21 +225,21 @@ class ScramClient : public SaslClient {
   }
 
  private:
-  Result<std::optional<Bytes>> prove(std::string_view asked) {
-    const auto nonce = attribute(asked, "r");
-    const auto salt = from_base64(attribute(asked, "s").value_or("?"));
-    const std::string_view count = attribute(asked, "i").value_or("");
+  Result<std::optional<Bytes>> prove(std::string_view server_first) {
+    const auto nonce = attribute(server_first, "r");
+    const auto salt = from_base64(attribute(server_first, "s").value_or("?"));
+    const std::string_view count = attribute(server_first, "i").value_or("");
     std::int32_t iterations = 0;
     std::from_chars(count.data(), count.data() + count.size(), iterations);
     const bool goes_on = nonce && nonce->size() > nonce_.size() && nonce->starts_with(nonce_);
-    if (!goes_on || !salt || iterations < least_scram_iterations || iterations > longest_wait) {
+    if (!goes_on || !salt || iterations < least_scram_iterations || iterations > max_iterations) {
       return invalid("the server's response is not a valid SCRAM message");
     }
     const Digest digest = digest_of(credentials_.mechanism);
     const Bytes salted = salted_password(digest, credentials_.password, *salt, iterations);
     const ScramKeys keys = keys_of_salted(digest, salted, *salt, iterations);
     const std::string final = fmt::format("c=biws,r={}", *nonce);
-    const std::string exchanged = fmt::format("{},{},{}", bare_, asked, final);
+    const std::string exchanged = fmt::format("{},{},{}", bare_, server_first, final);
     const Bytes client_key = hmac(digest, salted, as_bytes("Client Key"));
     const Bytes proof =
         exclusive_or(client_key, hmac(digest, keys.stored_key, as_bytes(exchanged)));
@@ -247,12 +247,12 @@ class ScramClient : public SaslClient {
     return to_bytes(fmt::format("{},p={}", final, to_base64(proof)));
   }
 
-  static constexpr std::int32_t longest_wait = 1'000'000;  // iterations: about a second
+  static constexpr std::int32_t max_iterations = 1'000'000;  // iterations: about a second
 
   Credentials credentials_;
   std::string nonce_;
   std::string bare_;
-  Bytes expected_signature_;  // empty until the server has asked
+  Bytes expected_signature_;  // empty until the server's first message arrives
 };
 
 }  // namespace

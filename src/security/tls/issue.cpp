@@ -43,7 +43,7 @@ void add_extension(X509& certificate, X509& issuer, int id, const std::string& v
 bool is_ip_address(const std::string& host) {
   ASN1_OCTET_STRING* address = a2i_IPADDRESS(host.c_str());
   ASN1_OCTET_STRING_free(address);
-  openssl_trouble("");
+  take_openssl_error("");
   return address != nullptr;
 }
 
@@ -94,7 +94,7 @@ Result<IssuedCertificate> issue_certificate(const IssuedCertificate& authority,
   const BioPtr key_text = reading(as_bytes(authority.key.value));
   const KeyPtr issuer_key(PEM_read_bio_PrivateKey(key_text.get(), nullptr, nullptr, nullptr));
   if (issuer == nullptr || issuer_key == nullptr) {
-    return invalid(openssl_trouble("the CA certificate or key cannot be read"));
+    return invalid(take_openssl_error("the CA certificate or key cannot be read"));
   }
   const KeyPtr key(EVP_EC_gen("P-256"));
   const CertificatePtr made = unsigned_certificate(wish, key.get());

@@ -37,7 +37,7 @@ Sha1 sha1(std::initializer_list<BytesView> parts) {
   return digest;
 }
 
-/// In UTF-16, as Java's characters.
+/// Encodes the password as UTF-16, like Java's char[].
 Bytes wide(std::string_view password) {
   Bytes bytes;
   const auto add = [&bytes](char32_t unit) {
@@ -55,7 +55,7 @@ class JksReader {
  public:
   explicit JksReader(BytesView bytes) : rest_(bytes) {}
 
-  /// Zero, and not ok(), at the end.
+  /// At the end of the input, returns zero and clears ok().
   template <class T>
   T number() {
     const BytesView bytes = take(sizeof(T));
@@ -143,7 +143,7 @@ Bytes decrypt_of_jceks(BytesView bytes, const ASN1_TYPE* parameters, std::string
   return plain;
 }
 
-/// Null: the password is wrong, or it is no key.
+/// Null if the password is wrong or the entry is not a key.
 KeyPtr open_key(BytesView entry, const Secret& password) {
   const auto* from = reinterpret_cast<const unsigned char*>(entry.data());
   const std::unique_ptr<X509_SIG, FreeBy<X509_SIG_free>> sealed(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// PEM as it stands in files and in the values of keys, where its lines are often joined.
+// Parses PEM from files and from configuration values, where its lines are often joined.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -101,7 +101,7 @@ Result<KeyPtr> read_pem_key(std::string_view text, const Secret& password) {
     KeyPtr key(
         PEM_read_bio_PrivateKey(bio.get(), nullptr, give_password, const_cast<Secret*>(&password)));
     if (key != nullptr) return key;
-    const std::string why = openssl_trouble("");
+    const std::string why = take_openssl_error("");
     return invalid(fmt::format("the private key cannot be read{}{}; check ssl.key.password",
                                why.empty() ? "" : ": ", why));
   }

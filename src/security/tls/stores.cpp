@@ -28,7 +28,7 @@ ReadStore read_binary(const StoreSettings& store, BytesView file, const Secret* 
   return (is_jks(file) ? read_jks : read_pkcs12)(file, store.password, key_password);
 }
 
-/// The certificate that belongs to the key stands first, whatever the order in the file.
+/// Selects the certificate that matches the key, whatever the order in the file.
 Result<Identity> joined(const StoreSettings& store, KeyPtr key,
                         std::vector<CertificatePtr> certificates) {
   if (certificates.empty()) return unreadable(store, "no certificate found");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Key stores and trust stores in the formats that people have: PEM, PKCS#12, and Java's JKS and
-// JCEKS. The format is detected from the content, since ssl.keystore.type is often left at its
-// default. Errors name the key that is wrong and the remedy, and quote no secret.
+// Reads keystores and truststores in PEM, PKCS#12, JKS and JCEKS format. The format is detected
+// from the content, since ssl.keystore.type is often left at its default. Errors name the invalid
+// key and the remedy, and quote no secret.
 #pragma once
 
 #include <optional>
@@ -17,10 +17,10 @@ namespace cairn::security {
 struct Identity {
   KeyPtr key;
   CertificatePtr certificate;
-  std::vector<CertificatePtr> chain;  // of those who vouch for it
+  std::vector<CertificatePtr> chain;  // the issuers
 };
 
-/// `file`: what the store's location holds, if it has one.
+/// `file` is the content of the store's location, if it has one.
 Result<Identity> read_identity(const StoreSettings& store, BytesView file);
 Result<std::vector<CertificatePtr>> read_trusted(const StoreSettings& store, BytesView file);
 
@@ -31,7 +31,7 @@ struct StoreContent {
 };
 using ReadStore = Result<StoreContent>;
 
-/// For each reader: `key_password` opens the private keys; without one they stay closed.
+/// In each reader, `key_password` decrypts the private keys; if it is null, they are skipped.
 bool is_jks(BytesView file);
 ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_password);
 ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_password);

@@ -15,7 +15,7 @@
 namespace cairn::security {
 namespace {
 
-/// Types that RFC 2253 has a word for.
+/// The attribute types for which RFC 2253 defines a keyword.
 constexpr std::pair<int, std::string_view> words[] = {{NID_commonName, "CN"},
                                                       {NID_countryName, "C"},
                                                       {NID_localityName, "L"},
@@ -100,7 +100,7 @@ std::string subject_of(const X509& certificate) {
   const X509_NAME* name = X509_get_subject_name(&certificate);
   std::string text;
   int part_before = -1;
-  std::string together;  // the parts of one that has several values, in their order
+  std::string together;  // the values of a multi-valued RDN, in order
   for (int i = X509_NAME_entry_count(name) - 1; i >= 0; --i) {
     const X509_NAME_ENTRY* entry = X509_NAME_get_entry(name, i);
     const int part = X509_NAME_ENTRY_set(entry);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A certificate's names as text, and its end. The subject reads as Java writes it (RFC 2253):
-// Kafka's ACLs and super.users hold that form, and OpenSSL's own differs from it. Pure; the
-// certificate is only read.
+// A certificate's names as text, and its validity period. The subject is formatted as Java does
+// (RFC 2253), because Kafka's ACLs and super.users use that form and OpenSSL's differs. Pure.
 #pragma once
 
 #include <cairn/security/tls.hpp>
@@ -12,10 +11,10 @@ namespace cairn::security {
 
 /// "CN=a,OU=b,O=c", the last part of the name first.
 std::string subject_of(const X509& certificate);
-/// The hosts that it is for, "a.example, 10.0.0.1"; empty if it names none.
+/// The subject alternative names, such as "a.example, 10.0.0.1"; empty if there are none.
 std::string hosts_of(const X509& certificate);
 
-/// None of none.
+/// Nullopt if `certificate` is null.
 std::optional<CertificateFacts> facts_of(const X509* certificate);
 
 }  // namespace cairn::security

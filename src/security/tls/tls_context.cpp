@@ -45,7 +45,7 @@ Checked choose_versions_and_suites(SSL_CTX* context, const TlsSettings& settings
     return invalid(
         "ssl.enabled.protocols must include TLSv1.2 or TLSv1.3; older versions are insecure");
   }
-  if (settings.cipher_suites.empty()) {  // OpenSSL's own, but the cheapest first
+  if (settings.cipher_suites.empty()) {  // OpenSSL's default suites, cheapest first
     SSL_CTX_set_ciphersuites(
         context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
   } else {
@@ -79,13 +79,13 @@ Checked check_suites_fit_key(SSL_CTX* context) {
                   is_rsa ? "RSA" : "ECDSA"));
 }
 
-Checked show(SSL_CTX* context, const StoreSettings& store, BytesView file) {
+Checked use_identity(SSL_CTX* context, const StoreSettings& store, BytesView file) {
   TRY(auto identity, read_identity(store, file));
   const bool used = SSL_CTX_use_certificate(context, identity.certificate.get()) == 1 &&
                     SSL_CTX_use_PrivateKey(context, identity.key.get()) == 1;
   if (!used) {
-    return invalid(
-        fmt::format("{}: {}", store.key, openssl_trouble("the certificate or key cannot be used")));
+    return invalid(fmt::format("{}: {}", store.key,
+                               take_openssl_error("the certificate or key cannot be used")));
   }
   for (const CertificatePtr& each : identity.chain) SSL_CTX_add1_chain_cert(context, each.get());
   return {};
@@ -98,7 +98,7 @@ Checked trust(SSL_CTX* context, const StoreSettings& store, BytesView file, TlsS
     X509_STORE_add_cert(into, each.get());
     if (side == TlsSide::server) SSL_CTX_add_client_CA(context, each.get());
   }
-  // A store may hold the very certificate of the peer, without the authority behind it.
+  // A truststore may contain the peer's own certificate without its CA.
   X509_STORE_set_flags(into, X509_V_FLAG_PARTIAL_CHAIN);
   return {};
 }
@@ -130,7 +130,7 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
   }
   SSL_CTX_set_options(
       context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
-  // The chain that is shown is the key store's, as by Kafka; none is built for each handshake.
+  // As in Kafka, present the keystore's chain instead of building one for each handshake.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 1);
@@ -142,7 +142,7 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
   SSL_CTX_set_verify(context, verify_mode(side, settings), nullptr);
   TRY(choose_versions_and_suites(context, settings));
   if (settings.identity.is_given()) {
-    TRY(show(context, settings.identity, identity));
+    TRY(use_identity(context, settings.identity, identity));
   }
   TRY(is_server ? check_suites_fit_key(context) : Checked());
   if (settings.trusted.is_given()) return trust(context, settings.trusted, trusted, side);

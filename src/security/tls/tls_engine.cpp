@@ -13,7 +13,7 @@
 namespace cairn::security {
 namespace {
 
-/// Bytes between OpenSSL and an engine, without a copy of OpenSSL's own in between.
+/// Passes bytes between OpenSSL and an engine without an intermediate buffer in OpenSSL.
 struct Channel {
   virtual ~Channel() = default;
   virtual std::size_t give(MutableBytes into) = 0;
@@ -56,13 +56,13 @@ bool is_address(const std::string& host) {
   return address != nullptr;
 }
 
-/// The peer's certificate as it was when it was refused, for people.
+/// Details of a rejected peer certificate, for the error message.
 struct RefusedCertificate {
   std::string subject;
   std::string hosts;
 };
 
-/// OpenSSL forgets a certificate that it refuses.
+/// Saves the details now, because OpenSSL discards a certificate that it rejects.
 int note_refused(int accepted, X509_STORE_CTX* context) {
   if (accepted == 1) return accepted;
   const void* ssl = X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -138,11 +138,11 @@ TlsEngine::Handshake TlsEngine::shake_hands() {
   return Handshake::failed;
 }
 
-/// What a person can act upon: which name was expected, whose certificate is not believed.
+/// Builds an actionable message: which host name was expected, or which certificate is not trusted.
 void TlsEngine::note_trouble() {
   SSL* ssl = session_->ssl.get();
   const long verified = SSL_get_verify_result(ssl);
-  const std::string reason = openssl_trouble("the peer aborted the handshake");
+  const std::string reason = take_openssl_error("the peer aborted the handshake");
   const RefusedCertificate& refused = session_->refused;
   const bool wrong_host =
       verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH;
@@ -193,7 +193,7 @@ Result<std::optional<std::size_t>> TlsEngine::read(MutableBytes into) {
   SSL* ssl = session_->ssl.get();
   std::size_t total = 0;
   ERR_clear_error();
-  while (total < into.size()) {  // a call gives a record at most
+  while (total < into.size()) {  // each call returns at most one TLS record
     std::size_t size = 0;
     const int done = SSL_read_ex(ssl, into.data() + total, into.size() - total, &size);
     total += size;

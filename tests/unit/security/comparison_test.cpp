@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// No test can time a comparison. These put their own in the place of OpenSSL's, which takes
-// constant time, and let it lie: a secret that is compared in any other way as well is still
-// refused.
+// A test cannot time a comparison reliably. These tests replace OpenSSL's constant-time comparison
+// with one that can report any bytes as equal: a wrong secret is then accepted unless some other
+// comparison also checks it.
 #include <cstring>
 
 #include <gtest/gtest.h>

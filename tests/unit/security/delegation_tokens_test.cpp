@@ -12,7 +12,7 @@ const std::string token_id = "UYV1eieaRKukVcWRGoiTGQ";
 
 std::optional<ScramKeys> no_user(const std::string&) { return std::nullopt; }
 
-/// What the server says in the end to who knows `word` for the token.
+/// The server's final step for a client that presents `word` as the token's password.
 SaslStep log_in_by_token(Mechanism mechanism, const Secret& word, bool by_token) {
   const auto server = serve_scram(mechanism, "server", no_user, [&](const std::string& id) {
     return id == token_id ? std::optional(TokenKeys(key).of(digest_of(mechanism), id))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names of Kerberos principals, and what a Krb5LoginModule says.
+// Tests the mapping of Kerberos principals, and the options of a Krb5LoginModule.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

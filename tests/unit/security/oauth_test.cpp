@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tokens signed here by OpenSSL, the messages of OAUTHBEARER, and what the keys say of both.
+// Tests token verification (with tokens signed here by OpenSSL), OAUTHBEARER messages and their
+// configuration keys.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <openssl/core_names.h>
@@ -87,7 +88,7 @@ class Issuer {
 KeySet set_of(const std::string& keys) { return *KeySet::parse(R"({"keys":[)" + keys + "]}"); }
 
 struct Tokens : ::testing::Test {
-  /// The subject, or why the token is refused.
+  /// Returns the subject, or the reason why the token is rejected.
   std::string verdict(const std::string& token) {
     const auto bearer = verify_token(token, keys, rules, now);
     return bearer ? bearer->subject : bearer.error().why;

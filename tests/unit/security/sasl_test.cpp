@@ -24,7 +24,7 @@ std::unique_ptr<SaslServer> server_of(Mechanism mechanism) {
 
 std::string said(const SaslStep& step) { return std::string(as_text(step.answer)); }
 
-/// Both sides until one has its result: the user, or "refused".
+/// Runs both sides to completion. Returns the user, or "refused".
 std::string log_in(SaslServer& server, SaslClient& client) {
   Bytes token = client.first();
   for (;;) {
@@ -88,7 +88,7 @@ TEST(Scram, refuses_a_nonce_that_is_not_the_servers) {
   }
 }
 
-/// librdkafka before 2.6.1, which Kafka 4 locks out.
+/// The behaviour of librdkafka before 2.6.1, which Kafka 4 rejects.
 TEST(Scram, takes_the_clients_nonce_a_second_time_before_both) {
   const auto server = server_of(Mechanism::scram_sha_256);
   server->take(as_bytes("n,,n=alice,r=cairnclient0001"));

@@ -44,7 +44,7 @@ void carry(TlsEngine& from, TlsEngine& to) {
   to.filled(bytes.size());
 }
 
-/// Who gave up, and why; empty if both agreed.
+/// Returns which side failed and why; empty if the handshake succeeded.
 std::string shake_hands(TlsEngine& server, TlsEngine& client) {
   for (int i = 0; i < 10; ++i) {
     const auto of_client = client.shake_hands();
