@@ -19,15 +19,15 @@ class Capitals : public client::Handler {
  public:
   Capitals(client::Producer& producer, std::string to) : producer_(producer), to_(std::move(to)) {}
 
-  /// What is sent here, and how far was read, count together or not at all. Anything else that is
-  /// done here, such as a line printed, may be done again.
+  /// The records sent here and the consumed offsets are committed atomically. Any other side
+  /// effect, such as printing a line, may be repeated.
   runtime::Task<Result<>> process(const client::PolledRecords& records) override {
     for (const auto& record : records.records) {
       std::string text(as_text(record.value.value_or(BytesView{})));
       std::ranges::transform(text, text.begin(), [](unsigned char c) { return std::toupper(c); });
       client::ProducerRecord out;
       out.topic = to_;
-      out.partition = records.partition.partition;  // both have as many: the order stays
+      out.partition = records.partition.partition;  // equal partition counts preserve the order
       out.key = record.key;
       out.value = as_bytes(text);
       CO_TRY(co_await producer_.send(out));
@@ -57,8 +57,8 @@ runtime::Task<> copy(runtime::Shard& shard, client::ClientOptions client_options
   reading.auto_commit = false;  // the processor commits, with the transaction
   reading.isolation = client::Isolation::read_committed;
   reading.offset_reset = client::OffsetReset::earliest;
-  reading.group_instance_id = arguments.id;           // started again, it has at once what it had
-  reading.session_timeout = std::chrono::seconds(6);  // then others get what a dead member had
+  reading.group_instance_id = arguments.id;           // a restart keeps the same partitions
+  reading.session_timeout = std::chrono::seconds(6);  // until a failed member is replaced
   client::Consumer consumer(shard, network, client_options, reading);
 
   client::ProducerOptions writing;
@@ -69,7 +69,7 @@ runtime::Task<> copy(runtime::Shard& shard, client::ClientOptions client_options
   client::ProcessorOptions processing;
   processing.guarantee = client::Guarantee::exactly_once;
   processing.producer = &producer;
-  processing.commit_interval = std::chrono::milliseconds(100);  // readers of TO wait that long
+  processing.commit_interval = std::chrono::milliseconds(100);  // adds this latency for readers
   client::Processor processor(shard, consumer, capitals, processing);
 
   runtime::TaskGroup signals(shard.context());
@@ -93,7 +93,7 @@ int main(int argc, char** argv) {
   client::ClientOptions options;
   options.bootstrap = *bootstrap;
   const Arguments arguments{argv[2], argv[3], argv[4], argc == 6 ? argv[5] : argv[4]};
-  runtime::asio::log_to_stderr(logging::Level::debug);  // says what it waits for
+  runtime::asio::log_to_stderr(logging::Level::debug);  // shows what the client is waiting for
   Result<> result;
   runtime::asio::run_until_done(
       [&](runtime::Shard& shard) { return copy(shard, options, arguments, result); });

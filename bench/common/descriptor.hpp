@@ -12,7 +12,7 @@ namespace cairn::bench {
 class Descriptor {
  public:
   Descriptor() = default;
-  /// Negative: none, as a call that failed returns it.
+  /// A negative number, as a failed system call returns, means no descriptor.
   explicit Descriptor(int number) : number_(number) {}
   Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
   Descriptor& operator=(Descriptor&& other) noexcept {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The socket of a lane that never blocks, in plain text or with TLS by OpenSSL, which writes record
-// by record as clients do. It believes any certificate. Any error ends the program.
+// A lane's non-blocking socket, in plaintext or with TLS. OpenSSL writes one TLS record at a time,
+// as in real clients. Certificates are not verified. Any error ends the program.
 #pragma once
 
 #include <cstddef>
@@ -17,14 +17,14 @@ namespace cairn::bench {
 class Channel {
  public:
   Channel(Descriptor socket);  // in plain text
-  /// To `plain`, or with TLS to "host:port" of `secure` where that is not empty.
+  /// Connects to `plain`, or with TLS to `secure` ("host:port") if that is not empty.
   static Channel to(const HostPort& plain, const std::string& secure);
 
   int number() const { return socket_.number(); }
-  /// How many bytes; none: it would have to wait.
+  /// Returns the number of bytes transferred, or nullopt if the call would block.
   std::optional<std::size_t> send(BytesView bytes);
   std::optional<std::size_t> receive(MutableBytes into);
-  /// Whether receive() has more though the socket is empty.
+  /// Whether receive() has buffered data even though the socket is empty.
   bool holds_more() const;
 
  private:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What it costs to decide whether a user may do something. There is no server in it: the rules are
-// in this process, as they are in a broker.
+// Measures the cost of an authorization check. No server is involved: the ACLs are in this process,
+// as they are in a broker.
 #include <fmt/format.h>
 
 #include <cairn/metadata/authorizer.hpp>
@@ -23,7 +23,7 @@ std::string topic(std::size_t number) {
 }
 std::string user(std::size_t number) { return fmt::format("User:{}", number % users); }
 
-/// One rule a resource; each tenth is a prefix.
+/// One ACL per resource; every tenth is prefixed.
 metadata::Image rules_for(std::size_t resources) {
   metadata::Image image;
   for (std::size_t i = 0; i < resources; ++i) {
@@ -48,7 +48,7 @@ void measure_checks(const Options& options) {
   config::AuthorizerConfig config;
   config.enabled = true;
   const metadata::Image image = rules_for(options.resources);
-  std::vector<std::pair<std::string, std::string>> asked;  // the last tenth of them in vain
+  std::vector<std::pair<std::string, std::string>> asked;  // the last tenth are denied
   for (std::size_t i = 0; i < 1000; ++i) {
     const std::size_t number = i * 7919 % options.resources;
     asked.emplace_back(topic(number), user(i < 900 ? number : number + 1));

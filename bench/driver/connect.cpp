@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// New connections by the client library, each with a whole handshake and login and one request.
-// SCRAM costs a client far more than a server, so the server's processor time is what tells.
+// Measures new connections from the client library, each with a full handshake, authentication and
+// one request. SCRAM costs the client far more than the server, so the server's CPU time is the
+// relevant figure.
 #include <cairn/client/security.hpp>
 #include <cairn/runtime/asio.hpp>
 #include <cairn/transport/peer.hpp>

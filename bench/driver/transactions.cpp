@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transactions, by the client library that a program would use: it speaks to either server. First
-// come the same records without transactions, which is what a transaction is to be compared with.
+// Measures transactions against either server, using the client library as an application would.
+// The same records are first written without transactions, as the baseline.
 #include <algorithm>
 #include <optional>
 
@@ -13,20 +13,20 @@
 namespace cairn::bench {
 namespace {
 
-constexpr int sends_a_turn = 256;  // then answers are let in
-constexpr auto patience = std::chrono::seconds(30);
+constexpr int sends_per_turn = 256;  // then yield to process responses
+constexpr auto close_timeout = std::chrono::seconds(30);
 
-/// What all producers of a kind did since the measurement began.
+/// The totals of all producers of one kind since the measurement began.
 struct Work {
-  Samples times;    // of a transaction: from its first record to the answer of the commit
-  Samples commits;  // that alone, of records that are delivered
+  Samples times;    // from a transaction's first record to the commit response
+  Samples commits;  // the commit alone, after all records are delivered
   std::uint64_t records = 0;
   std::uint64_t with_warm_up = 0;     // transactions
-  std::int64_t longest_pause_ns = 0;  // of one producer, between two ends
+  std::int64_t longest_pause_ns = 0;  // between consecutive commits of one producer
   double seconds = 0;
 };
 
-/// One producer. It writes records, waits for them to count, and begins anew.
+/// One producer that repeatedly writes records and waits until they are committed.
 class WritingLoop {
  public:
   WritingLoop(runtime::Shard& shard, runtime::Network& network, const Options& options,
@@ -50,7 +50,7 @@ class WritingLoop {
       const std::int64_t now = now_ns();
       failed = !written;
       if (failed) {
-        co_await mend(written.error());
+        co_await recover(written.error());
         continue;
       }
       ++work.with_warm_up;
@@ -62,7 +62,7 @@ class WritingLoop {
       }
       last_end = now;
     }
-    static_cast<void>(co_await producer_.close(shard_.clock().now() + patience));
+    static_cast<void>(co_await producer_.close(shard_.clock().now() + close_timeout));
   }
 
  private:
@@ -87,13 +87,13 @@ class WritingLoop {
     if (options_.transaction_ms > 0) {
       const auto length = static_cast<std::int64_t>(options_.transaction_ms * 1e6);
       while (now_ns() < began + length) {
-        CO_TRY(co_await send(sends_a_turn));
+        CO_TRY(co_await send(sends_per_turn));
         co_await shard_.clock().sleep_until(shard_.clock().now());
       }
     } else {
       CO_TRY(co_await send(options_.records));
     }
-    // Without transactions nothing makes a producer that is busy all the time wait.
+    // Without transactions, a continuously sending producer never has to flush.
     if (!transactional_ && options_.transaction_ms > 0) co_return Result<>{};
     CO_TRY(co_await producer_.flush());
     delivered = now_ns();
@@ -114,8 +114,8 @@ class WritingLoop {
     co_return Result<>{};
   }
 
-  /// A node may die while this measures; anything that no client could mend ends the program.
-  runtime::Task<> mend(const Error& error) {
+  /// Recovers from a node failure during the measurement. A fatal error ends the program.
+  runtime::Task<> recover(const Error& error) {
     if (!transactional_ || producer_.remedy() == client::Remedy::give_up) give_up(error.message());
     while (true) {
       const bool again = producer_.remedy() == client::Remedy::retry;
@@ -135,7 +135,7 @@ class WritingLoop {
 
 enum class Kind : std::uint8_t { plain, transactional };
 
-/// --connections producers side by side, on this thread.
+/// Runs --connections producers concurrently on this thread.
 runtime::Task<> write_side_by_side(runtime::Shard& shard, const Options& options, Kind kind,
                                    Work& work) {
   runtime::asio::Network network(shard.context());
@@ -169,7 +169,7 @@ void measure_transactions(const Options& options) {
   const CpuWatch watch(options.pids);
   const Work work = measured(options, Kind::transactional);
   const double server_cpu = watch.server();
-  // A machine slows down as its page cache fills: so the rate without is taken on both sides.
+  // A machine slows down as its page cache fills, so measure the baseline both before and after.
   const Work plain_after = options.transaction_ms > 0 ? measured(options, Kind::plain) : plain;
   const auto count = static_cast<double>(work.times.count());
   const auto rate = [](const Work& of) { return static_cast<double>(of.records) / of.seconds; };
