@@ -13,7 +13,7 @@ runtime::Task<std::vector<ErrorCode>> MarkerWriter::write(machine::Marker marker
   std::vector<std::vector<std::size_t>> places(sharers_.size());
   const auto shards = static_cast<int>(sharers_.size());
   for (std::size_t i = 0; i < to.size(); ++i) {
-    const int owner = ShardShare::owner(to[i].topic, to[i].partition, shards);
+    const int owner = ShardSlot::owner(to[i].topic, to[i].partition, shards);
     places[static_cast<std::size_t>(owner)].push_back(i);
   }
   std::vector<runtime::Task<>> works;

@@ -9,7 +9,7 @@
 namespace cairn::coordinator {
 
 int ShardOwners::of(std::string_view topic, PartitionIndex partition) const {
-  return MUTANT("S2") ? here() : ShardShare::owner(topic, partition, share_.shards);
+  return MUTANT("S2") ? here() : ShardSlot::owner(topic, partition, share_.shards);
 }
 
 int ShardOwners::of(const TopicId& topic, PartitionIndex partition) const {

@@ -162,9 +162,9 @@ void examine_transactions(Examination& exam) {
     const bool has_start = open.owner && open.owner->started != no_timestamp;
     const std::int64_t since = has_start ? open.owner->started : open.producer.last_write;
     const Duration age = exam.facts.age(since, has_start ? open.owner->coordinator : no_broker);
-    if (!open.needs_somebody() && age < exam.question.stalled_after) continue;
+    if (!open.needs_operator() && age < exam.question.stalled_after) continue;
     if (!exam.covers(open.partition) || ++examined > most_examined) continue;
-    Finding finding{.code = open.needs_somebody() ? Code::transaction_hanging
+    Finding finding{.code = open.needs_operator() ? Code::transaction_hanging
                                                   : Code::transaction_blocks_readers,
                     .subject = partition_subject(open.partition),
                     .summary = fmt::format(

@@ -131,7 +131,7 @@ void judge_partition(const ClusterStatus& status, const std::string& topic,
 }
 
 void judge_open(const OpenTransaction& open, std::vector<Problem>& problems) {
-  if (!open.needs_somebody()) return;
+  if (!open.needs_operator()) return;
   Problem problem;
   problem.kind = Kind::stuck;
   problem.subject = fmt::format("{}", open.partition);

@@ -11,7 +11,7 @@ using runtime::Task;
 
 namespace {
 
-storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config, ShardShare share,
+storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config, ShardSlot share,
                                               storage::JournalOptions journal) {
   journal.max_bytes =
       std::stoull(config::value_of(config, "cairn.journal.max.bytes").value_or("0"));
@@ -27,7 +27,7 @@ storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config
 }  // namespace
 
 DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
-                   storage::EnvironmentLimits limits, ShardShare share)
+                   storage::EnvironmentLimits limits, ShardSlot share)
     : seams(seams),
       config(config),
       environment(seams.disk, seams.shard.clock(), seams.shard.random().fork(), limits),
@@ -72,7 +72,7 @@ broker::Broker::Parts DataSide::broker_parts(runtime::Shard& on, runtime::Networ
       .markers = markers,
       .controller = controller,
       .cluster_id = std::move(cluster_id),
-      .share = &on == &seams.shard ? directories.share() : ShardShare{},
+      .share = &on == &seams.shard ? directories.share() : ShardSlot{},
       .security = security,
   };
 }

@@ -28,7 +28,7 @@ namespace cairn::server {
 
 struct DataSide {
   DataSide(const DataSeams& seams, const config::ServerConfig& config,
-           storage::EnvironmentLimits limits, ShardShare share);
+           storage::EnvironmentLimits limits, ShardSlot share);
 
   /// With the broker role: from here on partitions replicate, groups and transactions are
   /// coordinated. Before the controller starts.

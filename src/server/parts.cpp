@@ -33,7 +33,7 @@ std::vector<std::unique_ptr<DataSide>> make_shards(const Seams& seams,
   const auto count = static_cast<int>(seams.data.size());
   for (int i = 0; i < count; ++i) {
     shards.push_back(std::make_unique<DataSide>(seams.data[static_cast<std::size_t>(i)], config,
-                                                limits, ShardShare{.index = i, .shards = count}));
+                                                limits, ShardSlot{.index = i, .shards = count}));
     storage::Environment& environment = shards.back()->environment;
     environment.return_memory = seams.return_memory;
     environment.limits.smallest_zero_copy =

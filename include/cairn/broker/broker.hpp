@@ -17,7 +17,7 @@
 #include <vector>
 
 #include <cairn/base/ids.hpp>
-#include <cairn/base/shard_share.hpp>
+#include <cairn/base/shard_slot.hpp>
 #include <cairn/broker/activity.hpp>
 #include <cairn/broker/departures.hpp>
 #include <cairn/broker/fetch_session_cache.hpp>
@@ -68,7 +68,7 @@ class Broker {
     coordinator::MarkerWriter& markers;
     controller::Controller& controller;
     std::string cluster_id;
-    ShardShare share = {};
+    ShardSlot share = {};
     NodeSecurity* security = nullptr;
   };
 
@@ -118,7 +118,7 @@ class Broker {
   HangingTransactions hanging_transactions;
   std::string cluster_id;          // empty while an empty node looks for its cluster
   const bool names_near_replicas;  // to consumers (KIP-392)
-  const ShardShare share;          // of the node's partitions
+  const ShardSlot share;           // of the node's partitions
   NodeSecurity* const security;    // null: the broker runs outside a node
   /// Those of all data shards of the node, in their order: each is used on its own shard alone.
   std::vector<Broker*> shards{this};

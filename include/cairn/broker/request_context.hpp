@@ -84,18 +84,18 @@ struct RequestContext {
   Instant answer_before{};         // when the connection's answer before this request was ready
   std::string_view software = {};  // the client library's name, from its ApiVersions request
   Caller caller;
-  RequestResources lent;
+  RequestResources resources;
 
   void let_next_start() const {
-    if (lent.start_next) lent.start_next();
+    if (resources.start_next) resources.start_next();
   }
   /// Before a wait for others: they may need the memory that this request holds. REQUIRES: nobody
   /// reads its records any more, which stand in its frame.
   void release_request() const {
-    if (lent.release) lent.release();
+    if (resources.release) resources.release();
   }
   void note_wait(Duration time) const {
-    if (lent.waited != nullptr) *lent.waited += time;
+    if (resources.waited != nullptr) *resources.waited += time;
   }
 };
 

@@ -7,14 +7,14 @@
 #include <memory>
 #include <string_view>
 
-#include <cairn/base/shard_share.hpp>
+#include <cairn/base/shard_slot.hpp>
 #include <cairn/metadata/image.hpp>
 
 namespace cairn::coordinator {
 
 class ShardOwners {
  public:
-  ShardOwners(ShardShare share, std::shared_ptr<const metadata::Image> image)
+  ShardOwners(ShardSlot share, std::shared_ptr<const metadata::Image> image)
       : share_(share), image_(std::move(image)) {}
 
   int count() const { return share_.shards; }
@@ -30,7 +30,7 @@ class ShardOwners {
  private:
   int of_coordinator(std::string_view topic, std::string_view id) const;
 
-  ShardShare share_;
+  ShardSlot share_;
   std::shared_ptr<const metadata::Image> image_;
 };
 

@@ -16,7 +16,7 @@ struct OpenTransaction {
     unknown,  // a coordinator that might know it does not answer
   };
 
-  bool needs_somebody() const { return fate == Fate::overdue || fate == Fate::hanging; }
+  bool needs_operator() const { return fate == Fate::overdue || fate == Fate::hanging; }
 
   TopicPartition partition;
   client::ActiveProducer producer;

@@ -35,7 +35,7 @@ class LogDirectories : private Cleaner::Logs {
   /// own. `all` of them, in the order of their shares; the first is locked, formatted and stopped
   /// for the others, too. Before load().
   void share_with(std::vector<LogDirectories*> all);
-  const ShardShare& share() const { return options_.share; }
+  const ShardSlot& share() const { return options_.share; }
   runtime::Shard& shard() { return shard_; }
   ~LogDirectories() override;
 

@@ -14,7 +14,7 @@
 
 #include <fmt/format.h>
 
-#include <cairn/base/shard_share.hpp>
+#include <cairn/base/shard_slot.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/storage/cleaner.hpp>
 #include <cairn/storage/journal_options.hpp>
@@ -40,7 +40,7 @@ struct LogDirectoriesOptions {
   double move_bytes_per_second = std::numeric_limits<double>::max();  // of all moves together
   std::size_t opened_at_start = 1'000;  // logs of a clean stop; of more, none is waited for
   std::size_t flushed_at_stop = 1'000;  // one by one; where there are more, all at once
-  ShardShare share = {};                // of the logs: the others are other shards'
+  ShardSlot share = {};                 // of the logs: the others are other shards'
   JournalOptions journal = {};
 };
 

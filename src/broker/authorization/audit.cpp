@@ -18,9 +18,9 @@ using namespace protocol;
 namespace {
 
 // A request may be as large as 100 MiB; its line may not.
-constexpr std::size_t longest_told = 1'000, most_acts_audited = 1'000, most_acts_logged = 10;
+constexpr std::size_t max_audit_text = 1'000, max_actions_audited = 1'000, max_actions_logged = 10;
 
-std::string_view shortened(std::string_view text) { return text.substr(0, longest_told); }
+std::string_view shortened(std::string_view text) { return text.substr(0, max_audit_text); }
 
 std::vector<audit::Field> fields_of(const Caller& caller) {
   return {{"host", caller.host}, {"listener", caller.listener}};
@@ -35,10 +35,10 @@ std::vector<audit::Field> fields_of(const RequestContext& context) {
 }
 
 template <class Range, class Describe>
-AuditEvents act_for_each(const Range& range, Describe describe) {
-  AuditEvents acts;
-  for (const auto& one : range) acts.push_back(std::invoke(describe, one));
-  return acts;
+AuditActions act_for_each(const Range& range, Describe describe) {
+  AuditActions actions;
+  for (const auto& one : range) actions.push_back(std::invoke(describe, one));
+  return actions;
 }
 
 std::string_view type_of_resource(std::int8_t type) {
@@ -57,9 +57,9 @@ std::string_view type_of_resource(std::int8_t type) {
 }
 
 template <class Request>
-AuditEvents acts_on_configs(const Request& request) {
+AuditActions acts_on_configs(const Request& request) {
   return act_for_each(request.resources, [](const auto& resource) {
-    const AuditEvents keys =
+    const AuditActions keys =
         act_for_each(resource.configs, [](const auto& one) { return one.name; });
     return fmt::format("{} {}: {}", type_of_resource(resource.resource_type),
                        resource.resource_name, fmt::join(keys, ", "));
@@ -96,7 +96,7 @@ void tell_denial(const RequestContext& context, const Denial& denial) {
 }
 
 /// The name is the client's own text, so the log has it as a JSON string.
-void tell_refused_login(const Caller& caller, std::string_view user, std::string_view why) {
+void audit_failed_login(const Caller& caller, std::string_view user, std::string_view why) {
   const std::string named = user.empty() ? "" : " user=" + Json().value(shortened(user)).text();
   logging::warn("closing connection client={} listener={}{}: {}",
                 to_string(runtime::Endpoint{caller.host, caller.port}), caller.listener, named,
@@ -107,63 +107,65 @@ void tell_refused_login(const Caller& caller, std::string_view user, std::string
   audit::write("login_refused", fields);
 }
 
-bool tells_of_acts(const config::ServerConfig& config, const Caller& caller) {
+bool is_audited(const config::ServerConfig& config, const Caller& caller) {
   return !caller.forwarded && (config.authorizer.enabled || audit::is_kept());
 }
 
-void tell_acts(const RequestContext& context, AuditEvents acts, std::span<const ErrorCode> errors) {
-  if (acts.empty()) return;
-  const auto count = static_cast<std::int64_t>(acts.size());
-  acts.resize(std::min(acts.size(), most_acts_audited));
-  for (std::string& act : acts) act.resize(shortened(act).size());
+void audit_actions(const RequestContext& context, AuditActions actions,
+                   std::span<const ErrorCode> errors) {
+  if (actions.empty()) return;
+  const auto count = static_cast<std::int64_t>(actions.size());
+  actions.resize(std::min(actions.size(), max_actions_audited));
+  for (std::string& action : actions) action.resize(shortened(action).size());
   std::set<ErrorCode> codes(errors.begin(), errors.end());
   codes.erase(ErrorCode::none);
-  AuditEvents names =
+  AuditActions names =
       act_for_each(codes, [](ErrorCode code) { return std::string(to_string(code)); });
-  logging::info("{} by {} from {} count={} errors={}: {}", api_entry(context.api_key).name,
-                context.caller.principal, context.caller.host, count,
-                names.empty() ? "none" : fmt::format("{}", fmt::join(names, ",")),
-                fmt::join(std::span(acts).first(std::min(acts.size(), most_acts_logged)), "; "));
+  logging::info(
+      "{} by {} from {} count={} errors={}: {}", api_entry(context.api_key).name,
+      context.caller.principal, context.caller.host, count,
+      names.empty() ? "none" : fmt::format("{}", fmt::join(names, ",")),
+      fmt::join(std::span(actions).first(std::min(actions.size(), max_actions_logged)), "; "));
   std::vector<audit::Field> fields = fields_of(context);
-  fields.push_back({"acts", std::move(acts)});
+  fields.push_back({"acts", std::move(actions)});
   fields.push_back({"count", count});
   fields.push_back({"errors", std::move(names)});
   audit::write("administration", fields);
 }
 
-AuditEvents acts_of(const CreateTopicsRequest& request) {
+AuditActions actions_of(const CreateTopicsRequest& request) {
   return act_for_each(request.topics, &CreateTopicsRequest::CreatableTopic::name);
 }
-AuditEvents acts_of(const DeleteTopicsRequest& request) {
+AuditActions actions_of(const DeleteTopicsRequest& request) {
   if (request.topics.empty()) return request.topic_names;
   return act_for_each(request.topics, [](const auto& topic) {
     return topic.topic_id.is_zero() ? topic.name.value_or("") : "id " + topic.topic_id.text();
   });
 }
-AuditEvents acts_of(const CreatePartitionsRequest& request) {
+AuditActions actions_of(const CreatePartitionsRequest& request) {
   return act_for_each(request.topics, [](const auto& topic) {
     return fmt::format("{} to {} partitions", topic.name, topic.count);
   });
 }
-AuditEvents acts_of(const DeleteRecordsRequest& request) {
-  AuditEvents acts;
+AuditActions actions_of(const DeleteRecordsRequest& request) {
+  AuditActions actions;
   for (const auto& topic : request.topics) {
     for (const auto& one : topic.partitions) {
-      acts.push_back(
+      actions.push_back(
           fmt::format("{:.250}-{} below {}", topic.name, one.partition_index, one.offset));
     }
   }
-  return acts;
+  return actions;
 }
-AuditEvents acts_of(const AlterConfigsRequest& request) { return acts_on_configs(request); }
-AuditEvents acts_of(const IncrementalAlterConfigsRequest& request) {
+AuditActions actions_of(const AlterConfigsRequest& request) { return acts_on_configs(request); }
+AuditActions actions_of(const IncrementalAlterConfigsRequest& request) {
   return acts_on_configs(request);
 }
 
-AuditEvents acts_of(const CreateAclsRequest& request) {
+AuditActions actions_of(const CreateAclsRequest& request) {
   return act_for_each(request.creations, act_on_rule);
 }
-AuditEvents acts_of(const DeleteAclsRequest& request) {
+AuditActions actions_of(const DeleteAclsRequest& request) {
   return act_for_each(request.filters, [](const auto& filter) {
     return act_on_rule({.resource_type = filter.resource_type_filter,
                         .resource_name = filter.resource_name_filter.value_or("(any)"),
@@ -174,91 +176,93 @@ AuditEvents acts_of(const DeleteAclsRequest& request) {
                         .permission_type = filter.permission_type});
   });
 }
-AuditEvents acts_of(const AlterUserScramCredentialsRequest& request) {
-  AuditEvents acts =
+AuditActions actions_of(const AlterUserScramCredentialsRequest& request) {
+  AuditActions actions =
       act_for_each(request.deletions, [](const auto& one) { return "remove " + one.name; });
-  for (const auto& one : request.upsertions) acts.push_back("set " + one.name);
-  return acts;
+  for (const auto& one : request.upsertions) actions.push_back("set " + one.name);
+  return actions;
 }
-AuditEvents acts_of(const AlterClientQuotasRequest& request) {
+AuditActions actions_of(const AlterClientQuotasRequest& request) {
   return act_for_each(request.entries, [](const auto& entry) {
-    const AuditEvents whose = act_for_each(entry.entity, [](const auto& part) {
+    const AuditActions whose = act_for_each(entry.entity, [](const auto& part) {
       return part.entity_type + " " + part.entity_name.value_or("(default)");
     });
-    const AuditEvents what = act_for_each(entry.ops, [](const auto& one) {
+    const AuditActions what = act_for_each(entry.ops, [](const auto& one) {
       return one.remove ? "no " + one.key : fmt::format("{}={}", one.key, one.value);
     });
     return fmt::format("{}: {}", fmt::join(whose, ", "), fmt::join(what, ", "));
   });
 }
 
-AuditEvents acts_of(const CreateDelegationTokenRequest& request) {
+AuditActions actions_of(const CreateDelegationTokenRequest& request) {
   const std::string owner = request.owner_principal_name.value_or("");
   return {owner.empty() ? "a token of its own" : "a token of " + owner};
 }
 // They name the token by its secret.
-AuditEvents acts_of(const RenewDelegationTokenRequest&) { return {"a token"}; }
-AuditEvents acts_of(const ExpireDelegationTokenRequest&) { return {"a token"}; }
+AuditActions actions_of(const RenewDelegationTokenRequest&) { return {"a token"}; }
+AuditActions actions_of(const ExpireDelegationTokenRequest&) { return {"a token"}; }
 
-AuditEvents acts_of(const DeleteGroupsRequest& request) { return request.groups_names; }
-AuditEvents acts_of(const OffsetDeleteRequest& request) {
+AuditActions actions_of(const DeleteGroupsRequest& request) { return request.groups_names; }
+AuditActions actions_of(const OffsetDeleteRequest& request) {
   return act_for_each(request.topics, [&](const auto& topic) {
     return fmt::format("group {:.250}: {}", request.group_id, topic.name);
   });
 }
-AuditEvents acts_of(const AlterShareGroupOffsetsRequest& request) {
+AuditActions actions_of(const AlterShareGroupOffsetsRequest& request) {
   return act_for_each(request.topics, [&](const auto& topic) {
     return fmt::format("group {:.250}: {}", request.group_id, topic.topic_name);
   });
 }
-AuditEvents acts_of(const DeleteShareGroupOffsetsRequest& request) {
+AuditActions actions_of(const DeleteShareGroupOffsetsRequest& request) {
   return act_for_each(request.topics, [&](const auto& topic) {
     return fmt::format("group {:.250}: {}", request.group_id, topic.topic_name);
   });
 }
 
-AuditEvents acts_of(const ElectLeadersRequest& request) {
+AuditActions actions_of(const ElectLeadersRequest& request) {
   const std::string kind = request.election_type == 0 ? "preferred" : "unclean";
   if (!request.topic_partitions) return {kind + ": all partitions"};
   return act_for_each(*request.topic_partitions, [&](const auto& topic) {
     return fmt::format("{}: {} {}", kind, topic.topic, topic.partitions);
   });
 }
-AuditEvents acts_of(const AlterPartitionReassignmentsRequest& request) {
-  AuditEvents acts;
+AuditActions actions_of(const AlterPartitionReassignmentsRequest& request) {
+  AuditActions actions;
   for (const auto& topic : request.topics) {
     for (const auto& one : topic.partitions) {
-      acts.push_back(fmt::format("{:.250}-{} {}", topic.name, one.partition_index,
-                                 one.replicas ? fmt::format("to {}", *one.replicas) : "cancelled"));
+      actions.push_back(
+          fmt::format("{:.250}-{} {}", topic.name, one.partition_index,
+                      one.replicas ? fmt::format("to {}", *one.replicas) : "cancelled"));
     }
   }
-  return acts;
+  return actions;
 }
-AuditEvents acts_of(const AlterReplicaLogDirsRequest& request) {
-  AuditEvents acts;
+AuditActions actions_of(const AlterReplicaLogDirsRequest& request) {
+  AuditActions actions;
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
-      acts.push_back(fmt::format("{} {} to {:.250}", topic.name, topic.partitions, directory.path));
+      actions.push_back(
+          fmt::format("{} {} to {:.250}", topic.name, topic.partitions, directory.path));
     }
   }
-  return acts;
+  return actions;
 }
-AuditEvents acts_of(const UpdateFeaturesRequest& request) {
+AuditActions actions_of(const UpdateFeaturesRequest& request) {
   return act_for_each(request.feature_updates, [](const auto& one) {
     return fmt::format("{}={}", one.feature, one.max_version_level);
   });
 }
 
-AuditEvents acts_of(const UnregisterBrokerRequest& request) {
+AuditActions actions_of(const UnregisterBrokerRequest& request) {
   return {fmt::format("broker {}", request.broker_id)};
 }
-AuditEvents acts_of(const UnregisterControllerRequest& request) {
+AuditActions actions_of(const UnregisterControllerRequest& request) {
   return {fmt::format("controller {}", request.controller_id)};
 }
-AuditEvents acts_of(const AddRaftVoterRequest& request) {
+AuditActions actions_of(const AddRaftVoterRequest& request) {
   return {fmt::format("controller {}", request.voter_id)};
 }
-AuditEvents acts_of(const RemoveRaftVoterRequest& request) {
+AuditActions actions_of(const RemoveRaftVoterRequest& request) {
   return {fmt::format("controller {}", request.voter_id)};
 }
 

@@ -23,12 +23,12 @@ struct Denial {
 };
 
 void tell_denial(const RequestContext& context, const Denial& denial);
-void tell_refused_login(const Caller& caller, std::string_view user, std::string_view why);
+void audit_failed_login(const Caller& caller, std::string_view user, std::string_view why);
 /// `errors` are those of the answer.
-void tell_acts(const RequestContext& context, std::vector<std::string> acts,
-               std::span<const ErrorCode> errors);
+void audit_actions(const RequestContext& context, std::vector<std::string> actions,
+                   std::span<const ErrorCode> errors);
 /// Only a node with access rules or an audit log tells of acts.
-bool tells_of_acts(const config::ServerConfig& config, const Caller& caller);
+bool is_audited(const config::ServerConfig& config, const Caller& caller);
 
 constexpr bool changes_something(const protocol::Need& need) {
   using enum AclOperation;
@@ -36,7 +36,7 @@ constexpr bool changes_something(const protocol::Need& need) {
          need.operation == alter_configs || need.operation == create_tokens;
 }
 
-/// By what its schema needs: a new API of this kind does not compile without its acts_of().
+/// By what its schema needs: a new API of this kind does not compile without its actions_of().
 template <class Request>
 concept Administrative =
     (std::ranges::any_of(Request::needs, changes_something) &&
@@ -45,40 +45,40 @@ concept Administrative =
             protocol::AlterShareGroupOffsetsRequest>;
 
 /// What is asked for, in a few words each.
-using AuditEvents = std::vector<std::string>;
-AuditEvents acts_of(const protocol::CreateTopicsRequest& request);
-AuditEvents acts_of(const protocol::DeleteTopicsRequest& request);
-AuditEvents acts_of(const protocol::CreatePartitionsRequest& request);
-AuditEvents acts_of(const protocol::DeleteRecordsRequest& request);
-AuditEvents acts_of(const protocol::AlterConfigsRequest& request);
-AuditEvents acts_of(const protocol::IncrementalAlterConfigsRequest& request);
-AuditEvents acts_of(const protocol::CreateAclsRequest& request);
-AuditEvents acts_of(const protocol::DeleteAclsRequest& request);
-AuditEvents acts_of(const protocol::AlterUserScramCredentialsRequest& request);
-AuditEvents acts_of(const protocol::AlterClientQuotasRequest& request);
-AuditEvents acts_of(const protocol::CreateDelegationTokenRequest& request);
-AuditEvents acts_of(const protocol::RenewDelegationTokenRequest& request);
-AuditEvents acts_of(const protocol::ExpireDelegationTokenRequest& request);
-AuditEvents acts_of(const protocol::DeleteGroupsRequest& request);
-AuditEvents acts_of(const protocol::OffsetDeleteRequest& request);
-AuditEvents acts_of(const protocol::AlterShareGroupOffsetsRequest& request);
-AuditEvents acts_of(const protocol::DeleteShareGroupOffsetsRequest& request);
-AuditEvents acts_of(const protocol::ElectLeadersRequest& request);
-AuditEvents acts_of(const protocol::AlterPartitionReassignmentsRequest& request);
-AuditEvents acts_of(const protocol::AlterReplicaLogDirsRequest& request);
-AuditEvents acts_of(const protocol::UpdateFeaturesRequest& request);
-AuditEvents acts_of(const protocol::UnregisterBrokerRequest& request);
-AuditEvents acts_of(const protocol::UnregisterControllerRequest& request);
-AuditEvents acts_of(const protocol::AddRaftVoterRequest& request);
-AuditEvents acts_of(const protocol::RemoveRaftVoterRequest& request);
+using AuditActions = std::vector<std::string>;
+AuditActions actions_of(const protocol::CreateTopicsRequest& request);
+AuditActions actions_of(const protocol::DeleteTopicsRequest& request);
+AuditActions actions_of(const protocol::CreatePartitionsRequest& request);
+AuditActions actions_of(const protocol::DeleteRecordsRequest& request);
+AuditActions actions_of(const protocol::AlterConfigsRequest& request);
+AuditActions actions_of(const protocol::IncrementalAlterConfigsRequest& request);
+AuditActions actions_of(const protocol::CreateAclsRequest& request);
+AuditActions actions_of(const protocol::DeleteAclsRequest& request);
+AuditActions actions_of(const protocol::AlterUserScramCredentialsRequest& request);
+AuditActions actions_of(const protocol::AlterClientQuotasRequest& request);
+AuditActions actions_of(const protocol::CreateDelegationTokenRequest& request);
+AuditActions actions_of(const protocol::RenewDelegationTokenRequest& request);
+AuditActions actions_of(const protocol::ExpireDelegationTokenRequest& request);
+AuditActions actions_of(const protocol::DeleteGroupsRequest& request);
+AuditActions actions_of(const protocol::OffsetDeleteRequest& request);
+AuditActions actions_of(const protocol::AlterShareGroupOffsetsRequest& request);
+AuditActions actions_of(const protocol::DeleteShareGroupOffsetsRequest& request);
+AuditActions actions_of(const protocol::ElectLeadersRequest& request);
+AuditActions actions_of(const protocol::AlterPartitionReassignmentsRequest& request);
+AuditActions actions_of(const protocol::AlterReplicaLogDirsRequest& request);
+AuditActions actions_of(const protocol::UpdateFeaturesRequest& request);
+AuditActions actions_of(const protocol::UnregisterBrokerRequest& request);
+AuditActions actions_of(const protocol::UnregisterControllerRequest& request);
+AuditActions actions_of(const protocol::AddRaftVoterRequest& request);
+AuditActions actions_of(const protocol::RemoveRaftVoterRequest& request);
 
 /// None where the request only asks whether it could be done.
 template <class Request>
-AuditEvents acts_to_tell(const Request& request) {
+AuditActions actions_to_audit(const Request& request) {
   if constexpr (requires { request.validate_only; }) {
     if (request.validate_only) return {};
   }
-  return acts_of(request);
+  return actions_of(request);
 }
 
 }  // namespace cairn::broker

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table from API key to handler. A Route decodes a request of one API, calls its handler (the
-// overload of `handle` for that request) and encodes the answer. An API is served, and advertised,
-// if and only if it has a Route: dispatch_*.cpp list the requests of a slice, one line each.
+// overload of `handle` for that request) and encodes the response. An API is served, and
+// advertised, if and only if it has a Route. Each dispatch_*.cpp lists one slice of the table.
 #pragma once
 
 #include <array>
@@ -28,13 +28,13 @@ struct ClientSoftware {
   std::string version;
 };
 
-/// A request that was understood and answered; or why not, and then the connection is closed.
+/// The outcome of a decoded and handled request. An Error in its place closes the connection.
 struct Served {
-  std::optional<protocol::OutgoingFrame> frame{};  // none: nothing is to be sent
-  std::vector<ErrorCode> errors{};                 // that the answer tells of, for the metrics
-  bool close = false;                              // it failed, and nothing else can tell
-  bool from_follower = false;                      // a fetch of another broker's
-  Duration pause{};                                // what the client has to wait for its quotas
+  std::optional<protocol::OutgoingFrame> frame{};  // empty: no response is sent
+  std::vector<ErrorCode> errors{};                 // the response's error codes, for the metrics
+  bool close = false;                              // an acks=0 produce failed
+  bool from_follower = false;                      // a Fetch from another broker
+  Duration pause{};                                // the client's throttle time
 };
 
 struct Route {
@@ -50,7 +50,7 @@ inline bool is_served(const protocol::ApiEntry& api, bool controller_listener) {
   return controller_listener ? api.on_controller : api.on_broker;
 }
 
-/// All of them, in order of key.
+/// All routes, sorted by API key.
 std::span<const Route> routes();
 /// Null if the API is not served.
 const Route* find_route(std::int16_t key);
@@ -70,12 +70,12 @@ inline void remember(ClientSoftware& software, const protocol::ApiVersionsReques
 template <class Request>
 void remember(ClientSoftware&, const Request&) {}
 
-/// Produce with acks=0 has no answer, and where it failed the connection is closed to tell.
+/// A Produce with acks=0 has no response. A failure is reported by closing the connection.
 template <class Request>
-bool wants_answer(const Request&) {
+bool expects_response(const Request&) {
   return true;
 }
-inline bool wants_answer(const protocol::ProduceRequest& request) { return request.acks != 0; }
+inline bool expects_response(const protocol::ProduceRequest& request) { return request.acks != 0; }
 
 template <class Response>
 bool failed(const Response&) {
@@ -91,10 +91,10 @@ inline bool is_from_follower(const protocol::FetchRequest& request) {
   return request.replica_id >= 0 || request.replica_state.replica_id >= 0;
 }
 
-/// Whether it counts for the quotas of its client. What nodes ask of one another does not. Without
-/// access rules nothing but the listener tells a follower from a client that says it is one.
+/// Whether the request counts against the client's quotas. Inter-broker requests do not. Without an
+/// authorizer, only the listener distinguishes a follower from a client that claims to be one.
 inline bool counts(const Broker& broker, const RequestContext& context, bool from_follower) {
-  if (context.lent.charge == nullptr || !broker.has_quotas()) return false;
+  if (context.resources.charge == nullptr || !broker.has_quotas()) return false;
   if (protocol::api_entry(context.api_key).cluster_action) return false;
   return !from_follower || !(broker.config.authorizer.enabled ||
                              context.caller.listener == broker.config.inter_broker_listener_name);
@@ -106,7 +106,7 @@ Served encode(const Response& response, std::int16_t version, std::int32_t corre
   const std::size_t length = writer.reserve_length();
   protocol::write_response_header(writer, Response::api_key, version, correlation_id);
   write(writer, response, version);
-  // A field that this version cannot carry is left out; the rest is worth more than nothing.
+  // A field that this version cannot encode is omitted: a partial response is better than none.
   if (!writer.ok()) {
     logging::warn("response omits a field that this version cannot encode version={} field={}",
                   version, writer.refusal());
@@ -117,8 +117,7 @@ Served encode(const Response& response, std::int16_t version, std::int32_t corre
   return served;
 }
 
-/// Bytes behind the message are passed over, as Kafka does: librdkafka 2.16 leaves some behind
-/// Metadata 13.
+/// Trailing bytes are ignored, as in Kafka: librdkafka 2.16 sends some after Metadata v13.
 template <class Request>
 Result<Request> decode_request(BytesView body, std::int16_t version) {
   protocol::Reader reader(body, protocol::request_memory(body.size()));
@@ -158,18 +157,18 @@ runtime::Task<typename Request::Response> answer_caller(Broker& broker,
   return answer(broker, context, std::move(request));
 }
 
-/// The answer tells the client how long to wait for its quotas, and those of the controller. Its
-/// size may be what used them up, so it is written anew if it has to say so.
+/// Sets the throttle time to the longer of the client's and the controller's. The response's size
+/// counts against the quota, so the response is encoded again if the throttle time rises.
 template <class Response>
-void settle(Broker& broker, const RequestContext& context, bool counts, Response& response,
-            Served& served) {
+void apply_throttle(Broker& broker, const RequestContext& context, bool counts, Response& response,
+                    Served& served) {
   using std::chrono::milliseconds;
   if constexpr (requires { response.throttle_time_ms; }) {
     served.pause = milliseconds(response.throttle_time_ms);
   }
   if (!counts) return;
   const std::size_t bytes = served.frame ? served.frame->size() : 0;
-  const Duration wait = context.lent.charge->close(broker, context.api_key, bytes);
+  const Duration wait = context.resources.charge->close(broker, context.api_key, bytes);
   if (wait <= served.pause) return;
   served.pause = wait;
   if constexpr (requires { response.throttle_time_ms; }) {
@@ -186,30 +185,30 @@ runtime::Task<Result<Served>> serve(Broker& broker, RequestContext& context,
                                     ClientSoftware& software, BytesView body) {
   CO_TRY(Request request, detail::decode_request<Request>(body, context.version));
   detail::remember(software, request);
-  const bool wanted = detail::wants_answer(request);
+  const bool wanted = detail::expects_response(request);
   const bool from_follower = detail::is_from_follower(request);
   const bool counts = detail::counts(broker, context, from_follower);
   if (counts) {
-    ClientQuotas& account = context.lent.charge->account;
+    ClientQuotas& account = context.resources.charge->account;
     if (!account.is_current(broker, context.caller)) {
       co_await account.look_up(broker, context.caller);
     }
-    detail::bound(request, context.lent, broker.now());
-    context.lent.charge->open(broker, context.api_key);
+    detail::bound(request, context.resources, broker.now());
+    context.resources.charge->open(broker, context.api_key);
   }
-  AuditEvents acts;
+  AuditActions actions;
   if constexpr (Administrative<Request>) {
-    if (tells_of_acts(broker.config, context.caller)) acts = acts_to_tell(request);
+    if (is_audited(broker.config, context.caller)) actions = actions_to_audit(request);
   }
   typename Request::Response response = co_await answer_caller(broker, context, std::move(request));
-  if (counts) detail::withhold(response, context.lent, broker.now());
+  if (counts) detail::withhold(response, context.resources, broker.now());
   Served served;
   if (wanted || detail::failed(response)) {
     served = detail::encode(response, context.version, context.correlation_id);
   }
-  if constexpr (Administrative<Request>) tell_acts(context, std::move(acts), served.errors);
+  if constexpr (Administrative<Request>) audit_actions(context, std::move(actions), served.errors);
   served.from_follower = from_follower;
-  settle(broker, context, counts, response, served);
+  apply_throttle(broker, context, counts, response, served);
   if (!wanted && served.frame) {
     served.frame.reset();
     served.close = true;

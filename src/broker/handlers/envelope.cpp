@@ -87,8 +87,8 @@ runtime::Task<protocol::EnvelopeResponse> handle(Broker& broker, const RequestCo
   inner.caller.host = address_text(request.client_host_address);
   // Without one the request is the broker's own.
   if (request.request_principal) take_principal(*request.request_principal, inner.caller);
-  inner.lent.start_next = nullptr;
-  inner.lent.charge = nullptr;  // the broker that forwards has its client's account
+  inner.resources.start_next = nullptr;
+  inner.resources.charge = nullptr;  // the broker that forwards has its client's account
   inner.caller.forwarded = true;
   ClientSoftware software;
   Result<Served> served = co_await route->serve(broker, inner, software, reader.rest());

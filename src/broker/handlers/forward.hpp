@@ -135,7 +135,7 @@ runtime::Task<typename Request::Response> on_active_controller(Broker& broker, M
                                                                Request request,
                                                                Duration limit = forwarding_limit) {
   const Instant began = broker.now();
-  Duration* const waited = std::exchange(context.lent, {}).waited;
+  Duration* const waited = std::exchange(context.resources, {}).waited;
   auto call = [&config = broker.config, &controller = broker.controller, method,
                context = std::move(context), request = std::move(request), limit]() mutable {
     return detail::decide_or_forward(config, controller, method, std::move(context),

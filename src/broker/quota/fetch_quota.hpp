@@ -12,10 +12,10 @@ namespace cairn::broker::detail {
 template <class Request>
 void bound(Request&, RequestResources&, Instant) {}
 template <IsOneOf<protocol::FetchRequest, protocol::ShareFetchRequest> Request>
-void bound(Request& request, RequestResources& lent, Instant now) {
-  const ClientQuotas& account = lent.charge->account;
-  lent.over_quota = account.exceeds_fetch_quota(now);
-  if (lent.over_quota) request.max_wait_ms = 0;
+void bound(Request& request, RequestResources& resources, Instant now) {
+  const ClientQuotas& account = resources.charge->account;
+  resources.over_quota = account.exceeds_fetch_quota(now);
+  if (resources.over_quota) request.max_wait_ms = 0;
   const std::size_t most = account.most_fetched();
   if (static_cast<std::size_t>(std::max(request.max_bytes, 0)) > most) {
     request.max_bytes = static_cast<std::int32_t>(most);
@@ -25,16 +25,16 @@ void bound(Request& request, RequestResources& lent, Instant now) {
 /// Other connections may have used up a shared quota while this fetch waited or read.
 template <class Response>
 void withhold(Response&, RequestResources&, Instant) {}
-inline void withhold(protocol::FetchResponse& response, RequestResources& lent, Instant now) {
-  if (!lent.over_quota && !lent.charge->account.exceeds_fetch_quota(now)) return;
-  lent.charge->note_withheld();
+inline void withhold(protocol::FetchResponse& response, RequestResources& resources, Instant now) {
+  if (!resources.over_quota && !resources.charge->account.exceeds_fetch_quota(now)) return;
+  resources.charge->note_withheld();
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitions) partition.records.emplace();
   }
 }
 /// Records that were acquired are always sent, because they are locked.
-inline void withhold(protocol::ShareFetchResponse&, RequestResources& lent, Instant) {
-  if (lent.over_quota) lent.charge->note_withheld();
+inline void withhold(protocol::ShareFetchResponse&, RequestResources& resources, Instant) {
+  if (resources.over_quota) resources.charge->note_withheld();
 }
 
 }  // namespace cairn::broker::detail

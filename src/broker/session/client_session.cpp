@@ -139,7 +139,7 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
 runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
   using enum SaslSession::Step::Then;
   if (!step.why.empty()) {
-    tell_refused_login(context_of({}).caller, step.user, step.why);
+    audit_failed_login(context_of({}).caller, step.user, step.why);
     service_->broker().shard.record({.kind = EventKind::failed_login,
                                      .code = event_code::login_failed,
                                      .principal = step.user.empty() ? "" : "User:" + step.user,
@@ -190,18 +190,18 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   RequestTimes times{.queued = begun - request.received};
   RequestContext context = context_of(*header);
   context.answer_before = answered_;
-  context.lent.answer = request.answer;
-  context.lent.sends_files = request.sends_files;
-  context.lent.release = [&request] { request.release(); };
+  context.resources.answer = request.answer;
+  context.resources.sends_files = request.sends_files;
+  context.resources.release = [&request] { request.release(); };
   KeptOnShard& kept = kept_.on[static_cast<std::size_t>(service_->broker().share.index)];
-  context.lent.gather = &kept_.gather;
-  context.lent.refused = &kept.refused;
-  context.lent.kept = &kept_;
-  context.lent.waited = &times.waited;
+  context.resources.gather = &kept_.gather;
+  context.resources.refused = &kept.refused;
+  context.resources.kept = &kept_;
+  context.resources.waited = &times.waited;
   const std::size_t request_bytes = request.bytes.size();
   QuotaUsage charge(account_, request_bytes, begun, times);
-  context.lent.charge = &charge;
-  context.lent.start_next = [&next_may_start, &charge] {
+  context.resources.charge = &charge;
+  context.resources.start_next = [&next_may_start, &charge] {
     if (!charge.holds_next_back()) next_may_start.set();
   };
   Result<Served> served =

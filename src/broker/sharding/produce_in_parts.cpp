@@ -10,27 +10,27 @@ using protocol::ProduceResponse;
 
 namespace {
 
-/// On the shard of the part, where the parts of a connection arrive in the order of their requests.
+/// Runs on the part's shard. The parts of one connection arrive there in request order.
 runtime::Task<> append_in_turn(SentPart<ProduceRequest> part, KeptOnShard& kept) {
   if (kept.produce_turn == nullptr) kept.produce_turn = std::make_shared<runtime::Turn>();
   const std::shared_ptr<runtime::Turn> of_shard = kept.produce_turn;
   std::optional<runtime::Turn::Held> turn(co_await of_shard->begin());
-  RequestResources& lent = part.context.lent;
-  const std::function<void()> tell_whole = std::move(lent.start_next);
-  lent.start_next = [&turn, &tell_whole] {
+  RequestResources& resources = part.context.resources;
+  const std::function<void()> notify_request = std::move(resources.start_next);
+  resources.start_next = [&turn, &notify_request] {
     turn.reset();
-    tell_whole();
+    notify_request();
   };
   part.answer = co_await handle(part.there, part.context, std::move(part.request));
 }
 
 KeptOnShard& kept_on(const Broker& shard, const RequestContext& context) {
-  return context.lent.kept->on[static_cast<std::size_t>(shard.share.index)];
+  return context.resources.kept->on[static_cast<std::size_t>(shard.share.index)];
 }
 
 runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext& context,
                                              Parts<ProduceRequest> parts) {
-  ProduceOrder& order = *context.lent.kept->produce_order;
+  ProduceOrder& order = *context.resources.kept->produce_order;
   const auto parts_here = std::ranges::count(parts, here.share.index, &Part<ProduceRequest>::shard);
   order.note_sent(parts_here);
   bool appended = false;
@@ -45,7 +45,7 @@ runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext&
   };
   // By reference: a copy of the lambda would cost an allocation.
   ScatterGather whole(here, context, parts.size(), std::cref(note_appended));
-  context.let_next_start();  // once this task suspends: its parts are sent by then
+  context.let_next_start();  // takes effect when this task suspends, after the parts are sent
   ProduceResponse answer = co_await send_out(whole, parts, send);
   note_appended();
   co_return answer;
@@ -57,7 +57,7 @@ runtime::Task<ProduceResponse> produce_in_parts(Broker& here, const RequestConte
                                                 ProduceRequest request) {
   Parts<ProduceRequest> parts = split(std::move(request), ShardOwners(here.share, here.image()));
   note_owners(context, parts);
-  std::shared_ptr<ProduceOrder>& order = context.lent.kept->produce_order;
+  std::shared_ptr<ProduceOrder>& order = context.resources.kept->produce_order;
   if (stays(here, parts)) {
     if (order != nullptr) order->note_stay();
     if (order == nullptr || order->have_all_appended_here()) {

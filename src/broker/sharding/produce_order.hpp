@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of one connection's produces where they go to several data shards. A produce lets the
-// next request start as soon as its parts are sent, so that the produces of one read cross
-// together. Invariants: on each shard the parts append in the order of their requests
-// (KeptOnShard::produce_turn); any other request starts only when all produces before it have
-// appended. Owner: the session. Used on the shard of the connection.
+// Orders one connection's Produce requests across data shards. A produce lets the next request
+// start as soon as its parts are sent, so that the produces of one socket read are sent as a batch.
+// Invariants: on each shard the parts append in request order (KeptOnShard::produce_turn); any
+// other request starts only after all earlier produces have appended. Owner: the session. Used on
+// the connection's shard.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,13 @@ namespace cairn::broker {
 
 class ProduceOrder {
  public:
-  /// Whether one of the last produces went to another shard: only then is a task for each worth it.
+  /// Whether a recent produce went to another shard. Only then is a task per produce worth its
+  /// cost.
   bool crossed_lately() const { return stays_in_a_row_ < lately; }
   void note_crossing() { stays_in_a_row_ = 0; }
   void note_stay() { stays_in_a_row_ += crossed_lately() ? 1 : 0; }
 
-  /// `parts_here`: those of the produce that stay on the shard of the connection.
+  /// `parts_here` is the number of the produce's parts that stay on the connection's shard.
   void note_sent(std::ptrdiff_t parts_here) {
     ++not_appended_;
     not_appended_here_ += parts_here;
@@ -28,10 +29,10 @@ class ProduceOrder {
     not_appended_here_ -= parts_here;
     if (--not_appended_ == 0) all_appended_.set();
   }
-  /// Then a produce for this shard alone needs no turn, whatever other shards still have to do.
+  /// If true, a produce for this shard alone can append at once, without waiting for other shards.
   bool have_all_appended_here() const { return not_appended_here_ == 0; }
   bool are_all_appended() const { return not_appended_ == 0; }
-  /// False: the task was cancelled.
+  /// Returns false if the task was cancelled.
   runtime::Task<bool> wait_all_appended() {
     while (!are_all_appended()) {
       if (!co_await all_appended_.wait()) co_return false;

@@ -16,32 +16,34 @@ ScatterGather::ScatterGather(Broker& here, const RequestContext& context, std::s
       not_released_(parts),
       parts_(parts) {}
 
-/// The parts waited side by side.
+/// The parts waited concurrently, so the request's wait is the longest of theirs.
 ScatterGather::~ScatterGather() {
-  context_.note_wait(std::ranges::max_element(parts_, {}, &OfPart::waited)->waited);
+  context_.note_wait(std::ranges::max_element(parts_, {}, &PartState::waited)->waited);
 }
 
 RequestContext& ScatterGather::context_for(std::size_t part, int shard) {
-  OfPart& one = parts_[part];
+  PartState& one = parts_[part];
   one.crosses = shard != here_.share.index;
-  KeptOnShard& kept = context_.lent.kept->on[static_cast<std::size_t>(shard)];
+  KeptOnShard& kept = context_.resources.kept->on[static_cast<std::size_t>(shard)];
   return one.context.emplace(RequestContext{
       .api_key = context_.api_key,
       .version = context_.version,
       .correlation_id = context_.correlation_id,
       .answer_before = context_.answer_before,
       .caller = context_.caller,
-      .lent = {
+      .resources = {
           .start_next = [this,
-                         &one] { tell_once(one, one.in_order, &ScatterGather::note_in_order); },
-          .release = [this, &one] { tell_once(one, one.released, &ScatterGather::note_released); },
+                         &one] { notify_once(one, one.in_order, &ScatterGather::note_in_order); },
+          .release = [this,
+                      &one] { notify_once(one, one.released, &ScatterGather::note_released); },
           .refused = &kept.refused,
           .waited = &one.waited}});
 }
 
-/// On the shard of the part.
-void ScatterGather::tell_once(const OfPart& part, bool& told, void (ScatterGather::*what)()) {
-  if (std::exchange(told, true)) return;
+/// Runs on the part's shard.
+void ScatterGather::notify_once(const PartState& part, bool& notified,
+                                void (ScatterGather::*what)()) {
+  if (std::exchange(notified, true)) return;
   if (!part.crosses) return (this->*what)();
   runtime::post(here_.shard, [this, what] { (this->*what)(); });
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends the parts of a request to the data shards that own what they name, and puts the answers
-// together. A crossing for each part, none for that of the connection's own shard. What the
-// connection lends stays on its shard: a part says there, by a message, when the next request may
-// start and when the request's memory is free. Used by route.hpp.
+// Sends the parts of a request to the data shards that own them, and merges the responses. Each
+// remote part costs one cross-shard call. The connection's resources stay on its shard: a part
+// posts a message there when the next request may start, and when the request's memory can be
+// released. Used by route.hpp.
 #pragma once
 
 #include <functional>
@@ -18,11 +18,11 @@
 
 namespace cairn::broker {
 
-/// What the parts of one request have in common, on the shard of its connection. What a part says
-/// arrives before its answer, so this outlives it.
+/// The state that the parts of one request share, on the connection's shard. A part's messages
+/// arrive before its response, so this object outlives them.
 class ScatterGather {
  public:
-  /// `in_order` is called once the order of what all parts do is fixed.
+  /// `in_order` is called once every part has allowed the next request to start.
   ScatterGather(Broker& here, const RequestContext& context, std::size_t parts,
                 std::function<void()> in_order);
   ScatterGather(Broker& here, const RequestContext& context, std::size_t parts)
@@ -32,18 +32,18 @@ class ScatterGather {
   ~ScatterGather();
 
   Broker& here() const { return here_; }
-  /// What the handler of a part is given on its shard. It lives as long as this.
+  /// The context for the handler of one part. It lives as long as this object.
   RequestContext& context_for(std::size_t part, int shard);
 
  private:
-  /// Used on the shard of the part until that is answered.
-  struct OfPart {
+  /// Used on the part's shard until its handler returns.
+  struct PartState {
     bool crosses = false, in_order = false, released = false;
     Duration waited{};
     std::optional<RequestContext> context;
   };
 
-  void tell_once(const OfPart& part, bool& told, void (ScatterGather::*what)());
+  void notify_once(const PartState& part, bool& notified, void (ScatterGather::*what)());
   void note_in_order();
   void note_released();
 
@@ -51,11 +51,11 @@ class ScatterGather {
   const RequestContext& context_;
   std::function<void()> in_order_;
   std::size_t not_in_order_, not_released_;
-  boost::container::small_vector<OfPart, 2> parts_;
+  boost::container::small_vector<PartState, 2> parts_;
 };
 
-/// A part on its way. All of it stays in the frames of the connection's shard, which waits; the
-/// shard of the part uses it there, so that nothing is moved from frame to frame.
+/// A part in flight. It refers to coroutine frames that are suspended on the connection's shard.
+/// The part's shard uses them in place, so that nothing is moved between frames.
 template <class Request>
 struct SentPart {
   Broker& there;
@@ -64,12 +64,12 @@ struct SentPart {
   typename Request::Response& answer;
 };
 
-/// On the shard of the part.
+/// Runs on the part's shard.
 template <class Request>
 runtime::Task<> serve_part(SentPart<Request> part) {
   std::optional<transport::AnswerMemory> memory;
   if (part.there.request_memory != nullptr) {
-    part.context.lent.answer = &memory.emplace(*part.there.request_memory);
+    part.context.resources.answer = &memory.emplace(*part.there.request_memory);
   }
   part.answer = co_await handle(part.there, part.context, std::move(part.request));
 }
@@ -80,8 +80,8 @@ runtime::Task<> submit_to(Broker& here, SentPart<Request> part, Serve serve) {
   return runtime::call_on(here.shard, part.there.shard, [part, serve] { return serve(part); });
 }
 
-/// `send(part)` makes the task that has a SentPart served on its shard. All parts are on their way
-/// when the calling task first suspends.
+/// `send(part)` returns the task that serves a SentPart on its shard. All parts have been sent when
+/// the calling task first suspends.
 template <class Request, class Send>
 runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<Request>& parts,
                                                    Send send) {
@@ -97,7 +97,7 @@ runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<R
     co_await crossing(0);
     co_return std::move(answers[0]);
   }
-  // The part that stays begins last, so that the other shards work meanwhile.
+  // The local part starts last, so that the other shards work in parallel with it.
   std::vector<runtime::Task<>> crossings;
   for (const bool stays : {false, true}) {
     for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -133,16 +133,16 @@ runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
   co_return co_await send_out(whole, parts, send);
 }
 
-/// The next request may start before it has appended (produce_order.hpp).
+/// The next request may start before this produce has appended (produce_order.hpp).
 runtime::Task<protocol::ProduceResponse> produce_in_parts(Broker& here,
                                                           const RequestContext& context,
                                                           protocol::ProduceRequest request);
 
-/// So that the connection is served where it asks for most.
+/// Records the parts' shards, so that the connection can move to the shard that it uses most.
 template <class Request>
 void note_owners(const RequestContext& context, const Parts<Request>& parts) {
-  if (context.lent.kept == nullptr) return;
-  for (const Part<Request>& part : parts) context.lent.kept->preference.note(part.shard);
+  if (context.resources.kept == nullptr) return;
+  for (const Part<Request>& part : parts) context.resources.kept->preference.note(part.shard);
 }
 
 template <class Request>

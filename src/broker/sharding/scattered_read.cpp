@@ -125,7 +125,7 @@ bool ScatteredRead::is_satisfied() const {
   return !bytes || *bytes >= wait_.min_bytes;
 }
 
-/// Waits a moment for data that is about to arrive, as long as that has paid on this connection.
+/// Waits briefly for more data, as long as such waits have been useful on this connection.
 runtime::Task<> ScatteredRead::gather(Duration waited) {
   const auto before = available();
   if (wait_.gather == nullptr || before.value_or(0) == 0) co_return;

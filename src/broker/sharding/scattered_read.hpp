@@ -78,7 +78,7 @@ class ScatteredRead {
  public:
   using Open = std::function<std::unique_ptr<ReadSource>()>;
 
-  /// `sources`: how often add() will be called; at least once.
+  /// `sources` is the number of calls to add(), at least one.
   ScatteredRead(runtime::Shard& here, std::size_t sources, ReadWait wait);
 
   /// `open` is called on the shard `there`.
@@ -87,7 +87,7 @@ class ScatteredRead {
   runtime::Task<Duration> wait();
   runtime::Task<> read(ReadLimit limit);
 
-  /// Of all sources, after wait().
+  /// The number of partitions in all sources. Valid after wait().
   std::size_t partitions() const;
 
  private:

@@ -13,7 +13,7 @@ using namespace protocol;
 
 namespace {
 
-/// The part of a shard, made of `frame` when something is added to it first.
+/// Returns the part for `shard`. On first use it is created as a copy of `frame`.
 template <class Request>
 Part<Request>& part_of(Parts<Request>& parts, int shard, const Request& frame) {
   const auto found = std::ranges::find(parts, shard, &Part<Request>::shard);
@@ -21,7 +21,7 @@ Part<Request>& part_of(Parts<Request>& parts, int shard, const Request& frame) {
   return parts.emplace_back(Part<Request>{.shard = shard, .request = frame});
 }
 
-/// One that names nothing is answered where it came.
+/// A request that names nothing is handled on the connection's shard.
 template <class Request>
 Parts<Request> or_whole(Parts<Request> parts, Request frame, const ShardOwners& owners) {
   if (parts.empty()) parts.push_back({owners.here(), std::move(frame)});
@@ -41,7 +41,7 @@ Parts<Request> with_order(Parts<Request> parts, RequestOrder order) {
   return parts;
 }
 
-/// The shard that owns all that `topics` name, if there is one.
+/// The shard that owns every partition in `topics`, if there is one.
 template <class Topic, class Partition, class Owner>
 std::optional<int> only_owner(const std::vector<Topic>& topics,
                               std::vector<Partition> Topic::* partitions, Owner& owner) {
@@ -57,11 +57,11 @@ std::optional<int> only_owner(const std::vector<Topic>& topics,
   return only;
 }
 
-/// `owner(topic, partition)` says whose each partition of a topic is.
+/// Splits a request by partition. `owner(topic, partition)` returns the partition's shard.
 template <class Request, class Topic, class Partition, class Owner>
-Parts<Request> divide_topics(Request request, std::vector<Topic> Request::* topics,
-                             std::vector<Partition> Topic::* partitions, const ShardOwners& owners,
-                             Owner owner) {
+Parts<Request> split_by_partition(Request request, std::vector<Topic> Request::* topics,
+                                  std::vector<Partition> Topic::* partitions,
+                                  const ShardOwners& owners, Owner owner) {
   if (const auto only = only_owner(request.*topics, partitions, owner)) {
     return whole(std::move(request), *only);
   }
@@ -83,14 +83,14 @@ Parts<Request> divide_topics(Request request, std::vector<Topic> Request::* topi
   return with_order(or_whole(std::move(parts), std::move(request), owners), std::move(order));
 }
 
-/// `divide_one(element)` gives the parts of each element of a list.
-template <class Request, class Element, class DivideOne>
-Parts<Request> divide_list(Request request, std::vector<Element> Request::* list,
-                           const ShardOwners& owners, DivideOne divide_one) {
+/// Splits a request by a list. `split_one(element)` returns the parts of one element.
+template <class Request, class Element, class SplitOne>
+Parts<Request> split_by_element(Request request, std::vector<Element> Request::* list,
+                                const ShardOwners& owners, SplitOne split_one) {
   std::vector<Element> all = std::exchange(request.*list, {});
   Parts<Request> parts;
   for (Element& element : all) {
-    for (Part<Element>& one : divide_one(std::move(element))) {
+    for (Part<Element>& one : split_one(std::move(element))) {
       (part_of(parts, one.shard, request).request.*list).push_back(std::move(one.request));
     }
   }
@@ -99,10 +99,10 @@ Parts<Request> divide_list(Request request, std::vector<Element> Request::* list
 
 /// A list whose elements belong to one shard each.
 template <class Request, class Element, class Owner>
-Parts<Request> divide_keys(Request request, std::vector<Element> Request::* list,
-                           const ShardOwners& owners, Owner owner) {
+Parts<Request> split_by_key(Request request, std::vector<Element> Request::* list,
+                            const ShardOwners& owners, Owner owner) {
   RequestOrder order = order_of(request.*list);
-  auto parts = divide_list(std::move(request), list, owners, [owner](Element element) {
+  auto parts = split_by_element(std::move(request), list, owners, [owner](Element element) {
     Parts<Element> whole;
     const int shard = owner(element);
     whole.push_back({shard, std::move(element)});
@@ -111,7 +111,7 @@ Parts<Request> divide_keys(Request request, std::vector<Element> Request::* list
   return with_order(std::move(parts), std::move(order));
 }
 
-/// That of the connection first: what is the same everywhere is taken from its answer.
+/// One part per shard. The connection's shard is first, so its response supplies the common fields.
 template <class Request>
 Parts<Request> to_all(const Request& request, const ShardOwners& owners) {
   Parts<Request> parts;
@@ -126,10 +126,10 @@ void take(std::vector<Element>& to, std::vector<Element>& from) {
   std::ranges::move(from, std::back_inserter(to));
 }
 
-/// One entry a topic, as one shard answers: clients count on it. `key` is what names a topic.
+/// Merges to one entry per topic, because clients rely on that. `key` identifies a topic.
 template <class Topic, class Partition, class Key>
-void take_topics(std::vector<Topic>& to, std::vector<Topic>& from,
-                 std::vector<Partition> Topic::* partitions, Key key) {
+void merge_topics(std::vector<Topic>& to, std::vector<Topic>& from,
+                  std::vector<Partition> Topic::* partitions, Key key) {
   take(to, from);
   std::ranges::sort(to, {}, key);
   std::size_t last = 0;
@@ -149,7 +149,7 @@ void keep_error(ErrorCode& to, ErrorCode from) {
   if (to == ErrorCode::none) to = from;
 }
 
-/// Versions that name topics by id leave the names empty, and the other way round.
+/// Versions that identify topics by ID leave the names empty, and vice versa.
 template <class Topic>
 int owner_of(const ShardOwners& owners, const Topic& topic, const std::string& name,
              std::int32_t partition) {
@@ -158,7 +158,7 @@ int owner_of(const ShardOwners& owners, const Topic& topic, const std::string& n
 }
 
 template <class Endpoint>
-void take_endpoints(std::vector<Endpoint>& to, std::vector<Endpoint>& from) {
+void merge_endpoints(std::vector<Endpoint>& to, std::vector<Endpoint>& from) {
   for (Endpoint& one : from) {
     const auto same = [&one](const Endpoint& other) { return other.node_id == one.node_id; };
     if (std::ranges::none_of(to, same)) to.push_back(std::move(one));
@@ -171,82 +171,84 @@ void take_endpoints(std::vector<Endpoint>& to, std::vector<Endpoint>& from) {
 
 Parts<ProduceRequest> split(ProduceRequest request, const ShardOwners& owners) {
   using Topic = ProduceRequest::TopicProduceData;
-  return divide_topics(std::move(request), &ProduceRequest::topic_data, &Topic::partition_data,
-                       owners, [&](const Topic& topic, const auto& partition) {
-                         return owner_of(owners, topic, topic.name, partition.index);
-                       });
+  return split_by_partition(std::move(request), &ProduceRequest::topic_data, &Topic::partition_data,
+                            owners, [&](const Topic& topic, const auto& partition) {
+                              return owner_of(owners, topic, topic.name, partition.index);
+                            });
 }
 
 void merge(ProduceResponse& to, ProduceResponse from) {
   using Topic = ProduceResponse::TopicProduceResponse;
-  take_topics(to.responses, from.responses, &Topic::partition_responses, name_and_id);
-  take_endpoints(to.node_endpoints, from.node_endpoints);
+  merge_topics(to.responses, from.responses, &Topic::partition_responses, name_and_id);
+  merge_endpoints(to.node_endpoints, from.node_endpoints);
 }
 
-/// What is forgotten belongs to a session, and a session to one shard.
 Parts<ListOffsetsRequest> split(ListOffsetsRequest request, const ShardOwners& owners) {
   using Topic = ListOffsetsRequest::ListOffsetsTopic;
-  return divide_topics(std::move(request), &ListOffsetsRequest::topics, &Topic::partitions, owners,
-                       [&](const Topic& topic, const auto& partition) {
-                         return owners.of(topic.name, PartitionIndex(partition.partition_index));
-                       });
+  return split_by_partition(std::move(request), &ListOffsetsRequest::topics, &Topic::partitions,
+                            owners, [&](const Topic& topic, const auto& partition) {
+                              return owners.of(topic.name,
+                                               PartitionIndex(partition.partition_index));
+                            });
 }
 
 void merge(ListOffsetsResponse& to, ListOffsetsResponse from) {
   using Topic = ListOffsetsResponse::ListOffsetsTopicResponse;
-  take_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
+  merge_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
 }
 
 Parts<OffsetForLeaderEpochRequest> split(OffsetForLeaderEpochRequest request,
                                          const ShardOwners& owners) {
   using Topic = OffsetForLeaderEpochRequest::OffsetForLeaderTopic;
-  return divide_topics(std::move(request), &OffsetForLeaderEpochRequest::topics, &Topic::partitions,
-                       owners, [&](const Topic& topic, const auto& partition) {
-                         return owners.of(topic.topic, PartitionIndex(partition.partition));
-                       });
+  return split_by_partition(std::move(request), &OffsetForLeaderEpochRequest::topics,
+                            &Topic::partitions, owners,
+                            [&](const Topic& topic, const auto& partition) {
+                              return owners.of(topic.topic, PartitionIndex(partition.partition));
+                            });
 }
 
 void merge(OffsetForLeaderEpochResponse& to, OffsetForLeaderEpochResponse from) {
   using Topic = OffsetForLeaderEpochResponse::OffsetForLeaderTopicResult;
-  take_topics(to.topics, from.topics, &Topic::partitions, &Topic::topic);
+  merge_topics(to.topics, from.topics, &Topic::partitions, &Topic::topic);
 }
 
 Parts<DeleteRecordsRequest> split(DeleteRecordsRequest request, const ShardOwners& owners) {
   using Topic = DeleteRecordsRequest::DeleteRecordsTopic;
-  return divide_topics(std::move(request), &DeleteRecordsRequest::topics, &Topic::partitions,
-                       owners, [&](const Topic& topic, const auto& partition) {
-                         return owners.of(topic.name, PartitionIndex(partition.partition_index));
-                       });
+  return split_by_partition(std::move(request), &DeleteRecordsRequest::topics, &Topic::partitions,
+                            owners, [&](const Topic& topic, const auto& partition) {
+                              return owners.of(topic.name,
+                                               PartitionIndex(partition.partition_index));
+                            });
 }
 
 void merge(DeleteRecordsResponse& to, DeleteRecordsResponse from) {
   using Topic = DeleteRecordsResponse::DeleteRecordsTopicResult;
-  take_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
+  merge_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
 }
 
 Parts<DescribeProducersRequest> split(DescribeProducersRequest request, const ShardOwners& owners) {
   using Topic = DescribeProducersRequest::TopicRequest;
-  return divide_topics(std::move(request), &DescribeProducersRequest::topics,
-                       &Topic::partition_indexes, owners,
-                       [&](const Topic& topic, std::int32_t partition) {
-                         return owners.of(topic.name, PartitionIndex(partition));
-                       });
+  return split_by_partition(std::move(request), &DescribeProducersRequest::topics,
+                            &Topic::partition_indexes, owners,
+                            [&](const Topic& topic, std::int32_t partition) {
+                              return owners.of(topic.name, PartitionIndex(partition));
+                            });
 }
 
 void merge(DescribeProducersResponse& to, DescribeProducersResponse from) {
   using Topic = DescribeProducersResponse::TopicResponse;
-  take_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
+  merge_topics(to.topics, from.topics, &Topic::partitions, &Topic::name);
 }
 
 Parts<AlterReplicaLogDirsRequest> split(AlterReplicaLogDirsRequest request,
                                         const ShardOwners& owners) {
   using Directory = AlterReplicaLogDirsRequest::AlterReplicaLogDir;
   using Topic = AlterReplicaLogDirsRequest::AlterReplicaLogDirTopic;
-  const auto divide_one = [&](Directory directory) {
-    return divide_topics(std::move(directory), &Directory::topics, &Topic::partitions, owners,
-                         [&](const Topic& topic, std::int32_t partition) {
-                           return owners.of(topic.name, PartitionIndex(partition));
-                         });
+  const auto split_one = [&](Directory directory) {
+    return split_by_partition(std::move(directory), &Directory::topics, &Topic::partitions, owners,
+                              [&](const Topic& topic, std::int32_t partition) {
+                                return owners.of(topic.name, PartitionIndex(partition));
+                              });
   };
   RequestOrder order;  // the response has one entry per topic, whatever its directories
   std::map<OrderEntry::Key, std::size_t> places;
@@ -258,13 +260,13 @@ Parts<AlterReplicaLogDirsRequest> split(AlterReplicaLogDirsRequest request,
     }
   }
   return with_order(
-      divide_list(std::move(request), &AlterReplicaLogDirsRequest::dirs, owners, divide_one),
+      split_by_element(std::move(request), &AlterReplicaLogDirsRequest::dirs, owners, split_one),
       std::move(order));
 }
 
 void merge(AlterReplicaLogDirsResponse& to, AlterReplicaLogDirsResponse from) {
   using Topic = AlterReplicaLogDirsResponse::AlterReplicaLogDirTopicResult;
-  take_topics(to.results, from.results, &Topic::partitions, &Topic::topic_name);
+  merge_topics(to.results, from.results, &Topic::partitions, &Topic::topic_name);
 }
 
 /// Goes whole to the owner of its first partition: MarkerWriter passes the others on, and a merge
@@ -283,19 +285,19 @@ Parts<WriteTxnMarkersRequest> split(WriteTxnMarkersRequest request, const ShardO
 // ---- several groups or transactional ids ----
 
 Parts<OffsetFetchRequest> split(OffsetFetchRequest request, const ShardOwners& owners) {
-  if (request.groups.empty()) {  // an old version, of one group
+  if (request.groups.empty()) {  // old versions name a single group
     const int owner = owners.of_group(request.group_id);
     return whole(std::move(request), owner);
   }
-  return divide_keys(std::move(request), &OffsetFetchRequest::groups, owners,
-                     [&](const auto& group) { return owners.of_group(group.group_id); });
+  return split_by_key(std::move(request), &OffsetFetchRequest::groups, owners,
+                      [&](const auto& group) { return owners.of_group(group.group_id); });
 }
 
 void merge(OffsetFetchResponse& to, OffsetFetchResponse from) { take(to.groups, from.groups); }
 
 Parts<DescribeGroupsRequest> split(DescribeGroupsRequest request, const ShardOwners& owners) {
-  return divide_keys(std::move(request), &DescribeGroupsRequest::groups, owners,
-                     [&](const std::string& group) { return owners.of_group(group); });
+  return split_by_key(std::move(request), &DescribeGroupsRequest::groups, owners,
+                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
 void merge(DescribeGroupsResponse& to, DescribeGroupsResponse from) {
@@ -304,8 +306,8 @@ void merge(DescribeGroupsResponse& to, DescribeGroupsResponse from) {
 
 Parts<ConsumerGroupDescribeRequest> split(ConsumerGroupDescribeRequest request,
                                           const ShardOwners& owners) {
-  return divide_keys(std::move(request), &ConsumerGroupDescribeRequest::group_ids, owners,
-                     [&](const std::string& group) { return owners.of_group(group); });
+  return split_by_key(std::move(request), &ConsumerGroupDescribeRequest::group_ids, owners,
+                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
 void merge(ConsumerGroupDescribeResponse& to, ConsumerGroupDescribeResponse from) {
@@ -314,8 +316,8 @@ void merge(ConsumerGroupDescribeResponse& to, ConsumerGroupDescribeResponse from
 
 Parts<ShareGroupDescribeRequest> split(ShareGroupDescribeRequest request,
                                        const ShardOwners& owners) {
-  return divide_keys(std::move(request), &ShareGroupDescribeRequest::group_ids, owners,
-                     [&](const std::string& group) { return owners.of_group(group); });
+  return split_by_key(std::move(request), &ShareGroupDescribeRequest::group_ids, owners,
+                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
 void merge(ShareGroupDescribeResponse& to, ShareGroupDescribeResponse from) {
@@ -324,8 +326,8 @@ void merge(ShareGroupDescribeResponse& to, ShareGroupDescribeResponse from) {
 
 Parts<StreamsGroupDescribeRequest> split(StreamsGroupDescribeRequest request,
                                          const ShardOwners& owners) {
-  return divide_keys(std::move(request), &StreamsGroupDescribeRequest::group_ids, owners,
-                     [&](const std::string& group) { return owners.of_group(group); });
+  return split_by_key(std::move(request), &StreamsGroupDescribeRequest::group_ids, owners,
+                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
 void merge(StreamsGroupDescribeResponse& to, StreamsGroupDescribeResponse from) {
@@ -334,8 +336,8 @@ void merge(StreamsGroupDescribeResponse& to, StreamsGroupDescribeResponse from) 
 
 Parts<DescribeShareGroupOffsetsRequest> split(DescribeShareGroupOffsetsRequest request,
                                               const ShardOwners& owners) {
-  return divide_keys(std::move(request), &DescribeShareGroupOffsetsRequest::groups, owners,
-                     [&](const auto& group) { return owners.of_group(group.group_id); });
+  return split_by_key(std::move(request), &DescribeShareGroupOffsetsRequest::groups, owners,
+                      [&](const auto& group) { return owners.of_group(group.group_id); });
 }
 
 void merge(DescribeShareGroupOffsetsResponse& to, DescribeShareGroupOffsetsResponse from) {
@@ -343,16 +345,16 @@ void merge(DescribeShareGroupOffsetsResponse& to, DescribeShareGroupOffsetsRespo
 }
 
 Parts<DeleteGroupsRequest> split(DeleteGroupsRequest request, const ShardOwners& owners) {
-  return divide_keys(std::move(request), &DeleteGroupsRequest::groups_names, owners,
-                     [&](const std::string& group) { return owners.of_group(group); });
+  return split_by_key(std::move(request), &DeleteGroupsRequest::groups_names, owners,
+                      [&](const std::string& group) { return owners.of_group(group); });
 }
 
 void merge(DeleteGroupsResponse& to, DeleteGroupsResponse from) { take(to.results, from.results); }
 
 Parts<DescribeTransactionsRequest> split(DescribeTransactionsRequest request,
                                          const ShardOwners& owners) {
-  return divide_keys(std::move(request), &DescribeTransactionsRequest::transactional_ids, owners,
-                     [&](const std::string& id) { return owners.of_transaction(id); });
+  return split_by_key(std::move(request), &DescribeTransactionsRequest::transactional_ids, owners,
+                      [&](const std::string& id) { return owners.of_transaction(id); });
 }
 
 void merge(DescribeTransactionsResponse& to, DescribeTransactionsResponse from) {
@@ -361,11 +363,11 @@ void merge(DescribeTransactionsResponse& to, DescribeTransactionsResponse from) 
 
 Parts<AddPartitionsToTxnRequest> split(AddPartitionsToTxnRequest request,
                                        const ShardOwners& owners) {
-  if (request.transactions.empty()) {  // a client's, of one transaction
+  if (request.transactions.empty()) {  // a client's request names a single transaction
     const int owner = owners.of_transaction(request.v3_and_below_transactional_id);
     return whole(std::move(request), owner);
   }
-  return divide_keys(
+  return split_by_key(
       std::move(request), &AddPartitionsToTxnRequest::transactions, owners,
       [&](const auto& transaction) { return owners.of_transaction(transaction.transactional_id); });
 }
@@ -375,7 +377,7 @@ void merge(AddPartitionsToTxnResponse& to, AddPartitionsToTxnResponse from) {
   take(to.results_by_transaction, from.results_by_transaction);
 }
 
-// ---- what every shard has some of ----
+// ---- requests that go to every shard ----
 
 Parts<ListGroupsRequest> split(ListGroupsRequest request, const ShardOwners& owners) {
   return to_all(request, owners);
@@ -407,7 +409,7 @@ void merge(DescribeLogDirsResponse& to, DescribeLogDirsResponse from) {
         std::ranges::find(to.results, directory.log_dir, [](auto& one) { return one.log_dir; });
     if (same == to.results.end()) continue;
     keep_error(same->error_code, directory.error_code);
-    take_topics(same->topics, directory.topics, &Topic::partitions, &Topic::name);
+    merge_topics(same->topics, directory.topics, &Topic::partitions, &Topic::name);
   }
 }
 

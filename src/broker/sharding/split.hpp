@@ -48,7 +48,7 @@ template <class Request>
 struct Part {
   int shard = 0;
   Request request;
-  std::size_t latest = SIZE_MAX;  // the element of the whole that was added last
+  std::size_t latest = SIZE_MAX;  // index in the request of the topic that was added last
   RequestOrder order = {};        // of the whole request; only in the first of several parts
 };
 
@@ -107,7 +107,7 @@ void merge(protocol::DeleteGroupsResponse& to, protocol::DeleteGroupsResponse fr
 void merge(protocol::DescribeTransactionsResponse& to, protocol::DescribeTransactionsResponse from);
 void merge(protocol::AddPartitionsToTxnResponse& to, protocol::AddPartitionsToTxnResponse from);
 
-// What every shard has some of.
+// Requests that go to every shard.
 Parts<protocol::ListGroupsRequest> split(protocol::ListGroupsRequest request,
                                          const ShardOwners& owners);
 Parts<protocol::ListTransactionsRequest> split(protocol::ListTransactionsRequest request,

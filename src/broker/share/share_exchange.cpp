@@ -190,7 +190,8 @@ runtime::Task<> ShareExchange::fetch(const protocol::ShareFetchRequest& request,
       by_shard([](const ShareEntry& entry) { return entry.rank.has_value(); });
   if (shards.empty() || request.max_records <= 0) co_return;
   for (const ShardEntries& shard : shards) {
-    if (context_.lent.kept) context_.lent.kept->preference.note(shard.broker->share.index);
+    if (context_.resources.kept)
+      context_.resources.kept->preference.note(shard.broker->share.index);
   }
   const share::AcquireLimit limit{.records = request.max_records,
                                   .is_strict = request.share_acquire_mode == record_limit_mode,
@@ -214,8 +215,8 @@ runtime::Task<> ShareExchange::fetch(const protocol::ShareFetchRequest& request,
     }
     context_.note_wait(co_await reads.wait());
     const ReadLimit read_limit{.max_bytes = static_cast<std::size_t>(max_bytes),
-                               .memory = context_.lent.answer,
-                               .reads_nothing = context_.lent.over_quota,
+                               .memory = context_.resources.answer,
+                               .reads_nothing = context_.resources.over_quota,
                                .max_records = request.max_records};
     co_await reads.read(read_limit);
     const bool may_wait = request.min_bytes > 0 && max_bytes > 0 && broker_.now() < deadline;

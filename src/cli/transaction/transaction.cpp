@@ -177,7 +177,7 @@ Task<int> find_hanging(Session& session, Globals globals, TransactionArguments a
   if (!found) co_return report(globals, "find hanging transactions", found.error());
   const auto in_doubt =
       std::ranges::count(found->all, OpenTransaction::Fate::unknown, &OpenTransaction::fate);
-  std::erase_if(found->all, [](const OpenTransaction& open) { return !open.needs_somebody(); });
+  std::erase_if(found->all, [](const OpenTransaction& open) { return !open.needs_operator(); });
   Printer out(globals.json ? hanging_as_json(found->all) : hanging_as_text(found->all));
   out.flush();
   warn_of_untold(found->untold);

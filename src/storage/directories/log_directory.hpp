@@ -36,7 +36,7 @@ class LogDirectory {
  public:
   /// Of the logs in it, those of `share` are looked at. `index` is its place in log.dirs; behind
   /// them stands that of the metadata, if it is apart.
-  LogDirectory(Environment& environment, std::string path, std::size_t index, ShardShare share)
+  LogDirectory(Environment& environment, std::string path, std::size_t index, ShardSlot share)
       : path(path),
         index(index),
         health(path, environment.limits),
@@ -88,7 +88,7 @@ class LogDirectory {
   runtime::Task<> read_listed();
 
   Environment& environment_;
-  ShardShare share_;
+  ShardSlot share_;
   bool reading_ = false;
   runtime::Latch read_;
   std::array<Offsets, log::checkpoints.size()> offsets_;

@@ -230,7 +230,7 @@ class TwoShardsTest : public testing::DataStage {
     node.create_topic("orders");
     start();
     empty.start();
-    const int owner = ShardShare::owner("orders", PartitionIndex(0), 2);
+    const int owner = ShardSlot::owner("orders", PartitionIndex(0), 2);
     for (const int index : {0, 1}) {
       Broker::Parts parts = parts_with(index == owner ? node.table() : empty.table());
       parts.share = {.index = index, .shards = 2};

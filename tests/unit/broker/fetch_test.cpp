@@ -133,7 +133,7 @@ class AnswerMemoryTest : public testing::DataStage {
   auto ask_for(std::size_t batches) {
     answers.emplace_back(memory);
     RequestContext& own = contexts.emplace_back(context);
-    own.lent.answer = &answers.back();
+    own.resources.answer = &answers.back();
     FetchRequest request = question(0);
     request.max_wait_ms = 10'000;
     request.min_bytes = static_cast<std::int32_t>(batches * batch);

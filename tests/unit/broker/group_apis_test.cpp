@@ -55,7 +55,7 @@ TEST_F(GroupApisTest, members_hold_no_request_memory_while_they_wait_for_each_ot
   int released = 0;
   transport::Frame frame;
   frame.on_release = [&released] { ++released; };
-  context.lent.release = [&frame] { frame.release(); };
+  context.resources.release = [&frame] { frame.release(); };
   protocol::JoinGroupRequest join;
   join.group_id = "g";
   join.group_instance_id = "i";

@@ -136,7 +136,7 @@ TEST_F(ProduceTest, gives_its_request_back_before_it_waits_for_its_acknowledgeme
   bool released = false;
   transport::Frame frame;
   frame.on_release = [&] { released = true; };
-  context.lent.release = [&frame] { frame.release(); };
+  context.resources.release = [&frame] { frame.release(); };
   const auto asked = ask(request("copied", make_batch({})));
   run_for(100ms);
   EXPECT_FALSE(asked->has_value());

@@ -66,7 +66,7 @@ TEST_F(Split, gives_each_shard_its_partitions_and_the_rest_of_the_request) {
     EXPECT_EQ(part.request.isolation_level, 1);
     EXPECT_LE(part.request.topics.size(), 2u) << "a topic stands once in a part";
     for (const auto& [topic, partition] : named_in(part.request)) {
-      EXPECT_EQ(ShardShare::owner(topic, PartitionIndex(partition), shards), part.shard);
+      EXPECT_EQ(ShardSlot::owner(topic, PartitionIndex(partition), shards), part.shard);
       all.insert({topic, partition});
     }
   }
@@ -81,7 +81,7 @@ TEST_F(Split, finds_partitions_by_the_id_of_their_topic) {
   std::size_t count = 0;
   for (const auto& part : split(request, owners())) {
     for (const auto& one : part.request.topic_data.at(0).partition_data) {
-      EXPECT_EQ(ShardShare::owner("orders", PartitionIndex(one.index), shards), part.shard);
+      EXPECT_EQ(ShardSlot::owner("orders", PartitionIndex(one.index), shards), part.shard);
       ++count;
     }
   }

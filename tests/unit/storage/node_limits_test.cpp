@@ -43,7 +43,7 @@ class EightShards {
   }
   LogDirectories& owner(std::int32_t index) {
     return *shares_[static_cast<std::size_t>(
-        ShardShare::owner("topic", PartitionIndex(index), shards))];
+        ShardSlot::owner("topic", PartitionIndex(index), shards))];
   }
   /// A compacted log with one closed segment of 1,000 keys and more than 100 KB.
   std::shared_ptr<PartitionLog> dirty_log(std::int32_t index) {

@@ -50,7 +50,7 @@ class SharedDirectories {
   LogDirectories& owner(std::int32_t index) {
     const auto shards = static_cast<int>(shares_.size());
     return *shares_[static_cast<std::size_t>(
-        ShardShare::owner("topic", PartitionIndex(index), shards))];
+        ShardSlot::owner("topic", PartitionIndex(index), shards))];
   }
   /// The ends of all logs, each as its owner has it; -1 where it has none.
   std::vector<std::int64_t> ends() {

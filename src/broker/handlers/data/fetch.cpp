@@ -78,7 +78,7 @@ class Fetch {
     const FetchSessionTerms asked = terms();
     const std::int32_t id = request_.session_id;
     const std::int32_t epoch = request_.session_epoch;
-    ConnectionState* const connection = context_.lent.kept;
+    ConnectionState* const connection = context_.resources.kept;
     if (epoch == NodeFetchSession::initial_epoch || epoch == NodeFetchSession::final_epoch) {
       if (id != 0) co_await close_session();
       if (epoch == NodeFetchSession::final_epoch) co_return Result<>{};
@@ -141,9 +141,9 @@ class Fetch {
       }
     }
     if (shards_.empty()) on_shard(owners.here());
-    if (context_.lent.kept == nullptr) return;
+    if (context_.resources.kept == nullptr) return;
     for (const ShardFetch& one : shards_) {
-      context_.lent.kept->preference.note(one.broker->share.index);
+      context_.resources.kept->preference.note(one.broker->share.index);
     }
   }
 
@@ -154,7 +154,7 @@ class Fetch {
     ScatteredRead reads(broker_.shard, shards_.size(),
                         {.min_bytes = static_cast<std::uint64_t>(min_bytes),
                          .max_wait = std::chrono::milliseconds(request_.max_wait_ms),
-                         .gather = is_follower_ ? nullptr : context_.lent.gather});
+                         .gather = is_follower_ ? nullptr : context_.resources.gather});
     for (ShardFetch& one : shards_) {
       reads.add(one.broker->shard,
                 [this, &one] { return std::make_unique<FetchPart>(call_, one); });
@@ -162,9 +162,9 @@ class Fetch {
     context_.note_wait(co_await reads.wait());
     if (call_.session != nullptr) call_.session->set_size(reads.partitions());
     co_await reads.read({.max_bytes = static_cast<std::size_t>(max_bytes),
-                         .memory = context_.lent.answer,
+                         .memory = context_.resources.answer,
                          .ignores_memory = is_follower_,
-                         .reads_nothing = context_.lent.over_quota});
+                         .reads_nothing = context_.resources.over_quota});
   }
 
   FetchResponse response() {

@@ -142,7 +142,7 @@ runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_
        .max_bytes = static_cast<std::size_t>(most),
        .bound = MUTANT("L14") && one.at_end ? ReadBound::log_end : bound_,
        .first_batch = first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
-       .may_stay_in_file = context_.lent.sends_files});
+       .may_stay_in_file = context_.resources.sends_files});
   if (!slice) {
     one.error = slice.error();
     co_return;

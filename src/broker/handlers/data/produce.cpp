@@ -212,14 +212,15 @@ class Produce {
   /// Of the batch that the producer sent before this one, if they share it.
   std::optional<Error> refusal_before(const TopicData& topic, std::int32_t index,
                                       BytesView records) const {
-    if (context_.lent.refused == nullptr || context_.lent.refused->empty()) return std::nullopt;
-    return context_.lent.refused->shared_by(key_of(topic, index), records);
+    if (context_.resources.refused == nullptr || context_.resources.refused->empty())
+      return std::nullopt;
+    return context_.resources.refused->shared_by(key_of(topic, index), records);
   }
 
   void note_refusal(const TopicData& topic, std::int32_t index, BytesView records,
                     const Error& error) const {
-    if (context_.lent.refused != nullptr) {
-      context_.lent.refused->note(key_of(topic, index), records, error);
+    if (context_.resources.refused != nullptr) {
+      context_.resources.refused->note(key_of(topic, index), records, error);
     }
   }
 

@@ -44,8 +44,8 @@ runtime::Task<std::string> create_as_client(Broker& broker, RequestContext conte
   constexpr std::size_t shown = 3;
   context.api_key = protocol::CreateTopicsRequest::api_key;
   context.version = protocol::CreateTopicsRequest::versions.max;
-  AuditEvents acts;
-  if (tells_of_acts(broker.config, context.caller)) acts = acts_of(creation);
+  AuditActions actions;
+  if (is_audited(broker.config, context.caller)) actions = actions_of(creation);
   auto creating = on_active_controller(broker, &controller::Controller::create_topics, context,
                                        std::move(creation), timeout);
   const protocol::CreateTopicsResponse created = co_await std::move(creating);
@@ -60,7 +60,7 @@ runtime::Task<std::string> create_as_client(Broker& broker, RequestContext conte
       failed.push_back(fmt::format("{} ({:.500})", topic.name, topic.error_message.value_or("")));
     }
   }
-  tell_acts(context, std::move(acts), errors);
+  audit_actions(context, std::move(actions), errors);
   std::string why;
   if (!denied.empty()) {
     why += fmt::format("; the client lacks the CREATE permission on {}", fmt::join(denied, ", "));

@@ -116,7 +116,7 @@ runtime::Task<Result<SessionPartitions>> change_session(Broker& broker,
     if (change.epoch != share::opening_epoch) {
       return sessions.advance(key, change.epoch, change.added, change.forgotten);
     }
-    std::uint64_t& connection = context.lent.kept->share_connection;
+    std::uint64_t& connection = context.resources.kept->share_connection;
     if (connection == 0) connection = sessions.next_connection_id();
     return sessions.open(key, connection, change.added);
   });
