@@ -12,10 +12,10 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration between_turns = std::chrono::milliseconds(500);
-/// No broker is replaced that was away for less (metadata/failure_detector.hpp).
-constexpr Duration shortest_sleep = std::chrono::milliseconds(900);
-constexpr Duration patience = std::chrono::seconds(2);
+constexpr Duration tick_interval = std::chrono::milliseconds(500);
+/// A shorter stall never causes a failover (metadata/failure_detector.hpp).
+constexpr Duration shortest_stall = std::chrono::milliseconds(900);
+constexpr Duration catch_up_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -23,10 +23,10 @@ Task<> StallGuard::keep_awake() {
   runtime::Clock& clock = shard_.clock();
   seen_ = clock.now();
   while (!co_await runtime::cancelled()) {
-    co_await begins_.wait_until(clock, clock.now() + between_turns);
+    co_await begins_.wait_until(clock, clock.now() + tick_interval);
     look();
     if (!learning_) continue;
-    auto ask = [this] { return controller_.learn_latest(patience); };
+    auto ask = [this] { return controller_.learn_latest(catch_up_timeout); };
     co_await runtime::call_on(shard_, controller_shard_, ask);
     seen_ = clock.now();
     learning_ = false;
@@ -35,12 +35,12 @@ Task<> StallGuard::keep_awake() {
   seen_.reset();
 }
 
-/// The timer finds it out, or a request that comes before it.
+/// A stall is detected by the timer, or by a request that runs before the timer.
 void StallGuard::look() {
   if (!seen_) return;
   const Instant now = shard_.clock().now();
-  const Duration slept = now - std::exchange(*seen_, now) - between_turns;
-  if (slept < shortest_sleep || learning_ || MUTANT("L41")) return;
+  const Duration slept = now - std::exchange(*seen_, now) - tick_interval;
+  if (slept < shortest_stall || learning_ || MUTANT("L41")) return;
   logging::warn(
       "broker stalled for {} ms: requests for records wait until it has confirmed the current "
       "partition leaders",

@@ -72,7 +72,8 @@ class FetchSessionCache {
   using Session = std::shared_ptr<NodeFetchSession>;
 
   static constexpr Duration eviction_age = std::chrono::minutes(2);
-  /// A full cache examines so many sessions for each new one, continuing where it last stopped.
+  /// A full cache examines at most this many sessions for each new one, continuing where it last
+  /// stopped.
   static constexpr std::size_t most_examined = 1024;
 
   struct Opened {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Ends transactions that hold up the readers of partitions led here and that no coordinator will
-// end (transaction/hanging.hpp). Kafka leaves them to an administrator. It looks once in a while,
-// asks all coordinators, and writes the marker only if each has answered. Owner: Broker.
+// Ends hanging transactions, which block the consumers of partitions led by this broker and which
+// no coordinator will end (transaction/hanging.hpp). Kafka leaves them to an administrator. It
+// periodically queries all coordinators, and writes a marker only if every one has responded.
+// Owner: Broker.
 #pragma once
 
 #include <map>
@@ -24,7 +25,7 @@ class HangingTransactions {
  public:
   explicit HangingTransactions(Metrics& metrics);
 
-  /// Until its task is cancelled.
+  /// Runs until its task is cancelled.
   runtime::Task<> watch(Broker& broker);
 
  private:
@@ -36,7 +37,7 @@ class HangingTransactions {
     auto operator<=>(const Open&) const = default;
   };
   struct Seen {
-    Instant since;  // by this broker's clock: what records say of time is their producers'
+    Instant since;  // by the broker's clock, because producers choose record timestamps
     ProducerEpoch epoch;
     std::int32_t coordinator_epoch;
   };

@@ -17,7 +17,7 @@ class InitialUsers {
  public:
   explicit InitialUsers(Broker& broker);
 
-  /// One attempt. False: something is left to do, and the log says why.
+  /// Makes one attempt. Returns false, and logs the cause, if work remains.
   runtime::Task<bool> create();
 
  private:
@@ -30,7 +30,7 @@ class InitialUsers {
   Broker& broker_;
   security::Passwords users_;
   std::vector<security::Mechanism> mechanisms_;
-  std::string trouble_;  // that was logged last
+  std::string last_problem_;  // the last problem that was logged
 };
 
 }  // namespace cairn::broker

@@ -21,7 +21,7 @@ struct ConfiguredUser {
 
 struct SecurityStatus {
   std::vector<ConfiguredUser> users;
-  /// One line for each certificate or setting that is not in force, with the cause.
+  /// One line for each certificate or setting that is not in effect, with the cause.
   std::vector<std::string> problems;
 };
 

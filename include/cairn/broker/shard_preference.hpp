@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which data shard should serve a connection: the one that owns most of what it asks for, if there
-// is one. A producer or follower of one shard's partitions, or the member of a group, is moved
-// there after a few requests; where the shards take turns none ever gets ahead. Pure. Owner: the
-// session.
+// Chooses the data shard that should serve a connection: the one that owns most of what it
+// requests. A producer or follower of one shard's partitions, or a group member, moves there after
+// a few requests. A connection that alternates between shards stays. Pure. Owner: the session.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +11,7 @@ namespace cairn::broker {
 
 class ShardPreference {
  public:
-  /// A request, or its part, is for this shard.
+  /// Records that a request, or a part of one, went to this shard.
   void note(int shard) {
     if (shard == leading_) {
       ahead_ = std::min(ahead_ + 1, 2 * enough_);
@@ -23,12 +22,12 @@ class ShardPreference {
       --ahead_;
     }
   }
-  /// None: the connection is well at `here`.
+  /// The shard to move to; empty if the connection should stay on `here`.
   std::optional<int> better_than(int here) const {
     if (leading_ == here || ahead_ < enough_) return std::nullopt;
     return leading_;
   }
-  /// The next move needs a clearer lead: a move costs as much as some ten crossings.
+  /// The next move needs a clearer lead: a move costs as much as about ten cross-shard calls.
   void note_move() {
     ahead_ = 0;
     enough_ = std::min(2 * enough_, most_);

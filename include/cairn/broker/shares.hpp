@@ -45,10 +45,10 @@ class Shares {
   coordinator::ShareCoordinator& coordinator() { return coordinator_; }
   share::ShareSessions& sessions() { return sessions_; }
   ShareMetrics& metrics() { return metrics_; }
-  /// Does nothing once it has stopped.
+  /// Does nothing after stop().
   void spawn(runtime::Task<> task);
 
-  /// Begins to load it if necessary. Why this broker does not lead the partition.
+  /// Starts loading the share partition if necessary. Fails if this broker is not the leader.
   Result<std::shared_ptr<SharePartition>> open(const share::ShareKey& key);
   /// Null if it is not loaded.
   std::shared_ptr<SharePartition> find(const share::ShareKey& key) const;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What keeps a broker that stood still (stopped, or its whole machine) from taking records for
-// partitions that others lead by now: it first learns what was decided meanwhile. Records that a
-// client sent before it noticed wait in the sockets, and with acks=1 they would be acknowledged and
-// then cut off. Kafka's brokers do that. Where no controller answers the broker leads on, as it
-// does when it cannot be told. Owner: Broker, on its shard.
+// Keeps a broker that has stalled (its process or its machine was paused) from accepting records
+// for partitions that have a new leader: it first catches up with the metadata. Otherwise records
+// waiting in its sockets would be acknowledged with acks=1 and then truncated, as happens in Kafka.
+// If no controller responds, the broker continues to lead, as during any controller outage. Owner:
+// Broker, on its shard.
 #pragma once
 
 #include <optional>
@@ -23,9 +23,9 @@ class StallGuard {
              controller::Controller& controller)
       : shard_(shard), controller_shard_(controller_shard), controller_(controller) {}
 
-  /// Shows at each turn that time goes on here. Runs until it is cancelled.
+  /// Records the time periodically, so that a stall shows as a gap. Runs until it is cancelled.
   runtime::Task<> keep_awake();
-  /// Before records are taken: false if this broker has just woken up. Then wait for it.
+  /// Call before appending. False if the broker has just resumed from a stall; then await wait().
   bool is_over();
   runtime::Task<> wait();
 
@@ -35,7 +35,7 @@ class StallGuard {
   runtime::Shard& shard_;
   runtime::Shard& controller_shard_;
   controller::Controller& controller_;
-  std::optional<Instant> seen_;  // the last turn; none before keep_awake()
+  std::optional<Instant> seen_;  // the last tick; empty before keep_awake()
   bool learning_ = false;
   runtime::Event begins_, ended_;
 };

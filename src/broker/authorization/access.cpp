@@ -9,7 +9,7 @@
 namespace cairn::broker {
 namespace {
 
-/// Those that mean something for a type of resource.
+/// The operations that apply to a resource type.
 std::initializer_list<AclOperation> operations_of(AclResource type) {
   using enum AclOperation;
   static constexpr auto topic = {read,  write,    create,           remove,
@@ -33,8 +33,9 @@ bool Access::may(AclOperation operation, AclResource type, std::string_view name
   if (verdict.allowed) return true;
   const std::string sentence = metadata::explain(verdict, asker(), operation, type, name);
   const std::string key = std::to_string(std::hash<std::string>()(sentence));  // names may be long
-  const auto count = told_ != nullptr ? told_->to_log(key, cluster_denied, now_) : 1;
-  if (count) tell_denial(context_, {operation, type, name, sentence, *count});
+  const auto count =
+      logged_denials_ != nullptr ? logged_denials_->to_log(key, cluster_denied, now_) : 1;
+  if (count) audit_denial(context_, {operation, type, name, sentence, *count});
   if (shard_ == nullptr) return false;
   HistoryEvent event{
       .kind = EventKind::denial, .code = event_code::access_denied, .detail = sentence};
@@ -49,7 +50,7 @@ bool Access::might(AclOperation operation, AclResource type, std::string_view na
   return metadata::judge(config_.authorizer, *image_, asker(), operation, type, name).allowed;
 }
 
-bool Access::may_write_somewhere() const {
+bool Access::may_write_any_topic() const {
   return metadata::may_somewhere(config_.authorizer, *image_, asker(), AclOperation::write,
                                  AclResource::topic);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the caller of one request may do, by the newest rules that are known where it is decided. A
-// denial is told in the log with the rule that it rests on. Owner: the task that serves
-// the request.
+// Checks the permissions of one request's caller against the newest ACLs known on the deciding
+// node. A denial is logged with the ACL that caused it. Owner: the task that serves the request.
 #pragma once
 
 #include <memory>
@@ -16,7 +15,7 @@ namespace cairn::broker {
 using metadata::AclOperation;
 using metadata::AclResource;
 
-/// Where a request is decided: a broker asks the controller for what changes the cluster.
+/// Where a request is authorized. Requests that change the cluster are decided by the controller.
 enum class DecidedBy : std::uint8_t { broker, controller };
 
 class Access {
@@ -25,18 +24,18 @@ class Access {
          const RequestContext& context, DecidedBy by)
       : config_(config), image_(std::move(image)), context_(context), by_(by) {}
 
-  /// Clients ask again and again: with this a denial gets a line now and then, not each time.
-  void count_denials_in(Refusals& told, Instant now) {
-    told_ = &told;
+  /// Rate-limits the logging of denials, because clients retry denied requests repeatedly.
+  void count_denials_in(Refusals& logged_denials, Instant now) {
+    logged_denials_ = &logged_denials;
     now_ = now;
   }
   /// Records denials in the history of this shard, on which the request must be decided.
   void record_denials_on(runtime::Shard& shard) { shard_ = &shard; }
-  /// False: it may do everything.
+  /// False if the caller is allowed every operation.
   bool is_limited() const;
 
   bool may(AclOperation operation, AclResource type, std::string_view name) const;
-  /// The same for what only filters an answer, or has an alternative: a no is none for the log.
+  /// As may(), but a denial is not logged: for checks that filter a response or have a fallback.
   bool might(AclOperation operation, AclResource type, std::string_view name) const;
   bool may_on_cluster(AclOperation operation) const {
     return may(operation, AclResource::cluster, metadata::the_cluster);
@@ -44,19 +43,19 @@ class Access {
   bool might_on_cluster(AclOperation operation) const {
     return might(operation, AclResource::cluster, metadata::the_cluster);
   }
-  /// Idempotent producers need a right to write, wherever that is.
-  bool may_write_somewhere() const;
+  /// Whether the caller may write to some topic, which idempotent producers require.
+  bool may_write_any_topic() const;
 
-  /// A bit for each operation that is allowed, as "authorized operations" have them.
+  /// The bit set of allowed operations, in the format of Kafka's authorized operations fields.
   std::int32_t operations(AclResource type, std::string_view name) const;
-  /// Empty: there is no topic of that id.
+  /// Empty if no topic has that ID.
   std::string_view name_of(const TopicId& id) const;
 
   const metadata::Image& image() const { return *image_; }
   const config::ServerConfig& config() const { return config_; }
   const Caller& caller() const { return context_.caller; }
   const RequestContext& context() const { return context_; }
-  /// The rules as they are now, to be compared.
+  /// The identity of the current ACLs, for detecting a change.
   const auto& rules() const { return image_->acl_rules.identity(); }
   DecidedBy decided_by() const { return by_; }
 
@@ -69,7 +68,7 @@ class Access {
   std::shared_ptr<const metadata::Image> image_;
   const RequestContext& context_;
   DecidedBy by_;
-  Refusals* told_ = nullptr;
+  Refusals* logged_denials_ = nullptr;
   runtime::Shard* shard_ = nullptr;
   Instant now_{};
 };

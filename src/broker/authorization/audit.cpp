@@ -17,7 +17,7 @@ using namespace protocol;
 
 namespace {
 
-// A request may be as large as 100 MiB; its line may not.
+// A request may be as large as 100 MiB, so its log line is bounded.
 constexpr std::size_t max_audit_text = 1'000, max_actions_audited = 1'000, max_actions_logged = 10;
 
 std::string_view shortened(std::string_view text) { return text.substr(0, max_audit_text); }
@@ -82,7 +82,7 @@ std::string act_on_rule(const CreateAclsRequest::AclCreation& rule) {
 
 }  // namespace
 
-void tell_denial(const RequestContext& context, const Denial& denial) {
+void audit_denial(const RequestContext& context, const Denial& denial) {
   logging::info("denied client_id={} count={}: {}", shortened(context.caller.client_id),
                 denial.count, shortened(denial.sentence));
   if (!audit::is_kept()) return;
@@ -95,7 +95,7 @@ void tell_denial(const RequestContext& context, const Denial& denial) {
   audit::write("denied", fields);
 }
 
-/// The name is the client's own text, so the log has it as a JSON string.
+/// The user name is untrusted input, so it is logged as a JSON string.
 void audit_failed_login(const Caller& caller, std::string_view user, std::string_view why) {
   const std::string named = user.empty() ? "" : " user=" + Json().value(shortened(user)).text();
   logging::warn("closing connection client={} listener={}{}: {}",
@@ -198,7 +198,7 @@ AuditActions actions_of(const CreateDelegationTokenRequest& request) {
   const std::string owner = request.owner_principal_name.value_or("");
   return {owner.empty() ? "a token of its own" : "a token of " + owner};
 }
-// They name the token by its secret.
+// These requests identify the token by its secret HMAC, which must not be logged.
 AuditActions actions_of(const RenewDelegationTokenRequest&) { return {"a token"}; }
 AuditActions actions_of(const ExpireDelegationTokenRequest&) { return {"a token"}; }
 

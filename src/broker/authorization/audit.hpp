@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a node tells of refusals and of administrative acts: a line in its log, and one in the audit
-// log where that is kept. An act is told by the node that its client asked, once it is answered.
-// Names are told, never a value of a configuration, a password or a token. It keeps nothing.
+// Records denials, failed logins and administrative actions in the node's log, and in the audit log
+// if that is enabled. An action is recorded by the node that received the request, once the
+// response is ready. Records contain names, never configuration values, passwords or tokens.
+// Stateless.
 #pragma once
 
 #include <algorithm>
@@ -18,33 +19,34 @@ struct Denial {
   AclOperation operation;
   AclResource type;
   std::string_view name;
-  std::string_view sentence;  // as `cairn acl explain` says it
-  std::int64_t count;         // of those like it since the last line
+  std::string_view sentence;  // as `cairn acl explain` prints it
+  std::int64_t count;         // identical denials since the last log line
 };
 
-void tell_denial(const RequestContext& context, const Denial& denial);
+void audit_denial(const RequestContext& context, const Denial& denial);
 void audit_failed_login(const Caller& caller, std::string_view user, std::string_view why);
-/// `errors` are those of the answer.
+/// `errors` are the error codes of the response.
 void audit_actions(const RequestContext& context, std::vector<std::string> actions,
                    std::span<const ErrorCode> errors);
-/// Only a node with access rules or an audit log tells of acts.
+/// Actions are audited only on a node with an authorizer or an audit log.
 bool is_audited(const config::ServerConfig& config, const Caller& caller);
 
-constexpr bool changes_something(const protocol::Need& need) {
+constexpr bool is_mutating(const protocol::Need& need) {
   using enum AclOperation;
   return need.operation == create || need.operation == remove || need.operation == alter ||
          need.operation == alter_configs || need.operation == create_tokens;
 }
 
-/// By what its schema needs: a new API of this kind does not compile without its actions_of().
+/// Derived from the schema's `needs`, so a new administrative API does not compile without an
+/// overload of actions_of().
 template <class Request>
 concept Administrative =
-    (std::ranges::any_of(Request::needs, changes_something) &&
+    (std::ranges::any_of(Request::needs, is_mutating) &&
      !std::same_as<Request, protocol::DescribeClusterRequest>) ||
     IsOneOf<Request, protocol::RenewDelegationTokenRequest, protocol::ExpireDelegationTokenRequest,
             protocol::AlterShareGroupOffsetsRequest>;
 
-/// What is asked for, in a few words each.
+/// A short description of each requested action.
 using AuditActions = std::vector<std::string>;
 AuditActions actions_of(const protocol::CreateTopicsRequest& request);
 AuditActions actions_of(const protocol::DeleteTopicsRequest& request);
@@ -72,7 +74,7 @@ AuditActions actions_of(const protocol::UnregisterControllerRequest& request);
 AuditActions actions_of(const protocol::AddRaftVoterRequest& request);
 AuditActions actions_of(const protocol::RemoveRaftVoterRequest& request);
 
-/// None where the request only asks whether it could be done.
+/// Empty for a validate-only request.
 template <class Request>
 AuditActions actions_to_audit(const Request& request) {
   if constexpr (requires { request.validate_only; }) {

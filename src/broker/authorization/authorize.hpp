@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What authorize() (permits.hpp) makes of a request: the whole refusal, or what completes the
-// answer to the part that its caller may ask for. Refusals are in Kafka's codes and words. Owner:
-// the task that serves the request.
+// The result of authorize() (permits.hpp): either a complete error response, or a function that
+// completes the response to the authorized part of the request. Errors use Kafka's codes and
+// messages. Owner: the task that serves the request.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@ namespace cairn::broker {
 inline constexpr auto topic_denied = ErrorCode::topic_authorization_failed;
 inline constexpr auto cluster_denied = ErrorCode::cluster_authorization_failed;
 
-/// What Kafka says to it.
+/// Kafka's message for an authorization error.
 constexpr const char* denial_text(ErrorCode code) {
   switch (code) {
     case ErrorCode::topic_authorization_failed:
@@ -31,16 +31,16 @@ constexpr const char* denial_text(ErrorCode code) {
 
 template <class Response>
 struct Permit {
-  /// The whole answer: nothing is left for the handler.
+  /// The complete response. If it is set, the handler does not run.
   std::optional<Response> refusal = {};
-  /// Completes the handler's answer; empty: it is as the caller may see it.
+  /// Completes or filters the handler's response; empty if that needs no change.
   std::function<void(Response&)> amend = {};
 };
 
 template <class Request>
 using PermitFor = Permit<typename Request::Response>;
 
-/// The operations that the schema of a request names; where it names none, this does not compile.
+/// The operation that a request's schema requires. Does not compile if the schema names none.
 template <class Request>
 inline constexpr AclOperation on_topic = protocol::needed_on<Request, AclResource::topic>;
 template <class Request>
@@ -51,7 +51,7 @@ template <class Request>
 inline constexpr AclOperation on_transactional_id =
     protocol::needed_on<Request, AclResource::transactional_id>;
 
-/// The elements for which `allowed` says no, in their order.
+/// Removes and returns the elements for which `allowed` is false, in their order.
 template <class Element, class Allowed>
 std::vector<Element> take_out(std::vector<Element>& from, Allowed allowed) {
   std::vector<Element> out;
@@ -67,8 +67,8 @@ std::vector<Element> take_out(std::vector<Element>& from, Allowed allowed) {
   return out;
 }
 
-/// A right on a topic that a request names by name or by id. Ids are no secret, so one that is
-/// unknown is for the handler.
+/// Checks an operation on a topic given by name or by ID. Topic IDs are not secret, so an unknown
+/// ID is left to the handler.
 template <class Topic, class Name>
 bool may_on_topic(const Access& access, AclOperation operation, const Topic& topic, Name name) {
   if constexpr (requires { topic.topic_id; }) {
@@ -80,8 +80,8 @@ bool may_on_topic(const Access& access, AclOperation operation, const Topic& top
   return access.may(operation, AclResource::topic, std::invoke(name, topic));
 }
 
-/// Adds a result for each topic, and in it one for each of its partitions, with the code.
-/// `complete` sets what else a partition's result has.
+/// Adds a result with the error code for each partition of each topic. `complete` sets the other
+/// fields of a partition's result.
 template <class Result, class Topic, class Complete>
 void refuse_partitions(std::vector<Result>& results, const std::vector<Topic>& topics,
                        ErrorCode code, Complete complete) {
@@ -108,7 +108,7 @@ void refuse_partitions(std::vector<Result>& results, const std::vector<Topic>& t
   refuse_partitions(results, topics, code, [](const auto&) {});
 }
 
-/// The answer of APIs with one code for the whole.
+/// Rejects a request whose response has a single top-level error code.
 template <class Request>
 PermitFor<Request> refuse_whole(ErrorCode code) {
   typename Request::Response response;
@@ -119,7 +119,7 @@ PermitFor<Request> refuse_whole(ErrorCode code) {
   return {.refusal = std::move(response)};
 }
 
-/// Needs one right on the cluster, for the whole request.
+/// Requires one operation on the cluster for the whole request.
 template <class Request>
 PermitFor<Request> need_on_cluster(const Access& access) {
   if (access.may_on_cluster(on_cluster<Request>)) return {};

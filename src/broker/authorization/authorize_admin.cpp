@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What administration needs: rights on the topic, or on the cluster for all of them.
+// Authorizes the admin APIs. They need an ACL on the topic, or one on the cluster for all topics.
 #include <set>
 
 #include <cairn/metadata/client_quotas.hpp>
@@ -12,20 +12,20 @@ using namespace protocol;
 
 namespace {
 
-constexpr const char* denied_words = "Authorization failed.";
+constexpr const char* denied_message = "Authorization failed.";
 
 template <class Request>
 bool may_see(const Access& access, std::string_view topic) {
   return access.may(on_topic<Request>, AclResource::topic, topic);
 }
 
-/// A right on the cluster is one on each topic.
+/// Permission on the cluster implies permission on every topic.
 bool may_on_topic_or_cluster(const Access& access, AclOperation operation, std::string_view topic) {
   return access.might_on_cluster(operation) || access.may(operation, AclResource::topic, topic);
 }
 
-/// Of the topics that a metadata request names: those that it may see, and, where it would make
-/// missing ones, may create.
+/// Selects the topics of a Metadata request that the caller may describe and, if the request
+/// auto-creates missing topics, may create.
 class NamedTopics {
  public:
   using Topic = MetadataRequest::MetadataRequestTopic;
@@ -66,7 +66,7 @@ void show_operations(const Access& access, const MetadataRequest& request,
   }
 }
 
-/// What AlterConfigs and DescribeConfigs call a resource.
+/// Authorizes one resource of AlterConfigs or DescribeConfigs.
 template <class Request, class Resource>
 ErrorCode why_not_configure(const Access& access, const Resource& resource) {
   switch (config::ResourceType(resource.resource_type)) {
@@ -83,8 +83,8 @@ ErrorCode why_not_configure(const Access& access, const Resource& resource) {
   }
 }
 
-/// A broker decides on itself and its loggers, and the controller on the rest, for its rules are
-/// newer.
+/// A broker authorizes changes to itself and its loggers. The controller authorizes the rest,
+/// because its ACLs are newer.
 template <class Resource>
 bool is_decided_here(const Access& access, const Resource& resource) {
   const auto type = config::ResourceType(resource.resource_type);
@@ -93,7 +93,7 @@ bool is_decided_here(const Access& access, const Resource& resource) {
   return of_broker || access.decided_by() == DecidedBy::controller;
 }
 
-/// Takes out the resources without the right, of those that `is_asked` names, and refuses each.
+/// Removes the unauthorized resources among those that `is_asked` selects, and rejects each.
 template <class Result, class Request, class IsAsked>
 std::vector<Result> refuse_resources(const Access& access, Request& request, IsAsked is_asked) {
   std::vector<Result> refused;
@@ -111,7 +111,7 @@ std::vector<Result> refuse_resources(const Access& access, Request& request, IsA
   return refused;
 }
 
-/// One refusal for each thing that a request asks to change.
+/// Adds one error result for each requested change.
 template <class Result>
 void refuse_each(std::vector<Result>& results, std::size_t count) {
   Result refusal;
@@ -151,7 +151,7 @@ PermitFor<MetadataRequest> authorize(const Access& access, MetadataRequest& requ
       take_out(*request.topics, [&](const Topic& topic) { return named.may(topic); });
   const bool none_left = request.topics->empty() && !denied.empty();
   return {.amend = [access, request, denied, none_left](MetadataResponse& response) {
-    if (none_left) response.topics.clear();  // an empty list asked for all in version 0
+    if (none_left) response.topics.clear();  // in version 0, an empty list means all topics
     show_operations(access, request, response);
     for (const Topic& topic : denied) {
       auto& result = response.topics.emplace_back();
@@ -185,7 +185,7 @@ PermitFor<DescribeTopicPartitionsRequest> authorize(const Access& access,
       result.name = topic.name;
     }
   };
-  if (request.topics.empty()) {  // without names it would ask for all
+  if (request.topics.empty()) {  // an empty list would request all topics
     Response response;
     refuse(response);
     return {.refusal = std::move(response)};
@@ -231,7 +231,7 @@ PermitFor<CreateTopicsRequest> authorize(const Access& access, CreateTopicsReque
       auto& result = response.topics.emplace_back();
       result.name = topic.name;
       result.error_code = topic_denied;
-      result.error_message = denied_words;
+      result.error_message = denied_message;
       result.num_partitions = -1;
       result.replication_factor = -1;
       result.configs.emplace();
@@ -239,8 +239,8 @@ PermitFor<CreateTopicsRequest> authorize(const Access& access, CreateTopicsReque
   }};
 }
 
-/// A topic that the caller may not see is refused, there or not; its name is told only where he
-/// may.
+/// A topic that the caller may not describe is rejected whether or not it exists. The response
+/// includes a topic's name only if the caller may describe it.
 PermitFor<DeleteTopicsRequest> authorize(const Access& access, DeleteTopicsRequest& request,
                                          std::int16_t) {
   const auto may_delete = [&](std::string_view name) {

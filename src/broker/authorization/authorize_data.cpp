@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What producers and consumers need: WRITE and READ on topics, DESCRIBE for their offsets.
+// Authorizes the data APIs: WRITE and READ on topics, and DESCRIBE for their offsets.
 #include <cairn/record/batch.hpp>
 
 #include "permits.hpp"
@@ -21,7 +21,7 @@ bool has_transaction(const ProduceRequest& request) {
   const auto is_transactional = [](const auto& partition) {
     if (!partition.records) return false;
     BytesView rest = partition.records->view();
-    while (const auto batch = record::BatchView::parse(rest)) {  // any of them may be the one
+    while (const auto batch = record::BatchView::parse(rest)) {  // check every batch
       if (batch->is_transactional()) return true;
       rest = rest.subspan(batch->size());
     }
@@ -94,8 +94,9 @@ PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& reques
   }};
 }
 
-/// A session cannot remember a refusal, so one that would have to is refused as unknown. The client
-/// then names everything again and gets no session. FetchPermission covers a change of the ACLs.
+/// A fetch session cannot store a denial, so an incremental fetch with a denied topic is rejected
+/// as an unknown session. The client then sends a full fetch and gets no session. FetchPermission
+/// handles a change of the ACLs.
 PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, std::int16_t) {
   const bool is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
   if (is_follower || access.caller().on_controller_listener) {
@@ -187,8 +188,9 @@ PermitFor<InitProducerIdRequest> authorize(const Access& access, InitProducerIdR
   };
   if (!request.transactional_id) {
     const bool allowed = access.might_on_cluster(on_cluster<InitProducerIdRequest>) ||
-                         access.may_write_somewhere() ||
-                         access.may_on_cluster(on_cluster<InitProducerIdRequest>);  // tells the log
+                         access.may_write_any_topic() ||
+                         // logs the denial
+                         access.may_on_cluster(on_cluster<InitProducerIdRequest>);
     if (allowed) return {};
     return refuse(cluster_denied);
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What members of groups and transactional producers need: READ on their group, WRITE on their id.
+// Authorizes group members (READ on the group) and transactional producers (WRITE on their ID).
 #include <set>
 
 #include "permits.hpp"
@@ -25,7 +25,7 @@ bool may_use_id(const Access& access, const std::string& id) {
 
 constexpr auto without_offset = [](auto& answer) { answer.committed_offset = -1; };
 
-/// A right on the group, and one code for the whole.
+/// Requires an operation on the group, for APIs with a single top-level error code.
 template <class Request>
 PermitFor<Request> need_group(const Access& access, const Request& request) {
   if (may_use_group<Request>(access, request.group_id)) return {};
@@ -56,8 +56,8 @@ PermitFor<Request> permit_commits(const Access& access, Request& request) {
   }};
 }
 
-/// The topics of one group's offsets: those that were named and may not be seen are refused, of all
-/// there are they are left out.
+/// Authorizes the topics of one group's offsets. A named topic that the caller may not describe
+/// gets an error. If all topics are requested, such topics are omitted.
 template <class Topic, class Result>
 std::function<void(std::vector<Result>&)> permit_offsets(
     const Access& access, std::optional<std::vector<Topic>>& topics) {
@@ -241,13 +241,13 @@ PermitFor<DeleteGroupsRequest> authorize(const Access& access, DeleteGroupsReque
   }};
 }
 
-/// Brokers ask for others, whose rights their leaders have looked at. Of a client's topics all are
-/// added, or none.
+/// Brokers send this request for producers that the partition leader has already authorized. A
+/// client's topics are either all added or all rejected.
 PermitFor<AddPartitionsToTxnRequest> authorize(const Access& access,
                                                AddPartitionsToTxnRequest& request,
                                                std::int16_t version) {
-  constexpr std::int16_t first_of_brokers = 4;
-  if (version >= first_of_brokers) {
+  constexpr std::int16_t first_broker_version = 4;
+  if (version >= first_broker_version) {
     return need_on_cluster<AddPartitionsToTxnRequest>(access);
   }
   const bool owns_id =
@@ -298,7 +298,7 @@ PermitFor<EndTxnRequest> authorize(const Access& access, EndTxnRequest& request,
   return {.refusal = std::move(response)};
 }
 
-/// ALTER lets administrators end transactions that hang.
+/// ALTER lets administrators end hanging transactions.
 PermitFor<WriteTxnMarkersRequest> authorize(const Access& access, WriteTxnMarkersRequest& request,
                                             std::int16_t) {
   if (access.might_on_cluster(AclOperation::alter)) return {};

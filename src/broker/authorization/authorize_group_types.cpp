@@ -95,7 +95,7 @@ PermitFor<Request> permit_share_session(const Access& access, const Request& req
   return refuse_whole<Request>(no_group_access);
 }
 
-/// Takes out the topics on which the caller lacks the request's operation.
+/// Removes and returns the topics on which the caller lacks the request's operation.
 template <class Request>
 auto denied_topics(const Access& access, auto& topics) {
   return take_out(topics, [&](const auto& topic) {
@@ -154,7 +154,8 @@ PermitFor<ShareAcknowledgeRequest> authorize(const Access& access, ShareAcknowle
   return permit_share_session(access, request);
 }
 
-/// Named topics that the caller may not describe get an error. Of all topics, they are left out.
+/// Named topics that the caller may not describe get an error. If all topics are requested, such
+/// topics are omitted.
 PermitFor<DescribeShareGroupOffsetsRequest> authorize(const Access& access,
                                                       DescribeShareGroupOffsetsRequest& request,
                                                       std::int16_t) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tokens of others: rights on the user that owns them, or on the token.
+// Authorizes access to other users' delegation tokens: by ACLs on the owner, or on the token.
 #include <cairn/metadata/delegation_tokens.hpp>
 
 #include "permits_of_tokens.hpp"

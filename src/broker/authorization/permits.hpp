@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Holds each API to what its schema needs. authorize() takes out of a request what its caller may
-// not do, before its handler sees it; what was taken out is refused in the answer, in Kafka's
-// codes. Where the schema does not say how, an API has an overload of its own (permit_*.cpp); a
-// route without a authorize() does not compile. They look at permissions alone: whether something
-// exists is for the handler, so a name that the caller may not see is refused whether it exists or
-// not.
+// Enforces the `needs` of each API's schema. authorize() removes the unauthorized parts of a
+// request before the handler runs, and rejects them in the response with Kafka's error codes. An
+// API whose schema is not sufficient has its own overload (authorize_*.cpp); a route without
+// authorize() does not compile. Only permissions are checked here, and existence is left to the
+// handler, so a resource that the caller may not describe is rejected whether or not it exists.
 #pragma once
 
 #include <concepts>
@@ -59,8 +58,8 @@ namespace cairn::broker {
 template <class Request, class... Others>
 concept IsOneOf = (std::same_as<Request, Others> || ...);
 
-/// Those that the active controller decides on: it looks at the permission, too, for its rules are
-/// the newest (handlers/forward.hpp).
+/// Requests that the active controller decides. It also authorizes them, because its ACLs are the
+/// newest (handlers/forward.hpp).
 template <class Request>
 concept PermittedByController =
     IsOneOf<Request, protocol::AddRaftVoterRequest, protocol::AlterClientQuotasRequest,
@@ -74,14 +73,14 @@ concept PermittedByController =
             protocol::RemoveRaftVoterRequest, protocol::RenewDelegationTokenRequest,
             protocol::UnregisterBrokerRequest, protocol::UnregisterControllerRequest,
             protocol::UpdateFeaturesRequest>;
-/// A broker decides on its own settings and loggers, before it looks at them.
+/// A broker authorizes requests for its own configuration and loggers before it handles them.
 template <class Request>
 concept PermittedByBroker =
     !PermittedByController<Request> ||
     IsOneOf<Request, protocol::AlterConfigsRequest, protocol::IncrementalAlterConfigsRequest>;
 
-/// Those whose schema says all: it needs nothing, or one right on the cluster and has one code for
-/// the whole answer.
+/// Requests whose schema is sufficient: they need no permission, or one operation on the cluster
+/// with a single top-level error code.
 template <class Request>
   requires(Request::needs.empty())
 PermitFor<Request> authorize(const Access&, Request&, std::int16_t) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The permissions of what producers and consumers ask for, members of groups and transactions among
-// them (permits.hpp has the others, and says what authorize() does). Owner of the request: the
-// caller.
+// Authorizes the APIs of producers and consumers, including groups and transactions. permits.hpp
+// describes authorize() and declares the other APIs. Owner of the request: the caller.
 #pragma once
 
 #include <cairn/protocol/messages/add_offsets_to_txn.hpp>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the APIs of delegation tokens need (KIP-48, KIP-373). Whose a token is counts before any
-// rule: its decision knows that. Definitions are in authorize_tokens.cpp.
+// Authorizes the delegation token APIs (KIP-48, KIP-373). Token ownership takes precedence over
+// ACLs, and is checked where the request is decided. Definitions are in authorize_tokens.cpp.
 #pragma once
 
 #include <cairn/protocol/messages/create_delegation_token.hpp>

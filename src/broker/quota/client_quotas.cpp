@@ -14,7 +14,7 @@ constexpr QuotaKey keys[] = {QuotaKey::producer_byte_rate, QuotaKey::consumer_by
                              QuotaKey::request_percentage};
 constexpr std::size_t of_fetches = 1, of_time = 2;
 
-constexpr double nanoseconds_a_percent = 1e7;  // of a second
+constexpr double nanoseconds_per_percent = 1e7;  // of a second
 
 std::string describe_quota(QuotaKey key, const metadata::Quota& quota) {
   return fmt::format("{}={} for {} and {}", to_string(key), quota.limit,
@@ -24,14 +24,14 @@ std::string describe_quota(QuotaKey key, const metadata::Quota& quota) {
 
 }  // namespace
 
-/// On the shard of the first broker, which has the names.
+/// Runs on the first broker's shard, which owns the named rates.
 ClientQuotas::Limits ClientQuotas::find(Broker& first, const metadata::Image& image,
                                         const std::string& user, const std::string& client_id) {
   Limits limits;
   for (std::size_t i = 0; i < limits.size(); ++i) {
     const auto quota = quota_for(image, keys[i], user, client_id);
     if (!quota) continue;
-    const double per_second = i == of_time ? quota->limit * nanoseconds_a_percent : quota->limit;
+    const double per_second = i == of_time ? quota->limit * nanoseconds_per_percent : quota->limit;
     const Rate rate{.per_second = per_second,
                     .burst = per_second * to_seconds(first.config.socket.quota_time())};
     const std::string name = fmt::format("{} {}", to_string(keys[i]), name_of_share(*quota));

@@ -17,8 +17,8 @@ namespace {
 
 constexpr std::int16_t first_flexible_produce = 9;
 
-/// Whether a produce request asks for acks=all, read from its front.
-bool asks_for_all(BytesView frame) {
+/// Whether a produce request has acks=all. Decodes only the start of the frame.
+bool has_acks_all(BytesView frame) {
   protocol::Reader reader(frame);
   const Result<protocol::RequestHeader> header = protocol::read_request_header(reader);
   if (!header) return false;
@@ -38,13 +38,13 @@ std::size_t ClientSession::memory_for(BytesView begun, std::size_t size) const {
   return is_produce ? size : size + protocol::request_memory(size);
 }
 
-/// A produce waits for its commit after its append; who leads may be known only after an election.
-/// All others are served one by one, which costs no task of their own.
+/// A produce waits for its commit after the append, and a leader lookup may wait for an election.
+/// All other requests are served one at a time, which needs no extra task.
 bool ClientSession::may_overlap(const transport::Frame& request) const {
   if (login_ && !login_->is_done()) return false;
   switch (key_of(request.bytes)) {
     case protocol::ApiKey::produce:
-      return asks_for_all(request.bytes);
+      return has_acks_all(request.bytes);
     case protocol::ApiKey::add_partitions_to_txn:  // brokers send those of many producers
     case protocol::ApiKey::write_txn_markers:
     case protocol::ApiKey::initialize_share_group_state:
@@ -125,7 +125,7 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
       return log_in(
           {.why = "the user or delegation token was deleted", .user = user_of(principal_)});
     }
-    if (!login_->lets_pass(request.bytes, now)) {
+    if (!login_->can_bypass(request.bytes, now)) {
       login_->use(service_->login_rules());
       SaslSession::Step step = login_->take(request.bytes, service_->broker().image(), now,
                                             service_->broker().shard.clock().wall());
@@ -135,7 +135,7 @@ runtime::Task<Reply> ClientSession::serve(transport::Frame request,
   return serve_request(std::move(request), next_may_start);
 }
 
-/// A refusal comes late, so that passwords are not tried as fast as the processor allows.
+/// A failed authentication is reported after a delay, to slow down password guessing.
 runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
   using enum SaslSession::Step::Then;
   if (!step.why.empty()) {
@@ -151,7 +151,7 @@ runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
     if (login_->is_done()) {
       principal_ = login_->principal();
       service_->count_login(true);
-      if (tell_of_login_) std::exchange(tell_of_login_, nullptr)();
+      if (on_first_login_) std::exchange(on_first_login_, nullptr)();
     }
     co_return Reply{.frame = std::move(step.frame), .close = false};
   }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One client connection as the broker sees it: who it is, and each frame's way through header,
-// route and handler. Kafka's rules for what cannot be served: an API or a version we do not have
-// closes the connection, except for ApiVersions, whose answer tells the client what we have. Owner:
-// the connection.
+// One client connection: its identity, and the path of each frame through header, route and
+// handler. As in Kafka, an unsupported API or version closes the connection, except for
+// ApiVersions, whose response lists the supported versions. Owner: the connection.
 #pragma once
 
 #include <cairn/broker/listener_service.hpp>
@@ -24,7 +23,7 @@ class ClientSession : public transport::Session, private ListedConnection {
     const SaslSession::Rules& rules = service.login_rules();
     if (rules->asks_for_login()) login_.emplace(rules, service.broker().now());
   }
-  /// The connection goes on at another shard, that of the service.
+  /// Called when the connection moves to the shard of `service`.
   void move_to(ListenerService& service, RequestMetrics& metrics) {
     service_ = &service;
     metrics_ = &metrics;
@@ -39,7 +38,7 @@ class ClientSession : public transport::Session, private ListedConnection {
   }
   void after_login(const std::function<void()>& done) override {
     if (!login_) return done();
-    tell_of_login_ = done;
+    on_first_login_ = done;
   }
   bool is_overdue(Instant now) const override { return login_ && login_->is_overdue(now); }
   std::size_t memory_for(BytesView begun, std::size_t size) const override;
@@ -81,12 +80,12 @@ class ClientSession : public transport::Session, private ListedConnection {
   runtime::Endpoint peer_;
   ClientSoftware software_;
   std::string principal_ = "User:ANONYMOUS";
-  std::optional<SaslSession> login_;     // none: the listener asks for none
-  std::function<void()> tell_of_login_;  // empty after the first
+  std::optional<SaslSession> login_;      // empty: the listener has no SASL
+  std::function<void()> on_first_login_;  // cleared after the first login
   ConnectionState kept_;
   ClientQuotas account_;
   Usage usage_;
-  Instant answered_{};  // the latest request
+  Instant answered_{};  // time of the latest response
 };
 
 }  // namespace cairn::broker

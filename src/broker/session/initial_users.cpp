@@ -18,17 +18,18 @@ namespace {
 
 constexpr std::size_t mark_size = 4;
 
-/// The request in the node's own name, which needs no ACL.
+/// Sends the request as the node itself, which needs no ACL.
 template <class Method, class Request>
 Task<typename Request::Response> ask_as_node(Broker& broker, Method method, Request request) {
-  constexpr Duration patience = std::chrono::seconds(5);
+  constexpr Duration request_timeout = std::chrono::seconds(5);
   RequestContext context;
   context.api_key = Request::api_key;
   context.version = Request::versions.max;
   context.caller.client_id = fmt::format("broker-{}", broker.node_id());
   context.caller.host = "127.0.0.1";
   context.caller.is_this_node = true;
-  return on_active_controller(broker, method, std::move(context), std::move(request), patience);
+  return on_active_controller(broker, method, std::move(context), std::move(request),
+                              request_timeout);
 }
 
 /// The first failure among the results of a response; empty if there is none.
@@ -42,7 +43,7 @@ std::string first_failure(const auto& results) {
 
 }  // namespace
 
-/// A user that only PLAIN serves gets a credential too, for that is what can be removed.
+/// A PLAIN-only user gets a SCRAM credential too, because deleting it is how the user is removed.
 InitialUsers::InitialUsers(Broker& broker)
     : broker_(broker),
       users_(security::read_initial_users(broker.config).value_or(security::Passwords{})) {
@@ -99,7 +100,7 @@ Task<bool> InitialUsers::create() {
   }
   if (why.empty()) why = co_await mark_as_created();
   if (why.empty()) co_return true;
-  if (std::exchange(trouble_, why) != why) {
+  if (std::exchange(last_problem_, why) != why) {
     logging::warn("cannot create the users in cairn.scram.initial.users, will retry: {}", why);
   }
   co_return false;

@@ -26,12 +26,12 @@ class ListenerUsers {
   /// Whether this user of the metadata may authenticate on the listener.
   bool allows(const std::string& user) const;
   std::optional<security::ScramKeys> stored_keys(const std::string& user) const;
-  /// The keys of a real user, whose form the answer to an unknown name imitates.
+  /// The keys of a real user, whose form is imitated in the challenge for an unknown user.
   std::optional<security::ScramKeys> model_for(const std::string& unknown) const;
   /// The keys of a node's configured login, with the salt that the client was shown.
   std::optional<security::ScramKeys> node_keys(const std::string& user,
                                                const security::ScramKeys& shown) const;
-  /// Whether the metadata has this password for an initial user; nothing: it does not decide.
+  /// Whether the metadata has this password for an initial user; empty if it does not decide.
   std::optional<bool> has_stored_password(const std::string& user,
                                           const security::Secret& password) const;
   /// Whether removing this user from the metadata ends its login with this mechanism.

@@ -23,9 +23,9 @@ using Then = SaslSession::Step::Then;
 
 constexpr Duration time_to_log_in = std::chrono::seconds(30);
 constexpr Duration between_renewals = std::chrono::seconds(1);
-constexpr int most_requests_before = 5;  // clients ask for ApiVersions again in a lower version
+constexpr int max_requests_before_login = 5;  // clients retry ApiVersions with a lower version
 
-/// Length and bytes, without a header: the answer to a bare token.
+/// Length and bytes, without a header: the response to a bare token.
 protocol::OutgoingFrame bare_frame(BytesView bytes) {
   protocol::Writer writer;
   const std::size_t length = writer.reserve_length();
@@ -36,7 +36,7 @@ protocol::OutgoingFrame bare_frame(BytesView bytes) {
 
 }  // namespace
 
-/// The cause is reported once for a login: OAUTHBEARER knows it a step before it refuses.
+/// The cause is reported once per login: OAUTHBEARER knows it one step before it fails.
 SaslSession::Step SaslSession::after(const security::SaslStep& step, Then then,
                                      std::optional<protocol::OutgoingFrame> frame) {
   std::string why = step.cause.empty() ? step.refusal : step.cause;
@@ -57,7 +57,7 @@ bool SaslSession::is_overdue(Instant now) const {
   return state_ != State::done && now - opened_ > time_to_log_in;
 }
 
-bool SaslSession::lets_pass(BytesView frame, Instant now) const {
+bool SaslSession::can_bypass(BytesView frame, Instant now) const {
   if (state_ != State::done) return false;
   if (!expires_) return true;
   const bool may_renew = !was_renewed_ || now - opened_ >= between_renewals;
@@ -79,7 +79,7 @@ SaslSession::Step SaslSession::take(BytesView frame, std::shared_ptr<const metad
     return authenticate(*header, reader.rest(), now);
   }
   const bool may_ask = state_ == State::start && key == ApiKey::api_versions;
-  if (may_ask && ++requests_before_ <= most_requests_before) return {.then = Then::serve};
+  if (may_ask && ++requests_before_ <= max_requests_before_login) return {.then = Then::serve};
   if (state_ == State::done) return {.then = Then::end, .why = "SASL session expired"};
   return {.then = Then::end, .why = "client sent a request before SASL authentication"};
 }
@@ -147,8 +147,8 @@ std::unique_ptr<security::SaslServer> SaslSession::begin_exchange() const {
               }});
 }
 
-/// Tokens that have expired are none, whether they are still in the metadata or not. The
-/// connection may go on under another shard's rules before it asks.
+/// Expired tokens are ignored even if they are still in the metadata. The connection may move to
+/// another shard's rules before the function is called.
 security::FindScramKeys SaslSession::find_token_keys() const {
   if (rules_->token_keys.empty()) return {};
   return [this](const std::string& id) -> std::optional<security::ScramKeys> {
@@ -161,7 +161,7 @@ security::FindScramKeys SaslSession::find_token_keys() const {
   };
 }
 
-/// The exchange's next step. Once it is complete the connection has its principal.
+/// Runs the next step of the exchange, and sets the principal when the exchange completes.
 security::SaslStep SaslSession::exchange(BytesView token, Instant now) {
   security::SaslStep step = sasl_->take(token);
   attempted_ = sasl_->attempted_user();
@@ -216,7 +216,7 @@ SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& heade
   response.auth_bytes = std::move(step.answer);
   if (is_done() && expires_) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*expires_ - now);
-    response.session_lifetime_ms = std::max<std::int64_t>(left.count(), 1);  // 0 says: no end
+    response.session_lifetime_ms = std::max<std::int64_t>(left.count(), 1);  // 0 means no expiry
   }
   return after(step, refused ? Then::end_later : Then::answer,
                detail::encode(response, version, header.correlation_id).frame);
@@ -225,7 +225,8 @@ SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& heade
 SaslSession::Step SaslSession::take_bare_token(BytesView token, Instant now) {
   security::SaslStep step = exchange(token, now);
   if (!step.refusal.empty()) return after(step, Then::end_later, std::nullopt);
-  if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::answer};  // it is silent
+  // sends no response
+  if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::answer};
   return after(step, Then::answer, bare_frame(step.answer));
 }
 

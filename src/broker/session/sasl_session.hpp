@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far a connection to a listener with SASL has come, and what becomes of each of its frames:
+// The SASL authentication state of a connection, which decides how each frame is handled:
 //
 //   start     ApiVersions is served, a few times; SaslHandshake -> exchange; all else ends it
 //   exchange  SaslAuthenticate, or after SaslHandshake 0 the bare token -> done, or it ends
@@ -23,25 +23,25 @@ class SaslSession {
  public:
   struct Step {
     enum class Then : std::uint8_t {
-      serve,      // it is an ordinary request
-      answer,     // `frame`, and go on
-      end_later,  // after a failure: `frame`, if any, and the end, both after a while
-      end,        // at once
+      serve,      // an ordinary request
+      answer,     // send `frame` and continue
+      end_later,  // after a failure: wait, send `frame` if any, and close
+      end,        // close at once
     };
     Then then = Then::end;
     std::optional<protocol::OutgoingFrame> frame = {};
-    std::string why = {};   // it is refused, now or at its next step
-    std::string user = {};  // the name that the refused client gave, unverified
+    std::string why = {};   // why authentication fails, now or at the next step
+    std::string user = {};  // the unverified name that the rejected client gave
   };
 
   using Rules = std::shared_ptr<const security::LoginRules>;
 
   SaslSession(Rules rules, Instant now) : rules_(std::move(rules)), opened_(now) {}
-  SaslSession(const SaslSession&) = delete;  // its exchange looks at it
+  SaslSession(const SaslSession&) = delete;  // its exchange refers to it
   SaslSession& operator=(const SaslSession&) = delete;
 
-  /// Whether requests are served, and this frame is none that take() must see.
-  bool lets_pass(BytesView frame, Instant now) const;
+  /// Whether authentication is complete and the frame can be served without calling take().
+  bool can_bypass(BytesView frame, Instant now) const;
   Step take(BytesView frame, std::shared_ptr<const metadata::Image> image, Instant now,
             WallTime wall);
 
@@ -51,7 +51,7 @@ class SaslSession {
   bool is_done() const { return state_ == State::done; }
   /// "User:name"; empty until the first login is done.
   const std::string& principal() const { return principal_; }
-  /// Whether it is a delegation token that says so.
+  /// Whether the client authenticated with a delegation token.
   bool by_token() const { return by_token_; }
   bool is_overdue(Instant now) const;
   std::size_t max_request_bytes() const {
@@ -75,21 +75,21 @@ class SaslSession {
   security::SaslStep exchange(BytesView token, Instant now);
 
   Rules rules_;
-  Rules of_exchange_;  // which may refer to them after the listener has new ones
+  Rules of_exchange_;  // kept for the exchange, even if the listener gets new rules
   State state_ = State::start;
   Instant opened_;  // or when the latest login began
   int requests_before_ = 0;
   std::optional<security::Mechanism> mechanism_;
   std::unique_ptr<security::SaslServer> sasl_;
-  std::shared_ptr<const metadata::Image> image_;  // that the exchange rests on
-  WallTime opened_wall_{};                        // opened_, of the latest login
+  std::shared_ptr<const metadata::Image> image_;  // the metadata that the exchange uses
+  WallTime opened_wall_{};                        // wall-clock time of opened_
   std::string principal_;
   bool by_token_ = false;
   bool is_refused_ = false;
   bool was_renewed_ = false;
   std::string attempted_;
   std::string stored_as_;  // the user or token id in the metadata; empty: the login is not there
-  Offset seen_at_ = no_offset;  // the newest metadata that had it
+  Offset seen_at_ = no_offset;  // offset of the newest metadata that contained stored_as_
   std::optional<Instant> expires_;
 };
 

@@ -56,7 +56,7 @@ struct Logins : ::testing::Test {
   bool passes(std::int16_t key) {
     Bytes frame(20);
     store_big_endian(frame.data(), key);
-    return login.lets_pass(frame, now);
+    return login.can_bypass(frame, now);
   }
   template <class Response>
   Response answer(const SaslSession::Step& step) {
