@@ -16,12 +16,12 @@ using transaction::Statement;
 
 namespace {
 
-/// A coordinator may be late itself, and its markers under way.
+/// Allows for a coordinator that is late, and for markers in flight.
 constexpr Duration longest_grace = std::chrono::minutes(5);
 constexpr Duration longest_pause = std::chrono::minutes(1);
 constexpr Duration answer_time = std::chrono::seconds(10);
 
-/// Who leads each partition of `__transaction_state`, in which epoch.
+/// The leader and leader epoch of each partition of `__transaction_state`.
 std::vector<std::pair<BrokerId, Epoch>> coordinators(const metadata::Image& image) {
   std::vector<std::pair<BrokerId, Epoch>> leaders;
   const auto* topic = image.topic(coordinator::transactions_topic);
@@ -49,7 +49,7 @@ Task<Result<typename Request::Response>> ask(Broker& broker, const metadata::Bro
   co_return co_await peer->call_by(std::move(request), std::nullopt, broker.now() + answer_time);
 }
 
-/// What one broker's coordinator says of the producer; an error: it cannot tell.
+/// Queries one broker's coordinator about the producer. An error means that the state is unknown.
 Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Broker& whom,
                                               const TopicPartition& partition, ProducerId id) {
   const bool is_here = whom.id == broker.node_id() && broker.shards.size() == 1;
@@ -136,7 +136,7 @@ Task<> HangingTransactions::end(Broker& broker, Late late) {
     const auto leads = [&id](const auto& leader) { return leader.first == id; };
     if (std::ranges::none_of(asked, leads)) continue;
     const auto told = co_await question(broker, whom, open.partition, open.producer);
-    if (!told) co_return;  // another time
+    if (!told) co_return;  // retried in the next check
     std::ranges::copy(*told, std::back_inserter(statements));
   }
   const bool all_answered = std::ranges::all_of(

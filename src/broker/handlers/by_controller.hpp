@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests to which the controller alone has the answer, each with the method that gives it:
-// they need no handler of their own. Those that an administrator sends to any broker are decided by
-// the active controller, wherever it is; those that nodes send to one another are answered by the
-// controller of the node that is asked. A Broker outlives what runs here.
+// Maps the requests that only the controller can serve to its methods, so that they need no
+// handler. Admin requests may reach any broker and are decided by the active controller. Requests
+// between nodes are served by the controller of the receiving node. The Broker outlives these
+// calls.
 #pragma once
 
 #include "forward.hpp"
@@ -12,7 +12,7 @@ namespace cairn::broker {
 /// Decided by the active controller.
 template <class Request>
 inline constexpr auto decided_by = nullptr;
-/// Answered by this node's controller.
+/// Served by this node's controller.
 template <class Request>
 inline constexpr auto answered_by = nullptr;
 

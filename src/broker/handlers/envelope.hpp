@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The handler of Envelope, in which a broker brings the active controller a client's request.
-// Served on controller listeners alone, on the controller's shard. It owns nothing; a Broker
-// outlives it.
+// The handler of Envelope, in which a broker forwards a client's request to the active controller.
+// Served only on controller listeners, on the controller's shard. Stateless; the Broker outlives
+// it.
 #pragma once
 
 #include <cairn/broker/broker.hpp>

@@ -9,27 +9,27 @@ namespace {
 
 TEST(TransactionErrors, name_a_transaction_that_ends_to_who_knows_of_that_V5_V14) {
   constexpr ErrorCode ending = ErrorCode::concurrent_transactions;
-  EXPECT_EQ(told_to_producer(ending, 12), ending);
-  EXPECT_EQ(told_to_producer(ending, 11), ErrorCode::not_enough_replicas);
+  EXPECT_EQ(produce_error_for(ending, 12), ending);
+  EXPECT_EQ(produce_error_for(ending, 11), ErrorCode::not_enough_replicas);
   constexpr ErrorCode abortable = ErrorCode::transaction_abortable;
-  EXPECT_EQ(told_to_producer(abortable, 11), abortable);
-  EXPECT_EQ(told_to_producer(abortable, 10), ErrorCode::invalid_txn_state);
+  EXPECT_EQ(produce_error_for(abortable, 11), abortable);
+  EXPECT_EQ(produce_error_for(abortable, 10), ErrorCode::invalid_txn_state);
 }
 
 TEST(TransactionErrors, make_a_producer_repeat_when_the_coordinator_is_away_V6) {
   for (const ErrorCode away : {ErrorCode::network_exception, ErrorCode::request_timed_out,
                                ErrorCode::coordinator_load_in_progress, ErrorCode::not_coordinator,
                                ErrorCode::coordinator_not_available}) {
-    EXPECT_EQ(told_to_producer(away, 3), ErrorCode::not_enough_replicas);
-    EXPECT_EQ(told_to_producer(away, 13), ErrorCode::not_enough_replicas);
+    EXPECT_EQ(produce_error_for(away, 3), ErrorCode::not_enough_replicas);
+    EXPECT_EQ(produce_error_for(away, 13), ErrorCode::not_enough_replicas);
   }
 }
 
 TEST(TransactionErrors, do_not_tell_the_oldest_committers_of_loading_V12) {
   constexpr ErrorCode loading = ErrorCode::coordinator_load_in_progress;
-  EXPECT_EQ(told_to_committer(loading, 1), ErrorCode::coordinator_not_available);
-  EXPECT_EQ(told_to_committer(loading, 2), loading);
-  EXPECT_EQ(told_to_committer(ErrorCode::network_exception, 1),
+  EXPECT_EQ(offset_commit_error_for(loading, 1), ErrorCode::coordinator_not_available);
+  EXPECT_EQ(offset_commit_error_for(loading, 2), loading);
+  EXPECT_EQ(offset_commit_error_for(ErrorCode::network_exception, 1),
             ErrorCode::coordinator_not_available);
 }
 

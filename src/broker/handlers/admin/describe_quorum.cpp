@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// DescribeQuorum (key 55), versions 0-2. 1: times of the last fetch and of the last full one;
-// 2: directory ids, endpoints, messages. Answered by the quorum's leader, on both kinds of
-// listener. Where none is found soon a broker's answer has the voters it knows, and why.
+// DescribeQuorum (key 55), versions 0-2. 1: last fetch and last caught-up timestamps; 2: directory
+// IDs, endpoints, error messages. The quorum leader responds, on broker and controller listeners.
+// If a broker finds no leader in time, it returns the voters it knows and the cause.
 #include "admin.hpp"
 #include "handlers/forward.hpp"
 
 namespace cairn::broker {
 namespace {
 
-/// Longer than most elections. Whoever asks is looking for what is wrong.
-constexpr Duration election_patience = std::chrono::seconds(1);
+/// Longer than most elections, but short: the caller is usually diagnosing a problem.
+constexpr Duration leader_wait_timeout = std::chrono::seconds(1);
 
-/// Where no leader answered, the answer is this node's own.
+/// Whether no leader responded, in which case the response is this node's own.
 bool is_leaderless(const protocol::DescribeQuorumResponse& response) {
   return std::ranges::any_of(response.topics, [](const auto& topic) {
     return std::ranges::any_of(topic.partitions, [](const auto& partition) {
@@ -26,9 +26,9 @@ runtime::Task<protocol::DescribeQuorumResponse> handle(Broker& broker,
                                                        const RequestContext& context,
                                                        protocol::DescribeQuorumRequest request) {
   auto asking = on_active_controller(broker, &controller::Controller::describe_quorum, context,
-                                     std::move(request), election_patience);
+                                     std::move(request), leader_wait_timeout);
   protocol::DescribeQuorumResponse response = co_await std::move(asking);
-  // Controllers ask each other on their own listener, and must not wait for one another.
+  // Controllers query each other on the controller listener, and must not wait for one another.
   if (context.caller.on_controller_listener || !is_leaderless(response)) co_return response;
   const std::string why = co_await ask_controller(broker, &controller::Controller::why_leaderless);
   for (auto& topic : response.topics) {

@@ -149,7 +149,7 @@ class Fetch {
 
   runtime::Task<> wait_and_read() {
     const int max_bytes = std::max(std::min(request_.max_bytes, broker_.config.fetch.max_bytes), 0);
-    // More than a response may hold is not waited for.
+    // min_bytes is capped, because a response cannot hold more than max_bytes.
     const int min_bytes = std::clamp(request_.min_bytes, 0, max_bytes);
     ScatteredRead reads(broker_.shard, shards_.size(),
                         {.min_bytes = static_cast<std::uint64_t>(min_bytes),
@@ -194,8 +194,8 @@ class Fetch {
     return response;
   }
 
-  /// Every shard reports a partition of an unknown topic ID. The one that knows more counts: it
-  /// has already learned of the topic, or remembers the name that it had.
+  /// Every shard reports a partition of an unknown topic ID. The better informed entry is kept: its
+  /// shard has already learned of the topic, or remembers the name that it had.
   void drop_copies(std::vector<FetchEntry*>& entries) const {
     std::unordered_map<replication::FetchKey, FetchEntry*, replication::FetchKeyHash> first;
     std::erase_if(entries, [&](FetchEntry* entry) {

@@ -16,8 +16,8 @@ using replication::SessionPartition;
 
 namespace {
 
-/// So many bytes are read for one request before others on the shard have their turn.
-constexpr std::size_t bytes_of_a_turn = std::size_t{1} << 20;
+/// A request yields to other tasks on the shard after it has read this many bytes.
+constexpr std::size_t bytes_before_yield = std::size_t{1} << 20;
 /// In a ReadRank: partitions that returned records come after those that the same request added.
 constexpr std::uint64_t after_all_named = std::uint64_t{1} << 32;
 
@@ -38,7 +38,7 @@ FetchPart::FetchPart(const FetchCall& call, ShardFetch& shard)
   if (reader_.is_follower()) note_follower();
 }
 
-/// A later request of the session may listen by now.
+/// A later request of the session may have become the listener.
 FetchPart::~FetchPart() {
   if (session_->listener() == this) session_->set_listener(nullptr);
 }
@@ -50,7 +50,7 @@ void FetchPart::begin_session() {
       .to_log_end = reader_.bound() == storage::ReadBound::log_end,
       .isolation_level = call_.request.isolation_level};
   if (reader_.is_follower()) {
-    // They go to another session of the follower, which had them until now.
+    // Forgotten partitions move to another session. The follower was fetching them until now.
     for (const FetchKey& key : call_.forgotten) {
       if (const auto partition = find(key)) partition->note_followers_at_rest();
     }
@@ -109,13 +109,13 @@ void FetchPart::want(SessionPartition& in_session, std::shared_ptr<partition::Pa
   reader_.examine(one);
 }
 
-/// Then the session's partitions are no longer this request's to touch.
+/// If true, a later request owns the session's partitions, and this one must not change them.
 bool FetchPart::is_overtaken() const {
   return call_.session != nullptr && session_->latest_request() != call_.number;
 }
 
-/// Partitions that rested are wanted as soon as they move.
-void FetchPart::look_at_moved() {
+/// Adds the session's idle partitions to the fetch as soon as they change.
+void FetchPart::add_changed_partitions() {
   for (SessionPartition* moved : session_->take_moved()) {
     if (moved->place >= wanted_.size() || wanted_[moved->place].in_session != moved) {
       want(*moved, find(moved->asked.key));
@@ -125,8 +125,9 @@ void FetchPart::look_at_moved() {
   }
 }
 
-/// What a follower asks for says how far its log reaches. Counted when it asks, not when it is
-/// answered; not while its log diverges, for then its end says nothing of ours (L3).
+/// A follower's fetch offset is its log end offset. It is recorded when the request arrives, not
+/// when the response is sent. It is ignored while the follower's log diverges from the leader's
+/// (L3).
 void FetchPart::note_follower() {
   for (FetchedPartition& one : wanted_) {
     if (!one.partition || one.error.code != ErrorCode::none) continue;
@@ -160,7 +161,7 @@ void FetchPart::on_prompt() {
 Readable FetchPart::offer() {
   Readable readable{.offers = {}, .partitions = session_->size(), .is_urgent = true};
   if (is_overtaken()) return readable;
-  look_at_moved();
+  add_changed_partitions();
   readable.is_urgent = prompted_;
   for (std::size_t index = 0; index < wanted_.size(); ++index) {
     const FetchedPartition& one = wanted_[index];
@@ -185,7 +186,7 @@ runtime::Task<> FetchPart::read(std::span<replication::PlannedRead> reads) {
 
 runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_t max_bytes,
                                                bool is_first) {
-  if (bytes_in_turn_ >= bytes_of_a_turn) {
+  if (bytes_in_turn_ >= bytes_before_yield) {
     bytes_in_turn_ = 0;
     co_await runtime::let_others();
   }
@@ -214,7 +215,7 @@ void FetchPart::fail_partition(FetchedPartition& one, PartitionReader::Data& dat
   data.error_code = one.error.code;
   if (data.error_code == ErrorCode::kafka_storage_error &&
       version < first_version_with_storage_error) {
-    data.error_code = ErrorCode::not_leader_or_follower;  // they would not try again
+    data.error_code = ErrorCode::not_leader_or_follower;  // older clients would not retry
   }
   data.high_watermark = data.last_stable_offset = data.log_start_offset = -1;
   data.records.emplace();
@@ -226,13 +227,13 @@ void FetchPart::fail_partition(FetchedPartition& one, PartitionReader::Data& dat
 }
 
 runtime::Task<> FetchPart::finish(std::size_t spare) {
-  if (!is_overtaken()) look_at_moved();
+  if (!is_overtaken()) add_changed_partitions();
   for (FetchedPartition& one : wanted_) {
     if (!one.data) spare -= std::min(spare, co_await read_one(one, spare, /*is_first=*/false));
   }
   shard_.was_overtaken = is_overtaken();
   if (shard_.was_overtaken) co_return;
-  // Nothing waits from here on: the session's partitions are those that were read.
+  // Nothing suspends from here on, so the session's partitions are the ones that were read.
   for (FetchedPartition& one : wanted_) {
     if (one.data) report(one, std::move(*one.data));
   }
@@ -248,7 +249,7 @@ void FetchPart::report(FetchedPartition& one, PartitionReader::Data data) {
   const bool is_news = FetchSession::must_answer(one.in_session->asked, told);
   if (told.has_records) {
     one.in_session->asked.rank = {call_.number, after_all_named + one.position};
-  } else if (call_.session != nullptr && reader_.is_all_told(one, told)) {
+  } else if (call_.session != nullptr && reader_.is_fully_reported(one, told)) {
     one.partition->watchers().add(*one.in_session);
     session_->rest(*one.in_session);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The partitions of one Fetch that one data shard owns: their state in the session, what they can
-// offer, and their entries of the response. Records are read once, when the request is answered,
-// and are the file's own bytes. Owner: a ScatteredRead. Used on that shard.
+// offer, and their entries of the response. Records are read once, when the response is built, and
+// are the file's own bytes. Owner: a ScatteredRead. Used on that shard.
 #pragma once
 
 #include <optional>
@@ -64,7 +64,7 @@ class FetchPart final : public ReadSource, private replication::FetchListener {
   void want_due();
   void want(replication::SessionPartition& in_session, std::shared_ptr<partition::Partition> found);
   bool is_overtaken() const;
-  void look_at_moved();
+  void add_changed_partitions();
   void note_follower();
   runtime::Task<std::size_t> read_one(FetchedPartition& one, std::size_t max_bytes, bool is_first);
   void fail_partition(FetchedPartition& one, PartitionReader::Data& data);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The partitions of a Fetch request in the words of its session, whichever way the version names
-// topics. By id they keep the name that is known now: once the topic is gone, it tells whether
-// another has taken it. Owner: the handler of Fetch.
+// Converts the partitions of a Fetch request to the session's types, whether the version identifies
+// topics by name or by ID. With IDs, the current name is kept too: after the topic is deleted, it
+// shows whether a new topic has that name. Owner: the Fetch handler.
 #pragma once
 
 #include <vector>

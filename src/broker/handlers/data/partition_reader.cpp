@@ -15,7 +15,7 @@ using storage::ReadBound;
 
 constexpr std::int16_t first_version_from_followers = 11;
 constexpr std::int16_t first_version_with_replica_state = 15;
-constexpr std::int32_t consumer = -1;  // any other below 0 compares replicas
+constexpr std::int32_t consumer = -1;  // other negative IDs compare replicas
 
 ReadBound bound_of(std::int32_t replica, const protocol::FetchRequest& request) {
   if (replica != consumer) return ReadBound::log_end;
@@ -115,7 +115,7 @@ runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one
       describe(one, data);
     } else {
       co_await read_records(one, left, first, data);
-      // A read starts over when the log is cut, which may follow another leader by then.
+      // A read restarts after a truncation, and the replica may follow another leader by then.
       if (auto may_read = check(one); !may_read) one.error = may_read.error();
     }
   }
@@ -126,8 +126,8 @@ runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one
   co_return data;
 }
 
-/// A leader that was replaced without hearing of it lacks what its successor took. To be told
-/// that the offset is out of range would send a consumer back to the beginning of the log.
+/// A deposed leader that does not know it yet lacks its successor's records. Returning
+/// OFFSET_OUT_OF_RANGE would reset a consumer to the beginning of the log.
 bool PartitionReader::is_unknown_here(const FetchedPartition& one) const {
   return one.error.code == ErrorCode::offset_out_of_range && !is_follower() &&
          one.partition->leads() && one.what.fetch_offset >= one.partition->log().log_start();
@@ -166,10 +166,10 @@ runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_
   data.records = std::move(slice->records);
 }
 
-/// A follower that is not in sync asks each time, for when it may join is not for the log alone to
-/// say.
-bool PartitionReader::is_all_told(const FetchedPartition& one,
-                                  const replication::FetchAnswer& told) const {
+/// An out-of-sync follower is examined on every fetch, because joining the ISR depends on more than
+/// the log.
+bool PartitionReader::is_fully_reported(const FetchedPartition& one,
+                                        const replication::FetchAnswer& told) const {
   if (told.error != ErrorCode::none || told.diverging || told.redirects || may_redirect_) {
     return false;
   }

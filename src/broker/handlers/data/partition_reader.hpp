@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a Fetch may read of one partition, and the reading itself: whether this broker may answer,
-// up to which bound, from which replica instead, and the bytes. A follower reads to the log's end,
-// a consumer what is committed. Owner: the request's handler, one each; the request, its context
+// Reads one partition for a Fetch, after deciding whether this broker may serve it, up to which
+// offset, and whether another replica is preferred. A follower reads to the log end, a consumer
+// only committed records. Owner: the request's handler, one per request. The request, its context
 // and the Broker outlive it.
 #pragma once
 
@@ -22,9 +22,9 @@ struct FetchedPartition {
   Error error{ErrorCode::none, ""};
   std::uint64_t available = 0;  // never too low, and not limited by what.max_bytes
   std::optional<log::EpochEnd> diverging{};
-  BrokerId nearer = no_broker;  // the replica to ask instead
-  bool at_end = false;          // as it was examined, nothing lay above the bound
-  bool far_behind = false;      // by segments: it gets what there is at once, as from Kafka
+  BrokerId nearer = no_broker;  // the preferred read replica
+  bool at_end = false;          // no records lay above the bound when examined
+  bool far_behind = false;      // by whole segments; responds at once, as Kafka does
   std::size_t position = 0;     // among the reads of the request
   std::optional<protocol::FetchResponse::PartitionData> data{};  // once it is read
 };
@@ -36,7 +36,7 @@ class PartitionReader {
   PartitionReader(const Broker& broker, const RequestContext& context,
                   const protocol::FetchRequest& request);
 
-  /// Below 0: a consumer.
+  /// Negative for a consumer.
   static std::int32_t replica_of(const RequestContext& context,
                                  const protocol::FetchRequest& request);
 
@@ -44,13 +44,13 @@ class PartitionReader {
   BrokerId replica() const { return BrokerId(replica_); }
   storage::ReadBound bound() const { return bound_; }
 
-  /// Finds out whether the partition can be read at the offset asked for, and how much there is.
+  /// Checks that the partition can be read at the fetch offset, and estimates the available bytes.
   void examine(FetchedPartition& one) const;
-  /// At most `left` bytes; one batch at least if it is the answer's `first`. What went wrong stands
-  /// in `one.error`.
+  /// Reads at most `left` bytes, but at least one batch if this is the `first` read of the
+  /// response. A failure is stored in `one.error`.
   runtime::Task<Data> read(FetchedPartition& one, std::int64_t left, bool first);
-  /// Whether, after such an answer, there will be nothing to tell of the partition until it moves.
-  bool is_all_told(const FetchedPartition& one, const replication::FetchAnswer& told) const;
+  /// Whether, after this response, the partition has nothing to report until it changes.
+  bool is_fully_reported(const FetchedPartition& one, const replication::FetchAnswer& told) const;
 
  private:
   Result<> check(const FetchedPartition& one) const;
@@ -61,7 +61,7 @@ class PartitionReader {
   const RequestContext& context_;
   const protocol::FetchRequest& request_;
   std::int32_t replica_;
-  bool only_leaders_;  // may answer: followers ask them, and consumers did before KIP-392
+  bool only_leaders_;  // true for followers, and for consumers before KIP-392
   bool may_redirect_;  // a consumer, to a replica in its rack
   storage::ReadBound bound_;
   partition::LeadershipCheck leadership_;

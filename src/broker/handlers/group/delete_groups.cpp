@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// DeleteGroups (key 42), versions 0-2. Each group has an error of its own; only empty ones go.
+// DeleteGroups (key 42), versions 0-2. Each group has an error of its own; only empty groups are
+// deleted.
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "group.hpp"
+#include "handlers/serve_concurrently.hpp"
 #include "handlers/share/share.hpp"
-#include "handlers/side_by_side.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -37,7 +38,7 @@ runtime::Task<protocol::DeleteGroupsResponse> handle(Broker& broker, const Reque
   for (std::string& group : request.groups_names)
     reply.results.push_back({.group_id = std::move(group)});
   const auto serve = [&broker](DeletedGroup& answer) { return delete_group(broker, answer); };
-  co_await serve_side_by_side(broker, reply.results, serve);
+  co_await serve_concurrently(broker, reply.results, serve);
   co_return reply;
 }
 

@@ -9,8 +9,8 @@
 
 #include "group.hpp"
 #include "handlers/error_fields.hpp"
+#include "handlers/serve_concurrently.hpp"
 #include "handlers/share/share.hpp"
-#include "handlers/side_by_side.hpp"
 
 namespace cairn::broker {
 namespace {
@@ -50,7 +50,7 @@ runtime::Task<typename Request::Response> describe_groups_of_type(Broker& broker
                  return group.error_code == ErrorCode::none;
                });
   const auto serve = [&](Described& group) { return describe_one_group(broker, describe, group); };
-  co_await serve_side_by_side(broker, valid, serve);
+  co_await serve_concurrently(broker, valid, serve);
   for (Described& group : response.groups) {
     if (group.error_code != ErrorCode::none) continue;
     if (request.include_authorized_operations) group.authorized_operations = all_group_operations;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// CreateAcls (key 30), versions 1-3. Without an authorizer nothing would look at them.
+// CreateAcls (key 30), versions 1-3. Rejected without an authorizer, which would enforce the ACLs.
 #include "handlers/admin/admin.hpp"
 #include "handlers/forward.hpp"
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The handlers of delegation tokens (KIP-48). CreateDelegationToken (key 38), RenewDelegationToken
 // (39) and ExpireDelegationToken (40) are decided by the active controller, DescribeDelegationToken
-// (41) is answered from the image. All are refused to who has not shown who he is, and to who has
-// by a token: it would never end. They own nothing; a Broker outlives them.
+// (41) is served from the image. All reject unauthenticated callers, and callers that authenticated
+// with a token, who could otherwise extend their access forever. Stateless; the Broker outlives
+// them.
 #pragma once
 
 #include <cairn/metadata/delegation_tokens.hpp>
@@ -17,8 +18,8 @@ concept ChangesToken =
     IsOneOf<Request, protocol::CreateDelegationTokenRequest, protocol::RenewDelegationTokenRequest,
             protocol::ExpireDelegationTokenRequest>;
 
-/// The broker that forwards a request has looked at its connection.
-inline bool may_ask_for_tokens(const Caller& caller) {
+/// For a forwarded request, the forwarding broker has already checked the connection.
+inline bool may_request_tokens(const Caller& caller) {
   return !caller.by_token && caller.principal != Caller{}.principal;
 }
 
@@ -38,7 +39,7 @@ typename Request::Response refuse_to_change(const Caller& caller, const Request&
 template <ChangesToken Request>
 runtime::Task<typename Request::Response> handle(Broker& broker, const RequestContext& context,
                                                  Request request) {
-  if (!may_ask_for_tokens(context.caller)) co_return refuse_to_change(context.caller, request);
+  if (!may_request_tokens(context.caller)) co_return refuse_to_change(context.caller, request);
   auto answer = on_active_controller(broker, &controller::Controller::change_token<Request>,
                                      context, std::move(request));
   co_return co_await std::move(answer);

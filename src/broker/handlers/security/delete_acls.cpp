@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// DeleteAcls (key 31), versions 1-3. Without an authorizer nothing would look at them.
+// DeleteAcls (key 31), versions 1-3. Rejected without an authorizer.
 #include "handlers/admin/admin.hpp"
 #include "handlers/forward.hpp"
 

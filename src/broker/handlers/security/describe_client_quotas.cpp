@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// DescribeClientQuotas (key 48), versions 0-1. The quotas of the metadata that a filter matches:
-// those of a directory that was taken over, for none are made here, and none have an effect.
+// DescribeClientQuotas (key 48), versions 0-1. Returns the quotas in the metadata that match the
+// filter.
 #include <algorithm>
 #include <set>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// DescribeDelegationToken (key 41), versions 1-3. Those whom a request names have a part in the
-// tokens of its answer; what the caller may see of them is for authorize() to say.
+// DescribeDelegationToken (key 41), versions 1-3. Returns the tokens that the named principals own,
+// requested or may renew. authorize() removes those that the caller may not describe.
 #include <algorithm>
 
 #include <cairn/security/delegation_tokens.hpp>
@@ -47,7 +47,7 @@ DescribeDelegationTokenResponse::DescribedDelegationToken describe(const metadat
 runtime::Task<DescribeDelegationTokenResponse> handle(Broker& broker, const RequestContext& context,
                                                       DescribeDelegationTokenRequest request) {
   DescribeDelegationTokenResponse response;
-  if (!may_ask_for_tokens(context.caller)) {
+  if (!may_request_tokens(context.caller)) {
     response.error_code = ErrorCode::delegation_token_request_not_allowed;
   } else if (!broker.config.tokens.enabled) {
     response.error_code = ErrorCode::delegation_token_auth_disabled;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// DescribeUserScramCredentials (key 50), version 0. Which users can log in with SCRAM; never their
-// keys.
+// DescribeUserScramCredentials (key 50), version 0. Lists the SCRAM users, without their keys.
 #include <map>
 
 #include "handlers/admin/admin.hpp"
@@ -36,7 +35,7 @@ UserCredentials no_credentials(std::string user, ErrorCode code, std::string_vie
 runtime::Task<DescribeUserScramCredentialsResponse> handle(
     Broker& broker, const RequestContext&, DescribeUserScramCredentialsRequest request) {
   auto users = credentials_by_user(*broker.image());
-  std::map<std::string, int> asked;  // and how often
+  std::map<std::string, int> asked;  // occurrences of each user in the request
   if (request.users && !request.users->empty()) {
     for (const auto& user : *request.users) ++asked[user.name];
   } else {

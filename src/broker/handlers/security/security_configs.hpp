@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The part of configuration requests that concerns the node's certificates and logins: a change is
-// tried before it is stored, and what is in force can be described.
+// validated before it is stored, and the effective state can be described.
 #pragma once
 
 #include <span>
@@ -14,7 +14,7 @@
 namespace cairn::broker {
 
 /// The entries of the cairn.status.* keys that `keys` names. They are not settings, so they are
-/// never listed unasked.
+/// listed only on request.
 runtime::Task<std::vector<config::Entry>> describe_security(Broker& broker,
                                                             std::span<const std::string> keys);
 
@@ -24,11 +24,12 @@ struct BrokerChange {
   bool replaces_all = false;
 };
 
-/// Why this node could not run with the change; empty if it could, or if the controller will refuse
+/// Why this node could not run with the change; empty if it could, or if the controller will reject
 /// the change anyway.
 runtime::Task<std::string> why_unusable(Broker& broker, BrokerChange change);
 
-/// Moves each unusable change of a broker's configuration out of the request, with its refusal.
+/// Moves each unusable change of a broker's configuration out of the request, with its error
+/// result.
 template <class Resource, class Refusal>
 runtime::Task<> refuse_unusable(Broker& broker, std::vector<Resource>& resources,
                                 std::vector<Refusal>& refusals) {

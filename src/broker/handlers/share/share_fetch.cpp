@@ -122,7 +122,7 @@ runtime::Task<Result<SessionPartitions>> change_session(Broker& broker,
   });
 }
 
-/// Adds a partition to the response. A client that has the wrong leader is told the right one.
+/// Adds a partition to the response. A client that has the wrong leader gets the current one.
 template <class Response>
 auto& add_share_result(Response& response, const Broker& broker, const RequestContext& context,
                        const ShareEntry& entry) {

@@ -6,7 +6,7 @@
 #include <cairn/coordinator/group_features.hpp>
 
 #include "handlers/error_fields.hpp"
-#include "handlers/side_by_side.hpp"
+#include "handlers/serve_concurrently.hpp"
 #include "share.hpp"
 
 namespace cairn::broker {
@@ -55,7 +55,7 @@ runtime::Task<Result<ShareWorkFailures>> perform_share_work(Broker& broker,
                                  {.state_epoch = work.state_epoch, .start = start}},
                                 deadline, failures);
   };
-  co_await serve_side_by_side(broker, work.offsets, perform);
+  co_await serve_concurrently(broker, work.offsets, perform);
   group::PartitionSet failed;
   for (const auto& [partition, error] : failures) failed.push_back(partition);
   const std::string group = work.group;

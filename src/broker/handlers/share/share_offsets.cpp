@@ -5,7 +5,7 @@
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "handlers/error_fields.hpp"
-#include "handlers/side_by_side.hpp"
+#include "handlers/serve_concurrently.hpp"
 #include "share.hpp"
 #include "share/leader_calls.hpp"
 
@@ -112,7 +112,7 @@ runtime::Task<GroupOffsets> describe_share_offsets(Broker& broker, const Request
   const auto describe = [&](const auto& row) {
     return describe_share_offset(broker, request.group_id, *row.first, *row.second, deadline);
   };
-  co_await serve_side_by_side(broker, rows, describe);
+  co_await serve_concurrently(broker, rows, describe);
   co_return described;
 }
 

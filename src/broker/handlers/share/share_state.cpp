@@ -5,7 +5,7 @@
 #include <cairn/broker/shares.hpp>
 
 #include "handlers/error_fields.hpp"
-#include "handlers/side_by_side.hpp"
+#include "handlers/serve_concurrently.hpp"
 #include "share.hpp"
 
 namespace cairn::broker {
@@ -43,7 +43,7 @@ runtime::Task<typename Request::Response> handle_share_state(Broker& broker,
   const auto serve = [&broker](auto& part) {
     return serve_share_state(broker, std::move(part.first), *part.second);
   };
-  co_await serve_side_by_side(broker, parts, serve);
+  co_await serve_concurrently(broker, parts, serve);
   context.note_wait(broker.now() - began);
   co_return response;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // AddOffsetsToTxn (key 25), versions 0-4: the partition of `__consumer_offsets` that holds a group
-// becomes part of the transaction. Clients from transaction.version 2 on leave it out. 2:
+// becomes part of the transaction. Clients do not send it from transaction.version 2 on. 2:
 // PRODUCER_FENCED.
 #include <cairn/coordinator/group_coordinator.hpp>
 

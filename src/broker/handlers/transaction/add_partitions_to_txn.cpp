@@ -20,8 +20,8 @@ using TransactionAnswer = AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
 
 constexpr std::int16_t first_from_brokers = 4;
 constexpr std::int16_t first_with_abortable = 5;
-/// Answers on a connection keep their order: one transaction may not hold up others for long.
-constexpr Duration patience_with_brokers = std::chrono::milliseconds(50);
+/// Responses on a connection are ordered, so one transaction must not delay the others for long.
+constexpr Duration inter_broker_wait = std::chrono::milliseconds(50);
 
 std::vector<TopicPartition> flat(const AskedTopics& topics) {
   std::vector<TopicPartition> partitions;
@@ -66,7 +66,7 @@ runtime::Task<> serve_broker(Broker& broker, std::int16_t version, AskedTransact
   } else {
     transaction::AddPartitions request{producer, flat(asked.topics), record::EpochRule::raised};
     added = co_await broker.transactions.add(asked.transactional_id, std::move(request),
-                                             patience_with_brokers);
+                                             inter_broker_wait);
   }
   const ErrorCode missing = version >= first_with_abortable ? ErrorCode::transaction_abortable
                                                             : ErrorCode::invalid_txn_state;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// DescribeTransactions (key 65), version 0: what this broker's coordinator knows of ids (KIP-664).
+// DescribeTransactions (key 65), version 0 (KIP-664): transactions that this broker coordinates.
 #include <cairn/coordinator/transaction_coordinator.hpp>
 
 #include "handlers/admin/admin.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // EndTxn (key 26), versions 0-5. 2: PRODUCER_FENCED; 5: the epoch rises with each transaction, and
-// the answer names it (KIP-890). Answered as soon as the decision is committed.
+// the response returns it (KIP-890). The response is sent as soon as the decision is committed.
 #include "status/client_events.hpp"
 #include "transactions.hpp"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// InitProducerId (key 22), versions 0-5 (6, two-phase commit, is not advertised): a fresh producer
-// id for idempotence; with a transactional id the producer of that id, in a new epoch that fences
-// all before it. 3: a producer goes on with what it has (KIP-360); 4: PRODUCER_FENCED.
+// InitProducerId (key 22), versions 0-5 (6, two-phase commit, is not advertised). An idempotent
+// producer gets a new producer ID. A transactional producer gets the ID of its transactional ID,
+// with a new epoch that fences all earlier ones. 3: the producer may present its current ID and
+// epoch (KIP-360); 4: PRODUCER_FENCED.
 #include "handlers/data/data.hpp"
 #include "status/client_events.hpp"
 #include "transactions.hpp"
@@ -30,7 +31,8 @@ runtime::Task<InitProducerIdResponse> handle(Broker& broker, const RequestContex
   InitProducerIdResponse response;
   response.producer_epoch = -1;
   if (!request.transactional_id) {
-    // Nobody fences anybody: whoever asks again gets a new identity (KIP-360).
+    // Without a transactional ID there is no fencing: each request gets a new producer ID
+    // (KIP-360).
     const auto id = co_await broker.producer_ids.next(broker);
     response.error_code = code_of(id);
     if (!id) co_return response;

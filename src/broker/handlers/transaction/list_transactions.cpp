@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// ListTransactions (key 66), versions 0-2: of those that this broker coordinates (KIP-664). 1: by
-// duration; 2: by a pattern that the whole id matches.
+// ListTransactions (key 66), versions 0-2: the transactions that this broker coordinates (KIP-664).
+// 1: by duration; 2: by a pattern that the whole id matches.
 #include <algorithm>
 
 #include <re2/re2.h>

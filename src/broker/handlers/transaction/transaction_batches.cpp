@@ -72,7 +72,7 @@ runtime::Task<> TransactionBatches::confirm() {
   context_.note_wait(broker_.now() - began);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     if (errors[i] == ErrorCode::none) continue;
-    const ErrorCode told = told_to_producer(errors[i], context_.version);
+    const ErrorCode told = produce_error_for(errors[i], context_.version);
     known_[enquired_[i]] = fail(told, why_refused(told));
   }
 }
@@ -84,7 +84,7 @@ Result<log::Admission> TransactionBatches::admission(std::size_t place, BytesVie
     return fail(ErrorCode::transactional_id_authorization_failed,
                 "a transactional batch needs a transactional id");
   }
-  return log::Admission{.guarded = true};  // it led nothing a moment ago: its append says so
+  return log::Admission{.guarded = true};  // not the leader: the append reports that
 }
 
 }  // namespace cairn::broker

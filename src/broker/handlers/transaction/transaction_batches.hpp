@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The batches of a Produce that are part of a transaction. Each log takes them only while the
-// transaction is open there, or with the word of its coordinator; that is asked once for all
-// partitions of the request. Owner: the Produce handler's frame.
+// The transactional batches of a Produce request. A log accepts one only if the transaction is
+// already open in that partition, or the coordinator confirms it. One coordinator request covers
+// all partitions. Owner: the Produce handler's frame.
 #pragma once
 
 #include <optional>
@@ -20,12 +20,13 @@ class TransactionBatches {
                      const protocol::ProduceRequest& request)
       : broker_(broker), context_(context), request_(request) {}
 
-  /// A batch that is about to be appended: asks its partition, and adds that to the enquiry if
-  /// the transaction is not open there. `place` counts the partitions of the request, and rises.
+  /// Registers a batch before its append. If the transaction is not open in its partition, the
+  /// partition is added to the coordinator request. `place` is the partition's position in the
+  /// Produce request, and must increase.
   void note(std::size_t place, partition::Partition& partition, BytesView records);
-  /// Asks the coordinator, if anybody has to be.
+  /// Sends the coordinator request, if any partition needs it.
   runtime::Task<> confirm();
-  /// By what rules the partition takes its batch, or why it does not.
+  /// The rules under which the partition accepts its batch, or the error that rejects it.
   Result<log::Admission> admission(std::size_t place, BytesView records) const;
 
  private:

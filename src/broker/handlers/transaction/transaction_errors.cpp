@@ -10,7 +10,7 @@ constexpr std::int16_t first_commit_with_abortable = 4;
 
 }  // namespace
 
-ErrorCode told_to_producer(ErrorCode error, std::int16_t version) {
+ErrorCode produce_error_for(ErrorCode error, std::int16_t version) {
   switch (error) {
     case ErrorCode::concurrent_transactions:
       return version >= first_produce_that_adds ? error : ErrorCode::not_enough_replicas;
@@ -31,7 +31,7 @@ ErrorCode told_to_producer(ErrorCode error, std::int16_t version) {
   }
 }
 
-ErrorCode told_to_committer(ErrorCode error, std::int16_t version) {
+ErrorCode offset_commit_error_for(ErrorCode error, std::int16_t version) {
   switch (error) {
     case ErrorCode::producer_fenced:
       return ErrorCode::invalid_producer_epoch;

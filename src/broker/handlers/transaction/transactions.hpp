@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Handlers of transactions, one file an API in this folder: they check what the metadata can tell,
-// translate versions, and leave the rest to the coordinators.
+// The handlers of the transaction APIs, one file per API. They validate the request against the
+// metadata, translate between versions, and leave the rest to the coordinators.
 #pragma once
 
 #include <cairn/broker/broker.hpp>
@@ -28,7 +28,7 @@ runtime::Task<protocol::WriteTxnMarkersResponse> handle(Broker& broker,
                                                         const RequestContext& context,
                                                         protocol::WriteTxnMarkersRequest request);
 
-/// Clients older than `first_with_fenced` know a fenced producer by INVALID_PRODUCER_EPOCH alone.
+/// Clients older than `first_with_fenced` expect INVALID_PRODUCER_EPOCH when they are fenced.
 inline ErrorCode in_version(ErrorCode error, std::int16_t version, std::int16_t first_with_fenced) {
   const bool unknown = error == ErrorCode::producer_fenced && version < first_with_fenced;
   return unknown ? ErrorCode::invalid_producer_epoch : error;

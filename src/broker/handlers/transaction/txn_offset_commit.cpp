@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // TxnOffsetCommit (key 28), versions 0-6. 2: leader epoch; 3: generation and member (KIP-447); 4:
-// TRANSACTION_ABORTABLE; 5: the partition of the offsets is added to the transaction by itself; 6:
-// topics by id. Partitions that do not exist are refused here.
+// TRANSACTION_ABORTABLE; 5: the partition of the offsets is added to the transaction implicitly; 6:
+// topics by id. Partitions that do not exist are rejected here.
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "transaction_errors.hpp"
@@ -16,7 +16,7 @@ using protocol::TxnOffsetCommitResponse;
 constexpr std::int16_t first_txn_commit_by_id = 6;
 constexpr std::int16_t first_that_adds = 5;
 
-/// Takes out of the request what does not exist, with its answer.
+/// Removes unknown topics and partitions from the request, and returns their error results.
 TxnOffsetCommitResponse refuse_missing(const metadata::Image& image, std::int16_t version,
                                        TxnOffsetCommitRequest& request) {
   TxnOffsetCommitResponse refused;
@@ -72,7 +72,7 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
     for (const auto& partition : committed.topics[i].partitions) {
       auto& one = response.topics[i].partitions.emplace_back();
       one.partition_index = partition.partition_index;
-      one.error_code = told_to_committer(partition.error_code, context.version);
+      one.error_code = offset_commit_error_for(partition.error_code, context.version);
     }
   }
   co_return response;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // WriteTxnMarkers (key 27), versions 1-2, from transaction coordinators and from an admin who ends
-// a hanging transaction. 2: whether the marker raises the producer's epoch. Results are told by
-// producer: of two markers of one, both are written.
+// a hanging transaction. 2: whether the marker raises the producer's epoch. Results are grouped by
+// producer ID. If a producer has two markers, both are written.
 #include <algorithm>
 
 #include <cairn/coordinator/marker_writer.hpp>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Serves the elements of a request side by side, so that they wait for the same commits. A request
+// Serves the elements of a request concurrently, so that they wait for the same commits. A request
 // may name very many, so only a bounded number is in progress at a time.
 #pragma once
 
@@ -11,7 +11,7 @@ namespace cairn::broker {
 
 /// `serve(element)` returns a Task<>.
 template <class Range, class Serve>
-runtime::Task<> serve_side_by_side(Broker& broker, Range& elements, Serve serve) {
+runtime::Task<> serve_concurrently(Broker& broker, Range& elements, Serve serve) {
   constexpr std::size_t at_once = 256;
   std::vector<runtime::Task<>> tasks;
   for (auto& element : elements) {
