@@ -59,7 +59,7 @@ Result<> outcome_of(const client::Answered& answer) {
 }
 
 /// Brokers learn of a change one after the other, and the next survey may ask any of them.
-Task<> let_metadata_spread(Call call, const Change& change) {
+Task<> wait_for_metadata_spread(Call call, const Change& change) {
   if (!change.is_preview)
     co_await call.workspace.shard().clock().sleep_for(std::chrono::milliseconds(100));
 }
@@ -143,7 +143,7 @@ Reply create_topic(Call call) {
   for (const client::Answered& answer : answers) {
     CO_TRY(outcome_of(answer));
   }
-  co_await let_metadata_spread(call, change);
+  co_await wait_for_metadata_spread(call, change);
   co_return change.conclude(call.workspace, fmt::format("Creates the topic {}.", topic.name),
                             fmt::format("Created the topic {}.", topic.name));
 }
@@ -171,7 +171,7 @@ Reply configure_topic(Call call) {
     CO_TRY(
         outcome_of({name, one.error_code, one.error_message.value_or(to_string(one.error_code))}));
   }
-  co_await let_metadata_spread(call, change);
+  co_await wait_for_metadata_spread(call, change);
   co_return change.conclude(call.workspace, fmt::format("Changes the configuration of {}.", name),
                             fmt::format("Changed the configuration of {}.", name));
 }
@@ -190,7 +190,7 @@ Reply delete_topic(Call call) {
       CO_TRY(outcome_of(answer));
     }
   }
-  co_await let_metadata_spread(call, change);
+  co_await wait_for_metadata_spread(call, change);
   co_return change.conclude(call.workspace,
                             fmt::format("Deletes the topic {} and all its records.", name),
                             fmt::format("Deleted the topic {}.", name));
@@ -316,7 +316,7 @@ Reply elect_leaders(Call call) {
       ++elected;
     }
   }
-  co_await let_metadata_spread(call, change);
+  co_await wait_for_metadata_spread(call, change);
   std::string done =
       fmt::format("Elected the preferred leader of {}.", counted(elected, "partition"));
   if (unavailable > 0)

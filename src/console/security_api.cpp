@@ -151,7 +151,7 @@ Reply get_permission(Call call) {
   const auto listed = co_await call.workspace.access_admin().rules(of_principal);
   if (!listed && listed.error().code != ErrorCode::security_disabled)
     co_return std::unexpected(listed.error());
-  const metadata::AclAsker asker{principal, host};
+  const metadata::AclCaller asker{principal, host};
   const metadata::AclVerdict verdict =
       metadata::judge(call.config.authorizer, call.image, asker, operation, type, name);
   Json json;

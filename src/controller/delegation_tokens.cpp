@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The controller's answers on delegation tokens: what the metadata decides, with the HMACs that the
-// secret key makes.
+// The controller's handlers for delegation tokens. They add the HMACs, computed with the secret
+// key, to the decisions of the metadata module.
 #include <cairn/metadata/delegation_tokens.hpp>
 #include <cairn/security/delegation_tokens.hpp>
 
@@ -26,7 +26,7 @@ runtime::Task<typename Request::Response> Controller::change_token(Request reque
   const config::TokenConfig& config = core_->config.tokens;
   const security::Secret key = security::read_token_key(core_->config);
   const auto decide = [&](const metadata::Image& image) {
-    const metadata::TokenAsker asker{requester, core_->shard.clock().wall()};
+    const metadata::TokenCaller asker{requester, core_->shard.clock().wall()};
     if constexpr (std::is_same_v<Request, protocol::CreateDelegationTokenRequest>) {
       auto decision = metadata::create_delegation_token(
           image, config, asker, Uuid::random(core_->shard.random()), request);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the driver gives to the quorum node, one after another: what other nodes ask, what they
-// answered, and what is known of the leader besides. Invariant: a question is answered once, or
-// dismissed when the driver ends. Owner: Controller::Core.
+// The inputs that the driver passes to the quorum node one at a time: requests and responses of
+// other nodes, and reports of an unreachable leader. Invariant: each request gets exactly one
+// response, or is dismissed when the driver stops. Owner: Controller::Core.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@
 
 namespace cairn::controller {
 
-/// What another node asks of the quorum node, until the driver has an answer.
+/// Another node's request to the quorum node, pending until the driver has a response.
 struct QuorumQuestion {
   explicit QuorumQuestion(raft::Request asked) : request(std::move(asked)) {}
 
@@ -26,7 +26,7 @@ struct QuorumQuestion {
   runtime::Latch answered;
 };
 
-/// No sign of life comes from the quorum's leader.
+/// The quorum leader has stopped responding.
 struct LeaderIsSilent {};
 
 using DriverInput = std::variant<std::shared_ptr<QuorumQuestion>, QuorumAnswer, LeaderIsSilent>;

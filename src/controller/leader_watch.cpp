@@ -11,12 +11,12 @@ using transport::Sign;
 namespace {
 
 /// 700 ms with the default of controller.quorum.fetch.timeout.ms, and longer with longer ones.
-/// Shorter than with brokers: a majority of the voters must agree, and only then is the broker
-/// judged that runs beside the leader.
-Duration patience_of(const config::ServerConfig& config) {
+/// Shorter than the limit for brokers, because a majority of the voters must agree before the
+/// broker in the leader's process can be fenced.
+Duration leader_silence_limit(const config::ServerConfig& config) {
   return std::max<Duration>(std::chrono::milliseconds(700), config.quorum.fetch_timeout * 7 / 20);
 }
-constexpr Duration question_patience = std::chrono::seconds(1);
+constexpr Duration leader_probe_timeout = std::chrono::seconds(1);
 constexpr Duration first_fetch = std::chrono::milliseconds(500);
 constexpr Duration between_looks = std::chrono::milliseconds(200);
 constexpr Duration between_looks_at_self = std::chrono::seconds(1);
@@ -29,12 +29,12 @@ LeaderWatch::LeaderWatch(runtime::Shard& shard, runtime::Network& network,
       network_(network),
       self_(config.node_id),
       addresses_(std::move(addresses)),
-      detector_(self_, patience_of(config)),
-      questions_(shard.context()) {}
+      detector_(self_, leader_silence_limit(config)),
+      probes_(shard.context()) {}
 
 void LeaderWatch::answered(BrokerId node) {
   detector_.answered(node, now());
-  detector_.waits(node);  // until it is asked for something again
+  detector_.waits(node);  // until the next request to it
 }
 
 Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
@@ -45,7 +45,7 @@ Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
     const std::optional<BrokerId> known = leader();
     next = now() + (known == self_ ? between_looks_at_self : between_looks);
     if (known == self_) {
-      followed.reset();  // what is known of the last one stays, for whoever asks
+      followed.reset();  // the detector keeps the last leader's state
     } else if (known && known != followed) {
       followed = known;
       detector_.begin(now() + first_fetch);
@@ -53,14 +53,14 @@ Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
     if (!followed) continue;
     detector_.allow_pauses(addresses_(*followed).empty() ? std::set{*followed}
                                                          : std::set<BrokerId>());
-    // Also while there is none: others go on naming the one that was lost until they have lost it.
+    // Also runs without a leader, because other voters report the lost one until they lose it too.
     const auto orders = detector_.look({self_, *followed}, now());
-    for (const BrokerId id : orders.ask) questions_.spawn(ask(id));
+    for (const BrokerId id : orders.ask) probes_.spawn(ask(id));
     if (known && !orders.lost.empty()) lost();
     next = orders.next;
   }
-  questions_.cancel();
-  co_await questions_.join();
+  probes_.cancel();
+  co_await probes_.join();
 }
 
 Task<> LeaderWatch::ask(BrokerId leader) {
@@ -71,7 +71,7 @@ Task<> LeaderWatch::ask(BrokerId leader) {
   std::vector<Task<>> questions;
   for (runtime::Endpoint& at : addresses_(leader)) {
     questions.push_back(
-        transport::ask_for_sign(shard_, network_, std::move(at), question_patience, note));
+        transport::ask_for_sign(shard_, network_, std::move(at), leader_probe_timeout, note));
   }
   co_await runtime::do_all(shard_.context(), std::move(questions));
 }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether the process that leads the quorum still turns, as one sees it that follows: it answers a
-// fetch within the time that the fetch gives it, or else a question over a connection of its own.
-// A busy process may hold up its controller's answers, and not its broker's: both are asked. One
-// that answers none need not be waited for. What comes of that is the quorum's affair: a voter
-// campaigns only if a majority has lost the leader, too. On the controller's shard. Owner:
-// Controller::Core.
+// Lets a follower detect that the quorum leader's process has failed. The leader is alive if it
+// responds to a fetch within the fetch's wait time, or to a probe on a separate connection. A busy
+// process may delay its controller's responses but not its broker's, so both are probed. A leader
+// that responds to neither is reported at once, but a voter campaigns only if a majority has lost
+// the leader too. Runs on the controller's shard. Owner: Controller::Core.
 #pragma once
 
 #include <functional>
@@ -21,20 +20,20 @@ class LeaderWatch {
  public:
   using Addresses = std::function<std::vector<runtime::Endpoint>(BrokerId)>;
 
-  /// `addresses`: all that the process of a node listens at; none if it must not be probed.
+  /// `addresses` returns every endpoint of a node's process, or none if it must not be probed.
   LeaderWatch(runtime::Shard& shard, runtime::Network& network, const config::ServerConfig& config,
               Addresses addresses);
 
-  /// It was asked for something, and may take its time until then.
+  /// Records a request to `node`, whose response is due by `until`.
   void asked(BrokerId node, Instant until) { detector_.expect(node, until); }
   void answered(BrokerId node);
 
-  /// Runs until it is cancelled. `leader`: who leads, as far as this node knows, itself
-  /// included; `lost` is told again while it stays silent.
+  /// Runs until it is cancelled. `leader` returns the known leader, which may be this node. `lost`
+  /// is called repeatedly while the leader is unreachable.
   runtime::Task<> run(std::function<std::optional<BrokerId>()> leader, std::function<void()> lost);
 
-  /// Since when a leader has owed this node a word, if it was asked in vain. It is known of the one
-  /// that was followed last, also once this node leads.
+  /// Since when a leader's response has been overdue, if a probe went unanswered too. The value is
+  /// kept for the last leader that this node followed, even after this node becomes the leader.
   std::optional<Instant> suspected_since(BrokerId id) const {
     return detector_.suspected_since(id);
   }
@@ -48,7 +47,7 @@ class LeaderWatch {
   BrokerId self_;
   Addresses addresses_;
   metadata::FailureDetector detector_;
-  runtime::TaskGroup questions_;
+  runtime::TaskGroup probes_;
 };
 
 }  // namespace cairn::controller

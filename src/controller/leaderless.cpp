@@ -16,7 +16,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration voter_patience = std::chrono::seconds(1);
+constexpr Duration voter_reply_timeout = std::chrono::seconds(1);
 
 /// "controller 2", "controllers 1, 2 and 3".
 std::string name_controllers(const std::vector<BrokerId>& ids) {
@@ -28,9 +28,9 @@ std::string name_controllers(const std::vector<BrokerId>& ids) {
   return out;
 }
 
-/// What a call says that had no time left is not why.
+/// The error of a call that had no time left is not reported, because it is not the cause.
 Task<> ask_voter(runtime::Clock& clock, std::shared_ptr<transport::Peer> peer, Instant deadline,
-                 VoterWord& word) {
+                 VoterReply& word) {
   protocol::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = log::metadata_topic_name;
@@ -43,11 +43,11 @@ Task<> ask_voter(runtime::Clock& clock, std::shared_ptr<transport::Peer> peer, I
 
 }  // namespace
 
-std::string why_leaderless(const std::vector<VoterWord>& voters) {
-  std::map<std::string, std::vector<BrokerId>> silent;  // by the reason
+std::string why_leaderless(const std::vector<VoterReply>& voters) {
+  std::map<std::string, std::vector<BrokerId>> silent;  // by error message
   std::vector<BrokerId> there;
-  const VoterWord* follower = nullptr;
-  for (const VoterWord& voter : voters) {
+  const VoterReply* follower = nullptr;
+  for (const VoterReply& voter : voters) {
     (voter.unreachable.empty() ? there : silent[voter.unreachable]).push_back(voter.id);
     if (voter.unreachable.empty() && voter.leader != no_broker) follower = &voter;
   }
@@ -66,15 +66,15 @@ std::string why_leaderless(const std::vector<VoterWord>& voters) {
                            there.size() == 1 ? "has" : "have");
 }
 
-/// Every voter is asked at once, on a connection of its own.
+/// Queries all voters concurrently, each on a separate connection.
 Task<std::string> Controller::why_leaderless() {
   if (!core_->node) co_return "no leader: this node has not found its quorum yet";
-  std::vector<VoterWord> words;
+  std::vector<VoterReply> words;
   for (const raft::Voter& voter : core_->node->voters().voters()) words.push_back({voter.key.id});
-  std::ranges::sort(words, {}, &VoterWord::id);
-  const Instant deadline = core_->now() + voter_patience;
+  std::ranges::sort(words, {}, &VoterReply::id);
+  const Instant deadline = core_->now() + voter_reply_timeout;
   std::vector<Task<>> asking;
-  for (VoterWord& word : words) {
+  for (VoterReply& word : words) {
     if (word.id == core_->config.node_id) continue;
     if (auto peer = core_->peers.find(word.id, Lane::formation)) {
       asking.push_back(ask_voter(core_->shard.clock(), std::move(peer), deadline, word));

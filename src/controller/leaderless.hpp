@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why the quorum has no leader, as this node finds by asking every voter, in a line for a person.
-// Pure but for the asking, which is in Controller::why_leaderless(). Owner: nobody.
+// Explains in one line why the quorum has no leader, from the responses of all voters. Pure:
+// Controller::why_leaderless() sends the requests.
 #pragma once
 
 #include <string>
@@ -10,15 +10,15 @@
 
 namespace cairn::controller {
 
-/// What one voter says when it is asked who leads.
-struct VoterWord {
+/// One voter's response to a query for the leader.
+struct VoterReply {
   BrokerId id;
-  std::string unreachable = {};  // why it said nothing; empty: it answered
-  BrokerId leader = no_broker;   // whom it follows
+  std::string unreachable = {};  // why the request failed; empty if it succeeded
+  BrokerId leader = no_broker;   // the leader that it follows
 };
 
 /// "no leader: controllers 2 and 3 cannot be reached (the connection was refused); the quorum needs
 /// 2 of 3".
-std::string why_leaderless(const std::vector<VoterWord>& voters);
+std::string why_leaderless(const std::vector<VoterReply>& voters);
 
 }  // namespace cairn::controller

@@ -8,7 +8,7 @@
 namespace cairn::controller {
 namespace {
 
-/// A limiter knows no rate below one a second, and a quota may be less.
+/// A limiter's lowest rate is one per second, and a quota may be lower, so amounts are scaled.
 constexpr double parts_of_one = 1000;
 
 }  // namespace
@@ -28,8 +28,8 @@ metadata::TakePartitions MutationQuota::by(const metadata::Image& image) {
 bool MutationQuota::take(runtime::SharedRate& rate, std::size_t count) {
   const double amount = static_cast<double>(count) * parts_of_one;
   Duration wait{};
-  const bool taken = !is_told_ || rate.take_if_free(amount, now_, wait);
-  if (!is_told_) wait = rate.take(amount, now_);
+  const bool taken = !is_strict_ || rate.take_if_free(amount, now_, wait);
+  if (!is_strict_) wait = rate.take(amount, now_);
   wait_ = std::max(wait_, wait);
   return taken;
 }

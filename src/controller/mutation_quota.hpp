@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many partitions one request may create and delete by the quota of its client (KIP-599). A new
-// client is told of each topic that comes too early and repeats it; an old one knows no such error:
-// all is done for it, and it has to wait afterwards. Owner: the task that answers the request.
+// Limits how many partitions a request may create and delete, by its client's quota (KIP-599). A
+// newer client gets an error for each topic over the quota, and retries it. An older client does
+// not know that error, so its whole request is applied and it is throttled afterwards. Owner: the
+// task that serves the request.
 #pragma once
 
 #include <cairn/config/server_config.hpp>
@@ -14,18 +15,18 @@ namespace cairn::controller {
 
 class MutationQuota {
  public:
-  /// From version `first_told` on a client is told.
+  /// Requests from version `first_strict_version` on get the quota error.
   MutationQuota(const config::ServerConfig& config, runtime::NamedRates& rates, ChangeCaller caller,
-                std::int16_t first_told, Instant now)
+                std::int16_t first_strict_version, Instant now)
       : config_(config),
         rates_(rates),
         caller_(std::move(caller)),
-        is_told_(caller_.version >= first_told),
+        is_strict_(caller_.version >= first_strict_version),
         now_(now) {}
 
-  /// For a decision on that image; this outlives it.
+  /// The quota check for a decision on `image`. This object must outlive the result.
   metadata::TakePartitions by(const metadata::Image& image);
-  /// How long the client has to wait after what was taken or refused.
+  /// The throttle time that results from the accepted and rejected mutations.
   std::int32_t throttle_time_ms() const;
 
  private:
@@ -34,8 +35,8 @@ class MutationQuota {
   const config::ServerConfig& config_;
   runtime::NamedRates& rates_;
   ChangeCaller caller_;
-  bool is_told_;
-  Instant now_;  // one for the whole request, whatever it costs
+  bool is_strict_;
+  Instant now_;  // fixed for the whole request
   Duration wait_{};
 };
 

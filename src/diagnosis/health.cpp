@@ -12,7 +12,7 @@ namespace {
 
 using Kind = Problem::Kind;
 
-constexpr std::int64_t voter_patience_ms = 5000;
+constexpr std::int64_t max_voter_lag_ms = 5000;
 
 bool contains(const std::vector<BrokerId>& brokers, BrokerId id) {
   return std::ranges::find(brokers, id) != brokers.end();
@@ -31,10 +31,10 @@ Problem on_node(Kind kind, std::string subject, std::string what, BrokerId node)
   return problem;
 }
 
-/// A voter lags if it has not had all that the leader had for a while. By time, since at any
-/// instant some are a record behind.
+/// A voter lags if it has not been caught up for a while. Lag is measured in time, because at any
+/// instant some voters are a record behind.
 void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<Problem>& problems) {
-  if (code_of(quorum) == ErrorCode::unsupported_version) return;  // ZooKeeper is in its place
+  if (code_of(quorum) == ErrorCode::unsupported_version) return;  // the cluster uses ZooKeeper
   if (!quorum || quorum->leader == no_broker) {
     const bool explained = quorum && !quorum->why_leaderless.empty();
     problems.push_back(
@@ -58,7 +58,7 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
     if (voter.id == leader->id || voter.log_end >= leader->log_end) continue;
     const bool never = voter.last_caught_up == no_timestamp;
     const std::int64_t behind_ms = leader->last_caught_up - voter.last_caught_up;
-    if (never ? voter.log_end >= Offset(0) : behind_ms < voter_patience_ms) continue;
+    if (never ? voter.log_end >= Offset(0) : behind_ms < max_voter_lag_ms) continue;
     const std::string since = never ? "has not fetched since the quorum leader was elected"
                                     : fmt::format("is {:.0f} s behind the quorum leader",
                                                   static_cast<double>(behind_ms) / 1000);
@@ -67,7 +67,7 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
   }
 }
 
-/// Who is to be brought back, or else could lead and may lack records.
+/// Names the brokers to restart, and those that could lead instead but may lack records.
 std::string why_offline(const client::PartitionMetadata& partition) {
   std::string why = "is offline: replicas " + joined(partition.replicas);
   if (!partition.isr.empty()) why += ", last known ISR " + joined(partition.isr);
@@ -171,7 +171,7 @@ std::string name_all(const char* noun, const std::vector<BrokerId>& ids) {
 }
 
 std::string describe_lost_majority(const client::QuorumDescription& quorum) {
-  constexpr std::int64_t patience_ms = 1500;  // they fetch every half second
+  constexpr std::int64_t patience_ms = 1500;  // voters fetch every half second
   const auto leader = std::ranges::find(quorum.voters, quorum.leader, &client::QuorumReplica::id);
   if (leader == quorum.voters.end()) return {};
   std::vector<BrokerId> lost;
@@ -194,7 +194,7 @@ std::string describe_lost_majority(const client::QuorumDescription& quorum) {
 std::vector<BrokerId> voteless_controllers(const client::QuorumDescription& quorum) {
   std::vector<BrokerId> out;
   for (const auto& observer : quorum.observers) {
-    // Somebody else may have come with a voter's id for a moment; the voter has fetched since.
+    // Another node may have used a voter's ID briefly; the real voter has fetched since.
     const bool votes = std::ranges::any_of(quorum.voters, [&](const auto& voter) {
       return voter.id == observer.id && voter.last_fetch > observer.last_fetch;
     });

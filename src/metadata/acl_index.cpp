@@ -4,7 +4,7 @@
 namespace cairn::metadata {
 namespace {
 
-/// Of either kind of rules, const or not.
+/// The literal or the prefixed rules, const or not.
 template <class Rules>
 auto& of_pattern(Rules& rules, AclPattern pattern) {
   return pattern == AclPattern::prefixed ? rules.prefixed : rules.literal;

@@ -18,7 +18,7 @@ bool is_between(std::int8_t value, Kind least, Kind most) {
   return value >= static_cast<std::int8_t>(least) && value <= static_cast<std::int8_t>(most);
 }
 
-/// Words that Kafka says, since tools show them.
+/// The messages are Kafka's, because tools display them.
 ApiError check(const protocol::CreateAclsRequest::AclCreation& creation) {
   const auto refuse = [](std::string why) {
     return ApiError{ErrorCode::invalid_request, std::move(why)};
@@ -64,7 +64,7 @@ Entry entry_of(const protocol::CreateAclsRequest::AclCreation& creation) {
   return entry;
 }
 
-/// All but the id.
+/// Every field except the ID.
 auto content_of(const Entry& entry) {
   return std::tie(entry.resource_type, entry.pattern_type, entry.resource_name, entry.principal,
                   entry.host, entry.operation, entry.permission_type);
@@ -80,7 +80,7 @@ bool exists(const Image& image, const Entry& entry) {
   });
 }
 
-/// The fields that both requests have, under one name each.
+/// The filter fields that DescribeAcls and DeleteAcls share.
 struct AclFilter {
   AclResource type;
   std::optional<std::string> name;

@@ -25,17 +25,18 @@ bool covers(const AclRule& rule, AclOperation operation) {
   }
 }
 
-/// Looks at the rules of one text after the other until one denies.
+/// Examines the rules of each matching pattern until one denies.
 class Judgement {
  public:
-  Judgement(const AclAsker& asker, AclOperation operation) : asker_(asker), operation_(operation) {}
+  Judgement(const AclCaller& asker, AclOperation operation)
+      : asker_(asker), operation_(operation) {}
 
   void look_at(AclPattern pattern, std::string_view place, std::span<const AclRule> rules) {
     found_any_ = found_any_ || !rules.empty();
     for (const AclRule& rule : rules) {
       const bool denies = rule.permission == AclPermission::deny;
       if (!denies && verdict_.allowed) continue;
-      if (!covers(rule, operation_) || !is_for_asker(rule)) continue;
+      if (!covers(rule, operation_) || !applies_to_caller(rule)) continue;
       verdict_ = {.allowed = !denies,
                   .by = AclVerdict::By::rule,
                   .rule = &rule,
@@ -55,7 +56,7 @@ class Judgement {
   }
 
  private:
-  bool is_for_asker(const AclRule& rule) {
+  bool applies_to_caller(const AclRule& rule) {
     if (rule.principal != asker_.principal && rule.principal != everybody) return false;
     if (rule.host == every_name || rule.host == asker_.host) return true;
     if (!rule.range) return false;
@@ -63,9 +64,9 @@ class Judgement {
     return rule.range->contains(*address_);
   }
 
-  const AclAsker& asker_;
+  const AclCaller& asker_;
   AclOperation operation_;
-  std::optional<Bytes> address_;  // once a rule asks for it
+  std::optional<Bytes> address_;  // parsed on first use
   bool found_any_ = false;
   AclVerdict verdict_;
 };
@@ -76,7 +77,7 @@ bool is_super_user(const config::AuthorizerConfig& config, std::string_view prin
   return std::ranges::find(config.super_users, principal) != config.super_users.end();
 }
 
-AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, const AclAsker& asker,
+AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, const AclCaller& asker,
                  AclOperation operation, AclResource type, std::string_view name) {
   using By = AclVerdict::By;
   if (!config.enabled) return {.allowed = true, .by = By::no_authorizer};
@@ -100,7 +101,7 @@ AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, con
 }
 
 bool may_somewhere(const config::AuthorizerConfig& config, const Image& image,
-                   const AclAsker& asker, AclOperation operation, AclResource type) {
+                   const AclCaller& asker, AclOperation operation, AclResource type) {
   constexpr std::string_view some_name = "hardcode";  // Kafka's: it stands for names without rules
   if (judge(config, image, asker, operation, type, some_name).allowed) return true;
   const AclIndex::Names* names = image.acl_rules.of(type);
@@ -123,7 +124,7 @@ bool may_somewhere(const config::AuthorizerConfig& config, const Image& image,
   return found;
 }
 
-std::string explain(const AclVerdict& verdict, const AclAsker& asker, AclOperation operation,
+std::string explain(const AclVerdict& verdict, const AclCaller& asker, AclOperation operation,
                     AclResource type, std::string_view name) {
   using By = AclVerdict::By;
   const std::string what =

@@ -25,7 +25,7 @@ constexpr std::string_view keys[] = {"producer_byte_rate", "consumer_byte_rate",
                                      "request_percentage", "controller_mutation_rate",
                                      "connection_creation_rate"};
 
-/// What a quota may say of one part of a client.
+/// How a quota entity matches the user or the client ID.
 enum class Part : std::uint8_t { named, any, absent };
 
 void add_part(QuotaEntity& entity, const char* type, Part part, const std::string& name) {
@@ -105,7 +105,7 @@ protocol::ClientQuotaRecord record_of(const QuotaEntity& entity,
   return record;
 }
 
-/// Records only for what becomes different.
+/// Emits records only for values that change.
 ApiError alter(const Image& image, const QuotaEntity& entity,
                const std::vector<AlterClientQuotasRequest::OpData>& changes,
                std::vector<Record>& records) {
@@ -159,7 +159,7 @@ std::optional<Quota> quota_for(const Image& image, QuotaKey key, const std::stri
   return std::nullopt;
 }
 
-/// The length keeps a user that ends as another client id begins apart.
+/// The length prefix keeps the concatenation of user and client ID unambiguous.
 std::string name_of_share(const Quota& quota) {
   return fmt::format("{} {}{}", quota.user.size(), quota.user, quota.client_id);
 }

@@ -15,14 +15,14 @@ std::int64_t end_of(const Token& token) {
   return std::min(token.expiration_timestamp, token.max_timestamp);
 }
 
-/// What stands against tokens at all.
+/// The error if tokens are disabled or unsupported.
 ErrorCode why_no_tokens(const Image& image, const config::TokenConfig& config) {
   if (!config.enabled) return ErrorCode::delegation_token_auth_disabled;
   if (!supports_delegation_tokens(image.metadata_version())) return ErrorCode::unsupported_version;
   return ErrorCode::none;
 }
 
-/// A period that a client asks for, at most `longest`; below one it leaves the choice to the node.
+/// The requested period, capped at `longest`. A value below one selects `longest`.
 milliseconds period_of(std::int64_t asked_ms, milliseconds longest) {
   return asked_ms > 0 ? std::min(milliseconds(asked_ms), longest) : longest;
 }
@@ -34,7 +34,7 @@ Decision<Response> refuse_change(ErrorCode code) {
   return decision;
 }
 
-/// Names whom the token is for, and who asks.
+/// A response with the token's owner and requester filled in.
 protocol::CreateDelegationTokenResponse answer_to(
     const std::string& requester, const protocol::CreateDelegationTokenRequest& request) {
   const PrincipalParts asker = parts_of(requester);
@@ -47,9 +47,9 @@ protocol::CreateDelegationTokenResponse answer_to(
   return response;
 }
 
-/// The token goes on until then, or until its end if that is before.
+/// Sets the token to expire after `period`, but no later than its maximum lifetime.
 template <class Response>
-Decision<Response> let_expire(const Token& token, WallTime now, milliseconds period) {
+Decision<Response> set_token_expiry(const Token& token, WallTime now, milliseconds period) {
   const std::int64_t left = std::max<std::int64_t>(0, token.max_timestamp - to_timestamp(now));
   Token changed = token;
   changed.expiration_timestamp = to_timestamp(now) + std::min(left, period.count());
@@ -94,7 +94,7 @@ protocol::CreateDelegationTokenResponse refuse_token(
 }
 
 Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenAsker& asker, const Uuid& id,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& asker, const Uuid& id,
     const protocol::CreateDelegationTokenRequest& request) {
   Decision<protocol::CreateDelegationTokenResponse> decision;
   protocol::CreateDelegationTokenResponse& response = decision.response;
@@ -130,7 +130,7 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
 }
 
 Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenAsker& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
     const Token* token, const protocol::RenewDelegationTokenRequest& request) {
   using Response = protocol::RenewDelegationTokenResponse;
   const ErrorCode reason = why_no_tokens(image, config);
@@ -142,12 +142,12 @@ Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(
   if (!may_renew(*token, asker.principal)) {
     return refuse_change<Response>(ErrorCode::delegation_token_owner_mismatch);
   }
-  return let_expire<Response>(*token, asker.now,
-                              period_of(request.renew_period_ms, config.expiry_time));
+  return set_token_expiry<Response>(*token, asker.now,
+                                    period_of(request.renew_period_ms, config.expiry_time));
 }
 
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenAsker& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
     const Token* token, const protocol::ExpireDelegationTokenRequest& request) {
   using Response = protocol::ExpireDelegationTokenResponse;
   const ErrorCode reason = why_no_tokens(image, config);
@@ -167,7 +167,7 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(
   if (is_expired(*token, asker.now)) {
     return refuse_change<Response>(ErrorCode::delegation_token_expired);
   }
-  return let_expire<Response>(*token, asker.now, milliseconds(request.expiry_time_period_ms));
+  return set_token_expiry<Response>(*token, asker.now, milliseconds(request.expiry_time_period_ms));
 }
 
 std::vector<Record> remove_expired_tokens(const Image& image, WallTime now) {

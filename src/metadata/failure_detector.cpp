@@ -11,17 +11,17 @@ using std::chrono::milliseconds;
 
 constexpr Duration asked_after = milliseconds(300);
 constexpr Duration least_time_to_answer = milliseconds(300);
-constexpr Duration between_questions = milliseconds(250);
-constexpr Duration between_questions_to_missing = milliseconds(50);
-constexpr Duration between_first_questions = std::chrono::seconds(30);
+constexpr Duration probe_interval = milliseconds(250);
+constexpr Duration missing_probe_interval = milliseconds(50);
+constexpr Duration first_probe_interval = std::chrono::seconds(30);
 constexpr Duration between_looks = milliseconds(200);
 constexpr Duration between_looks_in_doubt = milliseconds(25);
-/// How late a look may be without counting as a pause of our own.
+/// How late a check may run without counting as a stall of this node.
 constexpr Duration lateness = milliseconds(50);
-/// What waited for us while we stood still is read first.
+/// After a stall, time to read the queued messages before any node is judged.
 constexpr Duration longest_reading = milliseconds(250);
-/// For so long a lost node counts among the silent ones.
-constexpr Duration mourning = std::chrono::seconds(10);
+/// How long a lost node still counts in the median silence.
+constexpr Duration recently_lost_period = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -33,8 +33,8 @@ Duration silence_limit(Duration session_timeout) {
 void FailureDetector::heard(BrokerId id, Instant now) {
   Contact& contact = contacts_[id];
   if (contact.ended) return;
-  contact = Contact{
-      .silent_since = now, .next_question = contact.next_question, .reached = contact.reached};
+  contact =
+      Contact{.silent_since = now, .next_probe = contact.next_probe, .reached = contact.reached};
 }
 
 void FailureDetector::lives(BrokerId id, Instant now) {
@@ -53,7 +53,7 @@ void FailureDetector::miss(BrokerId id, Instant now, Duration patience) {
   Contact& contact = contacts_[id];
   expect(id, now);
   if (!contact.missed_until) contact.missed_until = now + patience;
-  contact.next_question = now;
+  contact.next_probe = now;
 }
 
 void FailureDetector::ended(BrokerId id, Instant now) {
@@ -61,7 +61,7 @@ void FailureDetector::ended(BrokerId id, Instant now) {
   contacts_[id].ended = contacts_[id].restarted = true;
 }
 
-/// An address that never answered may lead nowhere from here, though the node is well.
+/// An address that was never reached may be unroutable from here, although the node is healthy.
 void FailureDetector::refused(BrokerId id, Instant now) {
   Contact& contact = contacts_[id];
   if (!contact.missed_until && !contact.reached) return;
@@ -97,8 +97,8 @@ void FailureDetector::begin(Instant from) {
   next_look_.reset();
 }
 
-/// Who was stopped, or waited for a processor, has heard nobody in that time.
-void FailureDetector::forgive_own_pause(Instant now) {
+/// A node that was paused or starved of CPU could not have received anything in that time.
+void FailureDetector::discount_own_pause(Instant now) {
   if (!next_look_ || now <= *next_look_ + lateness || MUTANT("L40-pause")) return;
   const Duration late = now - *next_look_;
   judges_from_ = now + std::min(late, longest_reading);
@@ -114,9 +114,8 @@ Duration FailureDetector::silence(const Contact& contact, Instant now) const {
                               : Duration::zero();
 }
 
-/// Half of the nodes are silent for that long or longer; those lost a moment ago count, too.
-Duration FailureDetector::silence_in_the_middle(const std::vector<BrokerId>& nodes,
-                                                Instant now) const {
+/// The median silence of the nodes, including those that were lost recently.
+Duration FailureDetector::median_silence(const std::vector<BrokerId>& nodes, Instant now) const {
   std::vector<Duration> all;
   for (const BrokerId id : nodes) {
     const auto known = contacts_.find(id);
@@ -124,7 +123,7 @@ Duration FailureDetector::silence_in_the_middle(const std::vector<BrokerId>& nod
     all.push_back(own ? Duration::zero() : silence(known->second, now));
   }
   for (const auto& [id, contact] : contacts_) {
-    const bool counts = contact.lost_at && now < *contact.lost_at + mourning;
+    const bool counts = contact.lost_at && now < *contact.lost_at + recently_lost_period;
     if (counts && std::ranges::find(nodes, id) == nodes.end()) all.push_back(silence(contact, now));
   }
   if (all.empty()) return Duration::zero();
@@ -137,8 +136,8 @@ bool FailureDetector::in_doubt(const Contact& contact, Instant now) const {
   return contact.missed_until || silence(contact, now) >= asked_after;
 }
 
-/// Whoever has ended is lost once it is known of all that are missing: what it led goes to those
-/// that live, not to the next that has ended as well.
+/// An exited node is reported only once the state of all missing nodes is known, so that its
+/// partitions move to live nodes and not to another one that has exited.
 std::string_view FailureDetector::why_lost(const Contact& contact, bool others_missing,
                                            Instant now) const {
   if (contact.ended && (!others_missing || now >= *contact.missed_until)) {
@@ -156,10 +155,10 @@ std::string_view FailureDetector::why_lost(const Contact& contact, bool others_m
 }
 
 FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes, Instant now) {
-  forgive_own_pause(now);
+  discount_own_pause(now);
   Orders orders;
   bool doubts = false;
-  const Duration middle = silence_in_the_middle(nodes, now);
+  const Duration middle = median_silence(nodes, now);
   const auto is_missing = [&](BrokerId id) {
     const Contact& contact = contacts_[id];
     return id != self_ && contact.missed_until && !contact.ended && now < *contact.missed_until;
@@ -168,14 +167,15 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
   for (const BrokerId id : nodes) {
     if (id == self_) continue;
     Contact& contact = contacts_[id];
-    if (contact.lost_at && now < *contact.lost_at + between_questions) continue;  // as was said
+    // already reported
+    if (contact.lost_at && now < *contact.lost_at + probe_interval) continue;
     const bool may_pause = pausing_.contains(id);
     if (may_pause && !contact.missed_until) continue;
     if (!in_doubt(contact, now)) {
       contact.others = Duration::zero();
-      if (contact.reached || now < contact.next_question) continue;
-      orders.ask.push_back(id);  // so that its address is known when it matters
-      contact.next_question = now + between_first_questions;
+      if (contact.reached || now < contact.next_probe) continue;
+      orders.ask.push_back(id);  // learn early whether it is reachable
+      contact.next_probe = now + first_probe_interval;
       continue;
     }
     doubts = true;
@@ -184,11 +184,10 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
     if (!why.empty() && (contact.ended || !may_pause)) {
       orders.lost.push_back({id, why, contact.restarted});
       contact.lost_at = now;
-    } else if (!contact.ended && (!contact.asked_at || now >= contact.next_question)) {
+    } else if (!contact.ended && (!contact.asked_at || now >= contact.next_probe)) {
       orders.ask.push_back(id);
       if (!contact.asked_at) contact.asked_at = now;
-      contact.next_question =
-          now + (is_missing(id) ? between_questions_to_missing : between_questions);
+      contact.next_probe = now + (is_missing(id) ? missing_probe_interval : probe_interval);
     }
   }
   next_look_ = orders.next = now + (doubts ? between_looks_in_doubt : between_looks);

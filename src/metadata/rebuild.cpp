@@ -15,14 +15,14 @@
 namespace cairn::metadata {
 namespace {
 
-/// Elections and changes of an ISR that the lost records may have told of.
+/// Allows for elections and ISR changes in the lost records.
 constexpr std::int32_t epochs_ahead = 1000;
-/// A producer that got another's id would pass for it, and its records for duplicates.
+/// A reused producer ID would make the new producer's records look like duplicates.
 constexpr std::int64_t producer_ids_ahead = 1'000'000'000;
 
 constexpr std::string_view offsets_topic = "__consumer_offsets";
 constexpr std::string_view transactions_topic = "__transaction_state";
-/// The default of both. Which partition holds a group is a matter of their number.
+/// The default for both topics. The partition count determines which partition holds a group.
 constexpr std::int32_t internal_partitions = 50;
 
 bool is_internal(std::string_view topic) {
@@ -34,7 +34,7 @@ void change(Image& image, Record record) {
   ASSERT(applied, "records that are made for an image fit it");
 }
 
-/// A topic whose name no record knows, with those of its partitions that were found.
+/// A topic that is missing from the metadata, with the partitions that were found on disk.
 struct LostTopic {
   std::string name;
   TopicId id;
@@ -56,7 +56,7 @@ std::map<Key, LostTopic> lost_topics(const Image& image,
   return lost;
 }
 
-/// Without its old settings nothing may make the node delete records: that is for a person to say.
+/// The original settings are unknown, so these delete no records until the operator changes them.
 std::vector<std::pair<std::string_view, std::string>> safe_settings(std::string_view topic) {
   if (topic == offsets_topic) {
     return {{"cleanup.policy", "compact"},
@@ -79,8 +79,8 @@ std::int32_t count_of(const LostTopic& topic, const RebuildOptions& options) {
   return asked == options.partition_counts.end() ? count : std::max(count, asked->second);
 }
 
-/// This node alone is known to have it. It leads once the node has registered.
-Partition made_anew(const PartitionOnDisk* found, BrokerId self, bool has_directories) {
+/// This node is the only known replica. It becomes the leader once it has registered.
+Partition rebuilt_partition(const PartitionOnDisk* found, BrokerId self, bool has_directories) {
   Partition partition;
   partition.replicas = partition.isr = {self};
   partition.leader_epoch =
@@ -112,7 +112,8 @@ void add_topic(Image& image, const LostTopic& topic, const RebuildOptions& optio
     const auto found = topic.partitions.find(at);
     const PartitionOnDisk* const on_disk =
         found == topic.partitions.end() ? nullptr : found->second;
-    const Partition partition = made_anew(on_disk, options.self, supports_directories(level));
+    const Partition partition =
+        rebuilt_partition(on_disk, options.self, supports_directories(level));
     change(image, to_record(topic.id, at, partition, level));
     made++;
     if (on_disk == nullptr) empty.push_back(index);
@@ -129,7 +130,7 @@ void add_topic(Image& image, const LostTopic& topic, const RebuildOptions& optio
   lines.push_back(std::move(line));
 }
 
-/// Brokers that were told more than `left` says go by the greater epoch.
+/// Brokers may have seen newer metadata than `left`, and accept only a greater epoch.
 void raise_epochs(Image& image, const std::vector<PartitionOnDisk>& found) {
   std::map<std::pair<TopicId, PartitionIndex>, Epoch> written;
   for (const PartitionOnDisk& one : found) {
@@ -137,7 +138,7 @@ void raise_epochs(Image& image, const std::vector<PartitionOnDisk>& found) {
         written.try_emplace({one.topic, one.partition.partition}, one.last_epoch).first->second;
     epoch = std::max(epoch, one.last_epoch);
   }
-  const auto topics = image.topics;  // what is walked must not change
+  const auto topics = image.topics;  // a copy, because the loop changes the image
   for (const auto& [id, topic] : topics) {
     for (const auto& [index, partition] : topic->partitions) {
       Partition raised = partition;

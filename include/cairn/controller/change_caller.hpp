@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whose request it is that creates or deletes partitions: clients have a quota on these changes.
+// The client of a request that creates or deletes partitions, for the controller mutation quota.
 // Owner: the request.
 #pragma once
 
@@ -9,7 +9,7 @@
 namespace cairn::controller {
 
 struct ChangeCaller {
-  std::string user = {};  // without a name no quota holds: a node asks for itself
+  std::string user = {};  // empty for a node's own request, which has no quota
   std::string client_id = {};
   std::int16_t version = 0;  // of the request
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a node tells its controller about itself and its broker. Values only.
-// Owner: the controller, which keeps copies.
+// The identity of a node and of its broker, as passed to its controller. Values only. Owner: the
+// controller, which keeps copies.
 #pragma once
 
 #include <functional>
@@ -11,22 +11,22 @@
 
 namespace cairn::controller {
 
-/// Who this node is: from meta.properties, which exists before the controller starts.
+/// This node's identity, from meta.properties, which exists before the controller starts.
 struct Identity {
   std::string cluster_id;          // empty until an empty node has found its cluster
   DirectoryId directory;           // of the directory that holds the metadata log
-  std::string metadata_directory;  // its path: __cluster_metadata-0 lies in it
-  Uuid incarnation;                // random, one a process
+  std::string metadata_directory;  // its path; contains __cluster_metadata-0
+  Uuid incarnation;                // random, new for each process
   std::vector<metadata::Endpoint> controller_endpoints;  // as advertised
-  bool host_is_guessed = false;  // one of them says localhost for want of a name
+  bool host_is_guessed = false;  // one uses localhost because no host was set
 };
 
-/// What the node's own broker says of itself.
+/// The registration data of the node's own broker.
 struct LocalBroker {
   std::vector<metadata::Endpoint> endpoints;  // advertised, of the broker's listeners
   std::vector<DirectoryId> log_dirs;
   BrokerEpoch previous_epoch = no_broker_epoch;  // from the clean-shutdown files; -1 if unclean
-  /// Called when the active controller has not all that is forwarded to it, or has it again.
+  /// Called when the active controller stops or resumes supporting all forwarded API versions.
   std::function<runtime::Task<>(protocol::ApiRanges)> narrow{};
 };
 

@@ -37,7 +37,7 @@ struct DirectoryFacts {
 };
 
 struct BrokerFacts {
-  std::string cluster_id = {};  // as told at its advertised address
+  std::string cluster_id = {};  // as reported at its advertised address
   std::vector<DirectoryFacts> directories = {};
   Settings settings = {};
   status::Report report = {};
@@ -106,7 +106,7 @@ struct Facts {
                                     const client::PartitionMetadata& partition) const;
   /// The groups whose committed offset has reached the start of the transaction.
   std::vector<std::string> groups_blocked_by(const OpenTransaction& open) const;
-  /// How long ago it was, given the broker whose clock told the time.
+  /// How long ago it was, given the broker whose clock produced the timestamp.
   Duration age(std::int64_t timestamp, BrokerId by) const;
   /// A change since `earlier`, per second. REQUIRES: earlier.
   double rate(std::int64_t change) const;

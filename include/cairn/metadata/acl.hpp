@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Access control lists: who may do what with which resources. A rule belongs to a pattern: one
-// name, all names ("*"), or those with a prefix. The numbers are those of records and messages.
-// Values; an Image holds them by pattern, so that a decision looks at those of one name alone.
+// Access control lists (ACLs). A rule belongs to a resource pattern: one name, all names ("*"), or
+// a prefix. The numeric values are those of Kafka's records and messages. Values; an Image indexes
+// them by pattern, so that a decision examines only the rules for one name.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ struct AclRule {
   Uuid id;
   std::string principal;
   std::string host;                   // as it was given
-  std::optional<AddressRange> range;  // what that means; none: "*", or a text that fits no address
+  std::optional<AddressRange> range;  // parsed host; empty for "*" or an invalid one
   AclOperation operation = AclOperation::unknown;
   AclPermission permission = AclPermission::unknown;
 };

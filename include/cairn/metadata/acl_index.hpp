@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The rules by the names that they are for, as the authorizer asks for them. Owned by value, by an
-// Image; copies share structure.
+// The ACLs indexed by resource name, for the authorizer's lookups. Owned by value, by an Image;
+// copies share structure.
 #pragma once
 
 #include <span>
@@ -13,7 +13,7 @@
 
 namespace cairn::metadata {
 
-/// Of one text: those for the name itself, and those for all names that begin with it.
+/// The rules stored under one name: literal ones, and those that use it as a prefix.
 struct AclRules {
   std::vector<AclRule> literal, prefixed;
 };
@@ -23,7 +23,7 @@ class AclIndex {
   using Names = PersistentTrie<AclRules>;
 
   void add(const protocol::AccessControlEntryRecord& record);
-  /// REQUIRES: it is there.
+  /// REQUIRES: the rule exists.
   void remove(const protocol::AccessControlEntryRecord& record);
 
   bool empty() const { return types_.empty(); }

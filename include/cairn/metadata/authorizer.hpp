@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Kafka's StandardAuthorizer: super users may do everything; else a DENY among the rules that fit
-// counts before any ALLOW; without a fitting rule the answer is no, unless the resource has no
-// rules at all and allow.everyone.if.no.acl.found is set. Pure: it looks at an Image and keeps
-// nothing.
+// Kafka's StandardAuthorizer. Super users are allowed everything. Otherwise a matching DENY takes
+// precedence over any ALLOW. Without a matching rule access is denied, unless the resource has no
+// rules at all and allow.everyone.if.no.acl.found is set. Pure functions of an Image.
 #pragma once
 
 #include <string>
@@ -13,18 +12,18 @@
 
 namespace cairn::metadata {
 
-struct AclAsker {
+struct AclCaller {
   std::string_view principal;  // "User:alice"
   std::string_view host;       // an address
 };
 
-/// The answer, and what it rests on.
+/// The decision and its reason.
 struct AclVerdict {
   enum class By : std::uint8_t {
     no_authorizer,
     super_user,
     rule,
-    no_fitting_rule,  // others have rules for the resource
+    no_fitting_rule,  // the resource has rules, but none matches
     no_rules,         // the resource has none
   };
 
@@ -36,14 +35,14 @@ struct AclVerdict {
 };
 
 bool is_super_user(const config::AuthorizerConfig& config, std::string_view principal);
-AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, const AclAsker& asker,
+AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, const AclCaller& asker,
                  AclOperation operation, AclResource type, std::string_view name);
-/// Whether there may be a name with which it is allowed: how Kafka decides on idempotent producers.
+/// Whether the operation is allowed on any resource of the type, as idempotent producers need.
 bool may_somewhere(const config::AuthorizerConfig& config, const Image& image,
-                   const AclAsker& asker, AclOperation operation, AclResource type);
+                   const AclCaller& asker, AclOperation operation, AclResource type);
 
 /// "User:alice may not Write Topic:orders from 10.0.0.1: no rule allows it".
-std::string explain(const AclVerdict& verdict, const AclAsker& asker, AclOperation operation,
+std::string explain(const AclVerdict& verdict, const AclCaller& asker, AclOperation operation,
                     AclResource type, std::string_view name);
 
 }  // namespace cairn::metadata

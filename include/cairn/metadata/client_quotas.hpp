@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Client quotas by Kafka's rules: which limit holds for a client, who shares it, and what
-// AlterClientQuotas makes of the limits there are. Pure.
+// Client quotas by Kafka's rules: which limit applies to a client, which clients share it, and the
+// decision on AlterClientQuotas. Pure.
 #pragma once
 
 #include <map>
@@ -24,8 +24,7 @@ enum class QuotaKey : std::uint8_t {
 };
 std::string_view to_string(QuotaKey key);
 
-/// A limit, and whose requests count against it together: an empty name stands for all users, or
-/// for all client ids.
+/// A limit, and the clients that share it. An empty name stands for all users, or all client IDs.
 struct Quota {
   double limit = 0;
   std::string user = {};
@@ -33,14 +32,14 @@ struct Quota {
   bool operator==(const Quota&) const = default;
 };
 
-/// None: there is no limit. Of several that fit, the one that names the client most closely counts.
+/// The most specific quota that matches the client; empty if there is none.
 std::optional<Quota> quota_for(const Image& image, QuotaKey key, const std::string& user,
                                const std::string& client_id);
 
-/// A name for all that count together.
+/// A key that identifies the clients that share the quota.
 std::string name_of_share(const Quota& quota);
 
-/// New connections a second.
+/// Limits on new connections per second.
 struct ConnectionRates {
   std::map<std::string, double> by_address = {};  // as address_text() writes them
   std::optional<double> of_others = {};           // from each other address

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides CreateDelegationToken, RenewDelegationToken and ExpireDelegationToken (KIP-48), and which
-// tokens have had their time. A token is known by its HMAC, which no record holds: the caller, who
-// has the secret key, finds the token and completes the answer. Pure: it looks at an Image and
-// keeps nothing.
+// tokens have expired. A token is identified by its HMAC, which no record holds: the caller, who
+// has the secret key, finds the token and completes the response. Pure functions of an Image.
 #pragma once
 
 #include <string>
@@ -20,12 +19,12 @@ namespace cairn::metadata {
 
 using Token = protocol::DelegationTokenRecord;
 
-struct TokenAsker {
+struct TokenCaller {
   std::string principal;  // "User:alice"
   WallTime now;
 };
 
-/// A principal as messages have it.
+/// A principal split into the fields of protocol messages.
 struct PrincipalParts {
   std::string type;
   std::string name;
@@ -35,28 +34,28 @@ PrincipalParts parts_of(const std::string& principal);
 bool is_expired(const Token& token, WallTime now);
 /// A century at most; zero once it has expired.
 std::chrono::milliseconds time_left(const Token& token, WallTime now);
-/// Its owner, and those whom it names for that.
+/// True for the token's owner and its renewers.
 bool may_renew(const Token& token, const std::string& principal);
-/// Whether the principal has a part in the token: it may renew it, or asked for it.
+/// Whether the principal may renew the token, or requested it.
 bool belongs_to(const Token& token, const std::string& principal);
 
-/// The answer to who is not given a token.
+/// The error response to CreateDelegationToken.
 protocol::CreateDelegationTokenResponse refuse_token(
     const std::string& requester, const protocol::CreateDelegationTokenRequest& request,
     ErrorCode code);
-/// The answer lacks the HMAC of its token.
+/// The caller adds the token's HMAC to the response.
 Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenAsker& asker, const Uuid& id,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& asker, const Uuid& id,
     const protocol::CreateDelegationTokenRequest& request);
-/// `token`: the one with the HMAC of the request; null: there is none.
+/// `token` is the token with the request's HMAC, or null if there is none.
 Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenAsker& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
     const Token* token, const protocol::RenewDelegationTokenRequest& request);
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenAsker& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
     const Token* token, const protocol::ExpireDelegationTokenRequest& request);
 
-/// Takes those away that have expired.
+/// The records that remove expired tokens.
 std::vector<Record> remove_expired_tokens(const Image& image, WallTime now);
 
 }  // namespace cairn::metadata

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// What tells sooner than a session timeout that a node is lost: what it should have said and did
-// not. It is told what is seen (a sign of life, a closed connection, what became of a question at
-// the node's address) and says which nodes to ask and which are lost. A node that is only slow
-// keeps its place: its process answers a question over a connection of its own, or the others are
-// slow too, or we are. Invariant: no node is lost on silence alone while the node in the middle is
-// silent for a third as long. Owner: the actor that carries it out, on one shard.
+// Detects a failed node sooner than its session timeout, from overdue messages. The caller reports
+// observations (messages, closed connections, probe results), and the detector returns which nodes
+// to probe and which are lost. A node that is only slow is kept: its process responds to a probe on
+// a separate connection, or the other nodes are slow too, or this node is. Invariant: silence alone
+// never makes a node lost while the median node has been silent for a third as long. Owner: the
+// actor that sends the probes, on one shard.
 //
-//   its turn --300 ms--> asked --answered--> its turn
-//   asked --as long as 1 s, and three times as long as others--> lost
-//   its connection closed | it did not come --address silent--> lost
-//   any --its address refuses, another process registers--> ended --no other missing--> lost
+//   message due --300 ms--> probed --responds--> message due
+//   probed --silent for 1 s, and three times as long as the median--> lost
+//   connection closed | no contact with a new controller --probe unanswered--> lost
+//   any --connection refused | another process registers--> ended --no other missing--> lost
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ Duration silence_limit(Duration session_timeout);
 
 class FailureDetector {
  public:
-  /// `limit`: how long a node may be silent when it is its turn.
+  /// `limit` is how long a node's next message may be overdue.
   explicit FailureDetector(BrokerId self, Duration limit = std::chrono::seconds(1))
       : self_(self), limit_(limit) {}
 
@@ -37,30 +37,29 @@ class FailureDetector {
   /// after miss(), and lost only if their process has ended.
   void allow_pauses(std::set<BrokerId> nodes) { pausing_ = std::move(nodes); }
 
-  // What is seen.
+  // Observations.
 
-  /// Its process has said something, and says the next thing when it likes.
+  /// A message has arrived from the node, whose next one may follow at any time.
   void heard(BrokerId id, Instant now);
-  /// It waits for an answer from here: until then its silence says nothing.
+  /// The node is waiting for a response from here, so its silence proves nothing.
   void waits(BrokerId id);
-  /// From then on it has what it waited for, or was asked: it should say something.
+  /// A message from the node is due from `from` on: it has its response, or was sent a request.
   void expect(BrokerId id, Instant from);
-  /// Its connection closed, or it has not come to a new active controller: it must be heard, or its
-  /// address answer, within `patience`.
+  /// The node's connection closed, or it has not contacted a new active controller. It must send a
+  /// message or respond to a probe within `patience`.
   void miss(BrokerId id, Instant now, Duration patience);
-  /// Another process has taken its place. Only lives() speaks against it.
+  /// Another process has replaced the node's process. Only lives() reverses this.
   void ended(BrokerId id, Instant now);
-  /// It was heard, and it was that very process, not one that has taken its place.
+  /// A message has arrived from the original process, not from a replacement.
   void lives(BrokerId id, Instant now);
-  /// It owes a word since then, as was known elsewhere, and its process was asked in vain.
+  /// Another detector found the node's response overdue since `since`, and its probe unanswered.
   void suspect(BrokerId id, Instant since);
-  /// What a question at its address came to: nothing listens there; the system has taken the
-  /// connection; the process has answered.
+  /// Probe results: the connection was refused; the kernel accepted it; the process responded.
   void refused(BrokerId id, Instant now);
   void accepted(BrokerId id);
   void answered(BrokerId id, Instant now);
 
-  // What to do.
+  // Decisions.
 
   struct Lost {
     BrokerId id;
@@ -70,34 +69,34 @@ class FailureDetector {
   struct Orders {
     std::vector<BrokerId> ask;
     std::vector<Lost> lost;
-    Instant next;  // when to look again
+    Instant next;  // when to check again
   };
-  /// `nodes`: all that are expected to live, with this one if it is of them. An actor that looks
-  /// late has stood still itself, and no silence counts for that time.
+  /// `nodes` are all that should be alive, including this node if it is one of them. A late call
+  /// means that the caller itself stalled, and that time does not count as silence.
   Orders look(const std::vector<BrokerId>& nodes, Instant now);
-  /// They are looked after (again): no silence counts before that.
+  /// Starts or restarts monitoring. Silence before `from` does not count.
   void begin(Instant from);
 
-  /// Since when it has owed a word, if it was asked in vain.
+  /// Since when the node's message has been overdue, if a probe went unanswered too.
   std::optional<Instant> suspected_since(BrokerId id) const;
 
  private:
   struct Contact {
-    std::optional<Instant> silent_since{};  // none: it waits for us
+    std::optional<Instant> silent_since{};  // empty: it is waiting for this node
     std::optional<Instant> missed_until{};
     std::optional<Instant> lost_at{};
-    std::optional<Instant> asked_at{};  // for the first time since it fell silent
-    Instant next_question{};
-    Duration others{};  // the longest that the node in the middle was silent meanwhile
+    std::optional<Instant> asked_at{};  // the first probe since it fell silent
+    Instant next_probe{};
+    Duration others{};  // the median node's longest silence meanwhile
     bool ended = false;
     bool restarted = false;
-    bool accepted = false;  // its address has, since it fell silent
-    bool reached = false;   // its address has ever answered to us
+    bool accepted = false;  // a probe has connected since it fell silent
+    bool reached = false;   // a probe has reached its address at least once
   };
 
-  void forgive_own_pause(Instant now);
+  void discount_own_pause(Instant now);
   Duration silence(const Contact& contact, Instant now) const;
-  Duration silence_in_the_middle(const std::vector<BrokerId>& nodes, Instant now) const;
+  Duration median_silence(const std::vector<BrokerId>& nodes, Instant now) const;
   bool in_doubt(const Contact& contact, Instant now) const;
   std::string_view why_lost(const Contact& contact, bool others_missing, Instant now) const;
 

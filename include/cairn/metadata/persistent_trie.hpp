@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A map from texts whose copies share structure, as those of PersistentMap do, made for one
-// question: which keys does a text begin with? One walk along the text answers it, however many
-// keys there are. Radix tree: the key of a node is its label after that of the node above.
-// Invariants: two nodes below one begin with different letters; one without a value has at least
-// two below it. Owned by value.
+// A persistent map from strings: copies share structure, as in PersistentMap. It finds all keys
+// that are prefixes of a text in one pass over the text, however many keys there are. It is a radix
+// tree: a node's key is its parent's key followed by its label. Invariants: the labels of siblings
+// begin with different characters; a node without a value has at least two children. Owned by
+// value.
 #pragma once
 
 #include <algorithm>
@@ -32,7 +32,7 @@ class PersistentTrie {
   }
 
   /// Calls visit(prefix, value) for each key that the text begins with, the shortest first, until
-  /// it says false. The text itself is one.
+  /// it returns false. The text itself counts as a prefix.
   template <class Visit>
   void for_prefixes(std::string_view text, Visit visit) const {
     std::size_t length = 0;
@@ -46,14 +46,14 @@ class PersistentTrie {
     }
   }
 
-  /// Calls visit(key, value) for each, in any order, until it says false.
+  /// Calls visit(key, value) for each entry, in any order, until it returns false.
   template <class Visit>
   void for_each(Visit visit) const {
     std::string key;
     if (root_) go_through(*root_, key, visit);
   }
 
-  /// The value, free to change: no other copy sees it. A new one if there was none.
+  /// Returns a mutable value that no other copy shares, and creates it if it is absent.
   Value& own(std::string_view key) {
     if (!root_) root_ = leaf(key);
     for (Link* link = &root_;;) {
@@ -85,7 +85,7 @@ class PersistentTrie {
   struct Node {
     std::string label;
     std::shared_ptr<const Value> value{};
-    std::string letters{};  // with which those below begin, in their order
+    std::string letters{};  // the first character of each child, in order
     std::vector<Link> below{};
   };
 
@@ -93,7 +93,7 @@ class PersistentTrie {
     return std::make_shared<Node>(Node{.label = std::string(label)});
   }
 
-  /// The node keeps the first `size` letters of its label; what it was moves below it.
+  /// Splits the node after `size` characters of its label. Its old content becomes its child.
   static void split(Node& node, std::size_t size) {
     std::string kept = node.label.substr(0, size);
     node.label.erase(0, size);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides AlterUserScramCredentials: users that log in with SCRAM. Clients send a salted password;
-// what is kept of it is derived by the caller, for cryptography is no matter of the metadata.
+// Decides AlterUserScramCredentials. Clients send a salted password. The caller derives the stored
+// keys from it, because the metadata module does no cryptography.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@ inline constexpr std::int8_t scram_sha_512 = 2;
 /// The cluster-wide key that lists the initial users which must not be created again.
 inline constexpr std::string_view created_users_key = "cairn.scram.initial.users.created";
 
-/// How a user's name stands in that list, which cannot hold commas or outer blanks.
+/// Encodes a user name for that list, which cannot hold commas or surrounding blanks.
 std::string created_user_entry(std::string_view name);
 bool was_created(const Image& image, std::string_view initial_user);
 /// Whether the user has a credential of either mechanism.

@@ -60,7 +60,7 @@ class Access {
   DecidedBy decided_by() const { return by_; }
 
  private:
-  metadata::AclAsker asker() const {
+  metadata::AclCaller asker() const {
     return {.principal = context_.caller.principal, .host = context_.caller.host};
   }
 

@@ -189,7 +189,7 @@ PermitFor<InitProducerIdRequest> authorize(const Access& access, InitProducerIdR
   if (!request.transactional_id) {
     const bool allowed = access.might_on_cluster(on_cluster<InitProducerIdRequest>) ||
                          access.may_write_any_topic() ||
-                         // logs the denial
+                         // Repeats the first check, to log the denial.
                          access.may_on_cluster(on_cluster<InitProducerIdRequest>);
     if (allowed) return {};
     return refuse(cluster_denied);

@@ -48,7 +48,7 @@ constexpr std::chrono::days soon(30);
 
 Task<> look_at_certificate(Session& session, client::BrokerNode broker,
                            std::shared_ptr<const security::TlsContext> tls,
-                           std::vector<EndingCertificate>& ending) {
+                           std::vector<ExpiringCertificate>& ending) {
   constexpr Duration patience = std::chrono::seconds(2);
   auto shown = co_await transport::shown_certificate(session.shard, session.network,
                                                      broker.endpoint, std::move(tls), patience);
@@ -57,17 +57,17 @@ Task<> look_at_certificate(Session& session, client::BrokerNode broker,
   }
 }
 
-Task<std::vector<EndingCertificate>> ending_certificates(Session& session,
-                                                         const client::ClientOptions& options,
-                                                         std::vector<client::BrokerNode> brokers) {
-  std::vector<EndingCertificate> ending;
+Task<std::vector<ExpiringCertificate>> ending_certificates(
+    Session& session, const client::ClientOptions& options,
+    std::vector<client::BrokerNode> brokers) {
+  std::vector<ExpiringCertificate> ending;
   if (options.security.tls == nullptr) co_return ending;
   std::vector<Task<>> asking;
   for (auto& broker : brokers) {
     asking.push_back(look_at_certificate(session, std::move(broker), options.security.tls, ending));
   }
   co_await runtime::do_all(session.shard.context(), std::move(asking));
-  std::ranges::sort(ending, {}, &EndingCertificate::broker);
+  std::ranges::sort(ending, {}, &ExpiringCertificate::broker);
   co_return ending;
 }
 

@@ -9,7 +9,7 @@
 
 namespace cairn::cli {
 
-using diagnosis::ClusterStatus, diagnosis::EndingCertificate, diagnosis::OpenTransaction,
+using diagnosis::ClusterStatus, diagnosis::ExpiringCertificate, diagnosis::OpenTransaction,
     diagnosis::Problem, diagnosis::Silent;
 using diagnosis::describe_lost_majority, diagnosis::meaning_of_no_vote, diagnosis::missing_replicas,
     diagnosis::name_all, diagnosis::under_min_isr, diagnosis::voteless_controllers;

@@ -200,7 +200,7 @@ Task<int> explain(Session& session, Globals globals, AclArguments arguments) {
   const metadata::Image image = image_with(*rules, session.shard.random());
   const AccessRule asked = rule_of(arguments);
   const std::string host = arguments.host.empty() ? "any host" : arguments.host;
-  const metadata::AclAsker asker{.principal = *asked.principal, .host = host};
+  const metadata::AclCaller asker{.principal = *asked.principal, .host = host};
   config::AuthorizerConfig authorizer;
   authorizer.enabled = true;
   bool all = true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an incremental request is told of partitions that it does not name. The fetcher is the test.
+// What an incremental fetch returns for partitions that it does not name. The test is the fetcher.
 #include <list>
 
 #include "data_stage.hpp"
@@ -20,7 +20,7 @@ class FetchSessionTest : public testing::DataStage {
     start();
   }
 
-  /// Asks for all three from their start.
+  /// Fetches all three topics from their start.
   void open(std::int32_t replica, std::int32_t max_wait_ms = 500) {
     next.replica_state.replica_id = replica;
     next.session_epoch = 0;
@@ -38,7 +38,7 @@ class FetchSessionTest : public testing::DataStage {
     next.topics.clear();
     return asked;
   }
-  /// Names of the topics that the answer is about.
+  /// The names of the topics in the response.
   std::vector<std::string> told(std::shared_ptr<std::optional<FetchResponse>> asked) {
     std::vector<std::string> names;
     last = response_to(std::move(asked));
@@ -169,7 +169,7 @@ TEST_F(FetchSessionTest, hears_again_where_a_follower_ends_after_a_late_request)
   EXPECT_EQ(end(), Offset(2));
 }
 
-/// When it may join is for the metadata to say, and for the log alone it has nothing to ask.
+/// Joining the ISR depends on the metadata, so its fetches count even if the log is unchanged.
 TEST_F(FetchSessionTest, counts_each_request_of_a_follower_that_is_not_in_sync) {
   open(follower);
   told(ask_next());

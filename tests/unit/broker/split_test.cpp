@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests among three data shards: each part names what its shard owns, and nothing is lost on the
-// way there or back.
+// Splitting requests among three data shards: each part names only what its shard owns, and nothing
+// is lost in the split or the merge.
 #include "src/broker/sharding/split.hpp"
 
 #include <set>

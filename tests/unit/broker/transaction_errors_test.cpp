@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each version of a client hears of its transaction in errors that it knows what to do with.
+// Each request version gets only the transaction errors that its clients can handle.
 #include "src/broker/handlers/transaction/transaction_errors.hpp"
 
 #include <gtest/gtest.h>

@@ -13,7 +13,7 @@ using testing::Stage;
 const std::string log_directory = "/data/__cluster_metadata-0";
 const std::string segment = log_directory + "/00000000000000000000.log";
 
-/// Of the node on the stage, which does not run.
+/// Rescues the metadata of the stage's node, which is stopped.
 struct Rescuer {
   explicit Rescuer(Stage& on)
       : stage(on), environment(on.disk(), on.controller().shard().clock(), Random(9)) {}

@@ -64,7 +64,7 @@ class Rules {
   Random random_{1};
 };
 
-/// Looks at every rule, in the words of Kafka's documentation.
+/// A reference implementation that examines every rule, as Kafka's documentation describes it.
 bool naive(const Image& image, std::string_view principal, std::string_view host,
            AclOperation operation, std::string_view name) {
   bool allowed = false;
@@ -150,7 +150,7 @@ TEST(Authorizer, without_rules_for_a_name_the_configuration_decides) {
 
 TEST(Authorizer, says_on_what_it_rests) {
   const Rules rules{{deny, "User:*", write, "se", prefixed}};
-  const AclAsker asker{"User:a", "10.0.0.1"};
+  const AclCaller asker{"User:a", "10.0.0.1"};
   const auto verdict = judge(rules.config, rules.image, asker, write, AclResource::topic, "secret");
   EXPECT_EQ(explain(verdict, asker, write, AclResource::topic, "secret"),
             "User:a may not Write Topic:secret from 10.0.0.1: DENY Write for User:* from * on the "

@@ -26,7 +26,7 @@ Entry entry_for(const QuotaEntity& entity, const std::string& key, double value,
   return entry;
 }
 
-/// Applies what is decided; the errors, an entity each.
+/// Applies the decision and returns one error code per entity.
 std::vector<ErrorCode> alter(Image& image, std::vector<Entry> entries) {
   AlterClientQuotasRequest request;
   request.entries = std::move(entries);
@@ -40,8 +40,8 @@ std::vector<ErrorCode> alter(Image& image, std::vector<Entry> entries) {
 const std::vector<ErrorCode> fine{ErrorCode::none};
 const std::vector<ErrorCode> refused{ErrorCode::invalid_request};
 
-/// What holds for a quota on user and client id, by the names they are set for: none is the
-/// default, "-" leaves the part out.
+/// The expected quota for an entity's user and client ID. An empty optional is the default entity,
+/// and "-" omits that part.
 struct Rank {
   std::optional<std::string> user, client_id;
   Quota expected;
@@ -70,7 +70,7 @@ TEST(ClientQuotas, the_closest_name_counts) {
     EXPECT_EQ(quota_for(image, QuotaKey::producer_byte_rate, "u", "c"), rank.expected);
     EXPECT_EQ(quota_for(image, QuotaKey::consumer_byte_rate, "u", "c"), std::nullopt);
   }
-  // In the order of Kafka's ranks, from the last: each next one counts instead.
+  // In Kafka's order of precedence, lowest first: each quota overrides the previous one.
   Image image;
   const std::size_t order[] = {1, 2, 0, 3, 4, 5, 6, 7};
   double limit = 1;

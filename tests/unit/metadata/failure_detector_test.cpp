@@ -8,8 +8,8 @@ namespace failure_detector_test {
 
 using namespace std::chrono_literals;
 
-/// Node 1 looks after brokers, as an actor would: at the times it is told, with nothing in between
-/// but what a test says.
+/// Node 1 monitors the brokers as an actor would. It checks at the times that the detector returns,
+/// and sees only the events that a test injects.
 class FailureDetection : public ::testing::Test {
  protected:
   explicit FailureDetection(int brokers = 3) {
@@ -27,7 +27,7 @@ class FailureDetection : public ::testing::Test {
       std::erase(nodes, one.id);
     }
   }
-  /// Those that live go on saying something; the others say nothing.
+  /// Advances time. Only the nodes in `alive` keep sending messages.
   void pass(Duration duration, std::vector<int> alive) {
     for (const Instant end = now + duration; now < end;) {
       look();
@@ -70,7 +70,7 @@ TEST_F(FailureDetection, nobody_is_lost_who_waits_for_us) {
   EXPECT_EQ(lost.size(), 1u);
 }
 
-/// One whose disk holds up its fetches for seconds, say.
+/// For example, a node whose disk delays its fetches for seconds.
 TEST_F(FailureDetection, nobody_is_lost_whose_process_answers_L40) {
   for (int i = 0; i < 20; ++i) {
     pass(500ms, {3});
@@ -80,13 +80,13 @@ TEST_F(FailureDetection, nobody_is_lost_whose_process_answers_L40) {
   EXPECT_GE(std::ranges::count(asked, 2), 10);
 }
 
-/// Its address was never reached: it may lead nowhere from here.
+/// Its address was never reached, so it may be unroutable from here.
 TEST_F(FailureDetection, silence_proves_nothing_where_no_question_ever_arrived) {
   nodes.emplace_back(4);
   detector.heard(BrokerId(4), now);
   pass(8s, {2, 3});
   EXPECT_TRUE(lost.empty());
-  detector.accepted(BrokerId(4));  // the system of a process that was stopped takes connections
+  detector.accepted(BrokerId(4));  // the kernel accepts for a stopped process
   pass(1s, {2, 3});
   EXPECT_TRUE(lost.contains(4));
 }
@@ -113,8 +113,8 @@ TEST_F(FiveBrokers, two_may_be_lost_at_once_and_no_third) {
   EXPECT_EQ(lost.size(), 2u) << "most are silent now";
 }
 
-/// Stopped and continued, or without a processor. Where there is only one other, nobody else shows
-/// it.
+/// The detector's node was paused or starved of CPU. With only one other node, the median cannot
+/// reveal that.
 TEST_F(FailureDetection, the_time_in_which_it_stood_still_itself_does_not_count_L40) {
   std::erase(nodes, BrokerId(3));
   pass(900ms, {});
@@ -136,7 +136,7 @@ TEST_F(FailureDetection, a_process_whose_address_refuses_has_ended) {
   EXPECT_EQ(why, "its process has exited");
 }
 
-/// What it led must not go to the next that is gone as well.
+/// Its partitions must not move to another node that has exited too.
 TEST_F(FailureDetection, whoever_has_ended_waits_until_it_is_known_of_all_that_are_missing) {
   detector.miss(BrokerId(2), now, 200ms);
   detector.miss(BrokerId(3), now, 200ms);
