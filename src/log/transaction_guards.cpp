@@ -34,7 +34,7 @@ void TransactionGuards::on_marker(ProducerId producer, ProducerEpoch epoch) {
 
 void TransactionGuards::expire(std::int64_t before) {
   erase_if(guards_, [before](const auto& one) { return one.second.since < before; });
-  if (guards_.empty()) guards_.rehash(0);  // gives the memory back
+  if (guards_.empty()) guards_.rehash(0);  // releases the memory
 }
 
 }  // namespace cairn::log

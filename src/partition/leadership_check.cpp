@@ -9,7 +9,7 @@ namespace cairn::partition {
 using runtime::Task;
 
 namespace {
-constexpr Duration first_look_for_fetches = std::chrono::milliseconds(1);
+constexpr Duration first_fetch_check = std::chrono::milliseconds(1);
 constexpr Duration longest_between_looks = std::chrono::milliseconds(50);
 constexpr Duration longest_doubt = std::chrono::seconds(5);
 }  // namespace
@@ -20,7 +20,7 @@ Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
   const Epoch epoch = partition.leader_epoch();
   const auto leads = [&] { return partition.leads() && partition.leader_epoch() == epoch; };
   const Instant deadline = clock_.now() + longest_doubt;
-  Duration pause = first_look_for_fetches;
+  Duration pause = first_fetch_check;
   while (!gave_up_ && leads()) {
     const bool confirmed = co_await is_confirmed(partition);
     if (confirmed && leads()) co_return Result<>{};
@@ -34,8 +34,8 @@ Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
 
 Task<bool> LeadershipCheck::is_confirmed(Partition& partition) {
   const replication::LeaderState& leader = *partition.leader_state();
-  // Below min.insync.replicas those who left the ISR can be elected, too (KIP-966), and they do not
-  // fetch: only the controller knows.
+  // Below min.insync.replicas replicas that left the ISR can be elected, too (KIP-966), and they do
+  // not fetch: only the controller knows.
   if (!leader.accepts_acks_all(partition.min_isr()) && !MUTANT("L42-eligible")) {
     co_return co_await partition.is_leader_for_controller();
   }

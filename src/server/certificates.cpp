@@ -82,7 +82,7 @@ Task<Result<Certificates::Made>> Certificates::make(const Use& use, security::Tl
   co_return Made{*std::move(made), std::move(stores)};
 }
 
-/// Only a replacement is judged: a node starts with an expired certificate, and says so.
+/// Only a replacement is validated: a node starts with an expired certificate, and logs that.
 std::string Certificates::why_not_valid(const Use& use, const security::TlsContext& made) const {
   const auto& next = made.own_certificate();
   if (use.context == nullptr || !next) return {};
@@ -121,7 +121,7 @@ Task<bool> Certificates::renew() {
   co_return any;
 }
 
-/// What was rejected is tried again each time: a certificate becomes valid, a file readable.
+/// Rejected settings are retried each time: a certificate may become valid, or a file readable.
 Task<bool> Certificates::renew(Use& use) {
   std::vector<WallTime> files = co_await times_of(use.wanted);
   const bool has_changed = files != use.files;

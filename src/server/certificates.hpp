@@ -35,7 +35,7 @@ class Certificates {
   runtime::Task<std::string> why_unusable(const config::ServerConfig& proposed);
 
   bool empty() const { return uses_.empty(); }
-  /// Null: plain text.
+  /// Null for a plaintext listener.
   Context of_listener(const std::string& listener) const;
   Context towards(security::Towards to) const;
   /// A context with the listener's own stores, for connections to that listener on any broker.
@@ -44,7 +44,7 @@ class Certificates {
   std::vector<std::string> problems() const;
   /// The first problem that leaves a rule for peers unapplied; empty if there is none.
   std::string unapplied_protection() const;
-  /// Sets the metric of each certificate's end, and logs those that end soon.
+  /// Sets the expiry metric of each certificate, and logs those that expire soon.
   void report_ends();
 
  private:
@@ -57,14 +57,14 @@ class Certificates {
     std::string name;      // for messages
     std::string listener;  // whose keys it has
     config::SecurityProtocol protocol;
-    std::optional<security::Towards> to = {};  // none: it is the listener itself
+    std::optional<security::Towards> to = {};  // empty for the listener itself
     security::TlsSettings wanted = {};
     Context context = nullptr;
     Stores stores = {};  // that the context was made from
     /// When the files were last changed; none: `wanted` was not tried yet.
     std::optional<std::vector<WallTime>> files = {};
     std::string unreadable = {};  // why the newest settings did not become `wanted`
-    std::string rejected = {};    // why `wanted` is not in force
+    std::string rejected = {};    // why `wanted` is not in effect
   };
   struct Made {
     Context context;

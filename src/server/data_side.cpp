@@ -44,7 +44,7 @@ void DataSide::connect(controller::Controller& controller, std::string cluster_i
   to_controller = std::make_unique<ToController>(seams.shard, controller);
   partitions.connect(to_brokers, *to_controller, throttles);
   partitions.replication()->fetchers().tell_reach(
-      [this](BrokerId id, std::optional<Instant> since) { tell_others(id, since); });
+      [this](BrokerId id, std::optional<Instant> since) { broadcast_reachability(id, since); });
   groups.start();
   partitions.add_listener(groups);
   partitions.add_listener(transactions);
@@ -77,8 +77,8 @@ broker::Broker::Parts DataSide::broker_parts(runtime::Shard& on, runtime::Networ
   };
 }
 
-/// Clients ask any shard who leads, and one alone may have noticed that a broker has died.
-void DataSide::tell_others(BrokerId id, std::optional<Instant> unreachable_since) {
+/// Any shard may serve a leader lookup, but only one may have noticed that a broker has failed.
+void DataSide::broadcast_reachability(BrokerId id, std::optional<Instant> unreachable_since) {
   for (DataSide* other : others) {
     runtime::post(other->seams.shard, [other, id, unreachable_since] {
       other->partitions.replication()->fetchers().note_reach(id, unreachable_since);
@@ -158,7 +158,7 @@ void DataSide::expose() {
   transactions.expose(seams.shard.metrics());
 }
 
-void DataSide::look_after_clients() {
+void DataSide::start_client_tasks() {
   tasks.spawn(broker->stall_guard.keep_awake());
   if (config.transaction.ends_hanging) tasks.spawn(broker->hanging_transactions.watch(*broker));
 }
@@ -169,7 +169,7 @@ Task<> DataSide::stop_coordinators() {
   co_await groups.stop();
 }
 
-Task<> DataSide::stop_questions() {
+Task<> DataSide::stop_peer_requests() {
   if (broker) co_await broker->other_coordinators.stop();
   if (broker) co_await broker->enquiries.stop();
   tasks.cancel();

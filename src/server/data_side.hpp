@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a node has on one of its data shards: the logs of its share, their partitions, the
-// coordinators of those that it leads, and the broker that answers for them. A node without the
-// broker role has them too, empty. Used on that shard. Owner: Node::Parts, which stops it before it
-// dies.
+// The components of a node on one data shard: its logs, their partitions, the coordinators of the
+// partitions that it leads, and the broker that serves them. A node without the broker role has
+// them too, empty. Used on that shard. Owner: Node::Parts, which stops it before destroying it.
 #pragma once
 
 #include <memory>
@@ -30,36 +29,35 @@ struct DataSide {
   DataSide(const DataSeams& seams, const config::ServerConfig& config,
            storage::EnvironmentLimits limits, ShardSlot share);
 
-  /// With the broker role: from here on partitions replicate, groups and transactions are
-  /// coordinated. Before the controller starts.
+  /// Starts replication and the group and transaction coordinators, on a node with the broker role.
+  /// Call before the controller starts.
   void connect(controller::Controller& controller, std::string cluster_id);
-  /// All of them, in the order of their shares: from here on they work together. Before the first
-  /// image.
+  /// Connects this shard to all data shards, given in index order. Call before the first image.
   void share_with(const std::vector<std::unique_ptr<DataSide>>& all);
   broker::Broker::Parts broker_parts(runtime::Shard& on, runtime::Network& network,
                                      controller::Controller& controller, std::string cluster_id);
-  /// Every image, in order. The first one says which logs there are.
+  /// Applies each image, in order. The first one determines which logs exist.
   runtime::Task<> deliver(std::shared_ptr<const metadata::Image> image);
   /// A host for connections that another shard accepts, with the memory budget of that shard.
   transport::ConnectionHost* host_of(const std::string& listener, security::LoginRules login_rules,
                                      const transport::RequestMemory& accepting);
   void renew(const std::string& listener, const security::LoginRules& rules);
-  /// Once this broker serves.
-  void look_after_clients();
+  /// Call once this broker serves requests.
+  void start_client_tasks();
   void expose();
 
-  // The end, in this order.
-  /// What was appended is committed, or `limit` has passed. Produce waits until the gate opens.
+  // The shutdown steps follow, in order. This one returns when all appends are committed, or after
+  // `limit`. Produce requests wait until the gate opens.
   runtime::Task<> finish_appends(Duration limit) { return partitions.finish_appends(limit); }
-  /// Before the listeners close: answers those who wait for a rebalance or a transaction, so that
-  /// nothing delays the rest.
+  /// Call before the listeners close. Responds to requests that wait for a rebalance or a
+  /// transaction, so that they do not delay the shutdown.
   runtime::Task<> stop_coordinators();
-  /// Afterwards: no other node is asked any more.
-  runtime::Task<> stop_questions();
+  /// Call after the listeners close. Stops all requests to other nodes.
+  runtime::Task<> stop_peer_requests();
   runtime::Task<> stop_partitions() { return partitions.stop(); }
 
   void warn_of_idle_settings(const metadata::Image& image) const;
-  void tell_others(BrokerId id, std::optional<Instant> unreachable_since);
+  void broadcast_reachability(BrokerId id, std::optional<Instant> unreachable_since);
   runtime::Shard& shard() const { return seams.shard; }
 
   DataSeams seams;
@@ -74,11 +72,11 @@ struct DataSide {
   coordinator::MarkerWriter markers;
   coordinator::TransactionCoordinator transactions;
   std::unique_ptr<broker::Broker> broker;                    // null before connect()
-  std::unique_ptr<broker::Shares> shares;                    // the same
+  std::unique_ptr<broker::Shares> shares;                    // null before connect()
   std::unique_ptr<transport::RequestMemory> request_memory;  // null on the shard that accepts
   std::vector<std::unique_ptr<broker::ListenerService>> services;
   std::vector<std::unique_ptr<transport::ConnectionHost>> hosts;
-  std::vector<DataSide*> others;  // each used on its own shard alone
+  std::vector<DataSide*> others;  // each is used only on its own shard
   broker::NodeSecurity* security = nullptr;
   std::string load_failure;
   bool loaded = false;  // the partitions, from the first image

@@ -10,7 +10,7 @@ namespace {
 
 using runtime::Task;
 
-/// Controllers but this one, as far as their names do not lead to this machine.
+/// The other controllers, except those whose host names refer to this machine.
 std::vector<runtime::Endpoint> controllers_elsewhere(const config::ServerConfig& config) {
   std::vector<runtime::Endpoint> found;
   for (const config::VoterConfig& voter : config.quorum.voters) {
@@ -37,7 +37,7 @@ Task<> look_at_ends(runtime::Network& network, runtime::Endpoint at, Ends& ends)
   ends.known.set();
 }
 
-/// This machine's address on the way to another; empty if `at` is on this machine, or silent.
+/// The local address of a connection to `at`; empty if `at` is on this machine or unreachable.
 Task<std::string> address_towards(runtime::Shard& shard, runtime::Network& network,
                                   runtime::Endpoint at) {
   constexpr Duration patience = std::chrono::seconds(1);

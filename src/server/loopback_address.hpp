@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A broker that is known as 127.0.0.1 leads every other machine to itself: it joins, looks healthy,
-// and what is placed on it cannot be written. Only the listener of brokers counts, for another may
-// well be for clients on this machine. Owner: the start of a node.
+// Detects a broker that advertises a loopback address to other machines. Such a broker joins and
+// looks healthy, but its partitions cannot be written. Only the inter-broker listener is checked,
+// because another may be meant for local clients. Owner: node startup.
 #pragma once
 
 #include <string>
@@ -15,8 +15,8 @@
 namespace cairn::server {
 
 /// Why other nodes cannot reach this broker at the endpoints that it is about to register, and what
-/// to write instead; empty if nothing is wrong. Whether a controller is on another machine is seen
-/// from a connection to it: names do not tell.
+/// to configure instead; empty if nothing is wrong. Whether a controller is on another machine is
+/// determined by connecting to it, because host names do not show that.
 runtime::Task<std::string> why_others_cannot_reach(runtime::Shard& shard, runtime::Network& network,
                                                    const config::ServerConfig& config,
                                                    std::vector<metadata::Endpoint> endpoints);

@@ -12,7 +12,7 @@ namespace {
 constexpr Duration between_looks_at_files = std::chrono::seconds(3);
 constexpr Duration between_warnings = std::chrono::hours(24);
 
-/// The dynamic keys that a SaslSetup may read; those of an identity provider's TLS among them.
+/// The dynamic keys that a SaslSetup may read, including the identity provider's TLS keys.
 config::Overrides sasl_keys_of(const config::ServerConfig& effective) {
   config::Overrides keys = effective.dynamic_broker;
   keys.insert(effective.dynamic_cluster.begin(), effective.dynamic_cluster.end());
@@ -101,7 +101,7 @@ Task<> NodeSecurity::update() {
   certificates_.report_ends();
 }
 
-/// True: the logins are others now.
+/// Returns true if the SASL setup has changed.
 Task<bool> NodeSecurity::update_sasl(const config::ServerConfig& effective) {
   config::Overrides keys = sasl_keys_of(effective);
   if (keys == sasl_keys_) co_return false;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps the certificates and logins of a node in step with its files and its dynamic configuration,
-// and reports what could not be applied. Changes hold for the connections and logins to come. Used
-// on the node's first shard. Owner: Node::Parts.
+// and reports what could not be applied. Changes apply to new connections and logins. Used on the
+// node's first shard. Owner: Node::Parts.
 #pragma once
 
 #include <functional>
@@ -28,14 +28,14 @@ class NodeSecurity final : public broker::NodeSecurity {
   /// Used on the controllers' shard.
   transport::SecureNetwork to_controllers;
 
-  /// Before all else is asked for. Fails with what is wrong, and with which key.
+  /// Call before any other method. An error names the problem and its configuration key.
   runtime::Task<Result<>> load();
   /// Whether any listener or connection has TLS or SASL.
   bool is_in_use() const {
     return !certificates_.empty() || !sasl_.listeners.empty() || !sasl_.own.empty();
   }
 
-  /// Null: it is in plain text.
+  /// Null for a plaintext listener.
   Certificates::Context tls_of(const std::string& listener) const {
     return certificates_.of_listener(listener);
   }
@@ -51,8 +51,8 @@ class NodeSecurity final : public broker::NodeSecurity {
   void configure(std::shared_ptr<const config::ServerConfig> effective);
   /// Returns when configure() has taken effect. Fails if a TLS rule for peers cannot be applied.
   runtime::Task<Result<>> catch_up();
-  /// Follows files, providers and configure() until `tasks` are cancelled, and calls `changed`
-  /// when other certificates or logins are in force.
+  /// Watches files, providers and configure() until `tasks` are cancelled, and calls `changed` when
+  /// new certificates or logins take effect.
   void watch(runtime::TaskGroup& tasks, std::function<void()> changed);
 
   runtime::Task<std::string> why_unusable(runtime::Shard& caller,
@@ -72,7 +72,7 @@ class NodeSecurity final : public broker::NodeSecurity {
   Certificates certificates_;
   SaslSetup sasl_;
   config::Overrides sasl_keys_;  // the dynamic ones that were tried last
-  std::string sasl_problem_;     // why those are not in force
+  std::string sasl_problem_;     // why those are not in effect
   std::shared_ptr<const config::ServerConfig> effective_, seen_;  // null: nothing was set
   runtime::Event configured_;
   runtime::Turn updating_;

@@ -258,7 +258,7 @@ Task<> Node::Parts::stop(Duration patience) {
   co_await on_each_shard([](DataSide& side) { return side.stop_coordinators(); });
   const Instant deadline = data.seams.shard.clock().now() + patience;  // of all listeners
   if (acceptors != nullptr) co_await acceptors->stop(patience);
-  co_await on_each_shard([](DataSide& side) { return side.stop_questions(); });
+  co_await on_each_shard([](DataSide& side) { return side.stop_peer_requests(); });
   bound.for_clients.clear();
   if (web) co_await web->stop();
   tasks.cancel();

@@ -278,7 +278,7 @@ Task<StartResult> Node::Parts::join_cluster() {
   start_vitals();
   start_accepting();
   co_await on_each_shard([this](DataSide& side) { side.tasks.spawn(report_places(side)); });
-  co_await on_each_shard([](DataSide& side) { side.look_after_clients(); });
+  co_await on_each_shard([](DataSide& side) { side.start_client_tasks(); });
   co_return StartResult{};
 }
 

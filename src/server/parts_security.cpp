@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a node's start that put its protection in force before anything can connect, and
-// that refuse metadata which Cairn cannot honour.
+// The startup steps that enable a node's security before anything can connect, and that reject
+// metadata which Cairn cannot honour.
 #include <cairn/config/unsupported.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/implementation.hpp>
@@ -63,7 +63,7 @@ Task<StartResult> Node::Parts::protect() {
   co_return co_await read_stored_metadata();
 }
 
-/// Controller listeners serve before the quorum has said what is committed, and a node that cannot
+/// Controller listeners serve before the committed metadata is known, and a node that cannot
 /// replace Kafka must find out before a byte is written. So the node's own copy of the metadata is
 /// read first.
 Task<StartResult> Node::Parts::read_stored_metadata() {
@@ -78,7 +78,7 @@ Task<StartResult> Node::Parts::read_stored_metadata() {
   const auto status = co_await disk.stat(directory);
   if (!status || !status->exists) co_return StartResult{};
   const auto stored = co_await storage::salvage_metadata(data.environment, directory);
-  if (!stored) co_return StartResult{};  // the controller says what is wrong with it
+  if (!stored) co_return StartResult{};  // the controller reports the error
   if (may_be_tiered) {
     std::string why = co_await why_tiered_logs_prevent_start(disk, config, *stored->image);
     if (!why.empty()) co_return std::unexpected(std::move(why));
@@ -118,7 +118,7 @@ Task<StartResult> Node::Parts::check_metadata() {
   co_return StartResult{};
 }
 
-/// How this node connects to others from now on.
+/// Applies the node's current TLS and SASL settings to its outgoing connections.
 void Node::Parts::introduce_self() {
   using security::Towards;
   for (const auto& side : shards) {

@@ -8,7 +8,7 @@
 namespace cairn::server {
 namespace {
 
-/// Adds the mechanisms that depend on others: a KDC's keytab, the keys of an identity provider.
+/// Adds the mechanisms that depend on external data: a keytab, or an identity provider's keys.
 runtime::Task<Result<>> add_servers(security::LoginRules& rules, transport::ProviderSeams seams,
                                     SaslSetup& setup) {
   if (rules.kerberos) {

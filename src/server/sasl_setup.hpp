@@ -25,7 +25,7 @@ struct SaslSetup {
 
   std::vector<broker::ConfiguredUser> users() const;
 
-  std::map<std::string, security::LoginRules> listeners;  // those that ask for a login
+  std::map<std::string, security::LoginRules> listeners;  // the listeners that use SASL
   std::map<security::Towards, security::OwnLogin> own;
   std::vector<std::shared_ptr<SigningKeys>> signing_keys;
 };

@@ -14,7 +14,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::size_t partitions_a_turn = 500;  // requests are served in between
+constexpr std::size_t partitions_before_yield = 500;  // requests are served in between
 
 void write_gauge(MetricsText& text, std::string_view name, std::string_view help, double value) {
   text.family(name, MetricKind::gauge, help);
@@ -29,7 +29,7 @@ void count(const Partition& partition, ReplicaCounts& counts) {
   const std::size_t replicas = state->leadership().replicas.size();
   const auto min_isr = std::min(static_cast<std::size_t>(partition.min_isr()), replicas);
   ++counts.leaders;
-  // Those that are being added are not missing.
+  // Replicas that a reassignment is adding do not count as missing.
   counts.under_replicated += state->isr_size() + state->leadership().adding < replicas ? 1 : 0;
   counts.reassigning += state->leadership().reassigning ? 1 : 0;
   counts.under_min_isr += state->isr_size() < min_isr ? 1 : 0;
@@ -71,7 +71,7 @@ Task<> write_family(MetricsText& text, const All& all, std::string_view name, st
   text.family(name, MetricKind::gauge, help);
   std::size_t written = 0;
   for (const PartitionFigures& one : all) {
-    if (++written % partitions_a_turn == 0) co_await runtime::let_others();
+    if (++written % partitions_before_yield == 0) co_await runtime::let_others();
     const std::string index = fmt::format("{}", one.id.partition);
     text.sample({{"topic", one.id.topic}, {"partition", index}}, value(one));
   }
@@ -91,7 +91,7 @@ Task<> write_logs(MetricsText& text, const All& all) {
                         [](const PartitionFigures& p) { return static_cast<double>(p.segments); });
 }
 
-/// Of those where there is some.
+/// Only for partitions with a nonzero lag.
 void write_undecided(MetricsText& text, const All& all) {
   text.family("kafka_cluster_partition_laststableoffsetlag", MetricKind::gauge,
               "Offsets between the last stable offset and the high watermark of a partition led by "
@@ -151,7 +151,7 @@ Task<> add_partitions(const DataSide& side, ReplicaCounts& counts,
   const partition::Replication* replication = side.partitions.replication();
   std::size_t looked_at = 0;
   for (const auto& one : partitions) {
-    if (++looked_at % partitions_a_turn == 0) co_await runtime::let_others();
+    if (++looked_at % partitions_before_yield == 0) co_await runtime::let_others();
     count(*one, counts);
     const auto undecided = one->leads() ? one->high_watermark() - one->last_stable() : 0;
     all.push_back({.id = one->id(),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What metrics tell of a data shard, read on that shard when they are asked for, and the text of
-// what there is once a partition or a topic. Nothing of it is kept. Values; Owner: the answer.
+// A data shard's metrics, read on that shard for each scrape, and the text of the per-partition and
+// per-topic metrics. Nothing is cached. Values. Owner: the HTTP response.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ struct PartitionFigures {
   Offset log_start, log_end;
   std::uint64_t size = 0;
   std::size_t segments = 0;
-  std::int64_t undecided = 0;  // committed records that readers of transactions wait for
+  std::int64_t undecided = 0;  // committed records above the last stable offset
   /// Of a follower.
   std::optional<partition::ReplicaFetchers::Lag> lag;
 };
@@ -42,7 +42,7 @@ struct ShardFigures {
   void add_topics(const ShardFigures& other);
 };
 
-/// On the shard of the side. `usage` may be empty.
+/// Runs on the shard of `side`. `usage` may be empty.
 ShardFigures figures_of(const DataSide& side, const std::function<runtime::ProcessUsage()>& usage);
 runtime::Task<> add_partitions(const DataSide& side, ReplicaCounts& counts,
                                std::vector<PartitionFigures>& all);
@@ -50,7 +50,7 @@ runtime::Task<> add_partitions(const DataSide& side, ReplicaCounts& counts,
 /// In order of topic and partition.
 runtime::Task<> write_partitions(http::MetricsText& text, const ReplicaCounts& counts,
                                  std::vector<PartitionFigures> all);
-/// What broker::Traffic counts for all topics together, for each that had any.
+/// Writes the counters of broker::Traffic for each topic that had traffic.
 void write_topics(http::MetricsText& text, std::string_view family,
                   const std::map<std::string, TopicFigures>& topics);
 

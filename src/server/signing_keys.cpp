@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration between_looks_at_keys = std::chrono::milliseconds(250);
 constexpr Duration between_reads_of_a_file = std::chrono::seconds(3);
-/// Strangers may name any key: so often at most is the provider asked for their sake.
+/// Unauthenticated clients can name any key, so the reloads that they cause are rate-limited.
 constexpr Duration between_searches = std::chrono::seconds(5);
 constexpr Duration trusted_when_overdue = std::chrono::hours(1);
 
@@ -64,7 +64,7 @@ Task<Result<>> SigningKeys::read() {
   due_ = asked_ + (is_file() ? std::min(rules_.refresh, between_reads_of_a_file) : rules_.refresh);
   trusted_until_ = due_ + trusted_when_overdue;
   pause_ = {};
-  trouble_.clear();
+  last_problem_.clear();
   co_return Result<>{};
 }
 
@@ -77,7 +77,7 @@ void SigningKeys::note_failure(const std::string& why) {
       fmt::format("{}; {}", why,
                   keys_.load() != nullptr ? "the cached keys remain in use for up to an hour"
                                           : "all tokens are rejected until a retry succeeds");
-  if (std::exchange(trouble_, trouble) != trouble) {
+  if (std::exchange(last_problem_, trouble) != trouble) {
     logging::error("cannot fetch the token signing keys, will retry: {}", trouble);
   }
 }

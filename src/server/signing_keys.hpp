@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys by which a listener verifies tokens, kept up to date: read again every
-// sasl.oauthbearer.jwks.endpoint.refresh.ms, a file every few seconds, and soon after a token has
-// named a key that is not there. Without keys no token gets in; those that could not be confirmed
-// for an hour are given up. Runs on the node's first shard; verify() is for any. Owner: SaslSetup.
+// The keys with which a listener verifies tokens. They are reloaded every
+// sasl.oauthbearer.jwks.endpoint.refresh.ms (a file: every few seconds), and soon after a token
+// names an unknown key. Without keys every token is rejected; keys that could not be refreshed for
+// an hour are dropped. Runs on the node's first shard; verify() may be called on any. Owner:
+// SaslSetup.
 #pragma once
 
 #include <atomic>
@@ -20,7 +21,8 @@ class SigningKeys {
   SigningKeys(transport::ProviderSeams seams, security::OAuthRules rules)
       : seams_(seams), rules_(std::move(rules)) {}
 
-  /// Fails where a file cannot be used. A provider may be away when a node starts: that is logged.
+  /// Fails if a key file is unusable. An unavailable provider is only logged, so the node can
+  /// start.
   runtime::Task<Result<>> load();
   /// Until it is cancelled, or the keys are retired.
   static runtime::Task<> watch(std::shared_ptr<SigningKeys> keys);
@@ -37,8 +39,8 @@ class SigningKeys {
   const security::OAuthRules rules_;
   std::atomic<std::shared_ptr<const security::KeySet>> keys_;  // null: there are none
   std::atomic<bool> one_is_missed_ = false;
-  std::string text_;     // that keys_ was made from
-  std::string trouble_;  // that the log has told of
+  std::string text_;          // that keys_ was made from
+  std::string last_problem_;  // the last problem that was logged
   Instant asked_{}, due_{}, trusted_until_{};
   bool is_retired_ = false;
   Duration pause_{};  // after the latest failure

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transactions that are about to begin in a log, each while its coordinator is asked whether it is
-// open (KIP-890). The answer counts only while the guard stands: a marker that came meanwhile has
-// taken it away, so nothing is written behind the end of its transaction. Owned by ProducerState.
+// Verification guards (KIP-890): one for each transaction that is about to begin in a log, held
+// while the coordinator confirms that it is open. A marker that arrives meanwhile removes the guard
+// and so invalidates the confirmation, so nothing is written after the end of its transaction.
+// Owned by ProducerState.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@
 
 namespace cairn::log {
 
-/// Given out once by a log.
+/// Unique within a log.
 using TransactionGuard = Strong<struct TransactionGuardTag, std::uint64_t>;
 
 class TransactionGuards {
@@ -22,7 +23,7 @@ class TransactionGuards {
   struct Guarded {
     TransactionGuard guard;
     ProducerEpoch epoch;
-    std::int32_t lowest_sequence;  // what the transaction has to begin with here
+    std::int32_t lowest_sequence;  // the transaction's first sequence in this log
     record::EpochRule rule;
     std::int64_t since;  // ms since 1970
   };

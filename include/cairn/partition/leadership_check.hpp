@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether this broker still leads what a request names. A leader that was frozen or cut off may
-// have a successor and not know: before it answers from memory, every replica that could have been
-// elected must have fetched from it since the request came (Raft's read index; no clock is
-// trusted). Owner: the request's handler, one each, so that one round of fetches confirms all its
-// partitions.
+// Confirms that this broker still leads the partitions of a request. A paused or partitioned leader
+// may have a successor without knowing it. So before it responds from memory, every electable
+// replica must have fetched from it since the request arrived (Raft's read index; no clock is
+// trusted). Owner: the request's handler, one per request, so that one round of fetches confirms
+// all its partitions.
 #pragma once
 
 #include <optional>
@@ -16,8 +16,8 @@ class LeadershipCheck {
  public:
   explicit LeadershipCheck(runtime::Clock& clock) : clock_(clock) {}
 
-  /// Errors: those of Partition::check_leader. The first partition that is not confirmed in time
-  /// answers for all that come after it.
+  /// Errors: those of Partition::check_leader. Once one partition is not confirmed in time, all
+  /// later ones fail too.
   runtime::Task<Result<>> confirm(Partition& partition);
 
  private:

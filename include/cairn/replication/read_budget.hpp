@@ -53,7 +53,7 @@ void limit_records(std::vector<ReadOffer>& offers, std::int64_t max_records);
 
 class ReadBudget {
  public:
-  /// After so many reads that found no batch small enough, the response counts as full.
+  /// After this many reads that found no batch small enough, the response counts as full.
   static constexpr int most_misses = 8;
 
   ReadBudget(std::vector<ReadOffer> offers, std::size_t sources);

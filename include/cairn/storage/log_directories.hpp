@@ -144,7 +144,7 @@ class LogDirectories : private Cleaner::Logs {
   struct Closed;
 
   // log_directories_shares.cpp
-  runtime::Task<> learn_standing(LogDirectory& directory);
+  runtime::Task<> load_start_state(LogDirectory& directory);
   runtime::Task<> take_offline_everywhere(std::size_t index);
   runtime::Task<log::OffsetLines> lines_of_all(std::size_t index, Checkpoint kind);
   runtime::Task<Result<>> write_checkpoint_of(LogDirectory& directory, Checkpoint kind);
@@ -210,7 +210,7 @@ class LogDirectories : private Cleaner::Logs {
   runtime::Task<> write_recovery_points();
   runtime::Task<> write_high_watermarks();
   runtime::Task<> expire_producers();
-  runtime::Task<> look_at_directories();
+  runtime::Task<> check_directories();
   runtime::Task<> write_checkpoint(Checkpoint kind);
   runtime::Task<Result<>> write_checkpoint_here(std::size_t index, Checkpoint kind);
   runtime::Task<log::OffsetLines> lines_of_share(std::size_t index, Checkpoint kind);

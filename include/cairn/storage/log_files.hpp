@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files in a log's directory: segments by base offset, producer snapshots, and what they say of
-// producers. It knows neither turns nor failed disks; who calls has the writer's turn, only reads,
-// or recovers a log that is not in use yet. Invariant: the position cache names no byte that a
-// change here has taken away. Owner: LogRecovery, then the PartitionLog.
+// The files in a log's directory: segments by base offset, producer snapshots, and the producer
+// state that they contain. It handles neither locking nor disk failures: the caller holds the
+// writer's turn, only reads, or recovers a log that is not in use yet. Invariant: the position
+// cache refers to no byte that has been removed. Owner: LogRecovery, then the PartitionLog.
 #pragma once
 
 #include <memory>
@@ -41,7 +41,7 @@ class LogFiles {
   const Segments& segments() const { return segments_; }
   Segment& active() const { return *segments_.back(); }
   Offset first_base() const;
-  /// The largest timestamp in the first segment; no_timestamp until retention has looked for it.
+  /// The largest timestamp in the first segment; no_timestamp until retention has read it.
   std::int64_t first_segment_timestamp() const;
   std::vector<Offset> bases() const;
   std::uint64_t size() const;  // bytes of all segments
@@ -52,25 +52,25 @@ class LogFiles {
   std::optional<Offset> clean_point() const { return clean_point_; }
   void set_clean_point(Offset offset) { clean_point_ = offset; }
 
-  /// Its files are yet to be made.
+  /// A segment whose files have not been created yet.
   std::shared_ptr<Segment> fresh_segment(Offset base) const;
   void add(std::shared_ptr<Segment> segment);
-  /// In the place of all there are, whose files are the caller's to see to.
+  /// Replaces all segments with `first` and returns the old ones. The caller removes their files.
   Segments begin_with(std::shared_ptr<Segment> first);
-  /// Out of the log, not off the disk.
+  /// These remove segments from the log, but not from the disk.
   std::shared_ptr<Segment> take_last();
   Segments take_first(std::size_t count);
-  /// Removes the batch that holds `offset` and all behind it. Where the log ends then.
+  /// Truncates from the batch that contains `offset`. Returns the new log end offset.
   runtime::Task<Result<Offset>> cut_from(Offset offset);
   /// Removes the files of a segment that is out of the log.
   runtime::Task<Result<>> discard(std::shared_ptr<Segment> segment);
   /// The same for the oldest segments: they are renamed now, and removed after a while.
   runtime::Task<Result<>> retire(Segments oldest);
-  /// Removes `gone`, and all else but the segment that begin_with() was given, whose file it makes.
+  /// Removes `gone` and all other files, and creates the file of the segment given to begin_with().
   runtime::Task<Result<>> clear(Segments gone);
   /// `cleaned` takes the place of `group`, whose files it has replaced.
   runtime::Task<> replace(Segments group, std::shared_ptr<Segment> cleaned);
-  /// Goes on with the files of `copy`, which lie in `directory` now.
+  /// Continues with the files of `copy`, which are now in `directory`.
   void adopt(LogFiles& copy, std::string directory);
   void close() const;
 
@@ -78,22 +78,23 @@ class LogFiles {
 
   const ProducerSnapshots& snapshots() const { return snapshots_; }
   ProducerSnapshots& snapshots() { return snapshots_; }
-  /// From the newest snapshot at or below `end`, and the batches behind it.
+  /// From the newest snapshot at or below `end`, and the batches after it.
   runtime::Task<Result<>> rebuild(log::ProducerState& producers, Offset end);
   runtime::Task<Result<>> rebuild_aborted(std::shared_ptr<Segment> segment);
   runtime::Task<Result<Producers>> producers_at(Offset at);
   runtime::Task<Result<>> write_snapshot(const log::ProducerState& producers);
   /// What a recovery needs to begin its scan at the log's present end: indexes and a snapshot.
   runtime::Task<Result<>> write_scan_start(const log::ProducerState& producers);
-  /// `producers`, as of a segment's start, survive a crash: before batches below it are taken away.
+  /// Makes `producers`, the state at a segment's start, durable. Call before deleting earlier
+  /// batches.
   runtime::Task<Result<>> settle_producers(Producers producers, Offset at);
-  /// Those in [from, to).
+  /// Removes the snapshots in [from, to).
   runtime::Task<> drop_snapshots(Offset from, Offset to);
   runtime::Task<> drop_stray_snapshots();
 
  private:
   runtime::Task<Result<>> replay(log::ProducerState& producers, Offset from, Offset end);
-  runtime::Task<Result<>> let_go(std::shared_ptr<Segment> segment);
+  runtime::Task<Result<>> rename_to_deleted(std::shared_ptr<Segment> segment);
   runtime::Task<Result<>> settle_names();
   runtime::Task<Result<>> remove_retired_files();
 
@@ -102,7 +103,7 @@ class LogFiles {
   SharedLogOptions options_;
   Segments segments_;  // by base offset; never empty once the log is open
   ProducerSnapshots snapshots_;
-  mutable PositionCache positions_;  // readers note where they ended
+  mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
 };
 

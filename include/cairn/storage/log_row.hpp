@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Logs in a row, for housekeeping that looks at each: going through them fetches from memory what
-// comes next, since a log that idles is in no cache. Invariant: a row never changes, so work that
-// waits between two logs goes on where it was; what was removed meanwhile is still in it.
+// An immutable list of logs for housekeeping. Iteration prefetches the next logs, because an idle
+// log is not in the CPU cache. Invariant: the list never changes, so work that suspends between two
+// logs can resume in place; logs that were removed meanwhile are still listed.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// All that a PartitionLog is made from: what recovery found in its directory, or nothing for a log
-// without one. A value that is moved once, from its maker into the log.
+// The initial state of a PartitionLog: what recovery found in its directory, or nothing for a log
+// without one. A value that is moved once, into the log.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,11 @@
 
 namespace cairn::storage {
 
-/// How far the files beside the batches are from what a start after a clean stop looks for: indexes
-/// that end with the log, and a producer snapshot at its end.
+/// The state of the files that a start after a clean stop expects: indexes that reach the log end,
+/// and a producer snapshot at the log end.
 enum class Settlement : std::uint8_t { durable, written, behind };
 
-/// Names that the first flush of a log has to make survive a crash.
+/// Directory entries that the first flush of a log must make durable.
 struct DurableNames {
   bool directory = false;
   bool partition_metadata = false;
@@ -34,7 +34,7 @@ struct LogState {
   log::ProducerState producers;
   RecoveryPoint recovery_point;
   EpochCheckpoint epochs = {};
-  Offset start{0};  // above `end` where all records are gone: the log begins anew there
+  Offset start{0};  // above `end` if all records were deleted: the log restarts there
   Offset end{0};
   Settlement settlement = Settlement::durable;
   DurableNames durable = {};

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The producer snapshots in a log's directory. One at an offset says what every batch below it
-// said, also those that were cleaned away or let go since: so it is believed before the batches.
-// That holds because a snapshot above a cut is gone for good before anything is appended there.
-// Owner: a PartitionLog, which names the directory at each call, for it may be renamed.
+// The producer snapshots in a log's directory. A snapshot covers every batch below its offset,
+// including those that were compacted or deleted since, so it takes precedence over the batches.
+// That is safe because snapshots above a truncation are durably removed before the next append.
+// Owner: a PartitionLog, which passes the directory to each call, because it may be renamed.
 #pragma once
 
 #include <optional>
@@ -21,21 +21,21 @@ class ProducerSnapshots {
 
   explicit ProducerSnapshots(Environment& environment) : environment_(environment) {}
 
-  /// Where there are some, rising.
+  /// The snapshots' offsets, ascending.
   const std::vector<Offset>& offsets() const { return offsets_; }
   bool has(Offset at) const;
   Offset last() const { return offsets_.empty() ? no_offset : offsets_.back(); }
-  /// One lies in the directory.
+  /// Registers a snapshot that exists in the directory.
   void note(Offset at);
-  /// Those of another log, whose files take the place of ours.
+  /// Takes over the snapshots of another log, whose files replace this log's.
   void adopt(ProducerSnapshots& others) { offsets_ = std::exchange(others.offsets_, {}); }
 
-  /// Nothing: it is void, and gone now. One that cannot be read at the moment stays: no older one
-  /// may know what the cleaner has taken.
+  /// Returns nothing, and deletes the snapshot, if it is invalid. After a read error it is kept,
+  /// because older snapshots may lack the state of batches that the cleaner has removed.
   runtime::Task<Result<std::optional<Entries>>> read(std::string directory, Offset at);
-  /// Unless there is one.
+  /// Does nothing if the snapshot exists.
   runtime::Task<Result<>> write(std::string directory, Entries entries, Offset at);
-  /// The one at `at` survives a crash.
+  /// Makes the snapshot at `at` durable.
   runtime::Task<Result<>> sync(std::string directory, Offset at);
   /// Removes those in [from, to).
   runtime::Task<> drop(std::string directory, Offset from, Offset to);

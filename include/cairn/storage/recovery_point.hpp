@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far a log is flushed, and what of that the checkpoint may say: a start after a crash checks
-// nothing below it. While a log is cut a crash may keep any part of the cut, and the checkpoint
-// says no more than what lies below. Owner: the log.
+// How far a log is flushed, and the recovery point that may be checkpointed. Recovery verifies
+// nothing below that point. A crash may keep any part of a truncation in progress, so meanwhile the
+// checkpoint stays at or below the truncation offset. Owner: the log.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@ struct JournalUse {
 
 class RecoveryPoint {
  public:
-  /// The checkpoint said so when the log was opened.
+  /// `checkpointed` is the checkpoint's value when the log was opened.
   explicit RecoveryPoint(Offset checkpointed) : checkpointed_(checkpointed) {}
 
   Offset flushed() const { return flushed_; }
@@ -43,14 +43,14 @@ class RecoveryPoint {
     flushed_ = end;
     journal = {.allowed = journal.allowed};
   }
-  /// What the checkpoint may say.
+  /// The value that may be checkpointed.
   Offset value() const { return std::min(flushed_, limit_); }
-  /// A checkpoint that says so is about to be written.
+  /// Call before a checkpoint with this value is written.
   void note_checkpointed(Offset point) { checkpointed_ = std::max(checkpointed_, point); }
-  /// The highest that a crash may find.
+  /// The highest value that the checkpoint may contain after a crash.
   Offset checkpointed() const { return checkpointed_; }
 
-  /// For as long as the log is cut: value() is `floor` at most.
+  /// Caps value() at `floor` for the duration of a truncation.
   class Cut {
    public:
     Cut(RecoveryPoint& of, Offset floor) : of_(of) { of_.limit_ = floor; }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The right to change a log: one holder at a time, first come, first served. Appends share a turn,
-// behind other changes: the append that gets it writes for all that wait. Owner: the log.
+// A FIFO lock for changes to a log. Appends wait behind other changes and share a turn: the append
+// that acquires it writes for all waiting appends. Owner: the log.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +17,8 @@ class WriterTurn {
   bool is_taken() const { return taken_; }
   /// Returns when it is the caller's turn, also in a task that was cancelled.
   runtime::Task<Held> begin();
-  /// Of an append, while the turn is taken. Returns when another append has written it and woken
-  /// `waiter`, or when the turn is there to be taken.
+  /// For an append while the turn is taken. Returns when another append has written its batch and
+  /// woken `waiter`, or when the caller can take the turn.
   runtime::Task<> wait_as_append(runtime::Waiter& waiter);
   /// REQUIRES: it is not taken, or wait_as_append() has returned with it.
   Held take() {
@@ -26,8 +26,8 @@ class WriterTurn {
     return Held(*this);
   }
 
-  /// Whether a small append lets other tasks run before it writes, so that theirs go down in the
-  /// same write. Yes while they do; else now and then, to find out.
+  /// Whether a small append should yield first, so that other appends can join its write. True
+  /// while that succeeds; otherwise only occasionally, to test it again.
   bool gathers() {
     if (until_gathering_ == 0) return true;
     --until_gathering_;
@@ -41,7 +41,7 @@ class WriterTurn {
 
   static constexpr std::uint8_t try_again_after = 31;  // appends
 
-  void hand_on();
+  void pass_to_next();
 
   bool taken_ = false;
   std::uint8_t until_gathering_ = try_again_after;

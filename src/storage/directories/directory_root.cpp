@@ -13,9 +13,9 @@ namespace cairn::storage {
 
 namespace {
 
-/// Files that may stand in a directory that was not formatted yet, or that `rm *` left.
+/// Files that may exist in an unformatted directory, or that `rm *` leaves behind.
 bool is_harmless(std::string_view name) {
-  constexpr std::string_view unfinished = ".tmp";  // by a crash, or for want of space
+  constexpr std::string_view unfinished = ".tmp";  // left by a crash or a full disk
   if (name.ends_with(unfinished)) name.remove_suffix(unfinished.size());
   return name == log::file_names::lock || name == log::file_names::bootstrap ||
          name == log::file_names::meta_properties || name == log::file_names::clean_shutdown ||
@@ -63,7 +63,7 @@ runtime::Task<> DirectoryRoot::read_identity() {
   auto meta = decode_meta_properties(*content);
   if (meta) {
     meta_ = std::move(*meta);
-  } else {  // also an empty one: what lies beside it may be another node's
+  } else {  // even if empty: its siblings may belong to another node
     fault_ = {meta.error(), "has an invalid meta.properties"};
   }
 }
@@ -88,7 +88,7 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
         "another",
         path());
   }
-  if (!meta_) {  // what a marker vouched for is gone
+  if (!meta_) {  // the data that a marker covered no longer exists
     const Result<> removed = co_await remove_clean_marker();
     if (!removed) co_return cannot_start("{}: {}", path(), removed.error().why);
   }
@@ -96,7 +96,7 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
   meta.cluster_id = cluster_id;
   meta.node_id = node_id;
   if (!meta.directory_id) meta.directory_id = Uuid::random(environment_.random);
-  co_await keep_name();  // before: what is formatted has a name for good
+  co_await sync_parents();  // first, so that a formatted directory is durable
   Bytes content = encode_meta_properties(meta);
   const Result<> written =
       co_await runtime::replace_file(environment_.disk, name, std::move(content));
@@ -105,8 +105,8 @@ runtime::Task<StartResult<>> DirectoryRoot::format(std::string cluster_id, Broke
   co_return StartResult<>();
 }
 
-/// The directory and those above it may be new themselves. What may not be read was not made by us.
-runtime::Task<> DirectoryRoot::keep_name() {
+/// Syncs the parent directories, which may be new too. An unreadable one was not created here.
+runtime::Task<> DirectoryRoot::sync_parents() {
   for (std::string above = path(); above.size() > 1 && above != ".";) {
     above = runtime::parent_directory(above);
     const Result<> synced = co_await environment_.disk.sync_directory(above);
@@ -124,7 +124,7 @@ runtime::Task<Result<std::optional<BrokerEpoch>>> DirectoryRoot::read_clean_mark
   co_return std::unexpected(content.error());
 }
 
-runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
+runtime::Task<DirectoryStartState> DirectoryRoot::standing() {
   const auto turn = co_await marker_turn_.begin();
   if (online() && !was_clean_) {
     const Result<bool> clean = co_await take_clean_marker();
@@ -136,12 +136,12 @@ runtime::Task<DirectoryStanding> DirectoryRoot::standing() {
       health_.fail(clean.error(), "clean shutdown marker");
     }
   }
-  co_return DirectoryStanding{.id = meta_ ? meta_->directory_id : std::nullopt,
-                              .online = online(),
-                              .clean = was_clean_.value_or(false)};
+  co_return DirectoryStartState{.id = meta_ ? meta_->directory_id : std::nullopt,
+                                .online = online(),
+                                .clean = was_clean_.value_or(false)};
 }
 
-/// A clean stop removes its journals. One that lies beside the marker is older than that stop.
+/// A clean stop removes its journals. A journal beside the marker therefore predates that stop.
 runtime::Task<Result<>> DirectoryRoot::replay_journal(bool clean) {
   const ReplayMode mode = clean ? ReplayMode::discard : ReplayMode::apply;
   CO_TRY(const auto journals,
@@ -177,7 +177,7 @@ runtime::Task<Result<bool>> DirectoryRoot::take_clean_marker() {
   if (marked && MUTANT("L29")) co_return true;
   if (marked) {
     CO_TRY(co_await remove_clean_marker());
-  } else {  // one whose removal was not flushed would come back with a power loss
+  } else {  // an unflushed removal could be undone by a power loss
     CO_TRY(co_await environment_.disk.sync_directory(path()));
   }
   co_return marked.has_value();

@@ -24,7 +24,7 @@ runtime::Task<StartResult<>> DirectoryRoots::lock() {
   co_return check_identities();
 }
 
-/// One that cannot be used is offline from here on, unless the node cannot do without it.
+/// An unusable directory goes offline, unless the node needs it, in which case the start fails.
 StartResult<> DirectoryRoots::judge_faults() {
   std::vector<std::string> causes;
   for (const auto& root : of_logs()) {
@@ -60,7 +60,7 @@ StartResult<> DirectoryRoots::check_identities() const {
     if (!root->meta()) continue;
     const MetaProperties& meta = *root->meta();
     if (!first || first->meta()->cluster_id.empty()) first = root.get();
-    const bool open = meta.cluster_id.empty();  // a crash came while the others got theirs
+    const bool open = meta.cluster_id.empty();  // formatting was interrupted by a crash
     if ((!open && meta.cluster_id != first->meta()->cluster_id) ||
         meta.node_id != first->meta()->node_id) {
       return cannot_start(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The directories of log.dirs, and that of the metadata, as one node's: each is locked, and all say
-// the same of whose they are. What cannot be right ends in one line that says which directory, what
-// is in it, and what was expected. Owner: LogDirectories.
+// The directories of log.dirs and the metadata directory of one node. Each is locked, and all have
+// the same cluster and node ID. An inconsistency is reported in one line with the directory, its
+// content and the expected value. Owner: LogDirectories.
 #pragma once
 
 #include <span>
@@ -13,7 +13,7 @@ namespace cairn::storage {
 
 class DirectoryRoots {
  public:
-  /// The first `log_dirs` of them hold logs; one of all is `metadata_path`.
+  /// The first `log_dirs` directories hold logs. One of the directories is `metadata_path`.
   DirectoryRoots(std::size_t log_dirs, std::string metadata_path)
       : log_dirs_(log_dirs), metadata_path_(std::move(metadata_path)) {}
   void add(Environment& environment, DirectoryHealth& health) {
@@ -22,7 +22,7 @@ class DirectoryRoots {
 
   DirectoryRoot& operator[](std::size_t index) { return *roots_[index]; }
 
-  // As LogDirectories has them.
+  // See the methods of the same names in LogDirectories.
   runtime::Task<StartResult<>> lock();
   std::optional<MetaProperties> found() const;
   bool formatted() const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Partitions made and removed. Start: log_directories_start.cpp; after an unclean stop:
-// log_directories_recovery.cpp; beside requests: log_directories_housekeeping.cpp; checkpoints and
-// the end: log_directories_shares.cpp.
+// Creates and removes partitions. Startup: log_directories_start.cpp; recovery after an unclean
+// stop: log_directories_recovery.cpp; background work: log_directories_housekeeping.cpp;
+// checkpoints and shutdown: log_directories_shares.cpp.
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
@@ -125,14 +125,14 @@ LogDirectory* LogDirectories::directory_for_new(DirectoryId wanted) const {
       return directory->health.online() ? directory.get() : nullptr;
     }
   }
-  // A directory we do not know may be one that could not be read. One that was replaced or taken
-  // out of log.dirs is gone for good, and the replica begins anew.
+  // An unknown directory ID may belong to a directory that could not be read. If all are online,
+  // the directory was replaced or removed from log.dirs, and the replica starts empty.
   const bool all_online = online_count() == directories_.size();
   if (!wanted.is_reserved() && !all_online && !MUTANT("L35-offline")) return nullptr;
   const auto load = [](const LogDirectory& directory) {
     return std::pair(directory.cordoned, directory.log_count);
   };
-  // Each shard begins elsewhere, or the first logs of all would lie in one directory.
+  // Each shard starts at a different directory, so that their first logs are spread out.
   for (std::size_t i = 0; i < directories_.size(); ++i) {
     const std::size_t next = i + static_cast<std::size_t>(options_.share.index);
     LogDirectory* directory = directories_[next % directories_.size()].get();
@@ -196,8 +196,8 @@ runtime::Task<Result<>> LogDirectories::remove(LogKey key) {
   co_return Result<>();
 }
 
-/// A partition's directory gets the name that is returned: as `deleted` it is removed later, as
-/// `stray` it is for a person to look at. An error takes the log directory offline.
+/// Renames a partition's directory and returns the new name. A `deleted` one is removed later; a
+/// `stray` one is kept for the operator. An error takes the log directory offline.
 runtime::Task<Result<std::string>> LogDirectories::set_aside(LogDirectory& directory,
                                                              TopicPartition partition,
                                                              std::string path,
@@ -224,7 +224,7 @@ runtime::Task<> LogDirectories::forget_removed() {
   co_await write_checkpoint(Checkpoint::clean_point);
 }
 
-// ---- what others ask ----
+// ---- queries ----
 
 std::vector<DirectoryId> LogDirectories::directory_ids() const {
   return ids_of(directories_, [](const LogDirectory& one) { return one.health.online(); });

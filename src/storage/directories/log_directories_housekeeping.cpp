@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is done to the logs beside requests, again and again: checkpoints, retention, producers that
-// expire, a look at the disks. It costs what has moved, or little for each log (log_row.hpp).
+// Periodic background work on the logs: checkpoints, retention, producer expiry and disk checks.
+// Its cost is proportional to what has changed, plus a small amount per log (log_row.hpp).
 #include <numeric>
 
 #include <cairn/base/log.hpp>
@@ -13,22 +13,23 @@ namespace cairn::storage {
 
 namespace {
 
-constexpr std::chrono::seconds look_at_disks(10);
-constexpr std::size_t logs_a_turn = 500;  // looked at before others have theirs
+constexpr std::chrono::seconds disk_check_interval(10);
+constexpr std::size_t logs_before_yield = 500;  // visited before yielding
 
-/// Others have their turn in between.
-runtime::Task<> look_at_each(LogRow logs, std::function<void(PartitionLog&)> look) {
+/// Calls a function for each log, yielding to other tasks in between.
+runtime::Task<> for_each_log(LogRow logs, std::function<void(PartitionLog&)> look) {
   std::size_t looked_at = 0;
   for (const auto& log : logs) {
-    if (++looked_at % logs_a_turn == 0) co_await runtime::let_others();
+    if (++looked_at % logs_before_yield == 0) co_await runtime::let_others();
     look(*log);
   }
 }
 
-/// At the first time, and each time after that. Once if `every` is zero or less, as Kafka does.
+/// Runs `work` after `first`, and then at intervals of `every`. As in Kafka, it runs only once if
+/// `every` is zero or less.
 runtime::Task<> repeat(runtime::Clock& clock, std::chrono::milliseconds first,
                        std::chrono::milliseconds every, std::function<runtime::Task<>()> work) {
-  // "Without end" does not fit the clock.
+  // An unlimited interval would overflow the clock.
   constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365);
   bool going = co_await clock.sleep_for(std::min(first, longest));
   while (going) {
@@ -59,7 +60,7 @@ runtime::Task<LogRow> LogDirectories::find_logs_on_disk() {
     const LogKey key = next->first;
     if (next->second->on_disk()) logs.push_back(next->second);
     ++next;
-    if (++looked_at % logs_a_turn != 0) continue;
+    if (++looked_at % logs_before_yield != 0) continue;
     co_await runtime::let_others();
     next = logs_.upper_bound(key);
   }
@@ -84,7 +85,7 @@ void LogDirectories::start_background() {
   keep_doing(first, config.retention_check_interval, &LogDirectories::apply_retention);
   keep_doing(config.producer_id_expiration_check_interval,
              config.producer_id_expiration_check_interval, &LogDirectories::expire_producers);
-  keep_doing(look_at_disks, look_at_disks, &LogDirectories::look_at_directories);
+  keep_doing(disk_check_interval, disk_check_interval, &LogDirectories::check_directories);
   if (!options_.share.is_first()) return;
   keep_doing(first, config.flush_offset_checkpoint_interval,
              &LogDirectories::write_recovery_points);
@@ -104,7 +105,7 @@ runtime::Task<> LogDirectories::apply_retention() {
   const LogRow logs = co_await find_logs_on_disk();
   std::size_t looked_at = 0;
   for (const auto& log : logs) {
-    if (++looked_at % logs_a_turn == 0) co_await runtime::let_others();
+    if (++looked_at % logs_before_yield == 0) co_await runtime::let_others();
     if (!log->healthy()) continue;
     const Offset start = log->log_start();
     const auto deleted = co_await log->delete_old_segments();
@@ -116,9 +117,9 @@ runtime::Task<> LogDirectories::apply_retention() {
   }
 }
 
-/// Files that are open outlive the removal of their directory, and take what is lost with them. And
-/// once clients have given up, no request finds out that a disk has room again.
-runtime::Task<> LogDirectories::look_at_directories() {
+/// Detects a removed directory, whose open files would still accept writes and lose them. Also
+/// detects that a full disk has space again, which no request does once clients have given up.
+runtime::Task<> LogDirectories::check_directories() {
   environment_.release_unused_buffers();  // on this timer, so that an idle node has no other
   for (LogDirectory* directory : all()) {
     DirectoryHealth& health = directory->health;
@@ -129,7 +130,7 @@ runtime::Task<> LogDirectories::look_at_directories() {
 }
 
 runtime::Task<> LogDirectories::expire_producers() {
-  co_await look_at_each(co_await find_logs_on_disk(),
+  co_await for_each_log(co_await find_logs_on_disk(),
                         [](PartitionLog& log) { log.expire_producers(); });
 }
 
@@ -165,7 +166,7 @@ runtime::Task<> LogDirectories::write_high_watermarks() {
   co_await write_checkpoint(Checkpoint::high_watermark);
 }
 
-/// A partition that stands twice has the later line: it recovered, or was moved, meanwhile.
+/// For a partition that appears twice, the later line wins: it was recovered or moved meanwhile.
 runtime::Task<log::OffsetLines> LogDirectories::lines_of_share(std::size_t index, Checkpoint kind) {
   log::OffsetLines lines;
   LogDirectory& directory = *directories_[index];
@@ -180,7 +181,7 @@ runtime::Task<log::OffsetLines> LogDirectories::lines_of_share(std::size_t index
         log.note_checkpointed(log.recovery_point());
         lines.add(log.partition(), log.recovery_point());
         break;
-      case Checkpoint::log_start:  // as Kafka: what the segments tell is not written down
+      case Checkpoint::log_start:  // as in Kafka, omitted if the segments imply it
         if (!log.start_is_named()) lines.add(log.partition(), log.log_start());
         break;
       case Checkpoint::high_watermark:
@@ -194,7 +195,7 @@ runtime::Task<log::OffsetLines> LogDirectories::lines_of_share(std::size_t index
   for (const DirectoryReport::Copy& copy : copies_in(directory)) add(*copy.copy);
   const LogRow logs = co_await find_logs_on_disk();
   lines.expect(logs.size());
-  co_await look_at_each(logs, add);
+  co_await for_each_log(logs, add);
   co_return lines;
 }
 

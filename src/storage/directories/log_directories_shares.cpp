@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is done once for all that share the logs of a node's directories: the first of them keeps
-// the clean markers and the checkpoint files, and closes the others when the node stops.
+// Work that is done once for all shards that share a node's directories. The first shard maintains
+// the clean markers and the checkpoint files, and closes the other shards' logs at shutdown.
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
@@ -19,10 +19,10 @@ constexpr std::size_t parallel_closes = 8;
 
 }  // namespace
 
-runtime::Task<> LogDirectories::learn_standing(LogDirectory& directory) {
+runtime::Task<> LogDirectories::load_start_state(LogDirectory& directory) {
   LogDirectories& first = *sharers_.front();
   auto ask = [&first, index = directory.index] { return (*first.roots_)[index].standing(); };
-  const DirectoryStanding standing = co_await runtime::call_on(shard_, first.shard_, ask);
+  const DirectoryStartState standing = co_await runtime::call_on(shard_, first.shard_, ask);
   directory.id = standing.id;
   directory.clean = standing.clean;
   if (!standing.online) directory.health.follow_offline();
@@ -55,12 +55,12 @@ runtime::Task<log::OffsetLines> LogDirectories::lines_of_all(std::size_t index, 
   co_return all;
 }
 
-// ---- the end ----
+// ---- shutdown ----
 
-/// What is left of a shard's logs when they are closed.
+/// The result of closing one shard's logs.
 struct LogDirectories::Closed {
   bool loaded = false;
-  std::vector<bool> whole;  // by directory: nothing in it speaks against a clean marker
+  std::vector<bool> whole;  // by directory: a clean marker may be written
 };
 
 runtime::Task<> LogDirectories::close_log(std::shared_ptr<PartitionLog> log) {
@@ -70,8 +70,8 @@ runtime::Task<> LogDirectories::close_log(std::shared_ptr<PartitionLog> log) {
   if (LogDirectory* directory = directory_of(*log)) directory->loaded = false;
 }
 
-/// Writes what is left to write and flushes the file system, which is sooner done for very many
-/// logs; for few it would be waiting for what others write there.
+/// Writes all pending data and flushes the whole file system. That is faster for very many logs;
+/// for a few, it would wait for the writes of other processes.
 runtime::Task<Result<>> LogDirectories::flush_together(LogDirectory& directory) {
   LogRow::Logs logs;
   for (const auto& log : logs_on_disk()) {
@@ -95,7 +95,7 @@ runtime::Task<LogDirectories::Closed> LogDirectories::close() {
   co_await tasks_.join();
   co_await stop_recovery();
   for (const auto& directory : directories_) {
-    // While a journal is left, no clean marker may say that it need not be replayed.
+    // A remaining journal must be replayed, so no clean marker may be written.
     if (directory->journal && !co_await directory->journal->close()) directory->loaded = false;
   }
   std::vector<std::pair<LogDirectory*, Error>> unsound;
@@ -107,7 +107,7 @@ runtime::Task<LogDirectories::Closed> LogDirectories::close() {
   const LogRow logs = logs_on_disk();
   auto close_one = [&](std::size_t index) { return close_log(logs[index]); };
   co_await for_each_in_parallel(shard_.context(), logs.size(), parallel_closes, close_one);
-  // What the disk has not taken it may tell of once only: nothing may vouch for it afterwards.
+  // The kernel may report a write error only once, so a later successful flush proves nothing.
   for (const auto& [directory, error] : unsound) directory->health.fail(error, "flush");
   co_await close_copies();
   Closed closed{.loaded = loaded_, .whole = {}};

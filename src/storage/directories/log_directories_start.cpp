@@ -90,7 +90,7 @@ runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known) {
 
 runtime::Task<> LogDirectories::load_directory(LogDirectory& directory, const KnownLogs& known,
                                                StartResult<>& result) {
-  co_await learn_standing(directory);
+  co_await load_start_state(directory);
   if (!directory.health.online()) co_return;
   if (!co_await directory.read()) {
     result = cannot_start("loading {} was interrupted: the node is shutting down", directory.path);

@@ -88,7 +88,7 @@ runtime::Task<> LogDirectory::read_listed() {
     }
     const auto name = log::parse_directory_name(entry.name);
     Result<Bytes> content = Bytes();
-    // Nobody asks whose it was that is being deleted, nor whose what is none: lost+found is root's.
+    // Deleted partitions and other directories need no topic ID; only root can read lost+found.
     if (name && name->state != log::DirectoryState::deleted) {
       content =
           co_await runtime::read_file(environment_.disk, file(entry.name) + "/partition.metadata");

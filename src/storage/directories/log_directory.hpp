@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The logs of one directory of log.dirs: what was found of them at the start, how many there are,
-// and whether the directory can be used. Owner: LogDirectories.
+// The logs of one directory of log.dirs: those found at startup, their count, and the directory's
+// health. Owner: LogDirectories.
 #pragma once
 
 #include <array>
@@ -27,15 +27,15 @@ inline constexpr std::size_t logs_prefetched_together = 256;
 /// The logs of an unclean stop, while they recover. Shared with the metrics that show it.
 struct DirectoryRecovery {
   std::deque<LogKey> queue;
-  std::vector<std::shared_ptr<RecoveryProgress>> threads;  // what each is at; null: idle
-  std::size_t left = 0;                                    // logs, those at work included
+  std::vector<std::shared_ptr<RecoveryProgress>> threads;  // each thread's progress; null: idle
+  std::size_t left = 0;                                    // logs, including those in progress
   Instant began{};
 };
 
 class LogDirectory {
  public:
-  /// Of the logs in it, those of `share` are looked at. `index` is its place in log.dirs; behind
-  /// them stands that of the metadata, if it is apart.
+  /// Only the logs that `share` owns are loaded. `index` is the position in log.dirs; a separate
+  /// metadata directory comes last.
   LogDirectory(Environment& environment, std::string path, std::size_t index, ShardSlot share)
       : path(path),
         index(index),
@@ -46,23 +46,23 @@ class LogDirectory {
   std::string file(std::string_view name) const { return path + "/" + std::string(name); }
 
   using Offsets = std::unordered_map<TopicPartition, Offset>;
-  /// What a checkpoint says, as read, until the load.
+  /// A checkpoint's content as read at startup. Valid until the logs are loaded.
   Offsets& offsets(log::Checkpoint kind) { return offsets_[static_cast<std::size_t>(kind)]; }
-  /// The same of one partition.
+  /// The checkpointed offset of one partition.
   std::optional<Offset> checkpointed(log::Checkpoint kind, const TopicPartition& partition) const;
-  /// A directory in this one. Those of partitions say of which topic they are.
+  /// A subdirectory, with its topic ID if it belongs to a partition.
   struct Listed {
     std::string name;
     Result<Bytes> partition_metadata;
   };
-  /// Reads what a load needs to know: the checkpoints, and what is listed here. Only once; all who
-  /// call return when it is done. False: the task was cancelled before.
+  /// Reads the checkpoints and the directory listing for the load. The work is done once, and every
+  /// caller waits for it. Returns false if the task was cancelled first.
   runtime::Task<bool> read();
 
-  /// False, and offline from then on, once nothing of what was here is found at its path. A file
-  /// that is missing alone proves no such thing.
+  /// Returns false, and takes the directory offline, if none of its content exists at its path any
+  /// more. A single missing file is not sufficient.
   runtime::Task<bool> check_in_place();
-  /// Without its logs.
+  /// The directory's report, without its logs.
   runtime::Task<DirectoryReport> report() const;
   void add_journal(runtime::Shard& shard, JournalOptions options, Journal::SyncAll sync_all);
   void expose(Metrics& metrics) const;
@@ -71,19 +71,19 @@ class LogDirectory {
   const std::size_t index;
   DirectoryHealth health;
   std::optional<DirectoryId> id;  // once it is formatted
-  bool cordoned = false;          // takes no new logs while another does
-  bool clean = false;             // the last stop was
-  bool loaded = false;            // wholly, so that a clean marker may be left
+  bool cordoned = false;          // gets new logs only if no other directory can
+  bool clean = false;             // the last shutdown was clean
+  bool loaded = false;            // completely, so that a clean marker may be written
   std::size_t log_count = 0;
   std::vector<Listed> listed;         // as read, until the load
-  std::set<TopicPartition> withheld;  // of which topic their records are, nobody knows
+  std::set<TopicPartition> withheld;  // partitions whose topic ID is unknown
   std::shared_ptr<DirectoryRecovery> recovery = std::make_shared<DirectoryRecovery>();
   /// num.recovery.threads.per.data.dir. All shards use those of the first.
   std::optional<runtime::Permits> recovery_threads;
-  std::optional<Journal> journal;  // of this shard; empty if it is switched off
+  std::optional<Journal> journal;  // of this shard; empty if it is disabled
 
  private:
-  /// Leaves it empty if the checkpoint is missing or void.
+  /// Leaves it empty if the checkpoint is missing or invalid.
   runtime::Task<> read_checkpoint(log::Checkpoint kind);
   runtime::Task<> read_listed();
 

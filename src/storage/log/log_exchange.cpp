@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Other files take the place of a log's own: a cleaned segment that of those it was made from, or a
-// copy in another log directory that of all.
+// Replaces a log's files: a cleaned segment replaces its source segments, or a copy in another log
+// directory replaces the whole log.
 #include <algorithm>
 
 #include <cairn/base/mutant.hpp>
@@ -64,7 +64,7 @@ runtime::Task<Result<>> PartitionLog::while_standing_still(Step step) {
 runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& original) {
   set_high_watermark(original.high_watermark());
   if (log_start_ < original.log_start()) set_log_start(original.log_start());
-  epochs_.replace(original.epochs());  // one in which nothing was written yet is in no batch
+  epochs_.replace(original.epochs());  // an epoch without batches is not in the copy
   CO_TRY(co_await flush());
   co_return co_await make_names_durable();
 }
@@ -73,7 +73,7 @@ void PartitionLog::adopt(PartitionLog& copy, std::string directory) {
   files_.adopt(copy.files_, std::move(directory));
   health_ = copy.health_;
   recovery_point_.restart_at(log_end_);
-  note_checkpointed(copy.recovery_point_.checkpointed());  // a cut below it must lower it first
+  note_checkpointed(copy.recovery_point_.checkpointed());  // a truncation must lower it first
   durable_ = {.directory = true, .partition_metadata = true};
   epochs_.note_saved();
   settlement_ = Settlement::behind;

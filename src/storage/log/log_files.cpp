@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The segments of a log's directory. What its files say of producers: log_producers.cpp.
+// The segments of a log's directory. Producer state is in log_producers.cpp.
 #include <algorithm>
 
 #include <cairn/storage/log_files.hpp>
@@ -102,7 +102,7 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
     }
   }
   CO_TRY(co_await segment.truncate(directory_, cut, end));
-  positions_.forget();  // readers have noted some that are gone
+  positions_.forget();  // some cached positions were truncated
   if (clean_point_ && *clean_point_ > end) clean_point_ = end;
   co_return end;
 }
@@ -120,7 +120,7 @@ runtime::Task<Result<>> LogFiles::discard(std::shared_ptr<Segment> segment) {
 
 runtime::Task<Result<>> LogFiles::retire(Segments oldest) {
   for (const auto& segment : oldest) {
-    CO_TRY(co_await let_go(segment));
+    CO_TRY(co_await rename_to_deleted(segment));
   }
   CO_TRY(co_await environment_.disk.sync_directory(directory_));
   for (const auto& segment : oldest) {
@@ -132,9 +132,9 @@ runtime::Task<Result<>> LogFiles::retire(Segments oldest) {
   co_return Result<>();
 }
 
-/// Renames a segment's files to ....deleted. Of the oldest segments only: recovery takes one that
-/// ends where a .deleted one begins as gone, and all before it.
-runtime::Task<Result<>> LogFiles::let_go(std::shared_ptr<Segment> segment) {
+/// Renames a segment's files to *.deleted. Only for the oldest segments: recovery treats a segment
+/// that ends where a .deleted one begins as deleted too, along with all earlier ones.
+runtime::Task<Result<>> LogFiles::rename_to_deleted(std::shared_ptr<Segment> segment) {
   segment->deleted = true;
   for (const FileKind kind : segment_files) {
     std::string from = segment->path(directory_, kind);
@@ -148,8 +148,8 @@ runtime::Task<Result<>> LogFiles::let_go(std::shared_ptr<Segment> segment) {
   co_return co_await settle_names();
 }
 
-/// Between two segments that go: a power loss keeps any of the changes since the last sync. A hole
-/// in a log that was ever compacted tells a start nothing, so there none may arise.
+/// Syncs the directory between two segment removals, because a power loss may keep any subset of
+/// the unsynced changes. Recovery cannot detect a gap in a compacted log, so none may arise.
 runtime::Task<Result<>> LogFiles::settle_names() {
   if (!options_->cleaning.compact && !clean_point_) co_return Result<>();
   co_return co_await environment_.disk.sync_directory(directory_);
@@ -159,14 +159,14 @@ runtime::Task<Result<>> LogFiles::clear(Segments gone) {
   for (std::size_t i = gone.size(); i > 0; --i) {
     CO_TRY(co_await discard(gone[i - 1]));
   }
-  clean_point_.reset();  // until here settle_names() goes by it
+  clean_point_.reset();  // not earlier: settle_names() reads it
   CO_TRY(co_await remove_retired_files());
   co_await drop_snapshots(Offset(0), Offset(INT64_MAX));
   CO_TRY(auto file, co_await active().file(directory_, runtime::OpenMode::create));
   co_return co_await file->truncate(0);
 }
 
-/// Before the log begins anew, perhaps below what retention took.
+/// Called before the log restarts, possibly below the offsets that retention deleted.
 runtime::Task<Result<>> LogFiles::remove_retired_files() {
   CO_TRY(const auto entries, co_await environment_.disk.list(directory_));
   for (const runtime::DirectoryEntry& entry : entries) {
@@ -190,7 +190,7 @@ runtime::Task<> LogFiles::replace(Segments group, std::shared_ptr<Segment> clean
   }
 }
 
-/// Readers that hold an old segment see that it is gone, and look again.
+/// Readers that hold an old segment see that it is deleted, and retry.
 void LogFiles::adopt(LogFiles& copy, std::string directory) {
   for (const auto& segment : segments_) segment->deleted = true;
   close();

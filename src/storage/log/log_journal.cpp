@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A log's use of the write-ahead journal. The journal vouches only for batches of the active
-// segment; names, epochs and earlier segments are made durable by an ordinary flush.
+// A log's use of the write-ahead journal. The journal covers only batches of the active segment;
+// names, epochs and earlier segments are made durable by an ordinary flush.
 #include <cairn/base/mutant.hpp>
 
 #include "journal/journal.hpp"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The state of producers as of an offset: from the newest snapshot that holds, and the batches
-// behind it.
+// Rebuilds the producer state at an offset from the newest valid snapshot and the batches after it.
 #include <algorithm>
 #include <ranges>
 
@@ -16,7 +15,7 @@ namespace cairn::storage {
 
 using log::FileKind;
 
-// ---- from disk: the newest snapshot that holds, and the batches behind it ----
+// ---- rebuilding from disk ----
 
 runtime::Task<Result<>> LogFiles::rebuild(log::ProducerState& producers, Offset end) {
   for (;;) {
@@ -68,8 +67,8 @@ runtime::Task<Result<>> LogFiles::replay(log::ProducerState& producers, Offset f
   co_return Result<>();
 }
 
-/// The transaction index of a segment whose file was damaged, from its abort markers: where their
-/// transactions began, the producers as of its base say, and those come from an earlier snapshot.
+/// Rebuilds a corrupt transaction index from the segment's abort markers. The transactions' first
+/// offsets come from the producer state at the segment's base, rebuilt from an earlier snapshot.
 runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segment) {
   logging::warn("rebuilding a corrupt transaction index: file={}",
                 segment->path(directory_, FileKind::transaction_index));
@@ -80,7 +79,7 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
     if (at > segment->base_offset) continue;
     CO_TRY(const auto entries, co_await snapshots_.read(directory_, at));
     if (!entries) continue;
-    producers.load(*entries, at, 0);  // none has expired: it is history
+    producers.load(*entries, at, 0);  // time 0: no producer expires in this replay
     from = at;
     break;
   }
@@ -116,7 +115,7 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
 namespace {
 
 /// A recovery scans a large segment from its last index entry, and needs a snapshot from before
-/// that entry. The last snapshot may lie behind it.
+/// that entry. The last snapshot may be later than that.
 Offset snapshot_for_scan(std::span<const Offset> snapshots, const Segment& active,
                          const EnvironmentLimits& limits) {
   if (active.size < limits.scanned_whole || snapshots.size() < 2) return no_offset;
@@ -133,9 +132,9 @@ runtime::Task<> LogFiles::drop_snapshots(Offset from, Offset to) {
   return snapshots_.drop(directory_, from, to);
 }
 
-/// Every clean stop leaves one; only those at the start of a segment, and the last, are of use. Who
-/// is killed in a stop may leave half of one: after an unclean one the last is read, and goes if
-/// void.
+/// Every clean stop leaves a snapshot, but only those at a segment's start and the last one are
+/// useful. A kill during shutdown may leave a partial one, so after an unclean stop the last one is
+/// read, and deleted if it is invalid.
 runtime::Task<> LogFiles::drop_stray_snapshots() {
   const std::vector<Offset> all = snapshots_.offsets();
   const Offset for_scan = snapshot_for_scan(all, active(), environment_.limits);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The ways a log gets shorter: truncation from the end, a restart elsewhere, the log start, and
-// retention. Each has the writer's turn from its first look to its last write (L32).
+// The operations that shorten a log: truncation, a restart at another offset, advancing the log
+// start, and retention. Each holds the writer's turn from its first read to its last write (L32).
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
@@ -32,7 +32,7 @@ runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
   const auto turn = co_await writer_.begin();
   CO_TRY(usable());
   if (offset >= log_end_) {
-    // A leader's epoch that began here and got no records: it must not be claimed as a follower.
+    // A leader epoch that began here and has no records must not remain in a follower's log.
     if (epochs_.drop_unused(log_end_)) settlement_ = Settlement::behind;
     co_return Result<>();
   }
@@ -48,8 +48,8 @@ runtime::Task<Result<>> PartitionLog::truncate_to(Offset offset) {
   const Offset base = truncating.segment->base_offset;
   RecoveryPoint::Cut while_cut(recovery_point_, std::min(base, offset));
   CO_TRY(co_await lower_recovery_point(offset, while_cut));
-  // At its very start the first segment stays, emptied: without any, a crash would forget where the
-  // log begins.
+  // Truncating to the first offset keeps the first segment, empty. Without a segment, a crash would
+  // lose the log start offset.
   const bool anew = offset < files_.first_base();
   Result<> done = anew ? co_await restart_at(offset) : co_await truncate_segments(offset);
   if (done) done = co_await save_lowered(start, clean_point);
@@ -79,9 +79,9 @@ runtime::Task<Result<>> PartitionLog::truncate_fully_and_start_at(Offset offset)
   co_return done;
 }
 
-/// Before anything above `cut` goes: a recovery point above it, if a checkpoint may hold one, must
-/// not be found by a crash, or what is appended here next would be believed unchecked. Followers
-/// mostly cut what is younger than the checkpoint, which costs nothing.
+/// Lowers the checkpointed recovery point before anything above `cut` is removed. Otherwise, after
+/// a crash, recovery would not verify the records that are appended there next. Followers mostly
+/// truncate above the checkpoint, which needs no write.
 runtime::Task<Result<>> PartitionLog::lower_recovery_point(Offset cut,
                                                            RecoveryPoint::Cut& while_cut) {
   if (recovery_point_.checkpointed() <= cut || !health_->save_recovery_points) {
@@ -92,9 +92,9 @@ runtime::Task<Result<>> PartitionLog::lower_recovery_point(Offset cut,
   co_return Result<>();
 }
 
-/// After a cut below the log start, or the clean point: a checkpoint that still says the old one
-/// would hide from the next start what is appended below it, or from the cleaner the tombstones in
-/// it. On a full disk that waits for the next checkpoint.
+/// Saves the checkpoints after a truncation below the log start or the clean point. A stale log
+/// start would hide new records after a restart, and a stale clean point would hide their
+/// tombstones from the cleaner. On a full disk this is left to the next checkpoint.
 runtime::Task<Result<>> PartitionLog::save_lowered(Offset start,
                                                    std::optional<Offset> clean_point) {
   Result<> saved;
@@ -127,8 +127,8 @@ runtime::Task<Result<>> PartitionLog::rebuild_producers(Offset end) {
   co_return Result<>();
 }
 
-/// Epochs that find no room on a full disk are written with the next flush, which waits for that;
-/// a crash before it drops those beyond the log's end.
+/// On a full disk the leader epochs are left to the next flush, which must write them. After a
+/// crash before that, recovery drops the epochs beyond the log end.
 runtime::Task<Result<>> PartitionLog::make_cut_durable() {
   const Result<> made = co_await make_durable(true);
   if (made || !runtime::is_no_space(made.error())) co_return made;
@@ -138,7 +138,7 @@ runtime::Task<Result<>> PartitionLog::make_cut_durable() {
 runtime::Task<Result<>> PartitionLog::restart_at(Offset offset) {
   logging::info("resetting the log: partition={} end={} at={}", partition_, log_end_, offset);
   settlement_ = Settlement::behind;
-  // Readers that look while the files go find the log as it will be: never without a segment.
+  // Readers that run while the files are removed see the new log, which always has a segment.
   const std::shared_ptr<Segment> fresh = files_.fresh_segment(offset);
   LogFiles::Segments gone = files_.begin_with(fresh);
   epochs_.replace({});
@@ -171,8 +171,8 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log)
                                    log.options().deletes_by_policy);
   };
   log::Retention retention = judge();
-  // After a start the ages lie on the disk, and appends wait for them: as in Kafka, none is read
-  // behind the first segment that stays.
+  // After startup the segments' ages must be read from disk, which delays appends. So, as in Kafka,
+  // none is read beyond the first segment that is retained.
   const bool by_age = log.options().retention.retention_ms >= 0 && log.options().deletes_by_policy;
   for (std::size_t next = retention.segments;
        by_age && next < ages.size() && ages[next].largest_timestamp == unread;
@@ -215,7 +215,7 @@ runtime::Task<Result<std::size_t>> PartitionLog::retire_segments() {
     if (!rolled) {
       const bool frees_room = retention.segments > 1 && runtime::is_no_space(rolled.error());
       if (!frees_room) co_return std::unexpected(rolled.error());
-      --retention.segments;  // the older ones make the room that the roll lacks
+      --retention.segments;  // deleting the older ones frees space for the roll
     }
   }
   CO_TRY(co_await delete_oldest(retention.segments, retention.reason));
@@ -230,13 +230,13 @@ runtime::Task<Result<>> PartitionLog::delete_oldest(std::size_t count,
   if (flushed() < start && durable() > flushed()) {
     CO_TRY(co_await flush_batches_to(start));
   }
-  // Producers outlive their batches (KIP-360), but in no older snapshot: that may call a
-  // transaction open whose marker goes now. On a full disk they go with their batches.
+  // Producer state outlives its batches (KIP-360), and needs a new snapshot: an older one may show
+  // a transaction as open whose marker is deleted now. On a full disk the state is lost instead.
   CO_TRY(auto producers, co_await files_.producers_at(start));
   const Result<> settled = co_await files_.settle_producers(std::move(producers), start);
   if (!settled && !runtime::is_no_space(settled.error())) co_return settled;
-  // The segments leave together with the log start, with no wait in between: readers are told that
-  // the offset is gone. Then the files.
+  // The segments are removed and the log start advances without a suspension in between, so readers
+  // get an out-of-range error. The files are removed afterwards.
   LogFiles::Segments gone = files_.take_first(count);
   if (start > log_start_) set_log_start(start);
   static constexpr const char* names[] = {"none", "time", "size", "log start"};

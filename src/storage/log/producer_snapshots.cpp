@@ -43,7 +43,7 @@ runtime::Task<Result<>> ProducerSnapshots::write(std::string directory, Entries 
   Bytes content = log::encode_producer_snapshot(entries);
   const Result<> written = co_await runtime::write_file(environment_.disk, name, std::move(content),
                                                         runtime::Durability::written);
-  if (!written) {  // `cairn log verify` would call half a snapshot damaged
+  if (!written) {  // `cairn log verify` would report a partial snapshot as corrupt
     co_await environment_.disk.remove(name);
     co_return written;
   }

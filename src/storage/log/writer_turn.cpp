@@ -18,8 +18,8 @@ runtime::Task<> WriterTurn::wait_as_append(runtime::Waiter& waiter) {
   co_await waiter.suspend(runtime::Cancellation::ignored);
 }
 
-/// It stays taken for the one that is woken.
-void WriterTurn::hand_on() {
+/// The turn stays taken, and passes to the waiter that is woken.
+void WriterTurn::pass_to_next() {
   Waiters& next = changes_.empty() ? appends_ : changes_;
   if (next.empty()) {
     taken_ = false;

@@ -16,14 +16,14 @@ using runtime::Task;
 
 namespace {
 
-/// Other copies of the log may go on behind this one, and voters that found no majority have raised
-/// their epochs. All of them must find themselves behind.
+/// Other copies of the log may be longer, and voters without a majority have raised their epochs.
+/// The rescued log must be ahead of all of them.
 constexpr std::int64_t offsets_ahead = 1'000'000'000;
 constexpr std::int32_t quorum_epochs_ahead = 1'000'000;
 
-constexpr std::int16_t kraft_version = 1;  // the voters stand in the log
+constexpr std::int16_t kraft_version = 1;  // the voter set is stored in the log
 
-/// Of the log's epochs; none if it was never written to, or the file is void.
+/// The log's last leader epoch; none if it was never written to, or the file is invalid.
 Task<Epoch> last_epoch_of(runtime::Disk& disk, const std::string& directory) {
   const std::string name = directory + "/" + std::string(log::file_names::leader_epochs);
   const auto file = co_await runtime::read_file(disk, name);
@@ -47,7 +47,7 @@ raft::Voter only_voter(const RescuedDirectory& at, const SalvagedMetadata& salva
   return voter;  // its first start corrects the endpoints
 }
 
-/// A whole metadata log whose beginning is this snapshot.
+/// Writes a complete metadata log that starts with this snapshot.
 Task<Result<>> write_log(Environment& environment, const std::string& directory,
                          raft::SnapshotId id, raft::VoterSet voters,
                          std::shared_ptr<const metadata::Image> image) {
@@ -102,8 +102,8 @@ Task<Result<std::vector<metadata::PartitionOnDisk>>> find_partitions(
   co_return found;
 }
 
-/// The new log is whole before it takes the place of the old one. A crash between the two renames
-/// leaves both as stray directories.
+/// The new log is complete before it replaces the old one. A crash between the two renames leaves
+/// both as stray directories.
 Task<Result<std::string>> write_rescued(Environment& environment, RescuedDirectory at,
                                         SalvagedMetadata salvaged,
                                         std::shared_ptr<const metadata::Image> image) {

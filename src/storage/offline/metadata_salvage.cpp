@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a metadata log for what it still says: the newest snapshot that is whole, and every batch
-// behind it that is.
+// Salvages a metadata log: the newest intact snapshot, and every intact batch after it.
 #include <algorithm>
 
 #include <cairn/log/names.hpp>
@@ -17,7 +16,7 @@ using runtime::Task;
 
 namespace {
 
-/// Takes one record after another, where a start takes a batch or nothing.
+/// Applies records one by one, whereas a normal start applies whole batches or fails.
 class Salvager {
  public:
   void take(const record::BatchView& batch, Offset next) {
@@ -44,7 +43,7 @@ class Salvager {
     found_.epoch = id.epoch;
   }
   void note_damage() { found_.damaged_places++; }
-  /// No checksum covers a batch's epoch: one that is far off is damaged.
+  /// No checksum covers a batch's epoch: an implausible one is treated as corrupt.
   void note_epoch(Epoch epoch) {
     constexpr std::int32_t far_off = 100'000'000;
     if (epoch.value() - found_.epoch.value() < far_off)
@@ -58,8 +57,8 @@ class Salvager {
   }
 
  private:
-  /// Whether a transaction that was open at the log's end, or whose end is lost, was committed
-  /// nobody can say: what it created may hold records.
+  /// A transaction whose end is missing may have been committed, so its records are kept: the
+  /// topics that it created may hold data.
   void take(const metadata::Record& record) {
     if (std::holds_alternative<protocol::BeginTransactionRecord>(record.body)) {
       before_ = image_;
@@ -74,7 +73,7 @@ class Salvager {
 
   SalvagedMetadata found_;
   metadata::Image image_;
-  std::optional<metadata::Image> before_;  // the transaction that is open
+  std::optional<metadata::Image> before_;  // the image before the open transaction
 };
 
 bool is_unwritten(BytesView bytes) {
@@ -89,7 +88,7 @@ void take_segment(BytesView file, Offset base, Salvager& salvager) {
   for (bool after_damage = false; !file.empty();) {
     record::BatchIterator batches(file, record::BatchIterator::Check::crc);
     while (const auto batch = batches.next()) {
-      // No checksum covers a batch's offset, and this log has no holes but those of damage.
+      // No checksum covers a batch's offset, and this log has gaps only where it is corrupt.
       const bool follows = after_damage ? log::check_offsets(*batch, base, next) == no_fault
                                         : batch->base_offset() == next;
       if (!follows) salvager.note_damage();
@@ -98,7 +97,7 @@ void take_segment(BytesView file, Offset base, Salvager& salvager) {
       after_damage = false;
     }
     file = file.subspan(batches.position());
-    if (is_unwritten(file)) return;  // space that was allocated ahead
+    if (is_unwritten(file)) return;  // preallocated space
     if (!std::exchange(after_damage, true)) salvager.note_damage();
     const auto front = log::find_batch_front(file.subspan(1), base, next);
     if (!front) return;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a log keeps out data of transactions that have ended or never began (KIP-890). Names that end
-// in a letter and a number are known faults of Kafka and others.
+// in a letter and a number are known bugs of Kafka and others.
 #include <gtest/gtest.h>
 
 #include <cairn/log/producer_state.hpp>

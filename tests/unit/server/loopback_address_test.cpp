@@ -39,7 +39,7 @@ Task<> ask(world::Process& process, config::ServerConfig config, std::string& an
   done = true;
 }
 
-/// What a broker on the machine "here" is told, with a controller on "here" and one on "there".
+/// The error for a broker on the machine "here", with controllers on "here" and on "there".
 std::string told(const config::ServerConfig& config) {
   world::World world(1);
   bool listens[2] = {};

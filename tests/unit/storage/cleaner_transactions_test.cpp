@@ -22,8 +22,9 @@ void abort_it(Stage& stage) {
                    Epoch(0), record::Origin::coordinator));
 }
 
-// The snapshot at the log's start calls a transaction open, and the cleaner has taken its marker:
-// the next one must not pass for it, in a start that scans both places (seed 627 of the storage).
+// The snapshot at the log start shows a transaction as open, and the cleaner has removed its
+// marker. A recovery that scans both places must not confuse the next transaction with it (storage
+// seed 627).
 TEST(Cleaner, holds_no_reader_back_by_a_marker_that_it_took_I8) {
   Stage stage;
   stage.options = compacted();
@@ -50,7 +51,7 @@ TEST(Cleaner, holds_no_reader_back_by_a_marker_that_it_took_I8) {
   EXPECT_GE(stage.log()->last_stable(), Offset(2));
 }
 
-/// Whether a reader of committed records would take a record of the transactional writer for one.
+/// Whether a read_committed consumer would see a record of the transactional writer as committed.
 bool shows_aborted_data(Stage& stage) {
   const Offset end = stage.log()->log_end();
   const auto aborted = stage.run(stage.log()->aborted_transactions(Offset(0), end)).value();

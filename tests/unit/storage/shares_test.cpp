@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Several shards with logs in the same directories: each has its own, and what stands in the
-// directories once speaks of all.
+// Several shards with logs in the same directories. Each has its own logs, and the directory-wide
+// files cover all of them.
 #include "directories_stage.hpp"
 
 namespace cairn::storage::testing {
@@ -11,7 +11,7 @@ constexpr std::int32_t partition_count = 6;
 TopicPartition id_of(std::int32_t index) { return {"topic", PartitionIndex(index)}; }
 LogKey key_of(std::int32_t index) { return {key.topic, PartitionIndex(index)}; }
 
-/// A node with so many data shards, here all on one thread.
+/// A node with several data shards, here all on one thread.
 class SharedDirectories {
  public:
   explicit SharedDirectories(Stage& stage) : stage_(stage) {}
@@ -117,7 +117,7 @@ TEST(SharedLogDirectories, have_one_checkpoint_and_one_clean_marker) {
   node.stop();
 }
 
-/// One that loads late has not lost what the checkpoints said of its logs.
+/// A shard that loads late still has the checkpointed offsets of its logs.
 TEST(SharedLogDirectories, keep_what_a_checkpoint_says_of_logs_that_are_not_loaded_yet) {
   Stage stage(1);
   SharedDirectories node(stage);
