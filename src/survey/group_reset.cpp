@@ -11,7 +11,7 @@ using runtime::Task;
 
 namespace {
 
-/// "0,2"; nothing if it is not that: the colon may be the topic's own.
+/// Parses "0,2". Returns nothing for other text, because the colon may be part of the name.
 std::optional<std::vector<PartitionIndex>> read_indexes(std::string_view text) {
   std::vector<PartitionIndex> indexes;
   while (true) {

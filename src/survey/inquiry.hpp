@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One survey in progress: the facts so far, what the user may do, and the steps that fill the facts
-// in. A step that fails notes why in Facts::unavailable. Steps for different brokers run side by
-// side, so none adds or removes topics. Owner: Surveyor, for one survey.
+// in. A step that fails notes why in Facts::unavailable. Steps for different brokers run
+// concurrently, so none adds or removes topics. Owner: Surveyor, for one survey.
 #pragma once
 
 #include <set>
@@ -42,7 +42,7 @@ struct Inquiry {
   }
 
  private:
-  /// INT32_MIN: the broker does not tell.
+  /// INT32_MIN means that the broker did not report the operations.
   static bool allows(std::int32_t operations, AclOperation operation) {
     return operations == INT32_MIN || (operations >> static_cast<int>(operation) & 1) != 0;
   }

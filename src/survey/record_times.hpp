@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the timestamp of the first record that each group has not read, by fetching it. Invariant:
-// it remembers only the positions of the last survey, so a group that stands still costs no further
+// it remembers only the positions of the last survey, so a group that is stalled costs no further
 // fetch. Owner: Surveyor.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of a survey: the cluster and its topics; then each broker, side by side with the
+// The order of a survey: the cluster and its topics; then each broker, concurrently with the
 // controller; then the lag; and last the details of what looks wrong.
 #include <cairn/base/display.hpp>
 #include <cairn/config/status_keys.hpp>

@@ -24,7 +24,7 @@ PartitionsByLeader by_leader(const std::vector<client::TopicMetadata>& topics) {
 
 namespace {
 
-/// Coordinators look for them every ten seconds, and markers take their time.
+/// Coordinators check for timeouts every ten seconds, and writing the markers takes time.
 constexpr std::chrono::milliseconds grace = std::chrono::seconds(30);
 
 Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partitions partitions) {
@@ -42,7 +42,7 @@ Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partiti
   co_return out;
 }
 
-/// How to end it, if its coordinator does not.
+/// The outcome with which to end the transaction, if its coordinator will not.
 std::optional<machine::Outcome> end_of(const OpenTransaction& open) {
   std::vector<transaction::Statement> statements;
   if (open.owner) {
@@ -64,7 +64,7 @@ Fate fate_of(const OpenTransaction& open, std::int64_t now_ms, bool is_judged) {
   return started != no_timestamp && now_ms - started > patience ? Fate::overdue : Fate::awaited;
 }
 
-/// Asks the coordinators for the transactional ids of these producers, and what each is about.
+/// Queries the coordinators for the transactional IDs and states of these producers.
 Task<Result<>> find_owners(Admin& admin, OpenTransactions& open) {
   client::TransactionFilter filter;
   for (const auto& each : open.all) filter.producers.push_back(each.producer.id);
@@ -94,7 +94,7 @@ Task<Result<>> find_owners(Admin& admin, OpenTransactions& open) {
   co_return Result<>{};
 }
 
-/// What a coordinator no longer knew may have been ended just before it was asked.
+/// Drops transactions that ended during the search, which a coordinator would no longer report.
 Task<Result<>> forget_ended(Admin& admin, std::vector<OpenTransaction>& open) {
   client::Partitions doubtful;
   for (const auto& each : open) {

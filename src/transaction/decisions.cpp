@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What each request comes to in each state. Epochs do the fencing: whoever takes an id over raises
-// its epoch, and from transaction.version 2 on each transaction has one of its own, so that a late
+// The outcome of each request in each state. Epochs provide fencing: a new owner of an ID bumps its
+// epoch, and from transaction.version 2 on each transaction has its own epoch, so that a late
 // request of an earlier transaction is recognised (KIP-890).
 #include <algorithm>
 
@@ -13,7 +13,7 @@ namespace {
 constexpr ProducerEpoch first_epoch{0};
 constexpr std::int16_t level_with_epochs = 2;
 
-/// Whether this is who the stored producer was one epoch ago.
+/// Whether `asking` is the stored producer as it was one epoch ago.
 bool was_before(const Producer& asking, const Transaction& stored) {
   const Producer& now = stored.producer;
   if (asking.id == now.id) return asking.epoch + 1 == now.epoch;
@@ -28,7 +28,7 @@ bool is_owner_before_bump(const Producer& known, const Transaction& stored) {
          (known.id == stored.producer.id || known.id == stored.previous_producer);
 }
 
-/// none: the producer may add to the transaction or begin one.
+/// Returns none if the producer may add to the transaction or begin one.
 ErrorCode check_owner(const Producer& asking, const Transaction* known) {
   if (!known || asking.id != known->successor().id) return ErrorCode::invalid_producer_id_mapping;
   const bool is_current = asking == known->successor() || MUTANT("T4");
@@ -47,13 +47,13 @@ void TransactionMachine::write(Decision& out, const Context& context, Transactio
   out.records.push_back(to_record(context.transactional_id, next, rules_.level));
 }
 
-/// Tells the request who may begin the next transaction, once that is written.
+/// Responds with the producer ID and epoch for the next transaction, once that is committed.
 void TransactionMachine::grant(Decision& out, const Context& context, Transaction next) const {
   out.answer(context.id, Granted{.producer = next.producer}, When::once_committed);
   write(out, context, std::move(next));
 }
 
-/// The epochs of the producer id are used up.
+/// Switches to a new producer ID, because the epochs of the current one are exhausted.
 void TransactionMachine::change_producer(Decision& out, const Context& context, Transaction next,
                                          const std::optional<ProducerId>& fresh) const {
   if (!fresh) return out.answer(context.id, NeedsProducerId{});
@@ -78,7 +78,7 @@ bool TransactionMachine::decide(Decision& out, const Context& context,
     return out.answer(context.id, Granted{ErrorCode::producer_fenced}, When::once_committed), true;
   }
   abort_for(out, context, request.known ? known->producer.epoch : no_producer_epoch);
-  // Only with an epoch for each transaction may the owner go on in the epoch of the abort marker.
+  // The owner may continue in the abort marker's epoch only if each transaction has its own.
   if (rules_.level < level_with_epochs) request.known.reset();
   return false;
 }
@@ -102,7 +102,7 @@ void TransactionMachine::renew(Decision& out, const Context& context,
   grant(out, context, std::move(next));
 }
 
-/// The marker has the next epoch. The producer may go on from `epoch_before`, if there is one.
+/// The marker has the next epoch. The producer may continue from `epoch_before`, if there is one.
 void TransactionMachine::abort_for(Decision& out, const Context& context,
                                    ProducerEpoch epoch_before) const {
   Transaction next = *context.known;
@@ -167,7 +167,7 @@ bool TransactionMachine::decide(Decision& out, const Context& context, const End
   if (why != ErrorCode::none) return refuse(why);
   if (known->state == State::ongoing) return end(out, context, request), true;
   if (!raises) {
-    // Its transaction has an end already: this is the same request, or a contradiction.
+    // The transaction has already ended, so this request is a retry or a contradiction.
     const bool repeats = known->state != State::empty && request.outcome == known->outcome();
     if (!repeats) return refuse(ErrorCode::invalid_txn_state);
     out.answer(context.id, Granted{.producer = known->producer}, When::once_committed);
@@ -206,8 +206,7 @@ void TransactionMachine::end(Decision& out, const Context& context, const End& r
   write(out, context, std::move(next));
 }
 
-/// A producer that has not heard how its transaction ended, or that was not asked: it ran out of
-/// time.
+/// Handles EndTxn from a producer that missed the response, or whose transaction timed out.
 bool TransactionMachine::repeat_end(Decision& out, const Context& context,
                                     const End& request) const {
   const Transaction& known = *context.known;

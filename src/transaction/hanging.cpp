@@ -10,7 +10,7 @@ std::optional<Outcome> end_of_hanging(const Producer& open, std::span<const Stat
     return !is_over(one.state) && one.lists_partition;
   };
   if (std::ranges::any_of(statements, will_end)) return std::nullopt;
-  // Its epoch tells which transaction was committed: this one, whose marker is gone.
+  // The epoch shows that this very transaction was committed, and that its marker was lost.
   const auto has_committed = [&open](const Statement& one) {
     return one.state == State::complete_commit && one.producer.id == open.id &&
            one.producer.epoch == open.epoch + 1;

@@ -17,7 +17,7 @@ constexpr std::array<std::string_view, 8> names{"Empty",        "Ongoing",      
                                                 "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                 "Dead",         "PrepareEpochFence"};
 
-/// Kafka passes over tags that it does not know.
+/// Kafka ignores unknown tags.
 constexpr std::uint32_t epoch_before_tag = 10'000;
 constexpr std::int16_t client_level_with_epochs = 2;
 constexpr std::int8_t last_stored_state = 5;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The machine's durable state, what waits for it, and its deadlines. What is decided stands in
-// decisions.cpp.
+// The machine's durable state, pending requests and deadlines. The decisions are in decisions.cpp.
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
@@ -15,7 +14,7 @@ constexpr Duration pause_after_refusal = std::chrono::milliseconds(500);
 constexpr Duration pause_of_sweep = std::chrono::seconds(10);
 constexpr Milliseconds without_end(std::numeric_limits<std::int32_t>::max());
 
-/// When an open transaction has to be over. Its start is what a log says: it may be anything.
+/// The deadline of an open transaction. Its start time comes from the log, so it is clamped.
 Instant time_limit(const Transaction& transaction, Now now) {
   if (transaction.timeout >= without_end) return Instant::max();
   const std::int64_t time = to_timestamp(now.wall);
@@ -51,7 +50,7 @@ Result<> TransactionMachine::apply(BytesView key, std::optional<BytesView> value
     live->second.unmarked.reset();
     live->second.not_before = Instant();
   }
-  look_again(stored->id);
+  reschedule(stored->id);
   return {};
 }
 
@@ -64,7 +63,7 @@ std::vector<Decided> TransactionMachine::committed(Offset end, Now now) {
     const Transaction* transaction = find(id);
     if (!transaction || transaction->logged_at != logged_at) continue;
     live_[id].unmarked = transaction->partitions;
-    look_again(id);
+    reschedule(id);
     decided.push_back({.id = id,
                        .marker = {.producer = transaction->producer,
                                   .outcome = transaction->outcome(),
@@ -80,14 +79,14 @@ TransactionMachine::Decision TransactionMachine::loaded(Now now) {
   loaded_ = true;
   for (const auto& [id, transaction] : durable_) {
     if (transaction.is_decided()) decisions_.emplace_back(transaction.logged_at, id);
-    if (transaction.state == State::ongoing) look_again(id);
+    if (transaction.state == State::ongoing) reschedule(id);
   }
   std::ranges::sort(decisions_);
   deadlines_.arm("", now.instant + rules_.expiry_interval);
   return {};
 }
 
-// ---- what waits ----
+// ---- pending requests ----
 
 TransactionMachine::Decision TransactionMachine::ask(RequestId id,
                                                      const std::string& transactional_id,
@@ -96,13 +95,13 @@ TransactionMachine::Decision TransactionMachine::ask(RequestId id,
   Decision out;
   const Transaction* known = find(transactional_id);
   const auto live = live_.find(transactional_id);
-  // Who waits already comes first: else an old owner could begin again and again.
+  // Waiting requests go first. Otherwise an old owner could keep starting new transactions.
   const bool comes_later = known && !known->is_decided() && live != live_.end() &&
                            !live->second.waiting.empty() &&
                            !std::holds_alternative<Verify>(request);
   if (!comes_later && answer(out, {id, transactional_id, known, now}, request)) return out;
   live_[transactional_id].waiting.push_back({id, std::move(request), now.instant + patience});
-  look_again(transactional_id);
+  reschedule(transactional_id);
   return out;
 }
 
@@ -126,9 +125,9 @@ TransactionMachine::Decision TransactionMachine::marked(
   return out;
 }
 
-/// When the id needs attention next: its transaction runs out of time, has all its markers, or is
-/// over while somebody waits for that.
-void TransactionMachine::look_again(const std::string& id) {
+/// Schedules the ID's next deadline: when its transaction times out, has all its markers, or has
+/// ended while a request waits for that.
+void TransactionMachine::reschedule(const std::string& id) {
   const Transaction* known = find(id);
   Instant at = known && known->state == State::ongoing ? time_limit(*known, now_) : Instant::max();
   if (const auto live = live_.find(id); live != live_.end()) {
@@ -178,11 +177,11 @@ TransactionMachine::Decision TransactionMachine::expire(Now now) {
       live->waiting.erase(live->waiting.begin());
     }
   }
-  look_again(*id);
+  reschedule(*id);
   return out;
 }
 
-/// What was to be written without a request is tried again; requests are their clients' to repeat.
+/// Writes that had no request are retried here. Clients retry their own requests.
 TransactionMachine::Decision TransactionMachine::refused(const Decision& decision, ErrorCode,
                                                          Now now) {
   now_ = now;
@@ -194,13 +193,13 @@ TransactionMachine::Decision TransactionMachine::refused(const Decision& decisio
       deadlines_.arm("", now.instant + pause_of_sweep);
     } else if (live_.contains(id) || find(id)) {
       live_[id].not_before = now.instant + pause_after_refusal;
-      look_again(id);
+      reschedule(id);
     }
   }
   return {};
 }
 
-/// One stride of the sweep for ids that nobody has used for long.
+/// One step of the sweep that expires idle transactional IDs.
 void TransactionMachine::sweep(Decision& out, Now now) {
   auto next = sweep_cursor_ ? durable_.lower_bound(*sweep_cursor_) : durable_.begin();
   sweep_cursor_.reset();
@@ -218,7 +217,7 @@ void TransactionMachine::sweep(Decision& out, Now now) {
   deadlines_.arm("", now.instant + (sweep_cursor_ ? Duration(0) : rules_.expiry_interval));
 }
 
-// ---- questions ----
+// ---- queries ----
 
 protocol::DescribeTransactionsResponse::TransactionState TransactionMachine::describe(
     const std::string& id) const {

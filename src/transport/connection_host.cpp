@@ -19,7 +19,7 @@ constexpr Duration between_complaints = std::chrono::seconds(10);
 
 }  // namespace
 
-/// A connection that does not speak TLS yet. It lives in the frame of its task.
+/// A connection in its TLS handshake. It lives in the frame of its task.
 struct ConnectionHost::Entering : runtime::Hook<InHost> {
   Entering(runtime::Stream& begun, Instant now) : stream(begun), since(now) {}
 
@@ -48,7 +48,8 @@ class ConnectionHost::Stranger {
 /// Without this bound a host that cannot log in could take all descriptors from those that can.
 bool ConnectionHost::has_room_for(const std::string& address) {
   const auto found = strangers_.find(address);
-  const std::size_t shards = std::max<std::size_t>(all_.size(), 1);  // they get connections in turn
+  // connections are distributed round-robin
+  const std::size_t shards = std::max<std::size_t>(all_.size(), 1);
   if (found == strangers_.end() || found->second * shards < limits_.max_before_login) return true;
   record_close(shard_, event_code::connection_limit, address,
                "cairn.max.connections.before.login.per.ip is reached");
@@ -80,7 +81,8 @@ Task<> ConnectionHost::serve(ArrivingConnection arriving) {
     stranger.emplace(*this, stream->peer().host);
     if (tls_ != nullptr) stream = co_await enter(std::move(stream), *session);
     if (stream == nullptr) co_return arriving.on_end();
-    session->after_login([&stranger] { stranger.reset(); });  // it moves to no other shard before
+    // it cannot change shards before the login
+    session->after_login([&stranger] { stranger.reset(); });
   }
   Connection connection(shard_, tasks_, std::move(stream), std::move(session), memory_, limits_);
   connection.put(std::exchange(arriving.begun, {}));
@@ -96,7 +98,7 @@ Task<> ConnectionHost::serve(ArrivingConnection arriving) {
   }
 }
 
-/// Null: the two did not agree, or no rule gives the client a name.
+/// Runs the TLS handshake. Null if it fails, or no mapping rule gives the client a principal.
 Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<runtime::Stream> plain,
                                                              Session& session) {
   const std::shared_ptr<const security::TlsContext> tls = tls_;

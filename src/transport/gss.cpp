@@ -19,7 +19,7 @@ gss_OID identifier(Symbols& symbols, const char* name) {
   return variable == nullptr ? nullptr : *variable;
 }
 
-/// GSS-API does not tell it; the library below it does.
+/// GSS-API does not expose the default realm, so this calls the underlying krb5 library.
 std::string default_realm(Symbols& symbols) {
   decltype(&krb5_init_context) init_context = nullptr;
   decltype(&krb5_get_default_realm) get_realm = nullptr;
@@ -85,7 +85,7 @@ const std::string& replay_cache() {
   return name;
 }
 
-/// The mechanism's own words say more than those of GSS-API, where it has any.
+/// Prefers the mechanism's status text, which is more specific than that of GSS-API.
 std::string Status::text() const {
   OM_uint32 ignored = 0, more = 0;
   Buffer words;
@@ -114,7 +114,7 @@ void release(gss_ctx_id_t& context) {
 
 Status import(const std::string& text, gss_OID type, Name& into) {
   Status status;
-  gss_buffer_desc buffer = lend(as_bytes(text));
+  gss_buffer_desc buffer = input_buffer(as_bytes(text));
   status.major = library().import_name(&status.minor, &buffer, type, &into.handle);
   return status;
 }

@@ -30,13 +30,13 @@ struct Library {
   std::string default_realm;  // empty: krb5.conf names none
 };
 
-/// Else what to install.
+/// Loads the library. The error names the missing package.
 const Result<Library>& load();
-/// REQUIRES: it was loaded; so does all that follows.
+/// REQUIRES, here and for everything below: load() has succeeded.
 inline const Library& library() { return *load(); }
 
 /// The name of a replay cache in this process's memory, where Java keeps its own too. The library's
-/// default is a file in /var/tmp, which may be read-only. Empty if there is none to be had.
+/// default is a file in /var/tmp, which may be read-only. Empty if none is available.
 const std::string& replay_cache();
 
 struct Status {
@@ -65,8 +65,8 @@ using Name = Owned<gss_name_t>;
 using Credential = Owned<gss_cred_id_t>;
 using Context = Owned<gss_ctx_id_t>;
 
-/// For the library to read.
-inline gss_buffer_desc lend(BytesView bytes) {
+/// Wraps bytes as an input buffer for the library, without copying them.
+inline gss_buffer_desc input_buffer(BytesView bytes) {
   return {bytes.size(), const_cast<std::byte*>(bytes.data())};
 }
 inline BytesView view(const Buffer& buffer) {

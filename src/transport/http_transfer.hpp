@@ -18,7 +18,7 @@ namespace cairn::transport {
 
 class HttpTransfer {
  public:
-  /// Else what to install. Loading takes some milliseconds.
+  /// The error names the missing package. Loading takes a few milliseconds.
   static Result<> load_library();
 
   /// GET, or POST with `request`. REQUIRES: the library is loaded.

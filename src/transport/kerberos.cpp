@@ -16,12 +16,12 @@ namespace {
 using security::SaslStep;
 using Sealed = Result<Bytes>;
 
-/// No layer, and so no size of its buffers: TLS protects what follows, or nothing does.
+/// No security layer, and so a buffer size of zero. Only TLS can protect the connection.
 constexpr std::array<std::byte, 4> no_layer = {std::byte{1}};
 
 Sealed sign(const gss::Context& context, BytesView text) {
   gss::Status status;
-  gss_buffer_desc input = gss::lend(text);
+  gss_buffer_desc input = gss::input_buffer(text);
   gss::Buffer output;
   status.major = gss::library().wrap(&status.minor, context.handle, 0, GSS_C_QOP_DEFAULT, &input,
                                      nullptr, &output.handle);
@@ -29,10 +29,10 @@ Sealed sign(const gss::Context& context, BytesView text) {
   return to_bytes(gss::view(output));
 }
 
-/// What the other side says of layers, and behind that; it must allow for none.
+/// Unwraps the peer's message about security layers, which must allow for no layer.
 Sealed read_layers(const gss::Context& context, BytesView token) {
   gss::Status status;
-  gss_buffer_desc input = gss::lend(token);
+  gss_buffer_desc input = gss::input_buffer(token);
   gss::Buffer output;
   status.major = gss::library().unwrap(&status.minor, context.handle, &input, &output.handle,
                                        nullptr, nullptr);
@@ -69,10 +69,10 @@ class KerberosServer : public security::SaslServer {
 
  private:
   SaslStep accept(BytesView token) {
-    gss::Credential own;  // anew each time: a keytab may be replaced without a restart
+    gss::Credential own;  // acquired each time: a keytab may be replaced without a restart
     gss::Status status = acquire_for_listener(rules_, own);
     if (status.failed()) return refuse_ticket(status.text());
-    gss_buffer_desc input = gss::lend(token);
+    gss_buffer_desc input = gss::input_buffer(token);
     gss::Name client;
     gss::Buffer proof, name;
     OM_uint32 flags = 0;
@@ -151,7 +151,7 @@ class KerberosClient : public security::SaslClient {
  private:
   Sealed go_on(BytesView token) {
     gss::Status status;
-    gss_buffer_desc input = gss::lend(token);
+    gss_buffer_desc input = gss::input_buffer(token);
     gss::Buffer output;
     status.major = gss::library().init_sec_context(
         &status.minor, own_.handle, &context_.handle, service_.handle, gss::library().kerberos,

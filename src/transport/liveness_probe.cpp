@@ -15,7 +15,7 @@ using runtime::Task;
 
 namespace {
 
-/// In the version that every node answers.
+/// The probe request, in version 0, which every node supports.
 protocol::OutgoingFrame question() {
   protocol::Writer writer;
   const std::size_t length = writer.reserve_length();
@@ -25,8 +25,8 @@ protocol::OutgoingFrame question() {
   return std::move(writer).finish();
 }
 
-/// It asks in plain text. A listener with TLS answers that with an alert, and a login would only
-/// come after what is to be known: whether the connection is taken, and whether anybody speaks.
+/// The probe is plaintext. A TLS listener responds with an alert, which is enough to show that the
+/// process is alive, so neither a handshake nor a login is needed.
 runtime::Network& without_protection(runtime::Network& network) {
   auto* secure = dynamic_cast<SecureNetwork*>(&network);
   return secure == nullptr ? network : secure->below();

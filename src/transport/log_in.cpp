@@ -18,12 +18,12 @@ using runtime::Task;
 
 namespace {
 
-// Versions that every broker since Kafka 2.2 has; newer ones say no more.
+// Versions that every broker since Kafka 2.2 has; newer ones add nothing.
 constexpr std::int16_t handshake_version = 1;
 constexpr std::int16_t authenticate_version = 1;
 constexpr std::size_t longest_answer = 1 << 20;
 
-constexpr std::int64_t longest_session_ms = std::int64_t{1} << 40;  // nanoseconds must hold it
+constexpr std::int64_t longest_session_ms = std::int64_t{1} << 40;  // must fit in nanoseconds
 
 Task<Result<Frame>> call_alone(runtime::Stream& stream, protocol::ApiKey key, std::int16_t version,
                                Bytes body) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A client's login: SaslHandshake, then as many SaslAuthenticate as the mechanism takes. The first
-// one has the stream to itself; before that runs out, a Peer makes another between its requests
-// (KIP-368). Owner of the stream: the caller.
+// login has the stream to itself. Before the session expires, a Peer reauthenticates between its
+// requests (KIP-368). Owner of the stream: the caller.
 #pragma once
 
 #include <functional>
@@ -16,21 +16,21 @@
 
 namespace cairn::transport {
 
-/// Sends the body of a request, and brings that of its response.
+/// Sends the body of a request, and returns the body of its response.
 using LoginCall =
     std::function<runtime::Task<Result<Frame>>(protocol::ApiKey, std::int16_t version, Bytes body)>;
 /// Over a stream that nothing else uses meanwhile.
 LoginCall calls_on(runtime::Stream& stream);
 
-/// How long the login holds; none: for ever. Fails with what the server said: which mechanisms it
-/// has, or why it refused.
+/// Returns the session lifetime, or nothing if it is unlimited. An error contains the server's
+/// enabled mechanisms, or its reason for the rejection.
 runtime::Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism mechanism,
                                                       security::SaslClient& client);
 
-/// A connection whose login has an end. All else is the stream below.
+/// A connection whose SASL session expires. All I/O is delegated to the underlying stream.
 class LoggedInStream : public runtime::Stream {
  public:
-  /// Logs in, and says when the next time is due.
+  /// Reauthenticates, and returns when the next reauthentication is due.
   using Renew = std::function<runtime::Task<Result<Instant>>(LoginCall)>;
 
   LoggedInStream(std::unique_ptr<runtime::Stream> below, Instant due, Renew renew)

@@ -12,7 +12,7 @@ using runtime::Task;
 
 namespace {
 
-/// Of a session. Later than a token is renewed, so that the new login has a new one.
+/// A fraction of the session lifetime. Later than token renewal, so that a new token is used.
 constexpr double logs_in_again_after = 0.85;
 
 }  // namespace
@@ -23,7 +23,7 @@ Task<Result<Instant>> Logins::log_in_at(std::string host, ConnectionSecurity sec
   const Instant began = shard_.clock().now();
   const auto holds = co_await log_in(std::move(call), mechanism_of(*security.login), *client);
   if (!holds) {
-    // The provider may have taken its key back: the next attempt asks for another token.
+    // The provider may have revoked its signing key, so the next attempt requests a new token.
     if (holds.error().code == ErrorCode::sasl_authentication_failed) held_.reset();
     co_return std::unexpected(holds.error());
   }
@@ -60,7 +60,7 @@ Task<Result<security::Secret>> Logins::token_for(const security::OAuthLogin& log
     if (held_ && shard_.clock().wall() < held_->ends) co_return held_->token;
     co_return std::unexpected(issued.error());
   }
-  // A file is read each time: what writes it knows when there is a new token.
+  // A token file is read each time, because its writer decides when the token changes.
   if (issued->ends && login.tokens.url.scheme != security::Url::Scheme::file) {
     const auto kept = (*issued->ends - now) * login.renewed_after;
     held_ = {issued->token, now + std::chrono::duration_cast<std::chrono::milliseconds>(kept),

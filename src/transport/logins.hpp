@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The logins of one client on one shard. It gets what a mechanism has to show: a ticket of the KDC,
-// or a token of the identity provider, which serves all connections until most of its life is over.
+// The logins of one client on one shard. It obtains each mechanism's credentials: a ticket from the
+// KDC, or a token from the identity provider, which all connections share for most of its lifetime.
 // Owner: the SecureNetwork.
 #pragma once
 

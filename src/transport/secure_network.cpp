@@ -22,7 +22,7 @@ Task<Connected> SecureNetwork::connect(runtime::Endpoint to) {
   return connect_safely(std::move(to), security_);
 }
 
-/// The settings may change meanwhile: it has its own.
+/// Takes a copy of the settings, because they may change while it connects.
 Task<Connected> SecureNetwork::connect_safely(runtime::Endpoint to, ConnectionSecurity security) {
   std::string host = to.host;
   CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await below_.connect(std::move(to)));

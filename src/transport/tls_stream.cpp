@@ -18,8 +18,8 @@ constexpr std::size_t least_read = record_size + around_record;
 constexpr std::size_t most_read = 128 * 1024;
 constexpr std::size_t output_at_once = 256 * 1024;
 
-/// An alert (RFC 8446 §6): fatal, protocol_version. OpenSSL says nothing to who speaks no TLS, but
-/// an answer of any kind tells that a process is alive.
+/// An alert (RFC 8446 §6): fatal, protocol_version. OpenSSL sends nothing to a plaintext client,
+/// but a liveness probe needs some response.
 constexpr std::array<std::byte, 7> speaks_no_tls = {std::byte{21}, std::byte{3}, std::byte{3},
                                                     std::byte{0},  std::byte{2}, std::byte{2},
                                                     std::byte{70}};
@@ -35,7 +35,7 @@ struct Place {
   std::size_t offset = 0;
 };
 
-/// Encrypts the next parts, small ones together: each record costs a head and a checksum. Not
+/// Encrypts the next parts, small ones together: each record costs a header and a checksum. Not
 /// inlined: the buffer would lie in the frame of each task that writes.
 [[gnu::noinline]] Result<> encrypt_some(TlsEngine& engine, std::span<const BytesView> parts,
                                         Place& place) {
@@ -160,7 +160,7 @@ Task<Result<>> TlsStream::write(std::span<const BytesView> parts) {
 
 void TlsStream::close() {
   if (!std::exchange(open_, false) || writing_) return inner_->close();
-  engine_->end();  // else the peer takes the end for a cut
+  engine_->end();  // otherwise the peer sees a truncated stream
   inner_->close_after(engine_->take_output());
 }
 

@@ -27,7 +27,7 @@ class Deadlines {
   void cancel(const Key& key) {
     if (const auto entry = at_.find(key); entry != at_.end()) erase(entry);
   }
-  /// Cancels from `first` on, in the order of keys, while they are `among`.
+  /// Cancels deadlines in key order, from `first` on, while their keys satisfy `among`.
   template <class Predicate>
   void cancel_from(const Key& first, Predicate among) {
     auto entry = at_.lower_bound(first);
@@ -37,7 +37,7 @@ class Deadlines {
   std::optional<Instant> earliest() const {
     return order_.empty() ? std::nullopt : std::optional(order_.begin()->first);
   }
-  /// Takes out the earliest that is due.
+  /// Removes the earliest deadline that is due, and returns its key.
   std::optional<Key> take_due(Instant now) {
     if (order_.empty() || order_.begin()->first > now) return std::nullopt;
     auto node = order_.extract(order_.begin());

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a coordinator's state machine hands its actor: records to append as one atomic batch, or the
-// marker that ends a transaction, and answers. Invariant: a machine changes durable state in
-// apply() and end_transaction() alone, so a Decision that the log refused has changed nothing
-// durable. The actor of the coordinator module owns and executes it.
+// The output of a coordinator's state machine: records to append as one atomic batch, or a
+// transaction marker, and responses. Invariant: a machine changes durable state only in apply() and
+// end_transaction(), so a Decision whose append fails has changed nothing durable. The actor of the
+// coordinator module owns and executes it.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace cairn::machine {
 
-/// A record of a coordinator's partition; no value is a tombstone.
+/// A record of a coordinator's partition. A record without a value is a tombstone.
 struct Record {
   Bytes key;
   std::optional<Bytes> value;
@@ -25,7 +25,7 @@ struct Record {
   bool operator==(const Record&) const = default;
 };
 
-/// A producer in one of its epochs.
+/// A producer ID and epoch.
 struct Producer {
   ProducerId id = no_producer;
   ProducerEpoch epoch = no_producer_epoch;
@@ -33,8 +33,8 @@ struct Producer {
   bool operator==(const Producer&) const = default;
 };
 
-/// Where a record stands, and the producer in whose transaction it was written: until that ends, it
-/// does not count.
+/// A record's offset, and its producer if it is transactional. A transactional record has no effect
+/// until its transaction ends.
 struct Place {
   Offset offset;
   ProducerId transaction = no_producer;
@@ -60,19 +60,19 @@ inline Bytes build_marker_batch(const Marker& marker, WallTime time) {
       marker.producer.id, marker.producer.epoch, to_timestamp(time));
 }
 
-/// The two times an input happens at: deadlines run on the first, records carry the second.
+/// The time of an input: monotonic for deadlines, and wall-clock for records.
 struct Now {
   Instant instant;
   WallTime wall;
 };
 
-/// Names a request until it is answered; the actor hands them out and never uses one twice.
+/// Identifies a request until its response. The actor assigns the IDs and never reuses one.
 using RequestId = Strong<struct RequestIdTag, std::uint64_t>;
 
 enum class When {
   at_once,
-  /// When all that the machine had applied at this moment is committed; not at all if the request
-  /// was answered at once before that.
+  /// Once everything that the machine has applied so far is committed. Dropped if the request gets
+  /// an immediate response before then.
   once_committed,
 };
 
@@ -83,10 +83,10 @@ struct Answer {
   When when = When::at_once;
 };
 
-/// What is to be appended, as one batch: all or none.
+/// The records to append, as one atomic batch.
 struct Writes {
   std::vector<Record> records;
-  Producer producer;             // whose transaction they are part of, if of one
+  Producer producer;             // set if the records are transactional
   std::optional<Marker> marker;  // instead of records
 
   bool any() const { return !records.empty() || marker.has_value(); }
@@ -94,7 +94,7 @@ struct Writes {
 
 template <class Reply>
 struct Decision : Writes {
-  std::vector<Answer<Reply>> answers;  // a request without an answer stays parked
+  std::vector<Answer<Reply>> answers;  // a request without a response stays pending
 
   void answer(RequestId to, Reply reply, When when = When::at_once) {
     answers.push_back({to, std::move(reply), when});

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bytes of coordinators' records: Kafka puts an int16 before each key, its type, and before
-// each value, the version it is written in.
+// Encodes coordinator records. Kafka prefixes each key with its type and each value with its
+// version, both as an int16.
 #pragma once
 
 #include <cairn/base/result.hpp>

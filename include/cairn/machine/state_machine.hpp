@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the coordinators' actor asks of a state machine. Its inputs are its own: functions that look
-// at the state and return a Decision. Owner of a machine: the actor of its partition.
+// The interface that the coordinator actor requires of a state machine. Each machine defines its
+// own inputs: functions that read the state and return a Decision. Owner of a machine: the actor of
+// its partition.
 #pragma once
 
 #include <concepts>
@@ -18,20 +19,20 @@ concept StateMachine =
     std::copyable<M> && std::same_as<typename M::Decision, machine::Decision<typename M::Reply>> &&
     requires(M machine, const M& known, const typename M::Decision& decision, BytesView key,
              std::optional<BytesView> value, Place at, Offset end, Now now) {
-      // Folds one record in, live and in replay. CORRUPT_MESSAGE stops the load.
+      // Applies one record, live and in replay. CORRUPT_MESSAGE stops the load.
       { machine.apply(key, value, at) } -> std::same_as<Result<>>;
       // All records below `end` are committed.
       machine.committed(end, now);
       // All records are applied: requests and deadlines follow.
       { machine.loaded(now) } -> std::same_as<typename M::Decision>;
-      // One deadline that is due, if one is; called again while next_deadline() is due.
+      // Handles one due deadline, if any. Called again while next_deadline() is due.
       { machine.expire(now) } -> std::same_as<typename M::Decision>;
       { known.next_deadline() } -> std::same_as<std::optional<Instant>>;
-      // The log refused what `decision` would write; its requests have been told.
+      // The append of `decision` failed. Its requests have already received the error.
       { machine.refused(decision, ErrorCode{}, now) } -> std::same_as<typename M::Decision>;
     };
 
-/// Its partition holds records of transactions: `marker_at` is where the marker stands.
+/// A machine whose partition holds transactional records. `marker_at` is the marker's offset.
 template <class M>
 concept Transactional =
     requires(M machine, ProducerId producer, Outcome outcome, Offset marker_at) {
@@ -50,7 +51,7 @@ auto ending(M& machine) {
   };
 }
 
-/// Applies what was appended at `first`, as a Replay does it with the same batch: the last offset.
+/// Applies the batch appended at `first`, exactly as a Replay would. Returns its last offset.
 template <StateMachine M>
 Offset apply_written(M& machine, const Writes& writes, Offset first) {
   if (writes.marker) {

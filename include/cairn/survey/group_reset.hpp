@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where a group shall go on reading: which partitions are meant, and which offset each gets, always
-// one between the partition's beginning and its end. Owner: the caller.
+// Computes an offset reset for a group: the partitions, and the new offset of each, which is always
+// between the partition's start and end. Owner: the caller.
 #pragma once
 
 #include <cairn/client/admin.hpp>
@@ -10,11 +10,12 @@ namespace cairn::survey {
 
 struct ResetGoal {
   std::map<TopicPartition, Offset> exact = {};  // of partitions whose offset is given
-  std::optional<std::int64_t> by = {};          // for others: so far from what is committed
-  StartPoint to = {};                           // or else here
+  std::optional<std::int64_t> by = {};          // for others: a shift from the committed offset
+  StartPoint to = {};                           // otherwise this position
 };
 
-/// All partitions of "topic", those of "topic:0,2". unknown_topic_or_partition.
+/// Expands "topic" to all its partitions, and "topic:0,2" to those listed. Fails with
+/// unknown_topic_or_partition.
 runtime::Task<Result<client::Partitions>> partitions_named(client::Admin& admin,
                                                            std::vector<std::string> topics);
 

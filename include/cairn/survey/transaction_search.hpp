@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transactions that keep readers of committed records waiting, and who is to end each. Where
-// nothing is undecided the search costs two questions a leader. Owner: the caller.
+// Finds the transactions that block read_committed consumers, and how each can end. If none is
+// open, the search costs two requests per leader. Owner: the caller.
 #pragma once
 
 #include <cairn/client/admin.hpp>
@@ -13,11 +13,11 @@ using diagnosis::OpenTransaction;
 struct OpenTransactions {
   std::vector<OpenTransaction> all;  // by partition and offset
   client::Untold untold;
-  bool is_judged = true;  // false: a coordinator that may know some did not answer
+  bool is_judged = true;  // false: a coordinator did not respond
 };
 
 using PartitionsByLeader = std::map<BrokerId, client::Partitions>;
-/// Those that have a leader.
+/// Groups partitions by leader, and omits those without one.
 PartitionsByLeader by_leader(const std::vector<client::TopicMetadata>& topics);
 
 runtime::Task<Result<OpenTransactions>> find_open_transactions(client::Admin& admin,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A transaction that is open in a partition for longer than any may be, and that its coordinator
-// does not end: a marker was lost with an unclean election, or data came in behind the end. What
-// the coordinators say of its producer decides what it is to end with. Pure.
+// Decides how to end a hanging transaction: one that has been open in a partition beyond the
+// maximum timeout, and that its coordinator will not end. A marker was lost in an unclean election,
+// or data arrived after the marker. The coordinators' state for its producer decides the outcome.
+// Pure.
 #pragma once
 
 #include <optional>
@@ -18,8 +19,8 @@ struct Statement {
   bool lists_partition = false;  // as part of the transaction
 };
 
-/// How to end it in the partition; nothing: its coordinator will. REQUIRES: every partition of
-/// `__transaction_state` has been asked, so that none can end it any more.
+/// The outcome to write in the partition; empty if the coordinator will end the transaction.
+/// REQUIRES: every partition of `__transaction_state` was queried, so that none can still end it.
 std::optional<Outcome> end_of_hanging(const Producer& open, std::span<const Statement> statements);
 
 }  // namespace cairn::transaction

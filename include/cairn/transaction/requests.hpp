@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a transaction machine is asked and what it answers, in its own words: the requests of five
-// APIs in all their versions come down to these. Plain values.
+// The requests and responses of a transaction machine. All versions of five APIs are translated to
+// these. Plain values.
 #pragma once
 
 #include <optional>
@@ -13,10 +13,10 @@
 
 namespace cairn::transaction {
 
-/// A producer takes the transactional id over, or goes on with it (InitProducerId).
+/// A producer takes over the transactional ID, or resumes it (InitProducerId).
 struct InitProducerId {
   Milliseconds timeout{};
-  std::optional<Producer> known{};    // what it had, if it goes on
+  std::optional<Producer> known{};    // its current ID and epoch, if it resumes
   std::optional<ProducerId> fresh{};  // an unused id, if one was asked for
 };
 
@@ -48,15 +48,15 @@ struct Granted {
   Producer producer{};
 };
 
-/// To AddPartitions and Verify.
+/// The reply to AddPartitions and Verify.
 struct Added {
   ErrorCode error = ErrorCode::none;
   std::vector<TopicPartition> missing{};  // of those to be verified
 };
 
-/// The epochs of the producer id are used up: the same request again, with a fresh one. A
-/// InitProducerId that has waited for the end of its own transaction goes on without `known`: that
-/// was checked.
+/// The producer ID's epochs are exhausted, so the caller must repeat the request with a fresh ID.
+/// An InitProducerId that has waited for the end of its own transaction is repeated without
+/// `known`, which was already checked.
 struct NeedsProducerId {
   std::optional<Producer> known{};
 };

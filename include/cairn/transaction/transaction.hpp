@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `__transaction_state` says of a transactional id, and the bytes that say it: the last record
-// of an id is all there is to know. Plain values, owned by TransactionMachine.
+// The state of a transactional ID in `__transaction_state`, and its encoding. The last record of an
+// ID holds its entire state. Plain values, owned by TransactionMachine.
 //
 //   empty -> ongoing                      the first partition is added
 //   ongoing -> prepare_*                  decided: by its producer, by a new owner, or by time
@@ -34,7 +34,7 @@ enum class State : std::int8_t {
   dead = 6,
 };
 
-/// The outcome stands, and its markers are under way.
+/// The outcome is final, and its markers are being written.
 constexpr bool is_decided(State state) {
   return state == State::prepare_commit || state == State::prepare_abort;
 }
@@ -53,9 +53,9 @@ inline constexpr std::int64_t never = -1;
 
 struct Transaction {
   Producer producer{};
-  ProducerId previous_producer = no_producer;  // whose epochs were used up
+  ProducerId previous_producer = no_producer;  // whose epochs were exhausted
   ProducerId next_producer = no_producer;      // takes over when this transaction has ended
-  /// The owner's epoch before the last bump, from which it may still go on (KIP-360).
+  /// The owner's epoch before the last bump, from which it may still resume (KIP-360).
   ProducerEpoch epoch_before = no_producer_epoch;
   Milliseconds timeout{};
   State state = State::empty;
@@ -70,7 +70,7 @@ struct Transaction {
     const bool commits = state == State::prepare_commit || state == State::complete_commit;
     return commits ? Outcome::commit : Outcome::abort;
   }
-  /// Who may begin the next transaction.
+  /// The producer ID and epoch that may begin the next transaction.
   Producer successor() const {
     return next_producer == no_producer ? producer : Producer{next_producer, ProducerEpoch(0)};
   }
@@ -83,12 +83,12 @@ struct Stored {
   std::optional<Transaction> transaction;  // nothing: the tombstone
 };
 
-/// Nothing for a key of another kind. CORRUPT_MESSAGE if the value is malformed or newer than we
-/// are: the load must stop there, for a decision that is forgotten leaves its readers waiting.
+/// Returns nothing for a key of another type. Fails with CORRUPT_MESSAGE if the value is malformed
+/// or has an unknown version: the load must stop, because a lost decision would block consumers.
 Result<std::optional<Stored>> parse_record(BytesView key, std::optional<BytesView> value);
 
-/// In the version of the finalized transaction.version: level 0 has no room for ids before and
-/// after, and for the epoch before.
+/// Encodes for the finalized transaction.version. Level 0 has no fields for the previous and next
+/// producer IDs, or for the previous epoch.
 Record to_record(std::string_view id, const Transaction& transaction, std::int16_t level);
 Record tombstone(std::string_view id);
 

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The transaction coordinator of one partition of `__transaction_state`, as a value: no clock, no
 // I/O. Durable state (the last record of each transactional id) changes only in apply(). Soft state
-// is what waits: requests for the end of a transaction, and partitions for their markers. Owned by
-// the coordinator module's actor.
+// is the requests that wait for the end of a transaction, and the partitions that wait for markers.
+// Owned by the coordinator module's actor.
 //
-// Kafka's answers (KIP-98, 360, 890), with two differences that clients see as speed: a request
-// that comes while the markers of a decided transaction are written waits for them, where Kafka
-// refuses it with CONCURRENT_TRANSACTIONS; so does a new owner for the end of its predecessor's
-// transaction.
+// Responses are Kafka's (KIP-98, 360, 890), with two differences that lower latency. A request that
+// arrives while a transaction's markers are being written waits for them, where Kafka returns
+// CONCURRENT_TRANSACTIONS. Likewise, a new owner waits for its predecessor's transaction to end.
 #pragma once
 
 #include <deque>
@@ -34,7 +33,7 @@ struct Decided {
   std::string id;
   machine::Marker marker;  // without the coordinator's epoch
   Partitions partitions;
-  Offset decided_at;  // tells it from others of the same id
+  Offset decided_at;  // distinguishes transactions of the same ID
 };
 
 class TransactionMachine {
@@ -51,10 +50,10 @@ class TransactionMachine {
 
   // ---- inputs
   Decision loaded(Now now);
-  /// `patience`: how long it may wait for the markers of the transaction before.
+  /// `patience` limits the wait for the markers of the previous transaction.
   Decision ask(RequestId id, const std::string& transactional_id, Request request, Now now,
                Duration patience);
-  /// These partitions of Decided have their markers, or are no more.
+  /// Reports that these partitions of a Decided have their markers, or no longer exist.
   Decision marked(const std::string& transactional_id, Offset decided_at,
                   const std::vector<TopicPartition>& partitions, Now now);
   void configure(const Rules& rules) { rules_ = rules; }
@@ -62,9 +61,9 @@ class TransactionMachine {
   std::optional<Instant> next_deadline() const { return deadlines_.earliest(); }
   Decision refused(const Decision& decision, ErrorCode why, Now now);
 
-  // ---- questions
+  // ---- queries
   protocol::DescribeTransactionsResponse::TransactionState describe(const std::string& id) const;
-  /// A pattern is the caller's to match.
+  /// The caller applies the request's ID pattern.
   std::vector<protocol::ListTransactionsResponse::TransactionState> list(
       const protocol::ListTransactionsRequest& request, WallTime now) const;
 
@@ -74,21 +73,21 @@ class TransactionMachine {
     Request request;
     Instant deadline;
   };
-  /// Of an id with something under way.
+  /// The soft state of an ID with work in progress.
   struct Live {
     std::vector<Waiting> waiting;
     std::optional<Partitions> unmarked;  // once the decision is committed
-    Instant not_before{};                // the log has refused its record
+    Instant not_before{};                // retry time after a failed append
   };
   struct Context {
     RequestId id;
     const std::string& transactional_id;
-    const Transaction* known;  // null: the id is new, or forgotten
+    const Transaction* known;  // null: the ID is new or has expired
     Now now;
   };
 
   const Transaction* find(std::string_view id) const;
-  /// False: it has to wait for the end of the transaction before.
+  /// Returns false if the request must wait for the previous transaction to end.
   bool answer(Decision& out, const Context& context, Request& request) const;
   bool decide(Decision& out, const Context& context, InitProducerId& request) const;
   bool decide(Decision& out, const Context& context, const AddPartitions& request) const;
@@ -105,7 +104,7 @@ class TransactionMachine {
   void complete(Decision& out, const Context& context) const;
   void give_up(Decision& out, Live& live, Now now) const;
   void sweep(Decision& out, Now now);
-  void look_again(const std::string& id);
+  void reschedule(const std::string& id);
 
   Rules rules_;
   std::map<std::string, Transaction, std::less<>> durable_;

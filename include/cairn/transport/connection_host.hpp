@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The open connections of a listener that one shard serves. One sweep a second looks after all of
-// them, instead of timers of their own. A connection whose session names a better shard goes on
-// there. Used on its shard, but for take(). Owner: the Acceptor for its own shard, the server for
-// the others; it outlives the Acceptor.
+// The open connections of one listener on one shard. One sweep per second checks all of them,
+// instead of a timer per connection. A connection moves to another shard if its session prefers
+// that one. Used on its shard, except for take(). Owner: the Acceptor for its own shard, the server
+// for the others; it outlives the Acceptor.
 #pragma once
 
 #include <map>
@@ -28,19 +28,18 @@ class ConnectionHost {
         tasks_(shard.context()) {}
 
   runtime::Shard& shard() { return shard_; }
-  /// Those of all shards, in their order. Before the first connection.
+  /// Sets the hosts of all shards, in index order. Call before the first connection.
   void share_with(std::vector<ConnectionHost*> all) { all_ = std::move(all); }
-  /// The limits hold for the connections that are open, too; TLS for those to come, which are plain
-  /// text without.
+  /// The limits also apply to open connections. `tls` applies to new ones; null means plaintext.
   void configure(const ConnectionLimits& limits, std::shared_ptr<const security::TlsContext> tls) {
     limits_ = limits;
     tls_ = std::move(tls);
   }
-  /// Serves it from now on. Called on any shard.
+  /// Takes over a connection. May be called on any shard.
   void take(ArrivingConnection connection);
-  /// What has been read is answered, and nothing more is.
+  /// Stops reading, and responds to the requests that were already read.
   void drain();
-  /// Ends what is left; then join().
+  /// Closes the remaining connections. Call join() afterwards.
   void close();
   runtime::Task<> join() { return tasks_.join(); }
 

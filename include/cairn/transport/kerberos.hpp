@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Both sides of SASL's GSSAPI (RFC 4752) without a security layer, as Kafka has it, by the system's
+// Both sides of SASL's GSSAPI (RFC 4752) without a security layer, as in Kafka, using the system's
 // MIT Kerberos. The library is loaded when it is first needed, so nothing else depends on it; it
-// reads krb5.conf (KRB5_CONFIG) and keytabs by itself. From any thread; an exchange by one at a
-// time.
+// reads krb5.conf (KRB5_CONFIG) and keytabs by itself. Thread-safe, but each exchange must be used
+// by one thread at a time.
 #pragma once
 
 #include <memory>
@@ -14,12 +14,12 @@
 
 namespace cairn::transport {
 
-/// Else why no login could succeed: the library is missing, or the keytab lacks the principal.
+/// Fails if no login could succeed: the library is missing, or the keytab lacks the principal.
 Result<> check_kerberos(const security::KerberosRules& rules);
-/// Its steps read the keytab and note tickets in the replay cache; they ask no other host.
+/// Its steps read the keytab and record tickets in the replay cache; they contact no other host.
 std::unique_ptr<security::SaslServer> serve_kerberos(security::KerberosRules rules);
 
-/// Gets the ticket for the service at `host`, and may wait long for the KDC: not on a shard.
+/// Gets a ticket for the service at `host`. May block on the KDC, so do not call it on a shard.
 Result<std::unique_ptr<security::SaslClient>> log_in_by_kerberos(
     const security::KerberosLogin& login, const std::string& host);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connections to other brokers, one each, made when first needed and anew when a broker moves. Its
-// owner names the address each time, for the metadata knows it; stop() it before it dies.
+// One connection per broker, opened on first use and reopened when the broker's address changes.
+// The owner passes the address from the metadata with each call. stop() it before it is destroyed.
 #pragma once
 
 #include <map>
@@ -14,13 +14,13 @@ namespace cairn::transport {
 
 class PeerPool {
  public:
-  /// The others see the client id "broker-SELF-PURPOSE".
+  /// The other brokers see the client id "broker-SELF-PURPOSE".
   PeerPool(runtime::Shard& shard, runtime::Network& network, BrokerId self,
            std::string_view purpose);
 
-  /// Holds the connection while somebody waits on it, also when the broker has moved.
+  /// The result keeps the connection alive for its caller, even if the broker's address changes.
   std::shared_ptr<Peer> to(BrokerId broker, const runtime::Endpoint& at);
-  /// Calls under way to this broker fail: it is lost, and would never answer.
+  /// Fails the calls in flight to a broker that is lost and would never respond.
   void give_up(BrokerId broker);
   runtime::Task<> stop();
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks an identity provider: one HTTP request on a connection of its own, or a look into the file
-// that stands in for it. Redirects are followed, and the proxy variables of the environment apply.
-// It keeps nothing.
+// Queries an identity provider: one HTTP request on a new connection, or a read of the file that
+// replaces the provider. Redirects are followed, and the environment's proxy variables apply.
+// Stateless.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace cairn::transport {
 
-/// The seams of one shard; the network in plain text.
+/// The seams of one shard. The network is plaintext.
 struct ProviderSeams {
   runtime::Shard& shard;
   runtime::Network& network;
@@ -29,7 +29,7 @@ struct ProviderAnswer {
   std::string body;
 };
 
-/// GET, or POST with `request`. Else why there is no answer within the endpoint's patience.
+/// GET, or POST with `request`. Fails if there is no response within the endpoint's timeout.
 runtime::Task<Result<ProviderAnswer>> ask_provider(ProviderSeams seams,
                                                    security::ProviderEndpoint endpoint,
                                                    std::optional<security::TokenRequest> request);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A Network whose connections are ready to use once they are made: TLS is agreed upon and the login
-// done, as far as the node at the other end asks for them. All else is the network below. It
+// A Network whose connections are ready to use: connect() completes the TLS handshake and the SASL
+// login, if they are configured. Everything else is delegated to the underlying network. It
 // outlives its connections. Owner: the client or node that connects.
 #pragma once
 
@@ -15,10 +15,10 @@
 
 namespace cairn::transport {
 
-/// How a client protects its connections and says who it is.
+/// The TLS and SASL settings of a client's connections.
 struct ConnectionSecurity {
   std::shared_ptr<const security::TlsContext> tls = {};  // null: plain text
-  std::optional<security::OwnLogin> login = {};          // none: it does not log in
+  std::optional<security::OwnLogin> login = {};          // empty: no SASL
   runtime::Disk* disk = nullptr;  // of the shard that connects; OAUTHBEARER and GSSAPI need it
 };
 
@@ -29,9 +29,9 @@ class SecureNetwork : public runtime::Network {
   SecureNetwork(runtime::Shard& shard, runtime::Network& below, ConnectionSecurity security = {});
   ~SecureNetwork() override;
 
-  /// Without any of that.
+  /// The underlying network, without TLS or SASL.
   runtime::Network& below() { return below_; }
-  /// For the connections to come.
+  /// Applies to new connections only.
   void protect(ConnectionSecurity security) { security_ = std::move(security); }
 
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect(runtime::Endpoint to) override;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks a node for its certificate over a connection of its own, which ends after the handshake.
-// Owner: the actor that asks.
+// Fetches a node's certificate over a separate connection, which is closed after the handshake.
+// Owner: the calling actor.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace cairn::transport {
 
-/// None: it has shown none within `patience`, or one that `tls` does not trust.
+/// Empty if the node presents no certificate within `patience`, or one that `tls` does not trust.
 runtime::Task<std::optional<security::CertificateFacts>> shown_certificate(
     runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
     std::shared_ptr<const security::TlsContext> tls, Duration patience);

@@ -19,7 +19,7 @@ using LoadedTls = std::expected<std::shared_ptr<const security::TlsContext>, std
 runtime::Task<Result<Bytes>> read_store_file(runtime::Disk& disk,
                                              const security::StoreSettings& store);
 
-/// Else what is wrong, with the key that says so.
+/// An error names the problem and its configuration key.
 runtime::Task<LoadedTls> load_tls(runtime::Disk& disk, security::TlsSide side,
                                   security::TlsSettings settings);
 

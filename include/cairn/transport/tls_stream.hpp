@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// TLS over any Stream. While nothing comes it holds no buffer. What the engine has to say on its
-// own account (new keys) leaves with the next write, as RFC 8446 §4.6.3 asks. Owner: as for every
-// Stream.
+// TLS over any Stream. An idle stream holds no buffer. The engine's own messages (key updates) are
+// sent with the next write, as RFC 8446 §4.6.3 requires. Owner: as for every Stream.
 #pragma once
 
 #include <memory>
@@ -17,17 +16,16 @@ class TlsStream : public runtime::Stream {
   TlsStream(std::unique_ptr<runtime::Stream> inner, std::unique_ptr<security::TlsEngine> engine);
   ~TlsStream() override;
 
-  /// What `departed` was on its former shard: with TLS, or without.
+  /// Restores a stream that has moved from another shard, with its TLS state if it had any.
   static std::unique_ptr<runtime::Stream> arrived(
       runtime::Network& network, std::unique_ptr<runtime::DetachedSocket> departed);
 
-  /// First of all, and once. Fails with why the two do not agree.
+  /// Runs the handshake. Call once, before any other I/O. The error says why it failed.
   runtime::Task<Result<>> shake_hands();
-  /// After it has failed: the peer was a node that asked whether this one lives
-  /// (liveness_probe.hpp).
+  /// After a failed handshake: whether the peer sent a liveness probe (liveness_probe.hpp).
   bool was_asked_for_sign() const { return asked_for_sign_; }
   bool has_received() const { return has_received_; }
-  /// After it has succeeded: the subject of the peer's certificate; empty if it showed none.
+  /// After the handshake: the subject of the peer's certificate; empty if it presented none.
   std::string peer_subject() const { return engine_->peer_subject(); }
   std::optional<security::CertificateFacts> peer_certificate() const {
     return engine_->peer_certificate();
@@ -51,7 +49,7 @@ class TlsStream : public runtime::Stream {
   bool asked_for_sign_ = false;
   bool has_received_ = false;  // any byte of the handshake
   bool writing_ = false;
-  bool open_ = false;  // both have agreed, and neither has closed
+  bool open_ = false;  // the handshake is complete, and neither side has closed
 };
 
 }  // namespace cairn::transport

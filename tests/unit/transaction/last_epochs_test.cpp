@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Epochs of a producer id are used up: 32766 is the last that a client gets. Names that end in C
-// and a number are known faults of Kafka.
+// Epoch exhaustion: 32766 is the last epoch that a client gets. Names that end in C and a number
+// are known bugs of Kafka.
 #include "world.hpp"
 
 namespace cairn::transaction::testing {

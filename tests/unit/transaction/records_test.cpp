@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bytes of `__transaction_state`, as Apache Kafka 4.4.0 writes them; partitions stand in no
-// order there, and rise here.
+// The bytes of `__transaction_state`, as Apache Kafka 4.4.0 writes them; Kafka's partitions are
+// unordered, and Cairn's are sorted.
 #include <gtest/gtest.h>
 
 #include <cairn/transaction/transaction.hpp>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a transaction coordinator answers in each state. Names that end in C and a number are known
-// faults of Kafka and others.
+// A transaction coordinator's responses in each state. Names that end in C and a number are known
+// bugs of Kafka and others.
 #include "world.hpp"
 
 namespace cairn::transaction::testing {
@@ -178,7 +178,7 @@ TEST(TransactionMachine, gives_an_id_to_its_new_owner_once_the_old_transaction_h
   const RequestId owner = world.ask(InitProducerId{.timeout = 60s});
   EXPECT_TRUE(world.waits(owner));
   EXPECT_EQ(world.state(), State::prepare_abort);
-  // The old owner gives up as well, and begins anew: it comes later.
+  // The old owner aborts too and begins a new transaction, which is served after the new owner.
   const Producer again = world.end(old, abort).producer;
   const RequestId add = world.ask(AddPartitions{again, {t0}, EpochRule::raised});
   world.mark_all();
@@ -354,7 +354,7 @@ TEST(TransactionFailover, writes_the_end_once_the_log_takes_it_C20) {
   EXPECT_EQ(world.add(next), none);
 }
 
-// ---- ids that nobody uses
+// ---- idle IDs
 
 TEST(TransactionExpiry, forgets_idle_ids_C35_P4) {
   World world;
@@ -425,7 +425,7 @@ TEST(TransactionMachine, writes_times_that_never_go_back_C27) {
   EXPECT_GE(world.machine.transactions().at(id).updated, before);
 }
 
-// ---- questions
+// ---- queries
 
 TEST(TransactionMachine, verifies_what_is_part_of_the_open_transaction) {
   World world;

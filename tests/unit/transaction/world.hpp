@@ -25,7 +25,7 @@ class World {
  public:
   explicit World(Rules rules = {}) : rules(rules), machine(rules) { execute(machine.loaded(now)); }
 
-  /// The id under which the answer is found.
+  /// Returns the ID under which the response is stored.
   RequestId ask(Request request, Duration patience = 1s) {
     const RequestId asked{++last_id};
     execute(machine.ask(asked, id, std::move(request), now, patience));

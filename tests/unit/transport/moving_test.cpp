@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connections that go from one host of a listener to another: a client notices nothing.
+// Connections that move between the hosts of a listener, transparently to the client.
 #include "scripted_server.hpp"
 
 namespace cairn::transport {
