@@ -14,7 +14,7 @@ constexpr std::uint32_t replacement = 0xfffd;
 bool is_high_surrogate(std::uint32_t unit) { return unit >= 0xd800 && unit < 0xdc00; }
 bool is_low_surrogate(std::uint32_t unit) { return unit >= 0xdc00 && unit < 0xe000; }
 
-/// Bytes of the character that `text` begins with; 0 if it begins with none (RFC 3629).
+/// The length of the first character of `text`, or 0 if it is invalid (RFC 3629).
 std::size_t character_size(std::string_view text) {
   const auto byte = [text](std::size_t i) { return static_cast<std::uint8_t>(text[i]); };
   const std::uint8_t lead = byte(0);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Variables of the environment: which of them are keys, under the names that Apache's image and
-// Bitnami's give them, and which only begin alike.
+// Maps environment variables to configuration keys, using the naming of the Apache and Bitnami
+// images, and ignores unrelated variables with the same prefix.
 #include <algorithm>
 #include <array>
 
@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view environment_prefix = "KAFKA_";
 
-/// Bitnami's image puts this behind it: KAFKA_CFG_NODE_ID is node.id.
+/// Bitnami's image adds this after the prefix: KAFKA_CFG_NODE_ID is node.id.
 constexpr std::string_view bitnami_infix = "CFG_";
 
 /// "PORT_9092_TCP", "PORT_9092_TCP_ADDR", "PORT_9092_TCP_PORT" and the like, at the end of a name.
@@ -63,7 +63,7 @@ std::string key_of(std::string_view name) {
   return text::lower(key);
 }
 
-/// Bitnami's image has one underscore for a dot, but in the names of these two listeners.
+/// Bitnami's image has one underscore for a dot, except in the names of these two listeners.
 std::string key_of_bitnami(std::string_view name) {
   std::string key = key_of(name);
   for (const std::string_view listener : {"sasl.ssl", "sasl.plaintext"}) {
@@ -90,7 +90,7 @@ std::vector<Setting> parse_environment(
                         .where = name,
                         .may_be_unknown = true});
   }
-  // Of a key with both names the later one holds, which is Apache's.
+  // If a key is set under both names, the later one wins, which is Apache's.
   std::ranges::sort(settings, {}, [](const Setting& setting) {
     const auto rest = std::string_view(setting.where).substr(environment_prefix.size());
     return std::pair(std::string_view(setting.key), !rest.starts_with(bitnami_infix));

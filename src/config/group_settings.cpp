@@ -12,7 +12,7 @@
 namespace cairn::config {
 namespace {
 
-/// Reads the keys of one group type. `name` is the part of a key behind "group.KIND.".
+/// Reads the keys of one group type. `name` is the part of a key after "group.KIND.".
 class GroupValues {
  public:
   GroupValues(const ServerConfig& server, const Overrides& own, std::string kind)

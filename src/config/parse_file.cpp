@@ -21,7 +21,7 @@ std::vector<Setting> parse_file(std::string_view bytes, std::string_view file_na
   auto settings = is_properties ? parse_properties(*decoded, file_name, problems)
                                 : parse_yaml(*decoded, file_name, problems);
   if (settings.empty() && problems.size() == before) {
-    // A node without settings is a whole one of its own: nobody who names a file means that.
+    // An empty configuration would start a standalone node, which is unlikely to be intended.
     problems.push_back(fmt::format(
         "{} contains no settings: add lines such as \"{}\", or start without a configuration file",
         file_name, is_properties ? "node.id=1" : "node.id: 1"));

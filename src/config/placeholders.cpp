@@ -32,7 +32,7 @@ struct Reference {
   std::string_view whole, provider, path, key;
 };
 
-/// The first one in `value`; what is in braces without a colon is none.
+/// The first reference in `value`. Braces without a colon are not a reference.
 std::optional<Reference> find_reference(std::string_view value) {
   for (auto begin = value.find("${"); begin != value.npos; begin = value.find("${", begin + 2)) {
     const auto end = value.find('}', begin);
@@ -107,8 +107,7 @@ class Providers {
     return path;
   }
 
-  /// Whether allowlist.pattern lets a variable be read, as Kafka's does where it is found in a
-  /// name.
+  /// Whether allowlist.pattern allows a variable. As in Kafka, a match anywhere in the name counts.
   Result<> allow_variable(const Reference& reference) const {
     const auto key = param(reference.provider, "allowlist.pattern");
     const auto pattern = value(key);
@@ -134,13 +133,13 @@ class Providers {
   Overrides settings_;
 };
 
-/// What references stand for.
+/// Resolves references.
 class Replacement {
  public:
   Replacement(const Providers& providers, const Surroundings& surroundings)
       : providers_(providers), surroundings_(surroundings) {}
 
-  /// The value with all of its references replaced. What comes in is not looked at again.
+  /// The value with all of its references replaced. Substituted text is not expanded again.
   Text apply(std::string_view value) const {
     std::string out;
     while (const auto reference = find_reference(value)) {
@@ -165,7 +164,7 @@ class Replacement {
     auto text = decode_text(*file->second);
     if (!text) return text;
     if (provider == Provider::file) return property(*text, reference);
-    // Whoever writes a file with one value ends its line, and does not mean that.
+    // A trailing newline in a single-value file is not part of the value.
     if (text->ends_with('\n')) text->pop_back();
     if (text->ends_with('\r')) text->pop_back();
     return text;

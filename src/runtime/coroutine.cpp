@@ -13,8 +13,8 @@ namespace {
 // AddressSanitizer finds the use of a frame that has ended only if it was freed.
 constexpr std::size_t largest_kept = __has_feature(address_sanitizer) ? 0 : 4096;
 constexpr std::size_t size_step = 64;
-// Bytes. Each size may keep so much, and more while all together keep less than the other bound:
-// requests that wait for another shard end hundreds at a time.
+// In bytes. Each size class may cache the first amount, and more while the total is below the
+// second, because requests that wait for another shard complete in hundreds at a time.
 constexpr std::size_t kept_of_a_size = std::size_t{8} << 10;
 constexpr std::size_t kept_of_all = std::size_t{512} << 10;
 
@@ -27,11 +27,11 @@ struct FreeList {
   std::size_t bytes = 0;
 };
 
-/// Has no destructor, so that its use needs no look at whether it was made.
+/// Has no destructor, so that an access needs no initialization check.
 constinit thread_local std::array<FreeList, largest_kept / size_step + 1> free_lists{};
 constinit thread_local std::size_t bytes_of_all = 0;
 
-/// At the end of a thread. Frames that end later still are not kept.
+/// Frees the cached frames at thread exit. Frames that are freed afterwards are not cached.
 struct EmptiesFreeLists {
   ~EmptiesFreeLists() {
     for (FreeList& list : free_lists) {

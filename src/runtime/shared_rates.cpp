@@ -56,8 +56,8 @@ std::shared_ptr<SharedRate> NamedRates::find(const std::string& name, Rate rate,
   return rates_[name] = std::make_shared<SharedRate>(rate);
 }
 
-/// One that nobody uses and that owes nothing is as good as a new one. Looked for whenever they
-/// have doubled, so each costs little.
+/// An unused rate without debt is equivalent to a new one, so it is removed. The cleanup runs when
+/// the map has doubled, so its amortized cost is constant.
 void NamedRates::forget_paid(Instant now) {
   std::erase_if(rates_, [now](const auto& entry) {
     return entry.second.use_count() == 1 && entry.second->is_paid(now);

@@ -22,7 +22,8 @@ runtime::Task<Result<std::string>> read_referred(runtime::Disk& disk, std::strin
 }
 
 /// The section KafkaServer is for all listeners, NAME.KafkaServer for one. A listener's own key
-/// comes before it. Kafka's brokers never read the key without a listener, so the file replaces it.
+/// takes precedence. Kafka's brokers never read the key without a listener, so the file replaces
+/// it.
 runtime::Task<> add_login_file(runtime::Disk& disk, std::string path,
                                const security::JavaProperties& properties,
                                config::StaticConfig& settings, config::Problems& problems) {

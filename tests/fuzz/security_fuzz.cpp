@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What strangers send before they have logged in, and files that people bring for TLS: tokens of
-// SCRAM, PLAIN and OAUTHBEARER, JAAS lines, mapping rules, key stores, key sets. The first byte
-// chooses.
+// Fuzzes input from unauthenticated clients, and TLS files from operators: SCRAM, PLAIN and
+// OAUTHBEARER tokens, JAAS lines, mapping rules, key stores and key sets. The first byte selects
+// the target.
 #include <cairn/base/assert.hpp>
 #include <cairn/base/ip_address.hpp>
 #include <cairn/security/jaas.hpp>
@@ -18,7 +18,7 @@ namespace {
 const ScramKeys keys =
     derive_scram_keys(Digest::sha_256, {"secret"}, as_bytes("salt"), least_scram_iterations);
 
-/// Nobody gets in without the password, whatever both messages are.
+/// Authentication must fail without the password, whatever the two messages contain.
 void log_in(std::string_view text) {
   const auto server = serve_scram(Mechanism::scram_sha_256, "nonce",
                                   [](const std::string&) { return std::optional(keys); });
@@ -38,7 +38,7 @@ void open_store(std::string_view text) {
   static_cast<void>(TlsContext::make(TlsSide::server, std::move(settings), file, file));
 }
 
-/// No token gets in: the private half of this key is not known.
+/// Every token must be rejected, because the private key is unknown.
 void show_token(std::string_view text) {
   static const KeySet known = *KeySet::parse(
       R"({"keys":[{"kty":"OKP","crv":"Ed25519","x":"cRE2S6bzUBdJRBIGTUmtJo_gVH3f7BzWZ0AwGGbDuGs"}]})");

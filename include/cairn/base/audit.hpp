@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The face of the audit log: one JSON object for each refusal and each administrative act. Where
-// they go is set once by the program; without a sink they vanish. Any text is taken: bytes that are
-// no UTF-8 become U+FFFD. From any thread.
+// The interface of the audit log: one JSON object per denial, failed login or administrative
+// action. The program sets the sink once; without one, events are dropped. Bytes that are not UTF-8
+// become U+FFFD. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace cairn::audit {
 
-/// Gets the members of an object, without its braces: it adds the time.
+/// Receives the members of an object without its braces. The sink adds the timestamp.
 using Sink = void (*)(std::string_view members);
 /// Call before a connection is served.
 void set_sink(Sink sink);

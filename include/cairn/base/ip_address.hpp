@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Addresses of the Internet Protocol between text and bytes (4 or 16 of them), and ranges of them
-// ("10.0.0.0/8"). An IPv4 address that is written as an IPv6 one counts as IPv4. Pure.
+// Converts IP addresses between text and bytes (4 or 16), and matches CIDR ranges ("10.0.0.0/8").
+// An IPv4-mapped IPv6 address counts as IPv4. Pure.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace cairn {
 
-/// None: it is a name, or nothing. A zone ("%eth0") is passed over: it means nothing elsewhere.
+/// Empty if the text is not an IP address. A zone ("%eth0") is ignored, because it is host-local.
 std::optional<Bytes> parse_address(std::string_view text);
 /// As Java writes it: IPv6 in eight groups. "unknown" for any other size.
 std::string address_text(BytesView bytes);
@@ -25,7 +25,7 @@ class AddressRange {
 
  private:
   Bytes first_;
-  unsigned bits_ = 0;  // that all have in common
+  unsigned bits_ = 0;  // prefix length
 };
 
 }  // namespace cairn

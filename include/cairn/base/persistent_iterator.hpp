@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The walk through a PersistentMap in the order of its keys. The map it came from must live;
-// changing that map ends the walk's validity. It holds the path from the root to where it is.
+// An in-order iterator over a PersistentMap. The map must outlive it, and changing the map
+// invalidates it. It holds the path from the root to the current node.
 #pragma once
 
 #include <utility>
@@ -11,9 +11,9 @@ namespace cairn {
 template <class Node>
 class PersistentIterator {
  public:
-  /// From the first entry below `root` on; null: the end.
+  /// Starts at the first entry below `root`. A null `root` gives the end iterator.
   explicit PersistentIterator(const Node* root) { descend(root); }
-  /// From the last of `path` on, whose others are greater, the nearest last.
+  /// Starts at the last node of `path`. The other nodes have greater keys, in descending order.
   explicit PersistentIterator(std::vector<const Node*> path) : path_(std::move(path)) {}
 
   const auto& operator*() const { return *path_.back()->entry; }

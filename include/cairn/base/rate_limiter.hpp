@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Holds something to a rate: bytes that are replicated or cleaned, connections that come. What goes
-// through is paid for with time, so the average holds whatever size the pieces have; a quiet time
-// may have a burst behind it. Pure. Owner: the acceptor, cleaner or replication that it holds back;
-// one for all that share the rate.
+// Limits a rate, such as replicated bytes, cleaned bytes or new connections. Usage is recorded as a
+// debt that decays with time, so the average holds for any request size, and a burst may follow an
+// idle period. Pure. Owner: the throttled acceptor, cleaner or replication; all users of a rate
+// share one limiter.
 #pragma once
 
 #include <cairn/base/time.hpp>
@@ -13,7 +13,7 @@ struct Rate {
   static constexpr double none = 9.3e18;
 
   double per_second = none;  // below one counts as one
-  /// What may be owed before anything has to wait.
+  /// The debt that is allowed before throttling begins.
   double burst = 0;
 };
 
@@ -21,18 +21,18 @@ class RateLimiter {
  public:
   explicit RateLimiter(Rate rate = {}) { set_rate(rate, at_); }
 
-  /// What is owed stays, and is paid at the new rate.
+  /// Existing debt is kept, and decays at the new rate.
   void set_rate(Rate rate, Instant now);
   void record(double amount, Instant now);
   bool exceeded(Instant now) const { return owed(now) > rate_.burst; }
-  /// When it is not exceeded any more; an hour from now at most, for a rate may change.
+  /// When the rate is no longer exceeded. At most an hour from now, because the rate may change.
   Instant free_at(Instant now) const;
 
  private:
   double owed(Instant now) const;
 
   Rate rate_;
-  double owed_ = 0;  // at that instant
+  double owed_ = 0;  // as of the last update
   Instant at_{};
 };
 

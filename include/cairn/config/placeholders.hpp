@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Placeholders in values. Those of Kafka's config providers, ${PROVIDER:PATH:KEY}, stand for what
-// is in the environment, in a file or in a directory of files (KIP-297, KIP-421, KIP-887); every
-// other one is a template's that was not filled in. Pure: the caller reads the files that
+// Placeholders in configuration values. Config provider references, ${PROVIDER:PATH:KEY}, resolve
+// to an environment variable, a file or a directory of files (KIP-297, KIP-421, KIP-887). Any other
+// placeholder is an unexpanded template variable. Pure: the caller reads the files that
 // files_referred_to() names.
 #pragma once
 
@@ -25,16 +25,16 @@ struct Surroundings {
   std::map<std::string, Result<std::string>, std::less<>> files;
 };
 
-/// The files behind the values in force.
+/// The files that the effective values refer to.
 std::vector<std::string> files_referred_to(const StaticConfig& settings);
 
-/// Replaces the placeholders of providers. A value with one that stands for nothing is a problem,
-/// and leaves the settings.
+/// Resolves provider references. A value with an unresolvable one is reported as a problem and
+/// removed from the settings.
 void replace_placeholders(StaticConfig& settings, const Surroundings& surroundings,
                           Problems& problems);
 
-/// The same two for client properties, which hold their config.providers themselves. A placeholder
-/// that stands for nothing is a problem in security settings, and stays as text in others.
+/// The same two functions for client properties, which hold their own config.providers. An
+/// unresolvable reference is a problem in security settings, and is kept as text in others.
 std::vector<std::string> files_referred_to(const Overrides& properties);
 void replace_placeholders(Overrides& properties, const Surroundings& surroundings,
                           Problems& problems);

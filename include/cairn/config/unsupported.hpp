@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys that name Java code with a say in authentication, authorization, encryption or admission.
-// Cairn cannot run that code, and ignoring it would weaken the protection that the operator asked
-// for. Only Kafka's own standard values, whose behaviour Cairn implements, are accepted. Pure.
+// Keys that name Java code that takes part in authentication, authorization, encryption or
+// admission. Cairn cannot run that code, and ignoring it would weaken the protection that the
+// operator asked for. Only Kafka's own standard values, whose behaviour Cairn implements, are
+// accepted. Pure.
 #pragma once
 
 #include <string>
@@ -11,7 +12,7 @@
 
 namespace cairn::config {
 
-/// Whether some values of this broker key are refused.
+/// Whether some values of this broker key are rejected.
 bool is_restricted(const Option& option);
 /// Why Cairn cannot run with this value, and the remedy; empty if it can. `key` may have a
 /// listener's prefix.

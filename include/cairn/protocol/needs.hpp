@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the caller of an API must be allowed to do, as the key `needs` of its schema says it: each
-// request has the list as a constant. Resources and operations carry Kafka's numbers. Values.
+// The permissions that an API requires, from the `needs` key of its schema. Each request type has
+// the list as a constant. Resources and operations use Kafka's numbers. Values.
 #pragma once
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Task<T>, the coroutine of everything above the purity line (ADR 0008). It begins when it is
-// awaited, as a call on the stack of its caller, and costs no turn of the event loop unless it
-// suspends. An exception is rethrown where the Task is awaited.
-// Owner of the frame: the Task, until its result is taken.
+// Task<T>, the coroutine of all modules that are not pure (ADR 0008). It begins when it is awaited,
+// as a call on the stack of its caller, and costs no turn of the event loop unless it suspends. An
+// exception is rethrown where the Task is awaited. Owner of the frame: the Task, until its result
+// is taken.
 #pragma once
 
 #include <coroutine>
@@ -22,7 +22,7 @@ class Task;
 
 namespace detail {
 
-/// Frames that have ended are kept for the next of their size, by each thread for itself.
+/// Each thread caches freed frames by size, for reuse.
 void* allocate_frame(std::size_t size);
 void free_frame(void* frame, std::size_t size) noexcept;
 

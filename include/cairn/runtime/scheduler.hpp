@@ -18,7 +18,7 @@ struct Posted {
   virtual ~Posted() = default;
   virtual void run() = 0;
 
-  Posted* next = nullptr;  // for the queue that it stands in
+  Posted* next = nullptr;  // link in the queue that holds it
 };
 
 template <class F>

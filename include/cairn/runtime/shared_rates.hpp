@@ -17,14 +17,13 @@ class SharedRate {
  public:
   explicit SharedRate(Rate rate = {}) { set_rate(rate, Instant{}); }
 
-  /// What is owed stays, and is paid at the new rate.
+  /// Existing debt is kept, and decays at the new rate.
   void set_rate(Rate rate, Instant now);
-  /// Counts what was taken, and tells how long its taker has to wait; zero: not at all.
+  /// Records the amount and returns how long the caller must wait, which may be zero.
   Duration take(double amount, Instant now);
-  /// Takes it, however much it is, if nothing has to wait now; else false, and `wait` says how
-  /// long.
+  /// Records the amount, however large, if no wait is due. Otherwise sets `wait` and returns false.
   bool take_if_free(double amount, Instant now, Duration& wait);
-  /// How long a taker has to wait; an hour at most, because the rate may change.
+  /// How long a caller must wait; an hour at most, because the rate may change.
   Duration wait(Instant now) const;
   bool exceeded(Instant now) const { return wait(now) > Duration::zero(); }
   bool is_paid(Instant now) const { return owed(now) == 0; }
@@ -42,8 +41,7 @@ class SharedRate {
 /// Used on one shard.
 class NamedRates {
  public:
-  /// That of the name, from now on with this rate. What was taken under the name before still
-  /// counts.
+  /// Returns the named rate, set to `rate`. Earlier usage under that name still counts.
   std::shared_ptr<SharedRate> find(const std::string& name, Rate rate, Instant now);
   std::size_t size() const { return rates_.size(); }
 
@@ -51,7 +49,7 @@ class NamedRates {
   void forget_paid(Instant now);
 
   std::map<std::string, std::shared_ptr<SharedRate>> rates_;
-  std::size_t forget_at_ = 64;  // so many
+  std::size_t forget_at_ = 64;  // the size that triggers the next cleanup
 };
 
 }  // namespace cairn::runtime

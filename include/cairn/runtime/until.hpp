@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A task with a deadline, for operations that have none of their own: it is cancelled when the time
-// is up, or its caller is cancelled, and has ended when the caller goes on.
+// Runs a task with a deadline, for operations that have none of their own. The task is cancelled at
+// the deadline or when its caller is cancelled, and has ended before the caller resumes.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ Task<> keep_and_tell(Task<T> task, std::optional<T>& outcome, Latch& done) {
 
 }  // namespace detail
 
-/// Nothing: it did not end in time.
+/// Returns nothing if the task did not finish in time.
 template <class T>
 Task<std::optional<T>> until(Shard& shard, Instant deadline, Task<T> task) {
   std::optional<T> outcome;

@@ -14,10 +14,10 @@ using LimitIn = std::function<std::optional<std::uint64_t>(const std::string& di
 
 struct Controller {
   std::string_view name;
-  LimitIn second, first;  // by version
+  LimitIn second, first;  // for cgroup v2 and v1
 };
 
-/// "max" and "-1" are no numbers, and no limits.
+/// "max" and "-1" mean no limit.
 std::optional<std::uint64_t> read_number(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -44,7 +44,7 @@ std::optional<std::uint64_t> least_on_the_way_up(const std::vector<std::string>&
   }
 }
 
-/// Whether a line's controllers, "cpu,cpuacct", name one.
+/// Whether a list of controllers, such as "cpu,cpuacct", contains `one`.
 bool names(std::string_view controllers, std::string_view one) {
   return ("," + std::string(controllers) + ",").contains("," + std::string(one) + ",");
 }
@@ -62,7 +62,7 @@ std::optional<std::uint64_t> least_limit(std::string_view membership,
     const std::string_view controllers = line.substr(colon + 1, second_colon - colon - 1);
     if (!controllers.empty() && !names(controllers, controller.name)) continue;
     const std::string group(line.substr(second_colon + 1));
-    // Where both versions are in use the second is mounted below.
+    // If both versions are in use, version 2 is mounted in a subdirectory.
     const std::string root = "/sys/fs/cgroup";
     const auto limit =
         controllers.empty()

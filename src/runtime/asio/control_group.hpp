@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a container or a service may take of the machine, by its control group: version 1 and
-// version 2 (cgroups(7)). Owner: machine.cpp, which reads the files.
+// Reads the resource limits of a container or service from its control group, in version 1 or 2
+// (cgroups(7)). Owner: machine.cpp, which reads the files.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +11,14 @@
 
 namespace cairn::runtime::asio {
 
-/// What a file holds; nothing if there is none.
+/// Returns a file's content; empty if the file does not exist.
 using ReadText = std::function<std::optional<std::string>(const std::string& path)>;
 
-/// The least limit in bytes of the process's group and of those above it; nothing if none has one.
-/// `membership` is what /proc/self/cgroup says. A container may see its own group at the top and
-/// itself named by a path of the host's: what is not there is passed over on the way up.
+/// The lowest memory limit, in bytes, of the process's group and its ancestors; empty if none has
+/// one. `membership` is the content of /proc/self/cgroup. A container may have its own group
+/// mounted at the root while `membership` names a host path, so missing directories are skipped.
 std::optional<std::uint64_t> memory_limit(std::string_view membership, const ReadText& read);
-/// The same of processor time, in thousandths of a processor.
+/// The same for CPU time, in thousandths of a CPU.
 std::optional<std::uint64_t> processor_limit(std::string_view membership, const ReadText& read);
 
 }  // namespace cairn::runtime::asio

@@ -30,7 +30,7 @@ testing::Pairs with_providers(testing::Pairs more) {
 const std::vector<std::pair<std::string, std::string>> variables = {
     {"VOLUME", "/data"}, {"ID", "3"}, {"OTHER", "x"}};
 
-/// What a value becomes, or what is said of it.
+/// The resolved value, or the reported problem.
 std::string replaced(std::string_view key, std::string value) {
   Problems problems;
   auto settings =

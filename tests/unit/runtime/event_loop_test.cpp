@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the event loop owes to tasks and to other threads.
+// The event loop's guarantees to tasks and to other threads.
 #include <thread>
 
 #include "backends.hpp"

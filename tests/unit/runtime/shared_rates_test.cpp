@@ -32,7 +32,7 @@ TEST(NamedRates, keeps_what_is_owed_when_the_rate_changes) {
 TEST(NamedRates, takes_all_or_nothing) {
   SharedRate rate({.per_second = 10, .burst = 100});
   Duration wait{};
-  EXPECT_TRUE(rate.take_if_free(500, noon, wait));  // however much: else it would never pass
+  EXPECT_TRUE(rate.take_if_free(500, noon, wait));  // any amount passes, or it never could
   EXPECT_EQ(wait, 0s);
   EXPECT_FALSE(rate.take_if_free(1, noon, wait));
   EXPECT_EQ(wait, 40s);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Real sockets are told of changes only. These are the cases in which no further one comes.
+// Real sockets are edge-triggered. These are the cases in which no further event arrives.
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
