@@ -11,7 +11,7 @@ using runtime::Task;
 
 namespace {
 
-storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config, ShardShare share,
+storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config, ShardSlot share,
                                               storage::JournalOptions journal) {
   journal.max_bytes =
       std::stoull(config::value_of(config, "cairn.journal.max.bytes").value_or("0"));
@@ -27,7 +27,7 @@ storage::LogDirectoriesOptions directories_of(const config::ServerConfig& config
 }  // namespace
 
 DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
-                   storage::EnvironmentLimits limits, ShardShare share)
+                   storage::EnvironmentLimits limits, ShardSlot share)
     : seams(seams),
       config(config),
       environment(seams.disk, seams.shard.clock(), seams.shard.random().fork(), limits),
@@ -44,7 +44,7 @@ void DataSide::connect(controller::Controller& controller, std::string cluster_i
   to_controller = std::make_unique<ToController>(seams.shard, controller);
   partitions.connect(to_brokers, *to_controller, throttles);
   partitions.replication()->fetchers().tell_reach(
-      [this](BrokerId id, std::optional<Instant> since) { tell_others(id, since); });
+      [this](BrokerId id, std::optional<Instant> since) { broadcast_reachability(id, since); });
   groups.start();
   partitions.add_listener(groups);
   partitions.add_listener(transactions);
@@ -72,13 +72,13 @@ broker::Broker::Parts DataSide::broker_parts(runtime::Shard& on, runtime::Networ
       .markers = markers,
       .controller = controller,
       .cluster_id = std::move(cluster_id),
-      .share = &on == &seams.shard ? directories.share() : ShardShare{},
+      .share = &on == &seams.shard ? directories.share() : ShardSlot{},
       .security = security,
   };
 }
 
-/// Clients ask any shard who leads, and one alone may have noticed that a broker has died.
-void DataSide::tell_others(BrokerId id, std::optional<Instant> unreachable_since) {
+/// Any shard may serve a leader lookup, but only one may have noticed that a broker has failed.
+void DataSide::broadcast_reachability(BrokerId id, std::optional<Instant> unreachable_since) {
   for (DataSide* other : others) {
     runtime::post(other->seams.shard, [other, id, unreachable_since] {
       other->partitions.replication()->fetchers().note_reach(id, unreachable_since);
@@ -158,7 +158,7 @@ void DataSide::expose() {
   transactions.expose(seams.shard.metrics());
 }
 
-void DataSide::look_after_clients() {
+void DataSide::start_client_tasks() {
   tasks.spawn(broker->stall_guard.keep_awake());
   if (config.transaction.ends_hanging) tasks.spawn(broker->hanging_transactions.watch(*broker));
 }
@@ -169,7 +169,7 @@ Task<> DataSide::stop_coordinators() {
   co_await groups.stop();
 }
 
-Task<> DataSide::stop_questions() {
+Task<> DataSide::stop_peer_requests() {
   if (broker) co_await broker->other_coordinators.stop();
   if (broker) co_await broker->enquiries.stop();
   tasks.cancel();

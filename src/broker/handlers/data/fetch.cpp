@@ -78,7 +78,7 @@ class Fetch {
     const FetchSessionTerms asked = terms();
     const std::int32_t id = request_.session_id;
     const std::int32_t epoch = request_.session_epoch;
-    ConnectionState* const connection = context_.lent.kept;
+    ConnectionState* const connection = context_.resources.kept;
     if (epoch == NodeFetchSession::initial_epoch || epoch == NodeFetchSession::final_epoch) {
       if (id != 0) co_await close_session();
       if (epoch == NodeFetchSession::final_epoch) co_return Result<>{};
@@ -141,20 +141,20 @@ class Fetch {
       }
     }
     if (shards_.empty()) on_shard(owners.here());
-    if (context_.lent.kept == nullptr) return;
+    if (context_.resources.kept == nullptr) return;
     for (const ShardFetch& one : shards_) {
-      context_.lent.kept->preference.note(one.broker->share.index);
+      context_.resources.kept->preference.note(one.broker->share.index);
     }
   }
 
   runtime::Task<> wait_and_read() {
     const int max_bytes = std::max(std::min(request_.max_bytes, broker_.config.fetch.max_bytes), 0);
-    // More than a response may hold is not waited for.
+    // min_bytes is capped, because a response cannot hold more than max_bytes.
     const int min_bytes = std::clamp(request_.min_bytes, 0, max_bytes);
     ScatteredRead reads(broker_.shard, shards_.size(),
                         {.min_bytes = static_cast<std::uint64_t>(min_bytes),
                          .max_wait = std::chrono::milliseconds(request_.max_wait_ms),
-                         .gather = is_follower_ ? nullptr : context_.lent.gather});
+                         .gather = is_follower_ ? nullptr : context_.resources.gather});
     for (ShardFetch& one : shards_) {
       reads.add(one.broker->shard,
                 [this, &one] { return std::make_unique<FetchPart>(call_, one); });
@@ -162,9 +162,9 @@ class Fetch {
     context_.note_wait(co_await reads.wait());
     if (call_.session != nullptr) call_.session->set_size(reads.partitions());
     co_await reads.read({.max_bytes = static_cast<std::size_t>(max_bytes),
-                         .memory = context_.lent.answer,
+                         .memory = context_.resources.answer,
                          .ignores_memory = is_follower_,
-                         .reads_nothing = context_.lent.over_quota});
+                         .reads_nothing = context_.resources.over_quota});
   }
 
   FetchResponse response() {
@@ -194,8 +194,8 @@ class Fetch {
     return response;
   }
 
-  /// Every shard reports a partition of an unknown topic ID. The one that knows more counts: it
-  /// has already learned of the topic, or remembers the name that it had.
+  /// Every shard reports a partition of an unknown topic ID. The better informed entry is kept: its
+  /// shard has already learned of the topic, or remembers the name that it had.
   void drop_copies(std::vector<FetchEntry*>& entries) const {
     std::unordered_map<replication::FetchKey, FetchEntry*, replication::FetchKeyHash> first;
     std::erase_if(entries, [&](FetchEntry* entry) {
