@@ -14,7 +14,7 @@ from waiting import wait_until
 
 VERSION, BEFORE = "4.4.0", "4.3.1"
 JARS = CACHE / f"kafka-{VERSION}"
-CONFIGURATION = ROOT / "tests/compatibility/kafka/log4j2.properties"
+CONFIGURATION = ROOT / "tests/clients/kafka/log4j2.properties"
 TOOLS = {
     "topics": "org.apache.kafka.tools.TopicCommand", "configs": "org.apache.kafka.tools.ConfigCommand",
     "console-producer": "org.apache.kafka.tools.ConsoleProducer",
@@ -68,18 +68,19 @@ class Toolbox:
     def __init__(self, log, *options):
         self.log, self.options, self.process = log, options, None
 
-    def __call__(self, name, *arguments, seconds=120):
-        status, text = self.run(name, *arguments, seconds=seconds)
+    def __call__(self, name, *arguments, seconds=120, stdin=None):
+        status, text = self.run(name, *arguments, seconds=seconds, stdin=stdin)
         assert status == 0, f"{name} {arguments} ended with {status}{text}"
         return text
 
-    def run(self, name, *arguments, seconds=120):
+    def run(self, name, *arguments, seconds=120, stdin=None):
         """The exit status, and what was printed."""
         if self.process is None:
             with open(self.log, "ab") as log:
-                program = java(ROOT / "tests/compatibility/kafka/Tools.java", *self.options, heap="512m")
+                program = java(ROOT / "tests/clients/kafka/Tools.java", *self.options, heap="512m")
                 self.process = subprocess.Popen(program, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
-        self.process.stdin.write("\t".join([TOOLS[name], *map(str, arguments)]).encode() + b"\n")
+        given = [] if stdin is None else ["<" + stdin.encode().hex()]
+        self.process.stdin.write("\t".join([*given, TOOLS[name], *map(str, arguments)]).encode() + b"\n")
         self.process.stdin.flush()
         answer, deadline = bytearray(), time.monotonic() + seconds
         while not (answer.endswith(b"\n") and b"\0" in answer[-8:]):
