@@ -8,17 +8,17 @@ import shutil
 import time
 
 import fault_shim
-from cairn_process import BUILD, Cairn, free_port, run, start_all
-from waiting import wait_until
+from cairn_process import Cairn, free_port, run
+from clusters import Cluster
 from links import Links
 from node_metrics import active_of, metric
+from waiting import TimedOut, poll, wait_for_records
 from wire import Client
 
 SIZE, PARTITIONS = 3, 6
 PATIENCE = 240  # long enough for a machine that does other things too: what does not come by then never does
 SMALL_DISK = 768 << 20
 CLONE_NEWNS, MS_REC, MS_PRIVATE = 0x20000, 0x4000, 0x40000
-SHIM = BUILD / "tests/libcairn_fault_shim.so"
 
 
 @functools.cache
@@ -36,19 +36,18 @@ class Node(Cairn):
         self.inner_port = free_port()
         self.gates = {"INTERNAL": free_port(), "CONTROLLER": free_port()}
 
-    def configure(self, voters):
-        self.settings.update({
+    def chaos_settings(self, voters):
+        return {
             "listeners": f"PLAINTEXT://127.0.0.1:{self.port},INTERNAL://127.0.0.1:{self.inner_port},"
                          f"CONTROLLER://127.0.0.1:{self.controller_port}",
             "advertised.listeners": f"PLAINTEXT://127.0.0.1:{self.port},INTERNAL://127.0.0.1:{self.gates['INTERNAL']},"
                                     f"CONTROLLER://127.0.0.1:{self.gates['CONTROLLER']}",
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
             "inter.broker.listener.name": "INTERNAL", "controller.quorum.voters": voters,
-            "cairn.http.listener": f"127.0.0.1:{self.http_port}", "default.replication.factor": SIZE,
-            "min.insync.replicas": 2, "offsets.topic.replication.factor": SIZE, "offsets.topic.num.partitions": 4,
+            "offsets.topic.num.partitions": 4,
             "transaction.state.log.replication.factor": SIZE, "transaction.state.log.num.partitions": 4,
             "log.retention.ms": -1,
-            "metadata.log.max.record.bytes.between.snapshots": 20000, "leader.imbalance.check.interval.seconds": 10})
+            "metadata.log.max.record.bytes.between.snapshots": 20000, "leader.imbalance.check.interval.seconds": 10}
 
     def spawn(self, prefix=(), environment=None):
         super().spawn(prefix, self.environment)
@@ -92,10 +91,9 @@ class ShimDisk:
     """Where nothing may be mounted: the system's calls fail as on a full disk."""
 
     def __init__(self, node):
-        self.disk = fault_shim.FaultyDisk(SHIM, node.directory)
+        self.disk = fault_shim.FaultyDisk(fault_shim.SHIM, node.directory)
         self.disk.set(journal=0)
-        node.environment = {**self.disk.environment,
-                            "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")}
+        node.environment = fault_shim.preloaded(self.disk)
 
     def fill(self):
         self.disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE, errno.ENOSPC, 0.5)
@@ -121,36 +119,33 @@ def leaders_of(nodes, topic):
     return {}
 
 
-class Cluster:
+class ChaosCluster(Cluster):
     topic, partitions = "chaos", PARTITIONS
+    start_seconds = PATIENCE
 
     def __init__(self, directory):
-        self.directory = directory
-        self.nodes = [Node(directory / str(id_), id_) for id_ in range(1, SIZE + 1)]
-        voters = ",".join(f"{node.id}@127.0.0.1:{node.gates['CONTROLLER']}" for node in self.nodes)
+        super().__init__(directory, SIZE)
+        self.disk = SmallDisk(self.nodes[-1]) if private_mounts() else ShimDisk(self.nodes[-1])
         self.links = Links([(node.gates[name], target, node.id) for node in self.nodes
                             for name, target in (("INTERNAL", node.inner_port), ("CONTROLLER", node.controller_port))])
-        self.bootstrap = ",".join(node.bootstrap for node in self.nodes)
         for node in self.nodes:
-            node.directory.mkdir()
             node.links = self.links
-            node.configure(voters)
-        self.disk = SmallDisk(self.nodes[-1]) if private_mounts() else ShimDisk(self.nodes[-1])
 
-    def start(self, nodes):
-        start_all(nodes, PATIENCE)
+    def create_node(self, directory, id_):
+        directory.mkdir()
+        return Node(directory, id_)
 
-    def close(self, keep):
-        """Ends all that runs; what is to be kept is copied from the small disk, which goes with this process."""
-        for node in self.nodes:
-            node.kill()
+    def shared_settings(self, node):
+        voters = ",".join(f"{one.id}@127.0.0.1:{one.gates['CONTROLLER']}" for one in self.nodes)
+        return super().shared_settings(node) | node.chaos_settings(voters)
+
+    def __exit__(self, kind, *details):
+        """What is to be kept is copied from the small disk, which goes with this process."""
+        super().__exit__(kind, *details)
         self.links.close()
-        if keep and isinstance(self.disk, SmallDisk):
+        if (kind or os.environ.get("CAIRN_KEEP")) and isinstance(self.disk, SmallDisk):
             shutil.copytree(self.disk.root, self.disk.root.parent / "data.kept", ignore=lambda *_: [".ballast"])
         self.disk.close()
-
-    def active(self):
-        return active_of(self.nodes)
 
     def leaders(self):
         return leaders_of(self.nodes, self.topic)
@@ -159,7 +154,7 @@ class Cluster:
         """What is not as it should be; None where all is well."""
         if any(node.ended() for node in self.nodes):
             return "a node is down"
-        if not self.active():
+        if not active_of(self.nodes):
             return "no active controller"
         for node in self.nodes:
             if metric(node, "kafka_server_replicamanager_underreplicatedpartitions") != 0:
@@ -178,10 +173,8 @@ class Cluster:
         def healthy():
             last[0] = self.unhealthy()
             return last[0] is None
-        try:
-            wait_until(healthy, PATIENCE, "health")
-        except AssertionError:
-            raise AssertionError(f"not healthy {PATIENCE} s after the last fault: {last[0]}") from None
+        if not poll(healthy, PATIENCE):
+            raise TimedOut(f"not healthy {PATIENCE} s after the last fault: {last[0]}")
         return time.monotonic() - began
 
 
@@ -208,5 +201,5 @@ def read_log(cluster):
         log[index] = read_partition(cluster, index)
         return log[index] is not None
     for index in range(cluster.partitions):
-        wait_until(lambda: read(index), PATIENCE, f"reading partition {index}")
+        wait_for_records(lambda: read(index), PATIENCE, f"reading partition {index}")
     return log

@@ -90,6 +90,12 @@ class NativeProducer(Producer, threading.Thread):
         self.join(DELIVERY_MS / 1000 + 10)
         assert not self.is_alive(), f"producer {self.identity} does not end"
 
+    def kill(self):
+        """Drops what is not yet acknowledged."""
+        self.ending = True
+        self.client.purge()
+        self.join(10)
+
 
 class Jvm(threading.Thread):
     """One of Kafka's verifiable clients: it prints what happens, a line of JSON each."""
@@ -189,6 +195,10 @@ class NativeMember(Member, threading.Thread):
     def end(self):
         self.ending = True
         self.join(60)
+
+    def kill(self):
+        self.ending = True
+        self.join(10)
 
 
 class JavaMember(Member, Jvm):

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Three real cairnd under kill -9, SIGTERM, SIGSTOP, a full disk and cut links, one after another and at once,
 while idempotent producers of librdkafka and the JVM write, two groups read, and others copy all in transactions.
@@ -6,45 +5,37 @@ In the end every record that was acknowledged stands where it was acknowledged, 
 and partition; the groups have read all; the copies are equal; so are the replicas, to the byte; the cluster is
 healthy, and is again after a restart.
 
-    chaos_test.py [SECONDS [SEED]]     CAIRN_CHAOS_RATE: records a second of each producer, 100
-                                       CAIRN_CHAOS_COPIERS: who copies, "example"; or "example,librdkafka,java_loop,jvm"
+    CAIRN_SECONDS         how long faults come, 60
+    CAIRN_SEED            which faults come, 4
+    CAIRN_CHAOS_RATE      records a second of each producer, 100
+    CAIRN_CHAOS_COPIERS   who copies, "example"; or "example,librdkafka,java_loop,jvm"
 
 What fails leaves its directories behind, and says where, with the seed and the last faults.
 """
 import contextlib
 import os
-import pathlib
 import random
-import shutil
 import signal
-import sys
-import tempfile
 import time
 
-from cairn_process import CACHE, CAIRN, CAIRND, run
-from needs import skip
-from waiting import wait_until
+import pytest
 
-try:
-    import confluent_kafka  # noqa: F401
-except ImportError:
-    python = CACHE / "python/bin/python"
-    if not python.exists() or os.environ.get("CAIRN_CHAOS_TEST"):
-        skip("no confluent-kafka (scripts/fetch-clients)")
-    os.execve(python, [str(python), *sys.argv], {**os.environ, "CAIRN_CHAOS_TEST": "1"})
-
-from chaos_clients import (JavaMember, JavaProducer, NativeMember, NativeProducer, group_is_at,
-                           judge_group, judge_producer)
+from cairn_process import CAIRN, run, start_all
+from chaos_clients import JavaMember, JavaProducer, NativeMember, NativeProducer, group_is_at, judge_group, judge_producer
+from chaos_cluster import PARTITIONS, PATIENCE, SIZE, ChaosCluster, read_log
 from chaos_copiers import KINDS as COPIERS
 from chaos_copiers import Copies
-from chaos_cluster import PARTITIONS, PATIENCE, SIZE, Cluster, private_mounts, read_log
-from needs import need_jars
 from log_files import check_with_kafka, differences
+from needs import need_jars
+from node_metrics import active_of
+from waiting import eventually, wait_for_records, wait_until
 from wire import Client
 
-RATE = int(os.environ.get("CAIRN_CHAOS_RATE", "100"))
-SECONDS = float(sys.argv[1]) if len(sys.argv) > 1 else 60
-SEED = int(sys.argv[2]) if len(sys.argv) > 2 else random.randrange(1 << 32)
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
+
+RATE = int(os.environ.get("CAIRN_CHAOS_RATE", 100))
+SECONDS = float(os.environ.get("CAIRN_SECONDS", 60))
+SEED = int(os.environ.get("CAIRN_SEED", 4))
 KAFKA_READS_MOST = 16 << 20  # of bytes, in a minute or two; `cairn log verify` reads them all
 
 
@@ -54,12 +45,12 @@ class Faults:
 
     def __init__(self, cluster, dice):
         self.cluster, self.dice = cluster, dice
-        self.struck, self.down = set(), []
+        self.struck, self.down, self.is_disk_full = set(), [], False
 
     def victim(self):
         """Any node, or the active controller; one that no other fault has struck."""
         free = [node for node in self.cluster.nodes if node.id not in self.struck]
-        active = self.cluster.active() if self.dice.random() < 0.4 else None
+        active = active_of(self.cluster.nodes) if self.dice.random() < 0.4 else None
         node = active if active in free else self.dice.choice(free)
         self.struck.add(node.id)
         return node
@@ -83,6 +74,8 @@ class Faults:
         for _ in range(self.dice.randint(2, 4)):
             node.kill()
             node.spawn()
+            if self.is_disk_full and node.id == SIZE:
+                node.process.expect_exit()  # a start may fail on a full disk
             time.sleep(self.dice.uniform(0.05, 1.2))
         node.kill()
         self.down.append(node)
@@ -101,6 +94,7 @@ class Faults:
 
     def full_disk(self):
         self.cluster.disk.fill()
+        self.is_disk_full = True
         return f"disk full [{SIZE}]", self.cluster.disk.free
 
     def cut(self, how):
@@ -170,7 +164,7 @@ class Chaos:
             assert not node.ended() or node in faults.down, \
                 f"node {node.id} ended by itself with {node.process.returncode}:\n{node.log_tail()}"
         self.told.append(" and ".join(texts))
-        self.cluster.start(faults.down)
+        start_all(faults.down, PATIENCE)
         for copies in self.copies:
             copies.keep()
         return began
@@ -182,7 +176,7 @@ class Chaos:
             return
         took = self.cluster.wait_until_healthy()
         now = time.monotonic()
-        wait_until(lambda: all(producer.since(now) > 0 for producer in producers), PATIENCE, "acknowledgements for all")
+        wait_for_records(lambda: all(producer.since(now) > 0 for producer in producers), PATIENCE, "acknowledgements for all")
         pauses = [longest_pause(producer.instants, began, time.monotonic()) for producer in producers]
         print(f"{now - self.began:6.1f} s  well {took:.1f} s later; longest pauses of acknowledgements "
               f"{', '.join(f'{pause:.2f}' for pause in pauses)} s", flush=True)
@@ -211,7 +205,7 @@ def tell_who_goes_on(producers, groups, copies):
                 took[name] = time.monotonic() - began
         return len(took) == len(positions) or time.sleep(0.1)
 
-    wait_until(all_went_on, PATIENCE, "all clients go on")
+    wait_for_records(all_went_on, PATIENCE, "all clients go on")
     print("after the last fault went on:", ", ".join(f"{name} in {took[name]:.1f} s" for name in positions), flush=True)
 
 
@@ -224,18 +218,23 @@ def begin(cluster, ended_with_it):
     producers = [NativeProducer(1, cluster, RATE), NativeProducer(2, cluster, RATE), JavaProducer(3, cluster, RATE)]
     groups = {"natives": [NativeMember("natives", cluster) for _ in range(2)],
               "javas": [JavaMember("javas", cluster, number) for number in (1, 2)]}
-    for java in (producers[-1], *groups["javas"]):
-        ended_with_it.callback(java.kill)
     for client in (*producers, *groups["natives"], *groups["javas"]):
         client.start()
-    wait_until(lambda: all(client.instants for client in producers), PATIENCE, "the first acknowledgements")
-    wait_until(lambda: all(any(m.assignments[-1] for m in members) for members in groups.values()), PATIENCE,
-               "the first records read")
+        ended_with_it.callback(client.kill)
+    wait_for_records(lambda: all(client.instants for client in producers), PATIENCE, "the first acknowledgements")
+    wait_for_records(lambda: all(any(m.assignments[-1] for m in members) for members in groups.values()), PATIENCE,
+                     "the first records read")
     copies = [Copies(cluster, kind, PATIENCE) for kind in COPIERS]
     for one in copies:
         ended_with_it.callback(one.kill)
         one.keep()
     return producers, groups, copies
+
+
+def compare_replicas(roots):
+    unequal, counts = differences(roots)
+    assert not unequal, unequal
+    return counts
 
 
 def judge(cluster, producers, groups, copies):
@@ -244,7 +243,7 @@ def judge(cluster, producers, groups, copies):
     for producer in producers:
         judge_producer(producer, log)
     for members in groups.values():
-        wait_until(lambda: group_is_at(members, ends), PATIENCE, f"{members[0].group} at the end")
+        wait_for_records(lambda: group_is_at(members, ends), PATIENCE, f"{members[0].group} at the end")
         for member in members:
             member.check_alive()
             member.end()
@@ -252,8 +251,7 @@ def judge(cluster, producers, groups, copies):
         print(f"{one.kind}: copied once and in order, {one.judge(log):.1f} s after the end", flush=True)
     again = {name: judge_group(name, members, log) for name, members in groups.items()}
     roots = [node.directory / "data" for node in cluster.nodes]
-    wait_until(lambda: not differences(roots)[0], PATIENCE, f"equal replicas ({differences(roots)[0]})")
-    partitions, batches = differences(roots)[1]
+    partitions, batches = eventually(lambda: compare_replicas(roots), PATIENCE)
     acknowledged = ", ".join(str(len(producer.acknowledged)) for producer in producers)
     print(f"{sum(ends.values())} records, {acknowledged} acknowledged: all there, once and in order; read again after "
           f"rebalances: {again}; {batches} batches of {partitions} partitions are the same on {SIZE} nodes", flush=True)
@@ -266,14 +264,14 @@ def restart(cluster, log):
     for node in cluster.nodes:
         run(CAIRN, "log", "verify", "--quiet", node.directory / "data", seconds=PATIENCE)
     check_with_kafka(*(node.directory / "data" for node in cluster.nodes), most=KAFKA_READS_MOST)
-    cluster.start(cluster.nodes)
+    cluster.start()
     cluster.wait_until_healthy()
     assert read_log(cluster) == log, "a restart changed what is read"
     print("stopped in order, every file sound, and the same after a restart")
 
 
 def chaos(cluster, ended_with_it):
-    cluster.start(cluster.nodes)
+    cluster.start()
     producers, groups, copies = begin(cluster, ended_with_it)
     play = Chaos(cluster, copies, random.Random(SEED))
     try:
@@ -294,40 +292,12 @@ def chaos(cluster, ended_with_it):
     print(f"{len(play.told)} rounds of faults in {SECONDS:.0f} s")
 
 
-def run_before_others():
-    """Where that is allowed: timeouts of a second or two mean nothing to nodes that wait for a processor. Linux
-    shares processors between sessions first, so that this one gets its own, unless it was started by hand."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # what it started ends with it
-    with contextlib.suppress(OSError):
-        os.nice(-10)
-        os.setsid()
-        pathlib.Path("/proc/self/autogroup").write_text("-10")
-
-
-def main():
-    assert CAIRND.exists(), f"{CAIRND} is not built"
+def test_no_record_is_lost_under_random_faults(folder):
     need_jars()
-    private_mounts()
-    run_before_others()
     print(f"seed {SEED}", flush=True)
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-chaos-"))
-    cluster = Cluster(directory)
-    kept = bool(os.environ.get("CAIRN_KEEP"))
     try:
-        with contextlib.ExitStack() as ended_with_it:
+        with ChaosCluster(folder) as cluster, contextlib.ExitStack() as ended_with_it:
             chaos(cluster, ended_with_it)
-    except BaseException:
-        kept = True
-        for node in cluster.nodes:
-            sys.stderr.write(f"--- the end of the log of {node.id}\n{node.log_tail(40)}\n")
+    except Exception:
+        print(f"kept: {folder.rename(f'{folder}-kept')}", flush=True)
         raise
-    finally:
-        cluster.close(kept)
-        if kept:
-            print(f"kept: {directory}", flush=True)
-        else:
-            shutil.rmtree(directory, ignore_errors=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,27 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What Metadata lists after a leader's kill -9. Java's AdminClient waits for a dead broker for as long as it is listed;
 librdkafka stalls if the broker disappears together with its leaderships. The session timeout is so long here that
 neither check depends on the speed of the machine."""
-import pathlib
-import shutil
-import sys
+import pytest
+from confluent_kafka.admin import AdminClient
 
-from cairn_process import PYTHON, run
-from clusters import temporary_cluster
-from needs import need_clients, skip
-from waiting import wait_until
+from cairn_process import ROOT, run
 from kafka_process import java
-from needs import need_jars
+from needs import need_clients, need_jars
+from replica_placement import create
+from waiting import wait_until
 from wire import API_VERSIONS, METADATA, Client, array, compact
 
-SESSION_MS = 300_000
-LIBRDKAFKA_BROKERS = """
-import sys
-from confluent_kafka.admin import AdminClient
-admin = AdminClient({"bootstrap.servers": sys.argv[1]})
-print(*sorted(admin.list_topics(timeout=30).brokers))
-"""
+pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(size=3, broker_session_timeout_ms=300_000)]
 
 
 def brokers_listed_for(software, node):
@@ -34,27 +25,17 @@ def brokers_listed_for(software, node):
     return ids
 
 
-def main():
+def test_a_killed_broker_is_listed_for_librdkafka_but_not_for_java(cluster):
     need_jars()
-    need_clients(PYTHON)
-    if not shutil.which("javac"):
-        skip("a JDK is needed to run a Java source file, and only a runtime is installed")
-    with temporary_cluster(broker_session_timeout_ms=SESSION_MS) as cluster:
-        client = Client(cluster.nodes[0].bootstrap)
-        assert client.create_topic("t", replicas=3) == 0
-        leader, _ = client.partitions("t")[0]
-        dead = cluster.nodes[leader - 1]
-        survivors = [node for node in cluster.nodes if node is not dead]
+    need_clients("javac")
+    create(cluster, "t", [[1, 2, 3]])
+    dead, *survivors = cluster.nodes
 
-        program = pathlib.Path(__file__).parent / "kafka/ListOffsetsAfterKill.java"
-        print("listOffsets took", run(*java(program, cluster.bootstrap, "t", dead.process.pid)).strip(), "ms")
-        dead.process.wait(10)
-        cluster.nodes.remove(dead)
-        for node in survivors:
-            wait_until(lambda: brokers_listed_for("apache-kafka-java", node) == {1, 2, 3} - {leader}, 30, "the broker's removal")
-            assert brokers_listed_for("librdkafka", node) == {1, 2, 3}
-        assert run(PYTHON, "-c", LIBRDKAFKA_BROKERS, cluster.bootstrap).split() == ["1", "2", "3"]
-
-
-if __name__ == "__main__":
-    main()
+    program = ROOT / "tests/clients/kafka/ListOffsetsAfterKill.java"
+    print("listOffsets took", run(*java(program, cluster.bootstrap, "t", dead.process.pid)).strip(), "ms")
+    dead.process.wait(10)
+    for node in survivors:
+        wait_until(lambda: brokers_listed_for("apache-kafka-java", node) == {2, 3}, 30, "the broker's removal")
+        assert brokers_listed_for("librdkafka", node) == {1, 2, 3}
+    admin = AdminClient({"bootstrap.servers": ",".join(node.bootstrap for node in survivors)})
+    assert sorted(admin.list_topics(timeout=30).brokers) == [1, 2, 3]

@@ -1,42 +1,29 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Producers and consumers that we did not write, on three cairnd at replication factor 3 while nodes are killed -9
 and started again: librdkafka, kafka-python, franz-go, kcat and Kafka's console tools, each with a topic and a group
 of its own. Every kill takes a leader of each topic, and every other one the active controller with it. In the end
 all that was acknowledged is there, where it was acknowledged, once and in order, and each group has read it.
 
-    kill_clients_test.py [KILLS]     4
+CAIRN_ROUNDS is the number of kills, 4 by default.
 """
 import contextlib
 import os
-import pathlib
-import shutil
-import sys
 import time
-import traceback
 
-HERE = pathlib.Path(__file__).resolve().parent
+import pytest
+
 from cairn_process import GO_CLIENT, PYTHON
-from clusters import temporary_cluster
-from needs import need_clients, skip
-from waiting import wait_until
-from needs import need_jars
-
-need_clients(PYTHON, GO_CLIENT)
-try:
-    import confluent_kafka  # noqa: F401
-except ImportError:
-    os.execv(PYTHON, [str(PYTHON), *sys.argv])
-
 from chaos_clients import NativeMember, NativeProducer, group_is_at, judge_group, judge_producer
 from chaos_cluster import leaders_of, read_log
-from cluster_clients_test import in_sync
-from node_metrics import active_of
-from stream_clients import (Fed, Program, console_member, console_producer, go_client, kcat_member,
-                            kcat_producer, pure_client)
+from needs import need_clients, need_jars
+from partition_state import in_sync
+from stream_clients import Fed, console_member, console_producer, go_client, kcat_member, kcat_producer, pure_client
+from waiting import wait_for_records, wait_until
 from wire import Client
 
-KILLS = int(sys.argv[1]) if len(sys.argv) > 1 else 4
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
+
+KILLS = int(os.environ.get("CAIRN_ROUNDS", 4))
 PARTITIONS, RATE, PATIENCE = 6, 50, 120
 DOWN_SECONDS = 1.5
 
@@ -76,7 +63,7 @@ class Family:
         log = read_log(self)
         judge_producer(self.producer, log)
         ends = {index: len(records) for index, records in log.items()}
-        wait_until(lambda: group_is_at([self.member], ends), PATIENCE, f"{self.group} at the end")
+        wait_for_records(lambda: group_is_at([self.member], ends), PATIENCE, f"{self.group} at the end")
         self.member.check_alive()
         self.member.end()
         again = judge_group(self.group, [self.member], log)
@@ -101,11 +88,10 @@ def start_clients(cluster, ended_with_it):
         family.create()
         family.begin(producer, member)
         for client in {family.producer, family.member}:
-            if isinstance(client, Program):
-                ended_with_it.callback(client.kill)
+            ended_with_it.callback(client.kill)
         families.append(family)
     for family in families:
-        wait_until(lambda: family.read() > 0, PATIENCE, f"the first records of {family.name}")
+        wait_for_records(lambda: family.read() > 0, PATIENCE, f"the first records of {family.name}")
     return families
 
 
@@ -116,7 +102,7 @@ def all_lead(cluster, families):
 
 def victim_of(cluster, number):
     """The active controller every other time, else one that is not."""
-    active = wait_until(lambda: active_of(cluster.nodes), PATIENCE, "an active controller")
+    active = cluster.active(seconds=PATIENCE)
     others = [node for node in cluster.nodes if node is not active]
     return active if number % 2 else others[number // 2 % 2]
 
@@ -131,24 +117,21 @@ def kill_one(cluster, families, number):
     late = ""
     for family in families:
         began = time.monotonic()
-        wait_until(lambda: family.read() > before[family], PATIENCE, f"records for {family.name}'s group after the kill")
+        wait_for_records(lambda: family.read() > before[family], PATIENCE, f"records for {family.name}'s group after the kill")
         if not isinstance(family.producer, Fed):
-            wait_until(lambda: family.producer.since(killed) > 0, PATIENCE, f"acknowledgements for {family.name}")
+            wait_for_records(lambda: family.producer.since(killed) > 0, PATIENCE, f"acknowledgements for {family.name}")
         if time.monotonic() - began > 0.1:
             late += f", {family.name} after {time.monotonic() - killed:.1f} s"
     node.start(seconds=PATIENCE)
     print(f"killed {name}: all went on{late}", flush=True)
 
 
-def main():
+@pytest.mark.cluster(size=3, offsets_topic_num_partitions=6, leader_imbalance_check_interval_seconds=2)
+def test_foreign_clients_lose_nothing_while_nodes_are_killed(cluster):
     need_jars()
-    if not shutil.which("kcat"):
-        skip("kcat is not installed (scripts/test --with-clients installs it)")
-    began = time.monotonic()
-    with temporary_cluster(offsets_topic_num_partitions=6, leader_imbalance_check_interval_seconds=2) as cluster, \
-            contextlib.ExitStack() as ended_with_it:
+    need_clients(PYTHON, GO_CLIENT, "kcat")
+    with contextlib.ExitStack() as ended_with_it:
         families = start_clients(cluster, ended_with_it)
-        print(f"all work after {time.monotonic() - began:.1f} s", flush=True)
         for number in range(KILLS):
             kill_one(cluster, families, number)
         wait_until(lambda: in_sync(cluster), PATIENCE, "all in sync")
@@ -156,12 +139,3 @@ def main():
             family.end_producing()
         for family in families:
             family.judge()
-    print(f"{KILLS} kills in {time.monotonic() - began:.0f} s")
-
-
-if __name__ == "__main__":
-    try:
-        main()
-    except Exception as failure:  # once more in a line, behind the logs, of which some see only the end
-        traceback.print_exc()
-        sys.exit(f"FAILED: {type(failure).__name__}: {' '.join(str(failure).split())[:300]}")

@@ -1,37 +1,32 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What was acknowledged with acks=all outlives losses of three real nodes: all processes at once, of which one stays
 away and then comes with an empty disk; one of the two disks that hold a record."""
 import contextlib
-import json
-import pathlib
 import shutil
 import socket
-import sys
-import time
 
-from cairn_process import CAIRN, run, start_all
-from clusters import temporary_cluster
+import pytest
+
+from cairn_process import start_all
+from command_line import Cli
 from waiting import wait_until
+
+pytestmark = pytest.mark.cluster(size=3)
 
 RECORDS = 300
 PATIENCE = 60
 
 
-def cairn(node, *arguments, **options):
-    return run(CAIRN, "--bootstrap", node.bootstrap, *arguments, **options)
-
-
 def produce(node, topic):
-    cairn(node, "produce", topic, "--key-separator", ":", stdin="".join(f"k{i}:{i}\n" for i in range(RECORDS)))
+    Cli(node.bootstrap)("produce", topic, "--key-separator", ":", stdin="".join(f"k{i}:{i}\n" for i in range(RECORDS)))
 
 
 def count(node, topic):
-    return len(cairn(node, "consume", topic, "--exit").split())
+    return len(Cli(node.bootstrap)("consume", topic, "--exit").split())
 
 
 def partitions(node, topic):
-    return json.loads(cairn(node, "topic", "describe", topic, "--json"))[0]["partitions"]
+    return Cli(node.bootstrap).json("topic", "describe", topic)[0]["partitions"]
 
 
 def wait_for_leaders(node, topic):
@@ -60,10 +55,10 @@ def kill_all(nodes):
         node.process.wait()
 
 
-def all_at_once(cluster):
+def test_all_at_once(cluster):
     *back, away = cluster.nodes
-    cairn(away, "topic", "create", "power", "--partitions", "6")
-    cairn(away, "topic", "create", "lenient", "--partitions", "6", "--config", "min.insync.replicas=1")
+    Cli(away.bootstrap)("topic", "create", "power", "--partitions", "6")
+    Cli(away.bootstrap)("topic", "create", "lenient", "--partitions", "6", "--config", "min.insync.replicas=1")
     for topic in ("power", "lenient"):
         produce(away, topic)
     kill_all(cluster.nodes)
@@ -78,9 +73,9 @@ def all_at_once(cluster):
         assert count(away, topic) == RECORDS, f"{count(away, topic)} records of {topic} are left"
 
 
-def one_of_two_copies(cluster):
+def test_one_of_two_copies(cluster):
     one, two, three = cluster.nodes
-    cairn(three, "topic", "create", "pair", "--assign", "1,2")
+    Cli(three.bootstrap)("topic", "create", "pair", "--assign", "1,2")
     produce(three, "pair")
     two.stop()
     kill_all([one])
@@ -89,15 +84,3 @@ def one_of_two_copies(cluster):
     one.start()
     wait_for_copies(three, "pair")
     assert count(three, "pair") == RECORDS, f"{count(three, 'pair')} records are left"
-
-
-def main():
-    for part in (all_at_once, one_of_two_copies):
-        with temporary_cluster() as cluster:
-            began = time.monotonic()
-            part(cluster)
-            print(f"{part.__name__}: nothing is lost, {time.monotonic() - began:.1f} s", flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,20 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Connection limits do not starve replication on a listener that brokers share with clients, and still hold for clients."""
-import pathlib
 import re
 import struct
-import sys
 import urllib.request
 
-from clusters import temporary_cluster
-from waiting import wait_until
-from checks import run_checks
+import pytest
+
+from waiting import wait_for_records, wait_until
 from wire import API_VERSIONS, CREATE_TOPICS, PRODUCE, Client, array, record_batch, string
 
 SHARDS, LIMIT = 16, 24  # the limit also applies to the controllers' listener
 RESERVE = 2 * 5 * SHARDS  # for two other brokers at one address
 BROKERS, CLIENTS = "127.0.0.1", "127.0.0.2"
+
+pytestmark = pytest.mark.cluster(size=3, cairn_data_shards=SHARDS)
 
 
 def served(node, source, attempts):
@@ -34,13 +33,13 @@ def replicate(client):
     """Writes to a partition on each shard of broker 1. All three replicas must acknowledge."""
     assignments = array([struct.pack(">iiiii", index, 3, 1, 2, 3) for index in range(SHARDS)])
     topic = string("t") + struct.pack(">ih", -1, -1) + assignments + array([string("min.insync.replicas") + string("3")])
-    answer = client.call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", 10000, 0))
-    answer.take(8), answer.string()
-    assert answer.number("h") == 0
+    response = client.call(CREATE_TOPICS, 2, array([topic]) + struct.pack(">ib", 10000, 0))
+    response.take(8), response.string()
+    assert response.number("h") == 0
     for index in range(SHARDS):
         body = client.produce_body("t", index, record_batch([b"x"]), timeout=2000)
-        wait_until(lambda produce=body: client.produce_answer(client.call(PRODUCE, 3, produce))[0] == 0, 30,
-                   f"replication of partition {index}")
+        wait_for_records(lambda produce=body: client.produce_answer(client.call(PRODUCE, 3, produce))[0] == 0, 30,
+                         f"replication of partition {index}")
 
 
 def connections(node):
@@ -48,25 +47,22 @@ def connections(node):
         return int(float(re.search(r'connection_count\{listener="PLAINTEXT"\} (\S+)', response.read().decode())[1]))
 
 
-def brokers_pass_the_limit_of_an_address(_):
-    with temporary_cluster(cairn_data_shards=SHARDS, max_connections_per_ip=LIMIT) as cluster:
-        leader = cluster.nodes[0]
-        clients = served(leader, CLIENTS, LIMIT + 5)
-        assert len(clients) == LIMIT, len(clients)
-        replicate(clients[0])
-        wait_until(lambda: connections(leader) < LIMIT + 3 * SHARDS, 30, "the close of idle replication connections")
-        beside_brokers = served(leader, BROKERS, LIMIT + RESERVE)
-        assert len(beside_brokers) <= LIMIT + RESERVE - 2 * SHARDS, len(beside_brokers)
+@pytest.mark.cluster(max_connections_per_ip=LIMIT)
+def test_brokers_pass_the_limit_of_an_address(cluster):
+    leader = cluster.nodes[0]
+    clients = served(leader, CLIENTS, LIMIT + 5)
+    assert len(clients) == LIMIT, len(clients)
+    replicate(clients[0])
+    wait_until(lambda: connections(leader) < LIMIT + 3 * SHARDS, 30, "the close of idle replication connections")
+    beside_brokers = served(leader, BROKERS, LIMIT + RESERVE)
+    assert len(beside_brokers) <= LIMIT + RESERVE - 2 * SHARDS, len(beside_brokers)
 
 
-def brokers_pass_the_limit_of_the_node(_):
-    with temporary_cluster(cairn_data_shards=SHARDS, max_connections=LIMIT) as cluster:
-        leader = cluster.nodes[0]
-        clients = served(leader, CLIENTS, LIMIT + 5)
-        assert LIMIT - 4 <= len(clients) <= LIMIT, len(clients)  # the controller's probes count too
-        replicate(clients[0])
-        assert not served(leader, CLIENTS, 1)
-
-
-if __name__ == "__main__":
-    run_checks(brokers_pass_the_limit_of_an_address, brokers_pass_the_limit_of_the_node)
+@pytest.mark.asan
+@pytest.mark.cluster(max_connections=LIMIT)
+def test_brokers_pass_the_limit_of_the_node(cluster):
+    leader = cluster.nodes[0]
+    clients = served(leader, CLIENTS, LIMIT + 5)
+    assert LIMIT - 4 <= len(clients) <= LIMIT, len(clients)  # the controller's probes count too
+    replicate(clients[0])
+    assert not served(leader, CLIENTS, 1)

@@ -4,16 +4,14 @@ and Kafka's own console tools (librdkafka's are chaos_clients.py's), each in a p
 they were told, as those do. Of a tool that says nothing of single records the end tells: it ends well only if all were
 delivered."""
 import contextlib
-import pathlib
 import re
 import subprocess
 import threading
 
-from cairn_process import GO_CLIENT, PYTHON
+from cairn_process import GO_CLIENT, PYTHON, ROOT
 from chaos_clients import Member, Producer
 from kafka_process import TOOLS, java
 
-HERE = pathlib.Path(__file__).resolve().parent
 END_SECONDS = 120
 PADDING = b"x" * 200  # kcat takes blocks of its input, however slowly they fill
 
@@ -182,5 +180,4 @@ def go_client(identity, cluster, rate):
 
 
 def pure_client(identity, cluster, rate):
-    return Stream(identity, cluster.group, cluster, rate, "kafka-python", PYTHON,
-                  HERE / "python/stream.py")
+    return Stream(identity, cluster.group, cluster, rate, "kafka-python", PYTHON, ROOT / "tests/clients/python/stream.py")
