@@ -2,12 +2,16 @@
 // Kafka's command-line tools in one process, so that each does not cost the start of a JVM. A line of
 // standard input is a main class and its arguments, with tabs between; the answer is what it printed,
 // a zero byte, its exit status and a line's end. With the argument `errors` that includes its standard error.
+// Before the main class, `<` and hexadecimal digits give the tool a standard input.
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
@@ -42,7 +46,8 @@ public class Tools {
     BufferedReader lines = new BufferedReader(new InputStreamReader(System.in));
     for (String line; (line = lines.readLine()) != null; ) {
       exitStatus = null;
-      int status = run(line.split("\t", -1));
+      String[] words = line.split("\t", -1);
+      int status = words[0].startsWith("<") ? runWithInput(words) : run(words);
       if (exitStatus != null) status = exitStatus;
       System.out.flush();
       printed.writeTo(answers);
@@ -51,6 +56,17 @@ public class Tools {
       answers.flush();
     }
     Runtime.getRuntime().halt(0);
+  }
+
+  /** The console producer sends its last records in a shutdown hook. */
+  private static int runWithInput(String[] words) throws Exception {
+    List<Runnable> hooks = new ArrayList<>();
+    Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
+    System.setIn(new ByteArrayInputStream(HexFormat.of().parseHex(words[0].substring(1))));
+    int status = run(Arrays.copyOfRange(words, 1, words.length));
+    hooks.forEach(Runnable::run);
+    Exit.resetShutdownHookAdder();
+    return status;
   }
 
   private static int run(String[] words) throws Exception {

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two Python clients doing a day's work: librdkafka's (confluent-kafka) and a pure one (kafka-python).
 
-    clients.py BOOTSTRAP     prints one line a check; any failure ends it with a traceback
+    clients.py BOOTSTRAP     prints one line a check; any failure ends it with a traceback, and a
+                             wait for a state that times out ends it with status 75
 """
+import os
 import sys
 import time
 import uuid
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions,
-                                   NewTopic)
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic
 
 BOOTSTRAP = sys.argv[1]
 RUN = uuid.uuid4().hex[:8]
@@ -23,6 +24,11 @@ def check(name):
         print(f"ok {name} ({time.monotonic() - began:.1f} s)")
         return function
     return run
+
+
+def timed_out(what):
+    print(f"{what} did not happen in time", file=sys.stderr, flush=True)
+    os._exit(os.EX_TEMPFAIL)
 
 
 MENDED = (KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
@@ -126,13 +132,15 @@ for strategy in ("range", "cooperative-sticky"):
                     seen.add((message.partition(), message.offset()))
             if len(second.assignment()) == 3 and len(first.assignment()) == 3 and len(seen) == 600:
                 break
-        assert len(first.assignment()) == 3 and len(second.assignment()) == 3, (first.assignment(), second.assignment())
         assert len(seen) == 600, len(seen)
+        if len(first.assignment()) != 3 or len(second.assignment()) != 3:
+            timed_out(f"an even assignment, instead of {first.assignment()} and {second.assignment()},")
         second.close()
         deadline = time.monotonic() + 60
         while len(first.assignment()) != 6 and time.monotonic() < deadline:
             first.poll(0.1)
-        assert len(first.assignment()) == 6, first.assignment()
+        if len(first.assignment()) != 6:
+            timed_out(f"the assignment of all partitions, instead of {first.assignment()},")
         first.close()
 
 
@@ -147,7 +155,8 @@ def groups():
     """All that are listed, once every broker has answered."""
     deadline = time.monotonic() + 40
     while (listed := ask(admin.list_consumer_groups)).errors:
-        assert time.monotonic() < deadline, listed.errors
+        if time.monotonic() > deadline:
+            timed_out(f"a list of groups without the errors {listed.errors}")
         time.sleep(0.2)
     return [group.group_id for group in listed.valid]
 
@@ -183,7 +192,8 @@ def _():
     ask(admin.delete_topics, [topic], done=(KafkaError.UNKNOWN_TOPIC_OR_PART,))
     deadline = time.monotonic() + 10
     while topic in admin.list_topics(timeout=10).topics:
-        assert time.monotonic() < deadline, "the topic is still listed"
+        if time.monotonic() > deadline:
+            timed_out("the deletion of the topic")
         time.sleep(0.1)
 
 

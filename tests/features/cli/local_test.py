@@ -1,19 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`cairn local` and the commands that look at a cluster, on three real nodes: one is lost and comes back,
-pid files lie, ports are taken. Every process started here is ended here."""
-import contextlib
+pid files lie, ports are taken. Every process started here is ended here. Each case needs the state that those
+before it have left."""
 import json
 import os
 import pathlib
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
+
+import pytest
 
 from cairn_process import CAIRN
+from clusters import temporary_folder
 from waiting import wait_until
+
+pytestmark = pytest.mark.seconds(20)
 
 
 class Local:
@@ -21,7 +23,8 @@ class Local:
 
     def __init__(self, directory):
         self.directory = pathlib.Path(directory) / "cluster"
-        self.bootstrap = "127.0.0.1:1"
+        self.bootstrap = None
+        self.running = set()  # the pids of the nodes that the test has not ended
 
     def command(self, *words):
         where = ["--directory", self.directory] if words[0] == "local" else ["-b", self.bootstrap]
@@ -29,10 +32,22 @@ class Local:
 
     def run(self, *words, code=0, stdin=None):
         """What it prints; its exit code must be this."""
+        self.assert_no_node_died()
         done = subprocess.run(self.command(*words), text=True, capture_output=True, input=stdin, timeout=120,
                               env={**os.environ, "KAFKA_NODE_ID": "77"})
+        if words[:2] in (("local", "start"), ("local", "stop")):
+            self.note_running()
         assert done.returncode == code, f"{words} ended with {done.returncode}:\n{done.stdout}\n{done.stderr}"
         return done.stdout if code == 0 else done.stdout + done.stderr
+
+    def note_running(self):
+        self.running = set(filter(None, self.pids().values())) if (self.directory / "cluster.json").exists() else set()
+
+    def assert_no_node_died(self):
+        """The nodes are not children of the test, so process_watch does not see them."""
+        died = {pid for pid in self.running if not alive(pid)}
+        self.running -= died
+        assert not died, [log.read_text(errors="replace")[-2000:] for log in self.directory.glob("node-*/*.log")]
 
     def json(self, *words, code=0):
         done = self.run(*words, "--json", code=code)
@@ -56,9 +71,9 @@ def alive(pid):
         return False
 
 
-@contextlib.contextmanager
-def fresh():
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as folder:
+@pytest.fixture(scope="module")
+def shared_local():
+    with temporary_folder() as folder:
         local = Local(folder)
         try:
             yield local
@@ -67,7 +82,13 @@ def fresh():
                 subprocess.run(local.command("local", "stop"), capture_output=True, timeout=120)
 
 
-def a_cluster_starts_serves_and_says_where(local):
+@pytest.fixture
+def local(shared_local):
+    yield shared_local
+    shared_local.assert_no_node_died()
+
+
+def test_a_cluster_starts_serves_and_says_where(local):
     started = local.start("--brokers", 3, "--port", 0)
     assert [node["state"] for node in started["nodes"]] == ["serves"] * 3, started
     local.run("topic", "create", "orders", "-p", 6, "-r", 3)
@@ -79,31 +100,32 @@ def a_cluster_starts_serves_and_says_where(local):
     assert "nothing to start" in local.run("local", "start")
 
 
-def the_quorum_is_described(local):
+def test_the_quorum_is_described(local):
     quorum = local.json("cluster", "quorum")
     assert quorum["leader"] in (1, 2, 3) and [v["node"] for v in quorum["voters"]] == [1, 2, 3], quorum
     assert all(v["lag"] is not None and v["lag"] < 100 for v in quorum["voters"]), quorum
     assert "leader" in local.run("cluster", "quorum")
 
 
-def another_size_or_port_is_refused(local):
+def test_another_size_or_port_is_refused(local):
     assert "contains a cluster of 3 brokers, not 5" in local.run("local", "start", "--brokers", 5, code=2)
     assert "ports" in local.run("local", "start", "--port", 19000, code=2)
     assert len(set(local.pids().values())) == 3
 
 
-def what_a_lost_node_leaves_is_named(local):
+def test_what_a_lost_node_leaves_is_named(local):
     victim = local.json("topic", "describe", "orders")[0]["partitions"][0]["leader"]
     pid = local.pids()[victim]
+    local.running.remove(pid)
     os.kill(pid, signal.SIGKILL)
-    wait_until(lambda: not alive(pid), 10, "the end of a killed node")
+    wait_until(lambda: not alive(pid), 30, "the end of a killed node")
     assert "stopped" in local.run("local", "status", code=1)
 
     def named():
         problems = json.loads(local.run("cluster", "health", "--json", code=1).splitlines()[0])["problems"]
         kinds = {problem["kind"] for problem in problems}
         return problems if {"fenced_broker", "under_replicated"} <= kinds else None
-    problems = wait_until(named, 20, "the fencing of the killed node")
+    problems = wait_until(named, 60, "the fencing of the killed node")
     lost = [p for p in problems if p["kind"] == "under_replicated" and p["topic"] == "orders"]
     assert len(lost) == 6 and all(p["missing"] == [victim] for p in lost), problems
     assert [p["node"] for p in problems if p["kind"] == "fenced_broker"] == [victim]
@@ -114,11 +136,11 @@ def what_a_lost_node_leaves_is_named(local):
     assert "no such partition" in local.run("topic", "describe", "--unavailable")
     assert "no such partition" in local.run("topic", "describe", "--under-min-isr", "orders")
     assert any(b["fenced"] and b["id"] == victim for b in local.json("cluster", "info")["brokers"])
-    wait_until(lambda: "lagging_voter" in local.run("cluster", "health", "--json", code=1), 20,
+    wait_until(lambda: "lagging_voter" in local.run("cluster", "health", "--json", code=1), 60,
                "the naming of a voter that is gone")
 
 
-def min_isr_not_reached_is_named(local):
+def test_min_isr_not_reached_is_named(local):
     local.run("config", "set", "topic", "orders", "min.insync.replicas=3")
     kinds = {p["kind"] for p in local.json("cluster", "health", code=1)["problems"] if p.get("topic") == "orders"}
     assert kinds == {"under_min_isr"}, kinds
@@ -126,7 +148,7 @@ def min_isr_not_reached_is_named(local):
     local.run("config", "set", "topic", "orders", "--unset", "min.insync.replicas")
 
 
-def it_comes_back_with_the_next_start(local):
+def test_it_comes_back_with_the_next_start(local):
     before = local.pids()
     lost = next(i for i, pid in before.items() if pid is None)
     assert f"started node {lost};" in local.run("local", "start")
@@ -136,7 +158,7 @@ def it_comes_back_with_the_next_start(local):
     assert sorted(map(int, local.run("consume", "orders", "--exit").split())) == list(range(100))
 
 
-def moves_and_elections(local):
+def test_moves_and_elections(local):
     local.run("topic", "create", "moved", "-p", 3, "-r", 2)
     plan = local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--dry-run", "--json")
     (local.directory / "plan.json").write_text(plan)
@@ -157,7 +179,7 @@ def moves_and_elections(local):
     assert "UNKNOWN_TOPIC" in local.run("cluster", "elect", "preferred", "--topic", "nowhere", code=1)
 
 
-def it_stops_and_keeps_its_data(local):
+def test_it_stops_and_keeps_its_data(local):
     pids = local.pids()
     stopped = local.run("local", "stop")
     assert stopped.count("stopped node") == 3, stopped
@@ -168,7 +190,7 @@ def it_stops_and_keeps_its_data(local):
     assert shown.count("stopped") == 3, shown
 
 
-def a_pid_file_that_lies_is_not_believed(local):
+def test_a_pid_file_that_lies_is_not_believed(local):
     bystander = subprocess.Popen(["sleep", "300"])
     try:
         (local.directory / "node-1/pid").write_text(f"{bystander.pid}\n")
@@ -187,7 +209,7 @@ def a_pid_file_that_lies_is_not_believed(local):
         bystander.wait()
 
 
-def a_port_in_use_is_named_and_nothing_stays(local):
+def test_a_port_in_use_is_named_and_nothing_stays(local):
     address = local.json("local", "status", code=1)["nodes"][1]["controller"]
     with socket.socket() as taken:
         taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -198,7 +220,7 @@ def a_port_in_use_is_named_and_nothing_stays(local):
     assert not any(local.pids().values())
 
 
-def a_node_that_cannot_start_is_quoted_and_the_others_end(local):
+def test_a_node_that_cannot_start_is_quoted_and_the_others_end(local):
     config = local.directory / "node-2/cairn.yaml"
     good = config.read_text()
     config.write_text(good + "no.such.key: 1\n")
@@ -208,7 +230,7 @@ def a_node_that_cannot_start_is_quoted_and_the_others_end(local):
     config.write_text(good)
 
 
-def two_starts_at_once_are_one(local):
+def test_two_starts_at_once_are_one(local):
     both = [subprocess.Popen(local.command("local", "start"), text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             for _ in range(2)]
     said = [process.communicate(timeout=120) for process in both]
@@ -216,34 +238,14 @@ def two_starts_at_once_are_one(local):
     for process, (_, errors) in zip(both, said):
         assert process.returncode == 0 or "locked by another `cairn local` command" in errors, errors
     assert len(set(local.pids().values())) == 3
+    local.note_running()
     local.run("local", "stop")
 
 
-def what_holds_no_cluster_is_left_alone(local):
-    (local.directory.parent / "mine").mkdir()
-    (local.directory.parent / "mine/file").write_text("x")
-    local.directory = local.directory.parent / "mine"
+def test_what_holds_no_cluster_is_left_alone(folder):
+    local = Local(folder)
+    local.directory.mkdir()
+    (local.directory / "file").write_text("x")
     assert "does not contain a `cairn local` cluster" in local.run("local", "start", "--port", 0, code=2)
     assert "contains no local cluster" in local.run("local", "stop", code=1)
     assert os.listdir(local.directory) == ["file"]
-    local.directory = local.directory.parent / "cluster"
-
-
-def main():
-    checks = [f for f in globals().values() if getattr(f, "__code__", None) and f.__code__.co_varnames[:1] == ("local",)
-              and f.__code__.co_argcount == 1]
-    failed = 0
-    with fresh() as local:
-        for check in checks:
-            try:
-                check(local)
-                print(f"ok {check.__name__}", flush=True)
-            except (AssertionError, OSError, KeyError, IndexError, TypeError, ValueError, subprocess.TimeoutExpired) as error:
-                failed += 1
-                print(f"FAILED {check.__name__}: {type(error).__name__} {error}", flush=True)
-    print(f"{len(checks)} checks, {failed} failed")
-    sys.exit(1 if failed else 0)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,28 +1,27 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A Go program (go/main.go), then franz-go's own kgo tests as upstream runs them (topics of 7, 11 and 31
-partitions, 500,000 records where CAIRN_KGO_RECORDS says so), against cairnd. The SCRAM tests are left out,
-and are named as left out. A test counts if it needs a broker: the others pass against nothing.
-
-    franz_go_test.py [3]     on three nodes at replication factor 3, only those that need a broker
-"""
+"""A Go program (tests/clients/go), then franz-go's own kgo tests as upstream runs them (topics of 7, 11 and 31 partitions,
+500,000 records where CAIRN_KGO_RECORDS says so), against one cairnd with one data shard, and against three at replication
+factor 3. The SCRAM tests are left out, and so are those that need no broker: they pass against nothing."""
 import os
 import re
 import subprocess
-import sys
-import pathlib
+
+import pytest
 
 from cairn_process import CACHE, GO_CLIENT, run
-from clusters import temporary_node, temporary_cluster
-from needs import skip
+from needs import need_clients
 
 LEFT_OUT = ["TestScram"]
 SOURCE = CACHE / "franz-go/pkg/kgo"
-REPLICAS = sys.argv[1] if len(sys.argv) > 1 else "1"
-RECORDS = os.environ.get("CAIRN_KGO_RECORDS", "50000" if REPLICAS == "1" else "10000")
+ONE_SHARD, THREE_NODES = pytest.mark.cluster(cairn_data_shards=1), pytest.mark.cluster(size=3)
+ON_BOTH = pytest.mark.parametrize("replicas", [pytest.param(1, marks=ONE_SHARD), pytest.param(3, marks=THREE_NODES)])
+
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90),
+              pytest.mark.cluster(shared=True, auto_create_topics_enable="false", group_min_session_timeout_ms=1000,
+                                  transaction_abort_timed_out_transaction_cleanup_interval_ms=1000)]
 
 
-def tests_that_need_a_broker():
+def kgo_tests_that_need_a_broker():
     """Those that reach, by whatever they call, what gets the broker's address."""
     functions = {}
     for file in SOURCE.glob("*_test.go"):
@@ -37,35 +36,32 @@ def tests_that_need_a_broker():
     return {name for name in need if name.startswith("Test") and name != "TestMain"}
 
 
-def main():
-    if not (CACHE / ".franz-go-1").exists():
-        skip("franz-go is not there (scripts/test --with-clients fetches it; it needs Go)")
-    need = tests_that_need_a_broker()
-    chosen = [f"-test.run=^({'|'.join(sorted(need))})$"] if REPLICAS == "3" else []
-    start = cairn_cluster if REPLICAS == "3" else cairn
-    with start(auto_create_topics_enable="false", group_min_session_timeout_ms=1000,
-               transaction_abort_timed_out_transaction_cleanup_interval_ms=1000) as node:
-        print(run(GO_CLIENT, node.bootstrap, seconds=120))
-        for fault in ("timeout", "lost-commit"):
-            print(run(GO_CLIENT, node.bootstrap, "recover", fault, seconds=120))
-        environment = {"KGO_SEEDS": node.bootstrap, "KGO_TEST_RF": REPLICAS, "KGO_TEST_RECORDS": RECORDS,
-                       "KGO_LOG_LEVEL": "none", "PATH": "/usr/bin:/bin", "HOME": "/tmp"}
-        done = subprocess.run([CACHE / "kgo.test", "-test.v", "-test.timeout=9m", *chosen,
-                               f"-test.skip={'|'.join(LEFT_OUT)}"],
-                              cwd=SOURCE, env=environment, text=True, capture_output=True, timeout=580)
+@ON_BOTH
+def test_a_go_program_works(cluster, replicas):
+    need_clients(GO_CLIENT)
+    print(run(GO_CLIENT, cluster.bootstrap, seconds=120))
+
+
+@ON_BOTH
+@pytest.mark.parametrize("fault", ["timeout", "lost-commit"])
+def test_a_transactional_producer_recovers(cluster, replicas, fault):
+    need_clients(GO_CLIENT)
+    print(run(GO_CLIENT, cluster.bootstrap, "recover", fault, seconds=120))
+
+
+@pytest.mark.parametrize("replicas", [pytest.param(1, marks=[ONE_SHARD, pytest.mark.long]), pytest.param(3, marks=THREE_NODES)])
+def test_the_kgo_tests_pass(cluster, replicas):
+    need_clients(CACHE / "kgo.test", SOURCE)
+    need = kgo_tests_that_need_a_broker()
+    environment = {"KGO_SEEDS": cluster.bootstrap, "KGO_TEST_RF": str(replicas),
+                   "KGO_TEST_RECORDS": os.environ.get("CAIRN_KGO_RECORDS", "50000" if replicas == 1 else "10000"),
+                   "KGO_LOG_LEVEL": "none", "PATH": "/usr/bin:/bin", "HOME": "/tmp"}
+    done = subprocess.run([CACHE / "kgo.test", "-test.v", "-test.timeout=9m", f"-test.run=^({'|'.join(sorted(need))})$",
+                           f"-test.skip={'|'.join(LEFT_OUT)}"], cwd=SOURCE, env=environment, text=True, capture_output=True, timeout=580)
     results = re.findall(r"^--- (PASS|FAIL|SKIP): (\S+) \(([\d.]+)s\)", done.stdout, re.M)
     for word in ("PASS", "FAIL", "SKIP"):
-        named = sorted(name for result, name, _ in results if result == word)
-        needy = [name for name in named if name in need]
-        print(f"{word} {len(named)}, {len(needy)} of which need a broker: {', '.join(needy)}")
-        if word != "PASS":
-            print(f"     others: {', '.join(name for name in named if name not in need)}")
+        named = sorted(f"{name} ({seconds} s)" for result, name, seconds in results if result == word)
+        print(f"{word} {len(named)}: {', '.join(named)}")
     ran = {name for _, name, _ in results}
     print(f"left out of {len(need)} that need a broker: {', '.join(sorted(need - ran))} (by {', '.join(LEFT_OUT)})")
-    if done.returncode != 0 or not ran & need:
-        print(done.stdout[-8000:])
-        sys.exit(1)
-
-
-if __name__ == "__main__":
-    main()
+    assert done.returncode == 0 and ran & need, done.stdout[-8000:]

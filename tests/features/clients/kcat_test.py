@@ -1,19 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """kcat (librdkafka) against cairnd: metadata, every codec on the wire as asked for, group and offsets."""
-import pathlib
-import shutil
-import sys
+import pytest
 
 from cairn_process import CAIRN, run
 from clusters import temporary_node
-from needs import skip
+from needs import need_clients
+
+pytestmark = pytest.mark.with_clients
 
 
-def main():
-    if not shutil.which("kcat"):
-        skip("kcat is not installed (scripts/test --with-clients installs it)")
-    with temporary_node(num_partitions=4) as node:
+@pytest.mark.parametrize("shards", [1, pytest.param(3, marks=pytest.mark.tsan)])
+def test_metadata_codecs_groups_offsets_and_headers(shards):
+    need_clients("kcat")
+    with temporary_node(num_partitions=4, cairn_data_shards=shards) as node:
         kcat = ("kcat", "-b", node.bootstrap)
         assert "broker 1 at" in run(*kcat, "-L")
         lines = "".join(f"k{i % 7}:line {i}\n" for i in range(500))
@@ -35,8 +34,3 @@ def main():
         assert sum(int(end[-1]) for end in ends) == 500 and all(start[-1] == "0" for start in starts), (ends, starts)
         run(*kcat, "-P", "-t", "kcat-headers", "-H", "a=1", "-H", "b=", stdin="with headers\n")
         assert "a=1,b=" in run(*kcat, "-C", "-t", "kcat-headers", "-e", "-q", "-f", "%h %s\\n")
-    print("kcat: metadata, five codecs, group, offsets by query, headers")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,37 +1,73 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The native client, as the `cairn` command, against a real Apache Kafka: topics, a file produced
 with keys and read back through a group, codecs, members that share and hand over partitions; and the same
-data seen and written by Kafka's own tools. The library's examples, against Kafka and Cairn."""
+data seen and written by Kafka's own tools. The library's examples, against Kafka and Cairn.
+The cases with the fixture `events` change that topic and its group in their order in this file."""
 import collections
 import contextlib
 import json
-import os
-import pathlib
 import signal
 import subprocess
-import sys
-import tempfile
-import time
+
+import pytest
 
 from cairn_process import CAIRN, run
-from clusters import temporary_node
-from waiting import wait_until
-from kafka_process import tool
 from clusters import temporary_kafka
-from needs import need_jars
+from command_line import Cli
+from kafka_process import TOOLS, Toolbox, java
+from waiting import wait_for_records, wait_until
+
+pytestmark = pytest.mark.seconds(60)
 
 RECORDS, PARTITIONS = 20000, 4
 LINES = [f"key-{i % 97}:line {i} of the file" for i in range(RECORDS)]
 FORMAT = "%k:%s\n"
 
 
-def cairn(node, *arguments, stdin=None, seconds=60):
-    return run(CAIRN, "--bootstrap", node.bootstrap, *arguments, stdin=stdin, seconds=seconds)
+@pytest.fixture(scope="module")
+def shared_kafka():
+    with temporary_kafka(offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2) as kafka:
+        yield kafka
+
+
+@pytest.fixture
+def node(request, shared_kafka):
+    yield shared_kafka
+    if request.session.testsfailed:
+        print(shared_kafka.log_tail())
+
+
+@pytest.fixture(params=["cluster", pytest.param("shared_kafka", marks=pytest.mark.with_clients)], ids=["cairn", "kafka"])
+def broker(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture(scope="module")
+def tool(shared_kafka):
+    with contextlib.closing(Toolbox(shared_kafka.directory / "tools.log")) as toolbox:
+        yield toolbox
+
+
+@pytest.fixture(scope="module")
+def file(shared_kafka):
+    path = shared_kafka.directory / "in"
+    path.write_text("".join(line + "\n" for line in LINES))
+    return path
+
+
+@pytest.fixture(scope="module")
+def events(shared_kafka, file):
+    """The topic of this name, with the file's lines."""
+    cairn(shared_kafka, "topic", "create", "events", "--partitions", PARTITIONS, "-c", "retention.ms=3600000")
+    cairn(shared_kafka, "produce", "events", file, "--key-separator", ":")
+
+
+def cairn(node, *arguments, **options):
+    return Cli(node.bootstrap)(*arguments, **options)
 
 
 def cairn_json(node, *arguments):
-    return json.loads(cairn(node, *arguments, "--json"))
+    return Cli(node.bootstrap).json(*arguments)
 
 
 def consumed(node, *arguments):
@@ -43,15 +79,14 @@ def same_lines(got, expected, what):
     assert not missing and not extra, f"{what}: {missing.total()} missing, {extra.total()} too many: {list(extra)[:3]}"
 
 
-def topics_are_made_and_described(node, folder):
+@pytest.mark.with_clients
+def test_topics_are_made_and_described(node, events):
     assert cairn_json(node, "cluster", "info")
-    cairn(node, "topic", "create", "events", "--partitions", PARTITIONS, "-c", "retention.ms=3600000")
     assert '"retention.ms": "3600000"' in json.dumps(cairn_json(node, "topic", "describe", "events"))
 
 
-def a_file_goes_in_and_comes_out_through_a_group(node, folder):
-    (folder / "in").write_text("".join(line + "\n" for line in LINES))
-    cairn(node, "produce", "events", folder / "in", "--key-separator", ":")
+@pytest.mark.with_clients
+def test_a_file_goes_in_and_comes_out_through_a_group(node, events):
     got = consumed(node, "events", "--group", "readers")
     same_lines(got, LINES, "the file")
     for key in ("key-0:", "key-42:", "key-96:"):
@@ -61,20 +96,22 @@ def a_file_goes_in_and_comes_out_through_a_group(node, folder):
     assert consumed(node, "events", "--group", "readers") == [], "something was read twice"
 
 
-def every_codec_goes_both_ways(node, folder):
+@pytest.mark.with_clients
+def test_every_codec_goes_both_ways(node, file):
     for codec in ("gzip", "snappy", "lz4", "zstd"):
         cairn(node, "topic", "create", f"codec-{codec}", "-p", 2)
-        cairn(node, "produce", f"codec-{codec}", folder / "in", "-K", ":", "-z", codec)
+        cairn(node, "produce", f"codec-{codec}", file, "-K", ":", "-z", codec)
         same_lines(consumed(node, f"codec-{codec}"), LINES, codec)
 
 
-def every_partitioner_and_acks_write_all(node, folder):
+@pytest.mark.with_clients
+def test_every_partitioner_and_acks_write_all(node, file):
     cairn(node, "topic", "create", "in-turn", "-p", PARTITIONS)
-    cairn(node, "produce", "in-turn", folder / "in", "-K", ":", "--partitioner", "round-robin", "--acks", 0)
+    cairn(node, "produce", "in-turn", file, "-K", ":", "--partitioner", "round-robin", "--acks", 0)
     cairn(node, "topic", "create", "by-batch", "-p", PARTITIONS)
-    cairn(node, "produce", "by-batch", folder / "in", "-K", ":", "--partitioner", "sticky", "--acks", 1)
+    cairn(node, "produce", "by-batch", file, "-K", ":", "--partitioner", "sticky", "--acks", 1)
     read = lambda topic: cairn(node, "consume", topic, "--exit", "-f", "%p " + FORMAT).splitlines()  # noqa: E731
-    in_turn = wait_until(lambda: len(lines := read("in-turn")) >= RECORDS and lines, 30, "writing what nobody waits for")
+    in_turn = wait_for_records(lambda: len(lines := read("in-turn")) >= RECORDS and lines, 30, "writing what nobody waits for")
     by_batch = read("by-batch")
     for lines in (in_turn, by_batch):
         same_lines([line.split(" ", 1)[1] for line in lines], LINES, "partitioned")
@@ -82,9 +119,13 @@ def every_partitioner_and_acks_write_all(node, folder):
     assert len({line.split()[0] for line in by_batch if " key-0:" in line}) > 1, "it went by the key"
 
 
-def a_pattern_takes_in_the_topics_that_match(node, folder):
+@pytest.mark.with_clients
+def test_a_pattern_takes_in_the_topics_that_match(node, file):
+    for topic in ("match-a", "match-b", "match-c"):
+        cairn(node, "topic", "create", topic, "-p", 2)
+        cairn(node, "produce", topic, file, "-K", ":")
     for group in ((), ("--group", "matchers")):
-        same_lines(consumed(node, "--regex", "codec-(gzip|zstd)", *group), LINES + LINES, f"a pattern {group}")
+        same_lines(consumed(node, "--regex", "match-(a|c)", *group), LINES + LINES, f"a pattern {group}")
 
 
 def group_partitions(node, group):
@@ -130,13 +171,14 @@ def shared_by(node, group, count):
     return None not in shares and len(sizes) == count and sum(sizes) == PARTITIONS and sizes[-1] - sizes[0] <= 1
 
 
-def commits_before_it_prints_when_told_to(node, folder):
+@pytest.mark.with_clients
+def test_commits_before_it_prints_when_told_to(node, events):
     """Nobody reads what it prints, so that it is stuck in the middle when it is killed."""
     member = ("events", "--group", "before", "--instance-id", "me", "--commit", "before")
     process = subprocess.Popen([CAIRN, "--bootstrap", node.bootstrap, "consume", *member, "-f", FORMAT],
                                stdout=subprocess.PIPE, text=True)
     try:
-        wait_until(lambda: any(p["committed"] for p in group_partitions(node, "before")), 30, "a commit")
+        wait_for_records(lambda: any(p["committed"] for p in group_partitions(node, "before")), 30, "a commit")
     finally:
         process.kill()
         printed = process.communicate()[0]
@@ -144,49 +186,38 @@ def commits_before_it_prints_when_told_to(node, folder):
     assert not collections.Counter(got) - collections.Counter(LINES), "something was read twice"
 
 
-def members_share_and_hand_over(node, folder, assignor):
+@pytest.mark.with_clients
+@pytest.mark.parametrize("assignor", ["range", "roundrobin", "cooperative-sticky"])
+def test_members_share_and_hand_over(node, folder, events, assignor):
     group = f"shared-{assignor}"
-    began = time.monotonic()
     with member(node, folder, group, "one", assignor) as one:
         wait_until(lambda: shared_by(node, group, 1), 30, "all partitions with the first member")
         with member(node, folder, group, "two", assignor):
             wait_until(lambda: shared_by(node, group, 2), 30, "two members with two partitions each")
-            print(f"   {assignor}: two members share after {time.monotonic() - began:.1f} s", flush=True)
             one.send_signal(signal.SIGINT)
             assert one.wait(20) == 0, one.stderr.read()
             wait_until(lambda: shared_by(node, group, 1), 30, "all partitions with the second member")
             read = lambda: set((folder / f"{group}-one").read_text().splitlines() +  # noqa: E731
                                (folder / f"{group}-two").read_text().splitlines())
-            wait_until(lambda: read() >= set(LINES), 30, "reading everything")
+            wait_for_records(lambda: read() >= set(LINES), 30, "reading everything")
             assert read() == set(LINES), "something was invented"
 
 
-def members_share_with_range(node, folder):
-    members_share_and_hand_over(node, folder, "range")
-
-
-def members_share_with_roundrobin(node, folder):
-    members_share_and_hand_over(node, folder, "roundrobin")
-
-
-def members_share_with_cooperative_sticky(node, folder):
-    members_share_and_hand_over(node, folder, "cooperative-sticky")
-
-
-def kafkas_consumer_reads_what_our_producer_wrote(node, folder):
+@pytest.mark.with_clients
+def test_kafkas_consumer_reads_what_our_producer_wrote(node, tool, events):
     out = tool("console-consumer", "--bootstrap-server", node.bootstrap, "--topic", "events", "--from-beginning",
                "--max-messages", RECORDS, "--timeout-ms", 30000, "--formatter-property", "print.key=true",
                "--formatter-property", "key.separator=:")
     same_lines([line for line in out.splitlines() if line.startswith("key-")], LINES, "Kafka's consumer")
 
 
-def ours_and_kafkas_consumer_share_a_group(node, folder):
+@pytest.mark.with_clients
+def test_ours_and_kafkas_consumer_share_a_group(node, folder, events):
     """The assignment travels between two implementations; which of them leads does not matter."""
-    from kafka_process import TOOLS, java
     for first in ("ours", "theirs"):
         group = f"mixed-{first}"
         theirs = java(TOOLS["console-consumer"], "--bootstrap-server", node.bootstrap, "--topic", "events", "--group",
-                      group, "--consumer-property", "partition.assignment.strategy=" +
+                      group, "--consumer-property", "heartbeat.interval.ms=200", "--consumer-property", "partition.assignment.strategy=" +
                       "org.apache.kafka.clients.consumer.RangeAssignor")
         with contextlib.ExitStack() as stack:
             if first == "ours":
@@ -201,7 +232,8 @@ def ours_and_kafkas_consumer_share_a_group(node, folder):
             wait_until(lambda: shared_by(node, group, 2), 120, f"a shared group that {first} began")
 
 
-def keys_land_where_kafkas_producer_puts_them(node, folder):
+@pytest.mark.with_clients
+def test_keys_land_where_kafkas_producer_puts_them(node, tool):
     some = "".join(line + "\n" for line in LINES[:2000])
     places = {}
     for topic in ("from-java", "from-cairn"):
@@ -215,7 +247,8 @@ def keys_land_where_kafkas_producer_puts_them(node, folder):
     assert len(places["from-java"]) == 97 and places["from-java"] == places["from-cairn"]
 
 
-def a_group_of_the_newer_protocol_is_described(node, folder):
+@pytest.mark.with_clients
+def test_a_group_of_the_newer_protocol_is_described(node, tool):
     cairn(node, "produce", "newer", stdin="one\ntwo\n")
     tool("console-consumer", "--bootstrap-server", node.bootstrap, "--topic", "newer", "--group", "newer", "--from-beginning",
          "--max-messages", 2, "--command-property", "group.protocol=consumer")
@@ -223,7 +256,8 @@ def a_group_of_the_newer_protocol_is_described(node, folder):
     assert [partition["lag"] for partition in group_partitions(node, "newer")] == [0]
 
 
-def groups_and_topics_are_administered(node, folder):
+@pytest.mark.with_clients
+def test_groups_and_topics_are_administered(node, events):
     cairn(node, "group", "reset", "readers", "--topic", "events", "--to", "beginning")
     same_lines(consumed(node, "events", "--group", "readers"), LINES, "after a reset")
     cairn(node, "config", "set", "topic", "events", "retention.ms=7200000")
@@ -237,6 +271,11 @@ def groups_and_topics_are_administered(node, folder):
 GUARANTEES = ("at-least-once", "at-most-once")
 
 
+def produce_numbers(node, topic):
+    cairn(node, "topic", "create", topic, "-p", PARTITIONS)
+    assert f"{RECORDS} delivered, 0 failed" in run(CAIRN.with_name("example_producer"), node.bootstrap, topic, RECORDS)
+
+
 def run_processors(node, folder, life, come_so_far, last_signal):
     """The example, once with each guarantee in a group of that name, until both groups have come so far."""
     with contextlib.ExitStack() as stack:
@@ -248,19 +287,18 @@ def run_processors(node, folder, life, come_so_far, last_signal):
                                                group, *chosen], stdout=out))
             stack.callback(processes[-1].wait)
             stack.callback(processes[-1].kill)
-        wait_until(lambda: all(come_so_far(group_partitions(node, group)) for group in GUARANTEES), 60, "their commits")
+        wait_for_records(lambda: all(come_so_far(group_partitions(node, group)) for group in GUARANTEES), 60, "their commits")
         for process in processes:
             process.send_signal(last_signal)
         return [process.wait(30) for process in processes]
 
 
-def a_killed_processor_keeps_its_guarantee(node, folder):
-    cairn(node, "topic", "create", "numbers", "-p", PARTITIONS)
-    assert f"{RECORDS} delivered, 0 failed" in run(CAIRN.with_name("example_producer"), node.bootstrap, "numbers", RECORDS)
-    everything = set(cairn(node, "consume", "numbers", "--exit", "-f", "%t-%p %o %s\n").splitlines())
+def test_a_killed_processor_keeps_its_guarantee(broker, folder):
+    produce_numbers(broker, "numbers")
+    everything = set(cairn(broker, "consume", "numbers", "--exit", "-f", "%t-%p %o %s\n").splitlines())
     assert len(everything) == RECORDS
-    run_processors(node, folder, "first", lambda partitions: any(p["committed"] for p in partitions), signal.SIGKILL)
-    ended = run_processors(node, folder, "second", lambda partitions: all(p["lag"] == 0 for p in partitions), signal.SIGINT)
+    run_processors(broker, folder, "first", lambda partitions: any(p["committed"] for p in partitions), signal.SIGKILL)
+    ended = run_processors(broker, folder, "second", lambda partitions: all(p["lag"] == 0 for p in partitions), signal.SIGINT)
     assert ended == [0, 0], ended
     for group in GUARANTEES:
         first, second = ((folder / f"{group}-{life}").read_text().splitlines() for life in ("first", "second"))
@@ -274,16 +312,16 @@ def a_killed_processor_keeps_its_guarantee(node, folder):
             assert set(processed) <= everything and max(processed.values()) == 1
 
 
-def an_asio_program_produces_and_is_cancelled(node, folder):
+def test_an_asio_program_produces_and_is_cancelled(broker):
     def ticks():
-        return cairn(node, "consume", "ticks", "--exit", "-f", "%s\n").splitlines()
-    cairn(node, "topic", "create", "ticks", "-p", 1)
-    command = [CAIRN.with_name("example_asio_program"), node.bootstrap, "ticks"]
+        return cairn(broker, "consume", "ticks", "--exit", "-f", "%s\n").splitlines()
+    cairn(broker, "topic", "create", "ticks", "-p", 1)
+    command = [CAIRN.with_name("example_asio_program"), broker.bootstrap, "ticks"]
     assert "5 delivered, 0 failed" in run(*command, 5)
     assert ticks() == [f"tick {i}" for i in range(5)]
     with subprocess.Popen([*command, "1000000"], stdout=subprocess.PIPE, text=True) as process:
         try:
-            wait_until(lambda: len(ticks()) > 5, 30, "its first records")
+            wait_for_records(lambda: len(ticks()) > 5, 30, "its first records")
             process.send_signal(signal.SIGINT)
             output, _ = process.communicate(timeout=30)
         finally:
@@ -292,56 +330,24 @@ def an_asio_program_produces_and_is_cancelled(node, folder):
     assert output == f"{len(ticks()) - 5} delivered, 0 failed\n", output
 
 
-def a_killed_copier_copies_exactly_once(node, folder):
+def test_a_killed_copier_copies_exactly_once(broker):
     """tests/features/transactions/exactly_once_test.py kills more, of a cluster of ours."""
-    cairn(node, "topic", "create", "copy", "-p", PARTITIONS)
+    produce_numbers(broker, "original")
+    cairn(broker, "topic", "create", "copy", "-p", PARTITIONS)
 
     def lines(topic):
-        return sorted(cairn(node, "consume", topic, "--isolation", "committed", "--exit", "-f", "%p %s\n").splitlines(),
+        return sorted(cairn(broker, "consume", topic, "--isolation", "committed", "--exit", "-f", "%p %s\n").splitlines(),
                       key=lambda line: line.split()[0])
-    expected = [line.upper() for line in lines("numbers")]
+    expected = [line.upper() for line in lines("original")]
     assert len(expected) == RECORDS
-    command = [CAIRN.with_name("example_exactly_once"), node.bootstrap, "numbers", "copy", "copiers"]
+    command = [CAIRN.with_name("example_exactly_once"), broker.bootstrap, "original", "copy", "copiers"]
     for last_signal, come_so_far in ((signal.SIGKILL, any), (signal.SIGINT, all)):
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
             try:
-                wait_until(lambda: (parts := group_partitions(node, "copiers")) and come_so_far(
+                wait_for_records(lambda: (parts := group_partitions(broker, "copiers")) and come_so_far(
                     p["committed"] and (come_so_far is any or p["lag"] == 0) for p in parts), 60, "its commits")
                 process.send_signal(last_signal)
                 assert process.wait(30) == (0 if last_signal == signal.SIGINT else -last_signal)
             finally:
                 process.kill()
     assert lines("copy") == expected, "not the same, or not in order"
-
-
-def failures(node, checks):
-    failed = 0
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as folder:
-        for check in checks:
-            began = time.monotonic()
-            try:
-                check(node, pathlib.Path(folder))
-                print(f"ok {check.__name__} ({time.monotonic() - began:.1f} s)", flush=True)
-            except (AssertionError, KeyError, ValueError, subprocess.TimeoutExpired) as error:
-                failed += 1
-                print(f"FAILED {check.__name__}: {type(error).__name__} {error}", flush=True)
-    return failed
-
-
-def main():
-    need_jars()
-    assert CAIRN.exists(), f"{CAIRN} is not built"
-    os.environ.pop("CAIRN_BOOTSTRAP", None)
-    checks = [f for f in globals().values()
-              if getattr(f, "__code__", None) and f.__code__.co_varnames[:2] == ("node", "folder") and f.__code__.co_argcount == 2]
-    with temporary_kafka() as node:
-        failed = failures(node, checks)
-    with temporary_node() as node:
-        failed += failures(node, [a_killed_processor_keeps_its_guarantee, a_killed_copier_copies_exactly_once,
-                                  an_asio_program_produces_and_is_cancelled])
-    print(f"{len(checks) + 3} checks, {failed} failed")
-    sys.exit(1 if failed else 0)
-
-
-if __name__ == "__main__":
-    main()

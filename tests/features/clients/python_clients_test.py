@@ -1,14 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs python/clients.py (confluent-kafka and kafka-python) against cairnd."""
-import pathlib
-import sys
+"""confluent-kafka and kafka-python against cairnd."""
+import pytest
 
-HERE = pathlib.Path(__file__).resolve().parent
-from cairn_process import PYTHON, run
-from clusters import temporary_node
-from needs import need_clients
+from python_clients import need_python_clients, run_python_clients
 
-need_clients(PYTHON)
-with temporary_node() as node:
-    print(run(PYTHON, HERE / "python/clients.py", node.bootstrap, seconds=240))
+pytestmark = [pytest.mark.with_clients, pytest.mark.tsan]
+
+
+def test_the_python_clients_do_their_work(node):
+    need_python_clients()
+    run_python_clients(node.bootstrap)
