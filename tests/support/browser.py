@@ -14,7 +14,7 @@ import urllib.request
 
 from cairn_process import free_port
 from needs import need_clients
-from waiting import wait_until
+from waiting import TimedOut, wait_for_records, wait_until
 
 CHROMIUM = pathlib.Path(shutil.which("chromium") or "/usr/bin/chromium")
 CHROMEDRIVER = pathlib.Path(shutil.which("chromedriver") or "/usr/bin/chromedriver")
@@ -24,7 +24,7 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
 TIMEOUT = 60  # seconds
 # The page changed between the search for an element and the action on it.
-PASSING_ERRORS = ("stale element reference", "element click intercepted", "element not interactable")
+TRANSIENT_ERRORS = ("stale element reference", "element click intercepted", "element not interactable")
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -60,17 +60,22 @@ class Browser:
     def texts(self, selector):
         return self.evaluate("[...document.querySelectorAll(arguments[0])].map(one => one.textContent)", selector)
 
-    def wait(self, condition, what):
+    def wait(self, condition, what, wait=wait_until):
         try:
-            return wait_until(condition, TIMEOUT, what)
+            return wait(condition, TIMEOUT, what)
         except AssertionError as failure:
-            raise AssertionError(f"{failure}; the page shows: {self.evaluate('document.body.innerText')[:2000]}") from None
+            kind = TimedOut if isinstance(failure, TimedOut) else AssertionError
+            raise kind(f"{failure}; the page shows: {self.evaluate('document.body.innerText')[:2000]}") from None
 
-    def find(self, selector, text=""):
+    def find(self, selector, text="", wait=wait_until):
         """Waits for a visible element that contains the text."""
         search = """[...document.querySelectorAll(arguments[0])]
                     .find(one => one.checkVisibility() && one.textContent.includes(arguments[1]))"""
-        return self.wait(lambda: self.evaluate(search, selector, text), f"{selector} with {text!r}")
+        return self.wait(lambda: self.evaluate(search, selector, text), f"{selector} with {text!r}", wait)
+
+    def find_data(self, selector, text=""):
+        """Like find(), for an element that shows records or offsets."""
+        return self.find(selector, text, wait_for_records)
 
     def wait_for_none(self, selector):
         self.wait(lambda: not self.texts(selector), f"the removal of {selector}")
@@ -81,7 +86,7 @@ class Browser:
             try:
                 self.call(f"/element/{element}/click")
             except AssertionError as failure:
-                if not any(error in str(failure) for error in PASSING_ERRORS):
+                if not any(error in str(failure) for error in TRANSIENT_ERRORS):
                     raise
                 return False
             return True

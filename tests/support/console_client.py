@@ -65,7 +65,8 @@ def violations(schema, value, where="$"):
 def parse(body):
     """Stricter than json.loads(): it rejects invalid UTF-8, repeated names, NaN and Infinity."""
     def unique(pairs):
-        assert len(dict(pairs)) == len(pairs), f"an object repeats a name: {pairs}"
+        if len(dict(pairs)) != len(pairs):
+            raise SchemaError(f"an object repeats a name: {pairs}")
         return dict(pairs)
 
     def reject(constant):
@@ -73,7 +74,7 @@ def parse(body):
     try:
         return json.loads(body.decode(), object_pairs_hook=unique, parse_constant=reject)
     except ValueError as error:
-        raise AssertionError(f"the body is not JSON ({error}): {body[:500]!r}") from None
+        raise SchemaError(f"the body is not JSON ({error}): {body[:500]!r}") from None
 
 
 def arguments_of(method, path):

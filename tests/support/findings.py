@@ -5,29 +5,32 @@ import concurrent.futures
 import contextlib
 import json
 import os
-import pathlib
 import shlex
 import shutil
 import socket
 import struct
 import subprocess
-import sys
 import tempfile
 import threading
 import time
-import traceback
 
 import wire
 from cairn_process import CAIRN
-from waiting import wait_until
+from command_line import Cli
 from group_wire import Group
 from transaction_wire import coordinator_of
+from waiting import TimedOut, wait_for_records, wait_until
 from wire import array, data, record_batch, string
 
 USAGE_ERROR = 2
 AN_HOUR_MS = 3_600_000
 # The option that shortens the wait for a stall to one second.
 SOON = ("--stalled-after", 1)
+# Settings for a single node that starts quickly.
+ALONE = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2, "cairn.data.shards": 2,
+         "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1}
+# The number of consecutive results that must be free of findings.
+CLEAN_RESULTS = 4
 PARSED = set()
 
 
@@ -37,31 +40,12 @@ def is_about_this_machine(finding):
     return usage.free < usage.total / 10 and finding["code"].startswith(("disk_filling", "retention_"))
 
 
-class Operator:
-    """Runs `cairn` against one cluster, with these global options."""
+class Operator(Cli):
+    """Runs diagnoses. `ignores` selects findings that are true of the test machine, not of the test."""
 
     def __init__(self, bootstrap, *options, ignores=is_about_this_machine):
-        self.bootstrap, self.options, self.ignores = bootstrap, options, ignores
-
-    def command(self, *words):
-        return [str(word) for word in (CAIRN, "-b", self.bootstrap, *self.options, *words)]
-
-    def attempt(self, *words, stdin=""):
-        return subprocess.run(self.command(*words), input=stdin, capture_output=True, text=True, timeout=90)
-
-    def __call__(self, *words, stdin=""):
-        done = self.attempt(*words, stdin=stdin)
-        assert done.returncode == 0, (words, done.returncode, done.stdout, done.stderr)
-        return done.stdout
-
-    @contextlib.contextmanager
-    def in_background(self, *words):
-        process = subprocess.Popen(self.command(*words), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        try:
-            yield process
-        finally:
-            process.kill()
-            process.wait()
+        super().__init__(bootstrap, *options)
+        self.ignores = ignores
 
     def diagnose(self, subject, *options):
         """The JSON about a subject such as "group billing", or "" for the cluster. Without JSON, "findings" is None."""
@@ -76,14 +60,15 @@ class Operator:
         result["findings"] = [finding for finding in result["findings"] if not self.ignores(finding)]
         return result
 
-    def await_diagnosis(self, subject, accepts, what, options=(), seconds=30):
-        deadline = time.monotonic() + seconds * float(os.environ.get("CAIRN_FINDING_TIME_FACTOR", 1))
+    def await_diagnosis(self, subject, accepts, what, options=(), seconds=60):
+        deadline = time.monotonic() + seconds
         while (result := self.diagnose(subject, *options))["findings"] is None or not accepts(result["findings"]):
-            assert time.monotonic() < deadline, f"expected {what} for {subject or 'the cluster'}, found {json.dumps(result)}"
+            if time.monotonic() > deadline:
+                raise TimedOut(f"expected {what} for {subject or 'the cluster'}, found {json.dumps(result)}")
             time.sleep(0.25)
         return result
 
-    def expect(self, subject, code, *in_cause, options=(), after=(), seconds=30):
+    def expect(self, subject, code, *in_cause, options=(), after=(), seconds=60):
         """Waits until the first finding has this code, and these texts in its cause. Only the codes in `after` may precede it."""
         def first(findings):
             return next((finding for finding in findings if finding["code"] not in after), None)
@@ -98,9 +83,19 @@ class Operator:
         assert_parses(finding["next_command"])
         return finding
 
-    def expect_none(self, subject="", options=(), tolerated=(), seconds=30):
-        return self.await_diagnosis(subject, lambda findings: all(finding["code"] in tolerated for finding in findings), "no finding",
-                                    options, seconds)
+    def expect_none(self, subject="", options=(), tolerates=lambda finding: False):
+        """For a subject that should be healthy: any finding in several consecutive results fails. Returns the last result."""
+        for index in range(CLEAN_RESULTS):
+            time.sleep(0.25 if index else 0)
+            result = self.diagnose(subject, *options)
+            assert result["findings"] is not None and all(map(tolerates, result["findings"])), \
+                f"expected no finding for {subject or 'the cluster'}, found {json.dumps(result)}"
+        return result
+
+    def expect_cleared(self, subject="", options=()):
+        """For a subject whose problem was just removed: waits until it has no finding, and fails if one returns."""
+        self.await_diagnosis(subject, lambda findings: not findings, "no finding", options)
+        return self.expect_none(subject, options)
 
     def fill(self, topic, partitions=1, records=10):
         """Creates a topic whose partitions have records that are an hour old."""
@@ -139,7 +134,7 @@ class NamedClient(wire.Client):
 
     def write(self, topic, partition=0, values=(b"record",), timestamp=None):
         batch = record_batch(values, timestamp)
-        wait_until(lambda: self.produce(topic, partition, batch)[0] == 0, 30, f"a write to {topic}-{partition}")
+        wait_for_records(lambda: self.produce(topic, partition, batch)[0] == 0, 30, f"a write to {topic}-{partition}")
 
 
 class Member(Group):
@@ -199,41 +194,3 @@ def repeating(action, pause=0.1):
         finally:
             stop.set()
         running.result()
-
-
-class Cases:
-    """Runs the cases of a test, or those that its command line names, and goes on after a failure."""
-
-    def __init__(self):
-        self.passed, self.failed = [], []
-
-    @staticmethod
-    def chosen(*cases):
-        return [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv[1:]]
-
-    def run(self, setup, *cases, at_once=1):
-        """The cases share what the context manager `setup()` yields."""
-        if chosen := self.chosen(*cases):
-            with setup() as shared, concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-                list(pool.map(lambda case: self.run_one(case, shared), chosen))
-
-    def run_one(self, case, shared):
-        began = time.monotonic()
-        try:
-            case(shared)
-            self.passed.append(case)
-            print(f"ok {case.__name__} ({time.monotonic() - began:.1f} s)", flush=True)
-        except (AssertionError, OSError, LookupError, subprocess.SubprocessError) as error:
-            self.failed.append(case)
-            where = " ".join(f"{pathlib.Path(frame.filename).name}:{frame.lineno}" for frame in traceback.extract_tb(error.__traceback__))
-            print(f"FAILED {case.__name__} at {where}: {error!r}", flush=True)
-
-    def finish(self):
-        print(f"{len(self.passed) + len(self.failed)} cases, {len(self.failed)} failed")
-        sys.exit(1 if self.failed or not self.passed else 0)
-
-
-@contextlib.contextmanager
-def temporary_folder():
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as folder:
-        yield pathlib.Path(folder)

@@ -1,25 +1,26 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Calls every operation of the console's API on a cluster of three nodes, and checks what it returns and changes.
-console_client.py checks each response against the OpenAPI description. console_security_test.py has the guards."""
+console_client.py checks each response against the OpenAPI description. console_security_test.py has the guards.
+The cases share the cluster, and the last three use what the others have left."""
 import contextlib
 import os
-import pathlib
-import sys
+
+import pytest
 
 import wire
 from cairn_process import CAIRN, run
-from clusters import Cluster
-from waiting import wait_until
-from console_client import (API, HOSTILE, OPERATIONS, SPECIFICATION, SUCCEEDED, Console, arguments_of, content, eventually,
-                            parse, violations)
-from findings import AN_HOUR_MS, Cases, Member, NamedClient, Operator, now_ms, repeating
-from clusters import temporary_folder
+from command_line import Cli
+from console_client import API, HOSTILE, OPERATIONS, SPECIFICATION, SUCCEEDED, Console, arguments_of, content, parse, violations
+from findings import AN_HOUR_MS, Member, NamedClient, now_ms, repeating
 from left_open import Producer
-from protection import ADMIN, PASSWORD, add_authorizer, running
+from module_cluster import module_cluster
+from protection import ADMIN, PASSWORD, add_authorizer
 from share_streams_wire import NewerGroup
 from transaction_wire import coordinator_of
+from waiting import eventually, wait_for_records, wait_until
 from wire import record_batch, varint
+
+pytestmark = pytest.mark.seconds(35)
 
 BEYOND_DOUBLE = 2**53 + 1
 LARGEST = 2**63 - 1
@@ -28,21 +29,12 @@ NOT_WRITTEN = (3, 6, 19)
 ON_NODE_1 = ("--assign", "1,2,3")
 
 
-class Cluster(Cluster):
-    """The console requires a login. The test's own clients use a listener without one."""
+class Site:
+    """A running cluster with a logged-in console on each node. The test's own clients use a listener without a login."""
 
-    def __init__(self, folder):
-        super().__init__(folder, cairn_console_changes_enable="true", cairn_data_shards=2, auto_leader_rebalance_enable="false",
-                         offsets_topic_num_partitions=2, transaction_state_log_num_partitions=1,
-                         share_coordinator_state_topic_num_partitions=1, transaction_partition_verification_enable="false",
-                         group_consumer_session_timeout_ms=60_000)
-        for id_, node in enumerate(self.nodes, 1):
-            node.address = add_authorizer(node, alice="wonder")
-            node.settings["broker.rack"] = f"rack-{id_}"
-        self.cairn = Operator(self.nodes[0].bootstrap)
-
-    def start(self):
-        super().start()
+    def __init__(self, cluster):
+        self.nodes, self.directory = cluster.nodes, cluster.directory
+        self.cairn = Cli(self.nodes[0].bootstrap)
         self.consoles = [Console(node.http_port).log_in(ADMIN, PASSWORD) for node in self.nodes]
         self.console = self.consoles[0]
 
@@ -69,7 +61,7 @@ class Cluster(Cluster):
                 code, _ = client.produce(topic, partition, batch)
             assert code == 0 or code in NOT_WRITTEN, code
             return code == 0
-        wait_until(attempt, 30, f"a write to {topic}-{partition}")
+        wait_for_records(attempt, 30, f"a write to {topic}-{partition}")
 
     def fill(self, topic, *counts):
         """A new topic with this many records in each partition, all an hour old."""
@@ -93,16 +85,17 @@ class Cluster(Cluster):
         return printed
 
 
-@contextlib.contextmanager
-def three_nodes():
-    with temporary_folder() as folder:
-        cluster = Cluster(folder)
-        with running(*cluster.nodes, start=cluster.start):
-            yield cluster
-            # A clean exit with open sessions, which also runs the leak check.
-            for node in cluster.nodes:
-                assert node.process.poll() is None, node.log_tail()
-            cluster.nodes[0].stop(60)
+@pytest.fixture(scope="module")
+def site(request):
+    """At the end, node 1 must exit cleanly with open sessions."""
+    with module_cluster(request, 3, stops=1, cairn_console_changes_enable="true", cairn_data_shards=2, auto_leader_rebalance_enable="false",
+                        offsets_topic_num_partitions=2, transaction_state_log_num_partitions=1,
+                        share_coordinator_state_topic_num_partitions=1, transaction_partition_verification_enable="false",
+                        group_consumer_session_timeout_ms=60_000) as cluster:
+        for id_, node in enumerate(cluster.nodes, 1):
+            node.address = add_authorizer(node, alice="wonder")
+            node.settings["broker.rack"] = f"rack-{id_}"
+        yield Site(cluster.start())
 
 
 def column(rows, *names):
@@ -133,7 +126,7 @@ def records_of(console, topic, **arguments):
 
 # ---- the description ----
 
-def the_validator_rejects_what_the_schema_does_not_allow(_):
+def test_the_validator_rejects_what_the_schema_does_not_allow():
     schema = {"$ref": "#/components/schemas/GroupOffset"}
     good = {"topic": "t", "partition": 0, "committed": "1", "end": None, "lag": None, "lag_seconds": 0.5, "owner": None}
     assert_equal(list(violations(schema, good)), [])
@@ -142,8 +135,8 @@ def the_validator_rejects_what_the_schema_does_not_allow(_):
     assert list(violations(schema, {"topic": "t"}))
 
 
-def the_broker_serves_its_description_and_the_session(cluster):
-    browser = Console(cluster.nodes[1].http_port)
+def test_the_broker_serves_its_description_and_the_session(site):
+    browser = Console(site.nodes[1].http_port)
     assert_equal(browser.get("/openapi.json"), SPECIFICATION)
     session = browser.get("/session")
     assert_equal(column([session], "login_required", "user", "changes_enabled", "node_id"), [(True, None, True, 2)])
@@ -153,9 +146,10 @@ def the_broker_serves_its_description_and_the_session(cluster):
     assert_equal(browser.get("/session")["user"], None)
 
 
-def invalid_arguments_are_rejected_by_name(cluster):
-    console = cluster.console
-    cluster.create("arguments")
+@pytest.mark.asan
+def test_invalid_arguments_are_rejected_by_name(site):
+    console = site.console
+    site.create("arguments")
     topic = {"topic": "arguments"}
     wrong = []
     for path, arguments, status, named in (
@@ -181,38 +175,38 @@ def invalid_arguments_are_rejected_by_name(cluster):
     assert_equal(console.request("POST", f"{API}/topic/delete?preview=true", b'{"name":"arguments"}').status, 400)
     assert_equal(console.request("GET", f"{API}/topics?search=%f").status, 400)
     assert_equal(console.request("GET", f"{API}/nothing").status, 404)
-    assert cluster.leaders("arguments")
+    assert site.leaders("arguments")
 
 
 # ---- brokers and topics ----
 
-def every_broker_shows_the_whole_cluster(cluster):
-    cluster.fill("whole", 1, 2, 3)
-    leaders = cluster.leaders("whole")
+def test_every_broker_shows_the_whole_cluster(site):
+    site.fill("whole", 1, 2, 3)
+    leaders = site.leaders("whole")
 
     def check(console):
         brokers, overview = console.get("/brokers"), console.get("/overview")
         assert_equal(column(brokers["items"], "id", "address", "rack", "state"),
-                     [(id_, node.address, f"rack-{id_}", "running") for id_, node in enumerate(cluster.nodes, 1)])
-        for broker, node in zip(brokers["items"], cluster.nodes):
+                     [(id_, node.address, f"rack-{id_}", "running") for id_, node in enumerate(site.nodes, 1)])
+        for broker, node in zip(brokers["items"], site.nodes):
             assert_equal(column(broker["disks"], "path", "state"), [(str(node.directory / "data"), "online")])
             assert broker["version"] and broker["started"] <= brokers["as_of"] and 0 < broker["leaders"] < broker["replicas"], broker
             assert int(broker["disks"][0]["total_bytes"]) > int(broker["disks"][0]["log_bytes"]) > 0, broker
         assert_equal(sorted(column(brokers["quorum"]["members"], "role")), ["leader", "voter", "voter"])
         assert_equal(column([overview], "brokers", "brokers_down", "offline", "controller"), [(3, 0, 0, brokers["quorum"]["leader"])])
-        assert_equal(console.get("/broker", id=3)["broker"]["address"], cluster.nodes[2].address)
+        assert_equal(console.get("/broker", id=3)["broker"]["address"], site.nodes[2].address)
         assert_equal(column(console.get("/topic", name="whole")["partitions"]["items"], "leader", "end"), list(zip(leaders, "123")))
         assert_equal(len(records_of(console, "whole")), 6)
         return overview["cluster_id"]
-    assert_equal(len({eventually(lambda: check(console)) for console in cluster.consoles}), 1)
+    assert_equal(len({eventually(lambda: check(console)) for console in site.consoles}), 1)
 
 
-def topics_are_paged_sorted_and_filtered(cluster):
-    cluster.fill("list-a", 50, 50)
-    cluster.fill("list-b", 1, 1, 1)
-    cluster.fill("List-c", 20)
-    cluster.coordinator("any")
-    console = cluster.console
+def test_topics_are_paged_sorted_and_filtered(site):
+    site.fill("list-a", 50, 50)
+    site.fill("list-b", 1, 1, 1)
+    site.fill("List-c", 20)
+    site.coordinator("any")
+    console = site.console
 
     def names(**arguments):
         return column(console.items("/topics", search="LIST-", **arguments), "name")
@@ -238,41 +232,43 @@ def topics_are_paged_sorted_and_filtered(cluster):
     eventually(check_detail)
 
 
-def configuration_shows_its_source(cluster):
-    cluster.create("sourced", retention_ms=271828)
-    rows = cluster.console.items("/configs", kind="topic", name="sourced", limit=500)
+def test_configuration_shows_its_source(site):
+    site.create("sourced", retention_ms=271828)
+    rows = site.console.items("/configs", kind="topic", name="sourced", limit=500)
     assert_equal(column(rows[:1], "name", "value", "source"), [("retention.ms", "271828", "topic")])
     sources = {name: rest for name, *rest in column(rows, "name", "value", "source")}
     assert_equal((sources["min.insync.replicas"][0], sources["cleanup.policy"]), ("2", ["delete", "default"]))
     assert all(column(rows, "documentation")), rows
-    assert_equal(cluster.console.items("/configs", kind="topic", name="sourced", offset=2, limit=3), rows[2:5])
-    assert_equal(column(cluster.console.items("/configs", kind="broker", name=3, search="broker.rack"), "value", "source", "read_only"),
+    assert_equal(site.console.items("/configs", kind="topic", name="sourced", offset=2, limit=3), rows[2:5])
+    assert_equal(column(site.console.items("/configs", kind="broker", name=3, search="broker.rack"), "value", "source", "read_only"),
                  [("rack-3", "file", True)])
 
 
-def traffic_shows_in_rates_and_charts(cluster):
-    cluster.create("busy")
-    cluster.create("busy-not")
-    leader, = cluster.leaders("busy")
+def test_traffic_shows_in_rates_and_charts(site):
+    site.create("busy")
+    site.create("busy-not")
+    leader, = site.leaders("busy")
 
     def check():
-        busy, idle = cluster.console.items("/topics", search="busy", sort="records_in", order="desc")
+        listed = site.console.items("/topics", search="busy", sort="records_in", order="desc")
+        assert_equal(len(listed), 2)
+        busy, idle = listed
         assert busy["name"] == "busy" and (busy["bytes_in"] or 0) > 100 * (busy["records_in"] or 0) > 0, busy
         assert_equal(column([idle], "records_in", "bytes_in"), [(0, 0)])
-        for points in (cluster.console.get("/overview")["traffic"], cluster.console.get("/broker", id=leader)["traffic"]):
+        for points in (site.console.get("/overview")["traffic"], site.console.get("/broker", id=leader)["traffic"]):
             assert any(one["bytes_in"] > one["records_in"] > 0 and one["produce_p99_ms"] for one in points), points
             assert_equal(column(points, "time"), sorted(set(column(points, "time"))))
-    with repeating(lambda: cluster.write("busy", 0, record_batch([bytes(100)])), 0.3):
+    with repeating(lambda: site.write("busy", 0, record_batch([bytes(100)])), 0.3):
         eventually(check)
 
 
 # ---- records ----
 
-def records_are_browsed_from_an_offset_or_a_time(cluster):
-    cluster.create("browsed", 2)
-    console, start = cluster.console, now_ms() - AN_HOUR_MS
+def test_records_are_browsed_from_an_offset_or_a_time(site):
+    site.create("browsed", 2)
+    console, start = site.console, now_ms() - AN_HOUR_MS
     for n in range(12):
-        cluster.write("browsed", n % 2, one_record(start + n, None, b"%d" % n))
+        site.write("browsed", n % 2, one_record(start + n, None, b"%d" % n))
 
     def numbers(page):
         return [int(content(one["value"])) for one in page["items"]]
@@ -292,50 +288,52 @@ def records_are_browsed_from_an_offset_or_a_time(cluster):
 
     tail = console.get("/records", topic="browsed", from_="end")
     assert_equal(console.get("/records", topic="browsed", cursor=tail["cursor"], wait=True)["items"] + tail["items"], [])
-    cluster.write("browsed", 1, one_record(None, None, b"12"))
-    assert_equal(numbers(cluster.consoles[1].get("/records", topic="browsed", cursor=tail["cursor"], wait=True)), [12])
+    site.write("browsed", 1, one_record(None, None, b"12"))
+    assert_equal(numbers(site.consoles[1].get("/records", topic="browsed", cursor=tail["cursor"], wait=True)), [12])
 
 
-def records_are_searched_in_keys_values_and_headers(cluster):
-    cluster.create("searched")
+@pytest.mark.asan
+def test_records_are_searched_in_keys_values_and_headers(site):
+    site.create("searched")
     for record in ((b"needle", b"0"), (None, b"\xff\0a needle"), (b"2", None, (b"needle", None)), (b"3", b"3", (b"trace", b"needle")),
                    (b"4", b"n.edle"), (b"5", "größe".encode(), (b"\xff", b""))):
-        cluster.write("searched", 0, one_record(None, *record))
+        site.write("searched", 0, one_record(None, *record))
 
     def found(search, **arguments):
-        pages = cluster.console.browse("searched", from_="oldest", search=search, **arguments)
+        pages = site.console.browse("searched", from_="oldest", search=search, **arguments)
         return [int(one["offset"]) for page in pages for one in page["items"]]
     assert_equal([found("needle", in_=part) for part in ("all", "key", "value", "headers")], [[0, 1, 2, 3], [0], [1], [2, 3]])
     assert_equal(found("needle", limit=1), [0, 1, 2, 3])
     assert_equal((found("n.edle"), found("n.edle", regex=True), found(r"^\d$", regex=True, in_="value")), ([4], [0, 1, 2, 3, 4], [0, 3]))
     assert_equal((found("öß"), found("gr..e", regex=True), found(b"\xff\0")), ([5], [5], [1]))
-    assert_equal(sum(column(cluster.console.browse("searched", from_="oldest", search="absent"), "scanned")), 6)
-    assert_equal(records_of(cluster.console, "searched")[1:3], [(None, b"\xff\0a needle", []), (b"2", None, [("needle", None)])])
+    assert_equal(sum(column(site.console.browse("searched", from_="oldest", search="absent"), "scanned")), 6)
+    assert_equal(records_of(site.console, "searched")[1:3], [(None, b"\xff\0a needle", []), (b"2", None, [("needle", None)])])
 
 
-def a_large_record_is_truncated_but_searched_and_downloaded_whole(cluster):
-    cluster.create("large")
+@pytest.mark.asan
+def test_a_large_record_is_truncated_but_searched_and_downloaded_whole(site):
+    site.create("large")
     value = bytes(range(256)) * 200 + b"the end"
-    cluster.write("large", 0, record_batch([b"first", value], keys=[None, b"\0key"], attributes=wire.GZIP))
-    (shown,) = (one for page in cluster.console.browse("large", search="the end") for one in page["items"])
+    site.write("large", 0, record_batch([b"first", value], keys=[None, b"\0key"], attributes=wire.GZIP))
+    (shown,) = (one for page in site.console.browse("large", search="the end") for one in page["items"])
     assert shown["value"]["truncated"] and shown["value"]["size"] == len(value) and not shown["key"]["truncated"], shown
     assert value.startswith(content(shown["value"])) and len(content(shown["value"])) < len(value)
-    assert cluster.console.get("/record", topic="large", partition=0, offset=1) == value
-    assert_equal(cluster.console.get("/record", topic="large", partition=0, offset=1, part="key"), b"\0key")
+    assert site.console.get("/record", topic="large", partition=0, offset=1) == value
+    assert_equal(site.console.get("/record", topic="large", partition=0, offset=1, part="key"), b"\0key")
 
 
-def numbers_of_64_bits_are_exact(cluster):
-    console = cluster.console
+def test_numbers_of_64_bits_are_exact(site):
+    console = site.console
     console.post("/topic/create", name="exact", configs={"message.timestamp.after.max.ms": str(LARGEST), "retention.bytes": LARGEST - 1})
-    cluster.await_topic("exact")
+    site.await_topic("exact")
     assert_equal(column(console.items("/configs", kind="topic", name="exact", search="retention.bytes", limit=1), "value"),
                  [str(LARGEST - 1)])
     value = b'{"id": %d}' % LARGEST
     for timestamp in (BEYOND_DOUBLE - 1, BEYOND_DOUBLE):
-        cluster.write("exact", 0, one_record(timestamp, None, value))
+        site.write("exact", 0, one_record(timestamp, None, value))
     record, = console.items("/records", topic="exact", from_="time", at=BEYOND_DOUBLE)
     assert_equal((record["offset"], record["timestamp"], content(record["value"])), ("1", str(BEYOND_DOUBLE), value))
-    cluster.member("exact", "exact").commit_at(LARGEST - 1)
+    site.member("exact", "exact").commit_at(LARGEST - 1)
     await_equal(lambda: column(console.items("/group/offsets", id="exact"), "committed", "end", "lag"), [(str(LARGEST - 1), "2", "0")])
     for at in (BEYOND_DOUBLE, str(BEYOND_DOUBLE)):
         change = console.post("/group/reset", id="exact", to="time", at=at, preview=True)
@@ -345,12 +343,12 @@ def numbers_of_64_bits_are_exact(cluster):
 
 # ---- groups, clients and transactions ----
 
-def groups_of_all_four_types_show_members_and_lag(cluster):
-    cluster.fill("typed", 10, 10)
-    console = cluster.console
-    cluster.member("type-classic", "typed", "classic-worker").enter([0, 1]).commit_at(9).commit_at(2, partition=1)
-    cluster.cairn("group", "reset", "type-share", "--share", "--topic", "typed", "--to", 8)
-    consumer, share, streams = (NewerGroup(cluster.member(f"type-{kind}", "typed", f"{kind}-worker").client, f"type-{kind}", "typed")
+def test_groups_of_all_four_types_show_members_and_lag(site):
+    site.fill("typed", 10, 10)
+    console = site.console
+    site.member("type-classic", "typed", "classic-worker").enter([0, 1]).commit_at(9).commit_at(2, partition=1)
+    site.cairn("group", "reset", "type-share", "--share", "--topic", "typed", "--to", 8)
+    consumer, share, streams = (NewerGroup(site.member(f"type-{kind}", "typed", f"{kind}-worker").client, f"type-{kind}", "typed")
                                 for kind in ("consumer", "share", "streams"))
     epochs = {"consumer": consumer.full("m", 0)["epoch"], "share": share.share_heartbeat("m", 0, ["typed"])[2],
               "streams": streams.streams_heartbeat("m", 0, [], [("0", ["typed"], [], [], [], [], [])], process="p")[1]}
@@ -369,7 +367,7 @@ def groups_of_all_four_types_show_members_and_lag(cluster):
                          [(f"{kind}-worker", "127.0.0.1", 2, ["typed-0", "typed-1"])])
             group, = console.items("/groups", topic="typed", type=kind)
             assert group["type"] == kind and 3599 <= (group["lag_seconds"] or 0) < 4200, group
-            assert cluster.nodes[group["coordinator"] - 1] is cluster.coordinator(group["id"]), group
+            assert site.nodes[group["coordinator"] - 1] is site.coordinator(group["id"]), group
     eventually(check)
     assert_equal(column(console.items("/groups", search="type-", sort="lag", order="desc", limit=2), "id"),
                  ["type-streams", "type-classic"])
@@ -381,10 +379,10 @@ def groups_of_all_four_types_show_members_and_lag(cluster):
     assert_equal(console.items("/group/members", id="type-classic", search="another"), [])
 
 
-def a_group_shows_its_trend_and_its_history(cluster):
-    cluster.fill("trend", 10)
-    console = cluster.console
-    member = cluster.member("trend", "trend").enter().commit_at(3)
+def test_a_group_shows_its_trend_and_its_history(site):
+    site.fill("trend", 10)
+    console = site.console
+    member = site.member("trend", "trend").enter().commit_at(3)
     await_equal(lambda: column([console.get("/group", id="trend")["group"]], "state", "lag"), [("Stable", "7")])
     assert_equal(console.get("/group", id="trend")["assignor"], "range")
     member.commit_at(6).exit("the shift has ended")
@@ -397,62 +395,62 @@ def a_group_shows_its_trend_and_its_history(cluster):
         assert any("the shift has ended" in one["text"] for one in events) and set(column(events, "group")) == {"trend"}, events
     eventually(check)
     assert_equal(set(column(console.items("/events", search="SHIFT has ended"), "group")), {"trend"})
-    cluster.member("trend", "trend").commit_at(10)
+    site.member("trend", "trend").commit_at(10)
     await_equal(lambda: column([console.get("/group", id="trend")["group"]], "lag", "lag_seconds"), [("0", 0)])
     await_equal(lambda: column(console.get("/findings", kind="group", name="trend")["findings"], "code"), ["offsets_reset"])
 
 
-def connections_and_rejected_requests_name_the_client(cluster):
-    cluster.create("strict", max_message_bytes=200)
-    leader, = cluster.leaders("strict")
-    clients = [NamedClient(node.bootstrap, f"counted-{id_}") for id_, node in enumerate(cluster.nodes, 1)]
+def test_connections_and_rejected_requests_name_the_client(site):
+    site.create("strict", max_message_bytes=200)
+    leader, = site.leaders("strict")
+    clients = [NamedClient(node.bootstrap, f"counted-{id_}") for id_, node in enumerate(site.nodes, 1)]
     for count, client in zip((2, 3, 1), clients):
         for _ in range(count):
             client.call(wire.API_VERSIONS, 0, b"")
-    await_equal(lambda: column(cluster.console.items("/connections", search="counted-", sort="requests"),
+    await_equal(lambda: column(site.console.items("/connections", search="counted-", sort="requests"),
                                "broker", "client_id", "requests", "principal", "listener", "port"),
                 [(id_, f"counted-{id_}", count, "User:ANONYMOUS", "PLAINTEXT", clients[id_ - 1].socket.getsockname()[1])
                  for id_, count in ((3, "1"), (1, "2"), (2, "3"))])
-    assert_equal([column(cluster.console.items("/connections", client_id=name), "broker") for name in ("counted-", "counted-2")], [[], [2]])
-    assert_equal([bool(cluster.console.items("/connections", search="cairn-console", internal=one)) for one in (False, True)],
+    assert_equal([column(site.console.items("/connections", client_id=name), "broker") for name in ("counted-", "counted-2")], [[], [2]])
+    assert_equal([bool(site.console.items("/connections", search="cairn-console", internal=one)) for one in (False, True)],
                  [False, True])
     assert_equal(clients[leader - 1].produce("strict", 0, record_batch([bytes(300)]))[0], 10)
-    await_equal(lambda: column(cluster.console.items("/events", topic="strict", kinds="rejected_request", broker=leader),
+    await_equal(lambda: column(site.console.items("/events", topic="strict", kinds="rejected_request", broker=leader),
                                "code", "client_id", "reported_by"), [("MESSAGE_TOO_LARGE", f"counted-{leader}", leader)])
-    assert_equal(cluster.console.items("/events", topic="strict", kinds="rejected_request", broker=leader % 3 + 1), [])
-    assert_equal([bool(cluster.console.items("/events", client_id=name)) for name in ("counted-", f"counted-{leader}")], [False, True])
-    finding = cluster.console.get("/findings", kind="client", name=f"counted-{leader}")["findings"][0]
+    assert_equal(site.console.items("/events", topic="strict", kinds="rejected_request", broker=leader % 3 + 1), [])
+    assert_equal([bool(site.console.items("/events", client_id=name)) for name in ("counted-", f"counted-{leader}")], [False, True])
+    finding = site.console.get("/findings", kind="client", name=f"counted-{leader}")["findings"][0]
     assert "max.message.bytes" in finding["cause"] + finding["next_command"], finding
 
 
-def open_transactions_show_whom_they_block(cluster):
-    cluster.fill("blocked", 2, 1)
-    cluster.member("blocked", "blocked").commit_at(2)
-    leaders = [Producer(cluster.nodes[leader - 1].bootstrap) for leader in cluster.leaders("blocked")]
-    coordinator = Producer(cluster.coordinator("slow-writer", 1).bootstrap)
+def test_open_transactions_show_the_groups_that_they_block(site):
+    site.fill("blocked", 2, 1)
+    site.member("blocked", "blocked").commit_at(2)
+    leaders = [Producer(site.nodes[leader - 1].bootstrap) for leader in site.leaders("blocked")]
+    coordinator = Producer(site.coordinator("slow-writer", 1).bootstrap)
     owner = coordinator.own("slow-writer", 300_000)
     eventually(lambda: coordinator.add("slow-writer", owner, "blocked", 0))
     leaders[0].write("slow-writer", owner, "blocked", 0, [b"open"])
     leaders[1].leave_hanging(BEYOND_DOUBLE, "blocked", 1)
 
     def read(search):
-        return column(cluster.console.items("/transactions", search=search),
+        return column(site.console.items("/transactions", search=search),
                       "transactional_id", "producer_id", "partition", "start_offset", "state", "blocked_groups")
     opened = ("slow-writer", str(owner[0]), 0, "2", "open", ["blocked"])
     await_equal(lambda: read("blocked"), [(None, str(BEYOND_DOUBLE), 1, "1", "hanging", []), opened])
     assert_equal(read("slow-"), [opened])
-    assert_equal(cluster.console.get("/findings", kind="topic", name="blocked")["findings"][0]["code"], "transaction_hanging")
-    for command in column(cluster.console.items("/transactions", search="blocked"), "command"):
-        cluster.shell(command)
+    assert_equal(site.console.get("/findings", kind="topic", name="blocked")["findings"][0]["code"], "transaction_hanging")
+    for command in column(site.console.items("/transactions", search="blocked"), "command"):
+        site.shell(command)
     await_equal(lambda: read("blocked"), [])
 
 
-def users_acls_and_quotas_are_listed_and_explained(cluster):
-    console = cluster.console
-    cluster.cairn("user", "set", "bob", stdin="bobs-password\n")
-    cluster.cairn("acl", "allow", "--principal", "alice", "--operation", "Read", "--topic", "pay", "--prefix")
-    cluster.cairn("acl", "deny", "--principal", "alice", "--operation", "Read", "--topic", "payroll", "--host", "127.0.0.7")
-    cluster.cairn("quota", "set", "--user", "alice", "--default-client-id", "producer_byte_rate=1048576")
+def test_users_acls_and_quotas_are_listed_and_explained(site):
+    console = site.console
+    site.cairn("user", "set", "bob", stdin="bobs-password\n")
+    site.cairn("acl", "allow", "--principal", "alice", "--operation", "Read", "--topic", "pay", "--prefix")
+    site.cairn("acl", "deny", "--principal", "alice", "--operation", "Read", "--topic", "payroll", "--host", "127.0.0.7")
+    site.cairn("quota", "set", "--user", "alice", "--default-client-id", "producer_byte_rate=1048576")
     await_equal(lambda: column(console.items("/users"), "name", "mechanism", "source"),
                 [("admin", "PLAIN", "configuration"), ("alice", "PLAIN", "configuration"), ("bob", "SCRAM-SHA-512", "metadata")])
     assert_equal(column(console.items("/users", search="B"), "name"), ["bob"])
@@ -466,26 +464,26 @@ def users_acls_and_quotas_are_listed_and_explained(cluster):
                               (False, {"name": HOSTILE, "resource_type": "Group"}), (False, {"resource_type": "Cluster"})):
         def check():
             verdict = console.get("/permission", **{"principal": "alice", "operation": "Read", "resource_type": "Topic"} | question)
-            assert verdict["allowed"] == allowed and verdict["explanation"] in cluster.shell(verdict["command"]), verdict
+            assert verdict["allowed"] == allowed and verdict["explanation"] in site.shell(verdict["command"]), verdict
         eventually(check)
 
 
 # ---- changes: each is made once by the console and once by the command that its preview shows ----
 
-def preview(cluster, path, **arguments):
-    change = cluster.console.post(path, preview=True, **arguments)
+def preview(site, path, **arguments):
+    change = site.console.post(path, preview=True, **arguments)
     assert not change["applied"] and change["message"], change
     return change
 
 
-def apply(cluster, path, **arguments):
-    change = cluster.console.post(path, **arguments)
+def apply(site, path, **arguments):
+    change = site.console.post(path, **arguments)
     assert change["applied"] and change["message"], change
     return change
 
 
-def a_topic_is_created_configured_and_deleted(cluster):
-    console = cluster.console
+def test_a_topic_is_created_configured_and_deleted(site):
+    console = site.console
     # A name that looks like an option, and a value with commas and a space.
     by_console, by_command = "-changed-a", "--changed-b"
 
@@ -494,9 +492,9 @@ def a_topic_is_created_configured_and_deleted(cluster):
         return topic["partitions"], topic["replication_factor"], {one["name"]: one["value"] for one in rows if one["source"] == "topic"}
 
     def change(path, **arguments):
-        preview(cluster, path, name=by_console, **arguments)
-        command = preview(cluster, path, name=by_command, **arguments)["command"]
-        return lambda: (cluster.shell(command), apply(cluster, path, name=by_console, **arguments))
+        preview(site, path, name=by_console, **arguments)
+        command = preview(site, path, name=by_command, **arguments)["command"]
+        return lambda: (site.shell(command), apply(site, path, name=by_console, **arguments))
 
     configs = {"retention.ms": "5000000", "cleanup.policy": "compact,delete"}
     create = change("/topic/create", partitions=2, replication_factor=2, configs=configs)
@@ -521,100 +519,101 @@ def a_topic_is_created_configured_and_deleted(cluster):
     assert_equal(console.rejection("POST", "/topic/delete", {"name": by_console}).status, 404)
 
 
-def a_record_is_produced(cluster):
-    cluster.create("produced", 2)
-    cluster.create("keyed", 3)
+def test_a_record_is_produced(site):
+    site.create("produced", 2)
+    site.create("keyed", 3)
     expected = []
     for record in ({"key": HOSTILE, "value": HOSTILE + "\r\n", "headers": [(HOSTILE.replace("=", ""), HOSTILE), ("a", "1,b=2"), ("a", "")]},
                    {"key": "-k", "value": None, "headers": [("[a", "b,c]")]}, {"key": "", "value": ""}, {"key": None, "value": "\ufeff-n"}):
         arguments = record | {"topic": "produced", "headers": [{"name": name, "value": one} for name, one in record.get("headers", ())]}
-        command = preview(cluster, "/record/produce", partition=1, **arguments)["command"]
-        assert_equal(records_of(cluster.console, "produced", partition=1), expected)
-        cluster.shell(command)
-        assert f"produced-0 at offset {len(expected)}" in apply(cluster, "/record/produce", partition=0, **arguments)["message"]
+        command = preview(site, "/record/produce", partition=1, **arguments)["command"]
+        assert_equal(records_of(site.console, "produced", partition=1), expected)
+        site.shell(command)
+        assert f"produced-0 at offset {len(expected)}" in apply(site, "/record/produce", partition=0, **arguments)["message"]
         key, value = (None if record[part] is None else record[part].encode() for part in ("key", "value"))
         expected.append((key, value, [(name, one.encode()) for name, one in record.get("headers", ())]))
-        by_console, by_command = (records_of(cluster.console, "produced", partition=index)[len(expected) - 1:] for index in (0, 1))
+        by_console, by_command = (records_of(site.console, "produced", partition=index)[len(expected) - 1:] for index in (0, 1))
         assert by_console == by_command == expected[-1:], (command, by_console, by_command)
-    cluster.shell(apply(cluster, "/record/produce", topic="keyed", key="k", value="v")["command"])
-    first, second = column(cluster.console.items("/records", topic="keyed", from_="oldest"), "partition")
+    site.shell(apply(site, "/record/produce", topic="keyed", key="k", value="v")["command"])
+    first, second = column(site.console.items("/records", topic="keyed", from_="oldest"), "partition")
     assert_equal(first, second)
     for arguments in ({"topic": "not-created"}, {"topic": "produced", "partition": 2}):
-        assert_equal(cluster.console.rejection("POST", "/record/produce", arguments | {"value": "v"}).status, 404)
+        assert_equal(site.console.rejection("POST", "/record/produce", arguments | {"value": "v"}).status, 404)
 
 
-def text_that_no_command_can_express_is_rejected(cluster):
-    cluster.create("inexpressible")
+@pytest.mark.asan
+def test_text_that_no_command_can_express_is_rejected(site):
+    site.create("inexpressible")
     for record in ({"value": "a\0b"}, {"key": "a\0b", "value": "v"}, {"value": "v", "headers": [{"name": "a=b", "value": "c"}]}):
-        assert_equal(cluster.console.rejection("POST", "/record/produce", record | {"topic": "inexpressible"}).status, 400)
+        assert_equal(site.console.rejection("POST", "/record/produce", record | {"topic": "inexpressible"}).status, 400)
 
 
-def offsets_are_reset(cluster):
-    cluster.create("reset", 2)
+def test_offsets_are_reset(site):
+    site.create("reset", 2)
     start = now_ms() - AN_HOUR_MS
     for n in range(6):
-        cluster.write("reset", n % 2, record_batch([b"a", b"b"], start + n))
-    by_console, by_command = (cluster.member(f"-{HOSTILE}{name}", "reset").commit_at(1).commit_at(5, partition=1) for name in "ab")
+        site.write("reset", n % 2, record_batch([b"a", b"b"], start + n))
+    by_console, by_command = (site.member(f"-{HOSTILE}{name}", "reset").commit_at(1).commit_at(5, partition=1) for name in "ab")
 
     def committed(member):
         return [member.fetch(None, -1, partition)[1][0][0] for partition in (0, 1)]
     before = [1, 5]
     for goal, after in (({"to": "latest"}, [6, 6]), ({"to": "offset", "at": "3", "topic": "reset"}, [3, 3]),
                         ({"to": "time", "at": str(start + 3)}, [4, 2]), ({"to": "earliest"}, [0, 0])):
-        planned = preview(cluster, "/group/reset", id=by_command.name, **goal)
+        planned = preview(site, "/group/reset", id=by_command.name, **goal)
         assert_equal(column(planned["offsets"], "topic", "partition", "from", "to"),
                      [("reset", index, str(before[index]), str(after[index])) for index in (0, 1)])
         assert_equal(committed(by_command), before)
-        cluster.shell(planned["command"])
-        assert_equal(apply(cluster, "/group/reset", id=by_console.name, **goal)["offsets"], planned["offsets"])
+        site.shell(planned["command"])
+        assert_equal(apply(site, "/group/reset", id=by_console.name, **goal)["offsets"], planned["offsets"])
         assert_equal([committed(by_console), committed(by_command)], [after] * 2)
         before = after
     by_console.enter()
-    assert_equal(cluster.console.rejection("POST", "/group/reset", {"id": by_console.name, "to": "latest"})[:2], (409, "NON_EMPTY_GROUP"))
+    assert_equal(site.console.rejection("POST", "/group/reset", {"id": by_console.name, "to": "latest"})[:2], (409, "NON_EMPTY_GROUP"))
 
 
-def offsets_of_a_share_group_are_reset(cluster):
-    cluster.fill("shared", 10)
-    cluster.cairn("group", "reset", "shared", "--share", "--topic", "shared", "--to", 1)
+def test_offsets_of_a_share_group_are_reset(site):
+    site.fill("shared", 10)
+    site.cairn("group", "reset", "shared", "--share", "--topic", "shared", "--to", 1)
 
     def await_start(offset):
-        await_equal(lambda: column(cluster.console.items("/group/offsets", id="shared"), "committed"), [offset])
-    cluster.shell(preview(cluster, "/group/reset", id="shared", to="offset", at="4")["command"])
+        await_equal(lambda: column(site.console.items("/group/offsets", id="shared"), "committed"), [offset])
+    site.shell(preview(site, "/group/reset", id="shared", to="offset", at="4")["command"])
     await_start("4")
-    assert_equal(column(apply(cluster, "/group/reset", id="shared", to="offset", at="7")["offsets"], "from", "to"), [("4", "7")])
+    assert_equal(column(apply(site, "/group/reset", id="shared", to="offset", at="7")["offsets"], "from", "to"), [("4", "7")])
     await_start("7")
 
 
-def preferred_leaders_are_elected(cluster):
+def test_preferred_leaders_are_elected(site):
     names = ("elected-a", "elected-b", "elected-c", "elected-d")
-    cluster.cairn("topic", "create", *names, *ON_NODE_1)
+    site.cairn("topic", "create", *names, *ON_NODE_1)
     plan = ",".join(f'{{"topic":"{name}","partition":0,"replicas":[2,1,3]}}' for name in names)
-    (cluster.directory / "plan.json").write_text(f'{{"version":1,"partitions":[{plan}]}}')
-    cluster.cairn("cluster", "reassign", "--file", cluster.directory / "plan.json", "--wait")
+    (site.directory / "plan.json").write_text(f'{{"version":1,"partitions":[{plan}]}}')
+    site.cairn("cluster", "reassign", "--file", site.directory / "plan.json", "--wait")
 
     def leaders():
-        return [cluster.leaders(name)[0] for name in names]
-    eventually(lambda: assert_equal("of 1 " in preview(cluster, "/leaders/elect", topic=names[0])["message"], True))
-    command = preview(cluster, "/leaders/elect", topic=names[1])["command"]
+        return [site.leaders(name)[0] for name in names]
+    eventually(lambda: assert_equal("of 1 " in preview(site, "/leaders/elect", topic=names[0])["message"], True))
+    command = preview(site, "/leaders/elect", topic=names[1])["command"]
     assert_equal(leaders(), [1, 1, 1, 1])
-    assert "of 1 " in apply(cluster, "/leaders/elect", topic=names[0])["message"]
-    cluster.shell(command)
+    assert "of 1 " in apply(site, "/leaders/elect", topic=names[0])["message"]
+    site.shell(command)
     await_equal(leaders, [2, 2, 1, 1])
     # With nothing to elect in its topic, the change must not extend to the others.
-    apply(cluster, "/leaders/elect", topic=names[0])
+    apply(site, "/leaders/elect", topic=names[0])
     assert_equal(leaders(), [2, 2, 1, 1])
-    cluster.shell(apply(cluster, "/leaders/elect")["command"])
+    site.shell(apply(site, "/leaders/elect")["command"])
     await_equal(leaders, [2, 2, 2, 2])
 
 
 # ---- with the content that the other cases have left ----
 
-def every_list_is_paged_and_sorted_by_each_column(cluster):
-    cluster.fill("paged", 3, 1, 2)
-    member = cluster.member("paged", "paged").enter()
+def test_every_list_is_paged_and_sorted_by_each_column(site):
+    site.fill("paged", 3, 1, 2)
+    member = site.member("paged", "paged").enter()
     for partition in range(3):
         member.commit_at(0, partition)
-    eventually(lambda: assert_equal(cluster.console.get("/group/offsets", id="paged")["total"], 3))
+    eventually(lambda: assert_equal(site.console.get("/group/offsets", id="paged")["total"], 3))
     required = {"/configs": {"kind": "broker", "name": 2}, "/group/members": {"id": "paged"}, "/group/offsets": {"id": "paged"}}
     for method, path in OPERATIONS:
         declared = arguments_of(method, path)
@@ -622,7 +621,7 @@ def every_list_is_paged_and_sorted_by_each_column(cluster):
             continue
 
         def get(**arguments):
-            return cluster.console.get(path, **required.get(path, {}), **arguments)
+            return site.console.get(path, **required.get(path, {}), **arguments)
 
         def check_page():
             whole, page = get(limit=500), get(offset=1, limit=2)
@@ -639,16 +638,16 @@ def every_list_is_paged_and_sorted_by_each_column(cluster):
                 assert keys == sorted(keys, reverse=order == "desc"), (path, name, order, keys)
 
 
-def a_broker_that_is_down_is_shown_and_explained(cluster):
-    down = max({2, 3} - {cluster.console.get("/overview")["controller"]})
+def test_a_broker_that_is_down_is_shown_and_explained(site):
+    down = max({2, 3} - {site.console.get("/overview")["controller"]})
     other = 5 - down
-    cluster.cairn("topic", "create", "halved", "--assign", 1, "--assign", down, "-c", "min.insync.replicas=1")
-    cluster.cairn("topic", "create", "failover", "--assign", f"{down},1,{other}")
+    site.cairn("topic", "create", "halved", "--assign", 1, "--assign", down, "-c", "min.insync.replicas=1")
+    site.cairn("topic", "create", "failover", "--assign", f"{down},1,{other}")
     for topic, partition in (("halved", 0), ("halved", 1), ("failover", 0)):
-        cluster.await_topic(topic)
-        cluster.write(topic, partition, record_batch([b"before"]))
-    tail = cluster.console.get("/records", topic="failover", from_="oldest")["cursor"]
-    cluster.nodes[down - 1].kill()
+        site.await_topic(topic)
+        site.write(topic, partition, record_batch([b"before"]))
+    tail = site.console.get("/records", topic="failover", from_="oldest")["cursor"]
+    site.nodes[down - 1].kill()
 
     def check(console):
         assert_equal(column(console.items("/brokers"), "state"), ["fenced" if id_ == down else "running" for id_ in (1, 2, 3)])
@@ -663,44 +662,23 @@ def a_broker_that_is_down_is_shown_and_explained(cluster):
         assert console.get("/findings", kind="broker", name=down)["findings"]
         assert console.items("/events", kinds="leader_change,isr_change", broker=down)
     for id_ in (1, other):
-        eventually(lambda: check(cluster.consoles[id_ - 1]))
-    console = cluster.console
+        eventually(lambda: check(site.consoles[id_ - 1]))
+    console = site.console
     page = console.get("/records", topic="halved", from_="oldest")
     assert column(page["items"], "partition") == [0] and "halved-1" in page["problems"][0], page
     assert_equal(console.rejection("GET", "/record", {"topic": "halved", "partition": 1, "offset": 0}).status, 503)
     assert_equal(console.get("/broker", id=down)["broker"]["state"], "fenced")
     assert down not in column(console.items("/connections", limit=500), "broker")
-    apply(cluster, "/record/produce", topic="failover", value="after")
+    apply(site, "/record/produce", topic="failover", value="after")
     assert_equal([content(one["value"]) for one in console.items("/records", topic="failover", cursor=tail)], [b"after"])
     # A partition that had no leader at the first request joins when it has one.
     assert "halved-1" in console.get("/records", topic="halved", from_="oldest", cursor=page["cursor"])["problems"][0]
-    cluster.nodes[down - 1].start()
+    site.nodes[down - 1].start()
     await_equal(lambda: column(console.items("/records", topic="halved", from_="oldest", cursor=page["cursor"]), "partition"), [1])
 
 
-def every_operation_was_called(_):
-    assert sys.argv[1:] or SUCCEEDED == OPERATIONS.keys(), OPERATIONS.keys() - SUCCEEDED
-
-
-def main():
-    cases = Cases()
-    with three_nodes() as cluster:
-        def shared():
-            return contextlib.nullcontext(cluster)
-        cases.run(shared, traffic_shows_in_rates_and_charts, groups_of_all_four_types_show_members_and_lag,
-                  a_group_shows_its_trend_and_its_history, open_transactions_show_whom_they_block,
-                  the_validator_rejects_what_the_schema_does_not_allow, the_broker_serves_its_description_and_the_session,
-                  invalid_arguments_are_rejected_by_name, every_broker_shows_the_whole_cluster, topics_are_paged_sorted_and_filtered,
-                  configuration_shows_its_source, records_are_browsed_from_an_offset_or_a_time,
-                  records_are_searched_in_keys_values_and_headers, a_large_record_is_truncated_but_searched_and_downloaded_whole,
-                  numbers_of_64_bits_are_exact, connections_and_rejected_requests_name_the_client,
-                  users_acls_and_quotas_are_listed_and_explained, a_topic_is_created_configured_and_deleted, a_record_is_produced,
-                  text_that_no_command_can_express_is_rejected, offsets_are_reset, offsets_of_a_share_group_are_reset,
-                  preferred_leaders_are_elected, at_once=4)
-        cases.run(shared, every_list_is_paged_and_sorted_by_each_column, a_broker_that_is_down_is_shown_and_explained,
-                  every_operation_was_called)
-    cases.finish()
-
-
-if __name__ == "__main__":
-    main()
+def test_every_operation_was_called(request):
+    selected = {item.originalname for item in request.session.items if item.module is request.module}
+    if selected != {name for name in globals() if name.startswith("test_")}:
+        pytest.skip("needs all cases of its file")
+    assert SUCCEEDED == OPERATIONS.keys(), OPERATIONS.keys() - SUCCEEDED

@@ -1,36 +1,34 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The web console in headless Chromium, against three real nodes and one node with SASL. Every check also fails on a
-script error, a violation of the Content-Security-Policy, and a request that leaves the console's address."""
+"""The web console in headless Chromium, against three real nodes and one node with SASL. Every case also fails on a
+script error, a violation of the Content-Security-Policy, and a request that leaves the console's address. The cases share
+the browser and the cluster, and the last one kills nodes."""
 import contextlib
-import functools
 import http.client
 import http.server
 import json
-import pathlib
-import subprocess
-import sys
 import threading
 import time
 import urllib.parse
 
+import pytest
+
 from browser import ENTER, ESCAPE, TAB, chromium, need_browser
-from cairn_process import CAIRN, Cairn, free_port, run
-from clusters import temporary_cluster
-from waiting import wait_until
-from checks import run_checks
-from waiting import eventually
+from cairn_process import free_port
+from command_line import Cli
 from findings import NamedClient
 from left_open import Producer
-from protection import ADMIN, PASSWORD, jaas, running
+from module_cluster import module_cluster
+from protection import ADMIN, PASSWORD, jaas
 from share_streams_wire import NewerGroup
 from transaction_wire import coordinator_of
+from waiting import eventually, wait_until
+
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 
 MARKUP = "<img src=x onerror=alert(1)><b>&amp;"
 HOSTILE_GROUP = f"group/?#%{MARKUP}"
 HOSTILE_CLIENT = f"client{MARKUP}"
 LARGE_NUMBER = "9223372036854775807"
-NEEDLE_TIME = int(time.time() * 1000) - 60_000
 PREFIX = "/tools/kafka"
 
 
@@ -41,6 +39,7 @@ class Console:
         self.browser, self.cluster = browser, cluster
         self.home = self.address = f"http://127.0.0.1:{cluster.nodes[0].http_port}/console/"
         self.expects_failed_requests = False
+        self.cairn, self.needle_time = Cli(cluster.bootstrap), int(time.time() * 1000) - 60_000
 
     def __getattr__(self, name):
         return getattr(self.browser, name)
@@ -48,36 +47,44 @@ class Console:
     def visit(self, route):
         self.browser.open(f"{self.address}#/{route}")
 
-    def cairn(self, *words, stdin=None):
-        return run(CAIRN, "-b", self.cluster.bootstrap, *words, stdin=stdin)
-
     def confirm(self, label, *parts_of_command):
         for part in parts_of_command:
             self.find("dialog .command", part)
         self.click("dialog button", label)
         self.wait_for_none("dialog")
 
-    def checked(self, check):
-        @functools.wraps(check)
-        def with_clean_log(folder):
-            self.address, self.expects_failed_requests = self.home, False
-            try:
-                check(self, folder)
-            finally:
-                self.open("about:blank")
-                log, requests = self.take_log(), self.take_requests()
-            errors = [text for source, text in log if source != "network" or not self.expects_failed_requests]
-            assert not errors, errors
-            elsewhere = [url for url in requests if not url.startswith((self.address, "blob:", "data:"))]
-            assert requests and not elsewhere, elsewhere
-        return with_clean_log
+
+@pytest.fixture(scope="module")
+def shared_console(request):
+    need_browser()
+    settings = {"cairn.console.changes.enable": "true", "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+                "share.coordinator.state.topic.num.partitions": 1, "group.streams.session.timeout.ms": 900_000,
+                "group.streams.max.session.timeout.ms": 900_000}
+    with chromium() as browser, module_cluster(request, 3, **settings) as cluster:
+        console = Console(browser, cluster.start())
+        with workload(console):
+            yield console
+
+
+@pytest.fixture
+def console(shared_console):
+    """Checks the browser's log and its requests after the case."""
+    console = shared_console
+    console.address, console.expects_failed_requests = console.home, False
+    yield console
+    console.open("about:blank")
+    log, requests = console.take_log(), console.take_requests()
+    errors = [text for source, text in log if source != "network" or not console.expects_failed_requests]
+    assert not errors, errors
+    elsewhere = [url for url in requests if not url.startswith((console.address, "blob:", "data:"))]
+    assert requests and not elsewhere, elsewhere
 
 
 def quoted(name):
     return urllib.parse.quote(name, safe="")
 
 
-def every_page_shows_the_cluster(console, _):
+def test_every_page_shows_the_cluster(console):
     for route, selector, text in [
             ("overview", ".stat", "3 of 3"),
             ("brokers", "tr", f"127.0.0.1:{console.cluster.nodes[2].port}"),
@@ -98,13 +105,13 @@ def every_page_shows_the_cluster(console, _):
             ("events", "tr", "Rebalance"),
             ("nowhere", "h1", "Page not found")]:
         console.visit(route)
-        console.find(selector, text)
+        (console.find_data if "tab=records" in route else console.find)(selector, text)
         assert not console.texts(".error, .notice[role=alert]"), route
     console.visit("overview")
     console.wait(lambda: console.evaluate("document.querySelector('canvas')?.style.width"), "the drawing of a chart")
 
 
-def groups_of_every_type_show_their_members(console, _):
+def test_groups_of_every_type_show_their_members(console):
     for kind, group, client in [("classic", HOSTILE_GROUP, HOSTILE_CLIENT), ("consumer", "analytics", "analyzer"),
                                 ("share", "workers", "worker"), ("streams", "counting", "counter")]:
         console.visit(f"groups?type={kind}")
@@ -114,7 +121,7 @@ def groups_of_every_type_show_their_members(console, _):
         console.find("td a", client)
 
 
-def a_page_has_loading_empty_and_error_states(console, _):
+def test_a_page_has_loading_empty_and_error_states(console):
     with console.holding_requests("*/api/v1/topics?*"):
         console.visit("topics?q=missing")
         console.find(".skeleton")
@@ -126,22 +133,22 @@ def a_page_has_loading_empty_and_error_states(console, _):
     console.find(".error", "RE2")
 
 
-def records_are_read_from_an_offset_or_a_time(console, _):
+def test_records_are_read_from_an_offset_or_a_time(console):
     console.visit("topics/many?tab=records&from=offset&at=7&limit=20")
-    console.find(".reader-status", "20 records")
+    console.find_data(".reader-status", "20 records")
     console.click(".reader-status button", "Load more")
-    console.find(".reader-status", "40 records")
+    console.find_data(".reader-status", "40 records")
     assert console.texts(".record-row td:nth-child(4)") == [str(offset) for offset in range(7, 47)]
-    console.visit(f"topics/many?tab=records&from=time&at={NEEDLE_TIME}")
-    console.find(".reader-status", "Reached the end: 1 record")
+    console.visit(f"topics/many?tab=records&from=time&at={console.needle_time}")
+    console.find_data(".reader-status", "Reached the end: 1 record")
     console.click("button", "Read")  # the form must return the time that the address gave it
-    assert console.evaluate("location.hash").endswith(f"at={NEEDLE_TIME}")
-    console.find(".preview.value", "the needle")
+    assert console.evaluate("location.hash").endswith(f"at={console.needle_time}")
+    console.find_data(".preview.value", "the needle")
 
 
-def names_and_records_stay_text(console, _):
+def test_names_and_records_stay_text(console):
     def shows_as_text(selector, text):
-        console.find(selector, text)
+        console.find_data(selector, text)
         assert not console.texts("main img, main b"), console.evaluate("location.hash")
 
     console.visit("groups")
@@ -163,14 +170,14 @@ def names_and_records_stay_text(console, _):
     shows_as_text(".headers dt", "<b>")
 
 
-def a_record_stays_exact_on_screen_and_in_downloads(console, _):
+def test_a_record_stays_exact_on_screen_and_in_downloads(console):
     console.visit("topics/hostile?tab=records")
     console.click(".record-row")
-    console.find("pre[data-format=JSON]", f'{{\n  "id": {LARGE_NUMBER},\n  "price": 1.10,\n')
+    console.find_data("pre[data-format=JSON]", f'{{\n  "id": {LARGE_NUMBER},\n  "price": 1.10,\n')
     console.click(".segments button", "Text")
-    console.find("pre[data-format=Text]", hostile_value())
+    console.find_data("pre[data-format=Text]", hostile_value())
     console.click(".segments button", "Hex")
-    console.find("pre[data-format=Hex]", "00000000  7b 22 69 64")
+    console.find_data("pre[data-format=Hex]", "00000000  7b 22 69 64")
     console.click("a[title='Download the value']")
     value = console.downloaded("hostile-0-0.value")
     assert value == hostile_value(), value
@@ -179,7 +186,7 @@ def a_record_stays_exact_on_screen_and_in_downloads(console, _):
     assert (record["offset"], record["key"], record["value"]) == ("0", MARKUP, value), record
 
 
-def a_search_finds_a_record_and_can_be_cancelled(console, _):
+def test_a_search_finds_a_record_and_can_be_cancelled(console):
     console.visit("topics/many?tab=records")
     console.fill("[name=search]", "needle")
     with console.holding_requests("*search=needle*"):
@@ -188,31 +195,32 @@ def a_search_finds_a_record_and_can_be_cancelled(console, _):
         console.click(".reader-status button", "Cancel")
         console.find(".reader-status", "Cancelled: 0 found")
     console.click(".reader-status button", "Continue")
-    console.find(".reader-status", "Reached the end: 1 found in 20,001 records")
+    console.find_data(".reader-status", "Reached the end: 1 found in 20,001 records")
     assert console.texts(".preview.value") == ["the needle"]
     shared = console.evaluate("location.href")
     console.open("about:blank")
     console.open(shared)
-    console.find(".preview.value", "the needle")
+    console.find_data(".preview.value", "the needle")
 
 
-def a_live_tail_adds_records_and_keeps_the_view(console, _):
+def test_a_live_tail_adds_records_and_keeps_the_view(console):
     console.visit("topics/tailed?tab=records")
     console.click("button", "Live tail")
     console.find(".empty", "No new records yet")
     console.cairn("produce", "tailed", stdin="first\n")
+    console.find_data(".record-row", "first")
     console.click(".record-row button")
     console.cairn("produce", "tailed", stdin="second\n")
-    console.find(".record-row:first-child", "second")
+    console.find_data(".record-row:first-child", "second")
     assert console.texts("pre") == ["first"] and console.has_focus("[aria-expanded=true]")
     console.click("button", "Pause")
     console.cairn("produce", "tailed", stdin="".join(f"later-{number}\n" for number in range(600)))
     console.click("button", "Continue")
-    console.find(".record-row:first-child", "later-599")
+    console.find_data(".record-row:first-child", "later-599")
     assert len(console.texts(".record-row")) == 501, "the newest 500 and the expanded one"
 
 
-def changes_need_a_confirmation(console, _):
+def test_changes_need_a_confirmation(console):
     console.visit("topics")
     console.click("button", "Create topic")
     console.press(f"created{TAB}2{ENTER}")
@@ -248,14 +256,14 @@ def changes_need_a_confirmation(console, _):
     console.click("dialog button", "Preview")
     console.find("dialog tr", "orders-2")
     console.confirm("Reset offsets", "cairn group reset")
-    console.find(".stat", "Lag300")
+    console.find_data(".stat", "Lag300")
 
     console.visit("brokers")
     console.click("button", "Elect preferred leaders")
     console.confirm("Elect preferred leaders", "cairn cluster elect preferred --all")
 
 
-def the_keyboard_suffices(console, _):
+def test_the_keyboard_suffices(console):
     console.visit("overview")
     console.find(".stat")
     console.press("gt")
@@ -272,7 +280,7 @@ def the_keyboard_suffices(console, _):
     console.wait_for_none("dialog")
 
 
-def the_theme_is_remembered_and_a_narrow_window_fits(console, _):
+def test_the_theme_is_remembered_and_a_narrow_window_fits(console):
     console.visit("topics/orders?tab=records")
     console.click("[title='Use the dark theme']")
     console.devtools("Emulation.setDeviceMetricsOverride", width=400, height=800, deviceScaleFactor=1, mobile=False)
@@ -315,9 +323,9 @@ def reverse_proxy(upstream_port):
             server.shutdown()
 
 
-def a_secured_node_needs_a_login_behind_a_proxy(console, folder):
+@pytest.mark.cluster(start=False)
+def test_a_secured_node_needs_a_login_behind_a_proxy(console, node):
     console.expects_failed_requests = True
-    node = Cairn(folder / "secured")
     node.settings.update({
         "listeners": f"SASL_PLAINTEXT://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{node.controller_port}",
         "listener.security.protocol.map": "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
@@ -326,16 +334,17 @@ def a_secured_node_needs_a_login_behind_a_proxy(console, folder):
         "listener.name.sasl_plaintext.plain.sasl.jaas.config": jaas("PLAIN", admin=PASSWORD, alice="wonder"),
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "super.users": f"User:{ADMIN};User:ANONYMOUS", "cairn.http.listener": f"127.0.0.1:{node.http_port}"})
-    as_admin = [CAIRN, "-b", node.bootstrap, "-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN",
-                "-X", f"sasl.jaas.config={jaas('PLAIN')}"]
+    as_admin = Cli(node.bootstrap, "-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN",
+                   "-X", f"sasl.jaas.config={jaas('PLAIN')}")
 
     def log_in(user, password):
         console.fill("[name=user]", user)
         console.fill("[name=password]", password + ENTER)
 
-    with running(node), reverse_proxy(node.http_port) as proxy:
-        run(*as_admin, "topic", "create", "visible", "secret")
-        run(*as_admin, "acl", "allow", "--principal", "alice", "--operation", "Describe", "--topic", "visible")
+    node.start()
+    with reverse_proxy(node.http_port) as proxy:
+        as_admin("topic", "create", "visible", "secret")
+        as_admin("acl", "allow", "--principal", "alice", "--operation", "Describe", "--topic", "visible")
         console.address = f"{proxy}/console/"
         console.visit("topics")
         log_in("alice", "wrong")
@@ -367,18 +376,18 @@ def a_secured_node_needs_a_login_behind_a_proxy(console, folder):
         console.find(".login")
 
 
-def a_path_prefix_serves_pages_and_changes(console, _):
+def test_a_path_prefix_serves_pages_and_changes(console):
     with reverse_proxy(console.cluster.nodes[1].http_port) as proxy:
         console.address = f"{proxy}/console/"
         console.open(f"{proxy}/console/#/topics/tailed?tab=records")
         console.click("button", "Produce record")
         console.fill("dialog [name=key]", f"proxied{ENTER}")
         console.confirm("Produce record", "cairn produce", "--key=proxied")
-        console.find(".preview.key", "proxied")
+        console.find_data(".preview.key", "proxied")
         console.open("about:blank")
 
 
-def an_open_page_follows_a_failover(console, _):
+def test_an_open_page_follows_a_failover(console):
     console.expects_failed_requests = True
     serving, _, other = console.cluster.nodes
     console.visit("overview")
@@ -410,8 +419,8 @@ def workload(console):
     console.cairn("topic", "create", "hostile", "many", "tailed")
     console.cairn("topic", "create", "pending", "--assign", "1,2,3")
     console.cairn("produce", "orders", "-K", ":", stdin="".join(f"{number}:order-{number}\n" for number in range(300)))
-    console.cairn("produce", "many", "--timestamp", NEEDLE_TIME - 1, stdin="hay\n" * 20_000)
-    console.cairn("produce", "many", "--timestamp", NEEDLE_TIME, stdin="the needle\n")
+    console.cairn("produce", "many", "--timestamp", console.needle_time - 1, stdin="hay\n" * 20_000)
+    console.cairn("produce", "many", "--timestamp", console.needle_time, stdin="the needle\n")
     console.cairn("produce", "hostile", "--key", MARKUP, "--header", f"<b>={MARKUP}", stdin=hostile_value())
     console.cairn("consume", "orders", "--group", "billing", "--exit")
     console.cairn("quota", "set", "--client-id", "limited", "producer_byte_rate=1024")
@@ -442,32 +451,5 @@ def join_streams_group(cluster, name, client_id):
     assert error == 0, error
 
 
-@contextlib.contextmanager
 def background(console, client_id, *words):
-    with subprocess.Popen([CAIRN, "-b", console.cluster.bootstrap, "-X", f"client.id={client_id}", *words],
-                          stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
-
-
-def main():
-    need_browser()
-    settings = {"cairn.console.changes.enable": "true", "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
-                "share.coordinator.state.topic.num.partitions": 1, "group.streams.session.timeout.ms": 900_000,
-                "group.streams.max.session.timeout.ms": 900_000}
-    with chromium() as browser, temporary_cluster(**settings) as cluster:
-        console = Console(browser, cluster)
-        with workload(console):
-            run_checks(*map(console.checked, [
-                every_page_shows_the_cluster, groups_of_every_type_show_their_members, a_page_has_loading_empty_and_error_states,
-                records_are_read_from_an_offset_or_a_time, names_and_records_stay_text, a_record_stays_exact_on_screen_and_in_downloads,
-                a_search_finds_a_record_and_can_be_cancelled, a_live_tail_adds_records_and_keeps_the_view,
-                changes_need_a_confirmation, the_keyboard_suffices, the_theme_is_remembered_and_a_narrow_window_fits,
-                a_path_prefix_serves_pages_and_changes, a_secured_node_needs_a_login_behind_a_proxy,
-                an_open_page_follows_a_failover]))
-
-
-if __name__ == "__main__":
-    main()
+    return Cli(console.cluster.bootstrap, "-X", f"client.id={client_id}").in_background(*words)

@@ -1,104 +1,60 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The guards of the web console: the advisories of other consoles (tests/known_bugs/advisories.txt), logins, TLS, limits
-and settings. Nodes listen on loopback, or in a network namespace of this test. Other host names appear only in headers."""
+"""The guards of the web console: the advisories of other consoles (tests/known_bugs/advisories.txt), logins, TLS and settings.
+Nodes listen on loopback, or in a network namespace of this test. Other host names appear only in headers."""
 import contextlib
-import fcntl
-import gzip
 import json
-import pathlib
 import re
 import select
-import shutil
 import socket
 import ssl
-import struct
-import subprocess
-import sys
 
-import wire
-from cairn_process import Cairn, free_port, run
-from needs import go_without
-from waiting import wait_until
-from console_client import API, HOSTILE, OPERATIONS, Console, arguments_of, content
-from waiting import eventually
-from findings import AN_HOUR_MS, Cases, Member, NamedClient, Operator, now_ms
-from clusters import temporary_folder
+import pytest
+
+from cairn_process import free_port
+from clusters import temporary_node
+from console_client import API, OPERATIONS, Console, arguments_of, content
+from console_guards import (
+    ARGUMENTS,
+    CHANGES,
+    READS,
+    SECRET,
+    SMALL,
+    WITHOUT_LOGIN,
+    add_private,
+    assert_healthy,
+    assert_unchanged,
+    await_items,
+    create,
+    exchange,
+    prepare,
+)
+from findings import AN_HOUR_MS, Member, now_ms
 from left_open import Producer
-from protection import ADMIN, MODULES, PASSWORD, add_authorizer, issue, running, secure_everywhere
+from module_cluster import module_cluster
+from namespaces import in_namespaces
+from protection import ADMIN, MODULES, PASSWORD, add_authorizer, issue, secure_everywhere
+from waiting import eventually, wait_until
 from wire import record_batch
 
-SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
-         "transaction.state.log.min.isr": 1, "cairn.data.shards": 2}
-SECRET = b"a confidential record"
-WITHOUT_LOGIN = {path for (_, path), operation in OPERATIONS.items() if operation["x-permission"] == "None"}
-READS = [path for method, path in OPERATIONS if method == "GET" and path not in WITHOUT_LOGIN]
-CHANGES = [path for method, path in OPERATIONS if method == "POST" and path not in WITHOUT_LOGIN]
-# Valid arguments of the operations that need some. Each node of this test has the topic and the group "private".
-ARGUMENTS = {
-    "/findings": {"kind": "cluster"}, "/broker": {"id": 1}, "/configs": {"kind": "topic", "name": "private"}, "/topic": {"name": "private"},
-    "/records": {"topic": "private"}, "/record": {"topic": "private", "partition": 0, "offset": 0}, "/group": {"id": "private"},
-    "/group/members": {"id": "private"}, "/group/offsets": {"id": "private"},
-    "/permission": {"principal": "bob", "operation": "Read", "resource_type": "Cluster"},
-    "/topic/create": {"name": "intruded"}, "/topic/configure": {"name": "private", "configs": {"retention.ms": "86400001"}},
-    "/topic/delete": {"name": "private"}, "/record/produce": {"topic": "private", "value": "intruded"},
-    "/group/reset": {"id": "private", "to": "latest"}}
+pytestmark = pytest.mark.seconds(15)
+
 USERS = {"alice": "wonder", "bob": "bobs-password", "carol": "carols-password", "dave": "daves-password", "eve": "eves-password"}
-IN_NAMESPACE = "--in-namespace"
 
 
-def new_node(folder, **settings):
-    node = Cairn(folder, **SMALL | settings)
-    node.settings.setdefault("cairn.http.listener", f"127.0.0.1:{node.http_port}")
-    node.cairn, node.console = Operator(node.bootstrap), Console(node.http_port)
-    return node
-
-
-def create(node, topic, *batches):
-    client = NamedClient(node.bootstrap, "private-client")
-    wait_until(lambda: client.create_topic(topic) == 0, 30, f"the creation of {topic}")
-    for batch in batches:
-        wait_until(lambda: client.produce(topic, 0, batch)[0] == 0, 30, f"a write to {topic}")
-    return client
-
-
-def add_private(node):
-    """A topic with one old record, and a group that has not read it."""
-    create(node, "private", record_batch([SECRET], now_ms() - AN_HOUR_MS))
-    Member(node.bootstrap, "private-client", "private", "private").commit_at(0)
-
-
-def assert_unchanged(node):
-    topics = node.cairn("topic", "describe", "private") + node.cairn("topic", "list")
-    assert "intruded" not in topics and "86400001" not in topics, topics
-    with contextlib.closing(wire.Client(node.bootstrap)) as client:
-        assert client.read_all("private") == [(0, SECRET)]
-    assert Member(node.bootstrap, "private-client", "private", "private").fetch(None, -1, 0) == (0, [[0]])
-
-
-@contextlib.contextmanager
-def open_node():
-    """Without authentication, and with the console's defaults except for the name of a reverse proxy."""
-    with temporary_folder() as folder, running(new_node(folder, cairn_console_hosts="Proxy.example")) as node:
-        add_private(node)
-        yield node
-        node.stop(60)
-
-
-@contextlib.contextmanager
-def secured_node():
+@pytest.fixture(scope="module")
+def node(request):
     """With logins, ACLs and an audit log; changes are enabled. alice has no ACL, and each other user belongs to one case."""
-    with temporary_folder() as folder:
-        node = new_node(folder, cairn_console_changes_enable="true", cairn_audit_log=folder / "audit.jsonl")
+    with module_cluster(request, 1, stops=1, **SMALL, cairn_console_changes_enable="true") as cluster:
+        node = prepare(cluster.nodes[0])
         usual = node.command
         node.command = lambda: [*usual(), "--log-level", "debug"]
         add_authorizer(node, **USERS)
+        node.settings["cairn.audit.log"] = node.directory / "audit.jsonl"
         node.settings["cairn.scram.initial.users"] = f'{MODULES["SCRAM-SHA-512"]} required user_eve="{USERS["eve"]}";'
-        with running(node):
-            add_private(node)
-            node.admin = Console(node.http_port).log_in(ADMIN, PASSWORD)
-            yield node
-            node.stop(60)
+        cluster.start()
+        add_private(node)
+        node.admin = Console(node.http_port).log_in(ADMIN, PASSWORD)
+        yield node
 
 
 def browser_of(node, user):
@@ -114,195 +70,10 @@ def audited(node, event, **fields):
     return [one for one in entries if one["event"] == event and fields.items() <= one.items()]
 
 
-def await_items(console, path, **arguments):
-    def read():
-        items = console.items(path, **arguments)
-        assert items, f"{path} {arguments} is empty"
-        return items
-    return eventually(read)
-
-
-def connect(node):
-    return socket.create_connection(("127.0.0.1", node.http_port), 60)
-
-
-def exchange(node, data):
-    """Sends these bytes, which need not be a whole request, and returns what arrives until the node closes the connection."""
-    with connect(node) as connection, connection.makefile("rb") as stream:
-        connection.sendall(data)
-        return stream.read()
-
-
-# ---- a node without authentication ----
-
-def a_search_runs_no_script_CVE_2023_52251(node):
-    marker = node.directory / "marker"
-    scripts = [f'"touch {marker}".execute()', f"require('fs').writeFileSync('{marker}', '')", f"$(touch {marker})", "true", "1 == 1"]
-    create(node, "scripts", record_batch([script.encode() for script in scripts]))
-    for script in scripts:
-        found = [content(one["value"]) for page in node.console.browse("scripts", search=script) for one in page["items"]]
-        assert found == [script.encode()], found
-    # Code, back references and lookahead exist only in backtracking engines.
-    for expression in (f"(?{{system('touch {marker}')}})", r"(a)\1", "(?=a)", "((a{100}){100}){100}", "a" * 1001):
-        assert node.console.rejection("GET", "/records", {"topic": "scripts", "search": expression, "regex": True}).status == 400
-    create(node, "backtracking", record_batch([b"a" * 10_000 + b"!"]))
-    assert node.console.items("/records", topic="backtracking", search="^(a+)+$", regex=True) == []
-    assert not marker.exists()
-
-
-def changes_are_disabled_by_default_on_every_route(node):
-    assert node.console.get("/session").items() >= {"changes_enabled": False, "login_required": False, "user": None}.items()
-    for path in CHANGES:
-        for preview in (False, True):
-            rejection = node.console.rejection("POST", path, ARGUMENTS.get(path, {}) | {"preview": preview})
-            assert rejection[:2] == (403, "CHANGES_DISABLED") and "cairn.console.changes.enable" in rejection.message, (path, rejection)
-    assert content(node.console.items("/records", topic="private")[0]["value"]) == SECRET
-    assert_unchanged(node)
-
-
-def no_other_method_or_spelling_evades_read_only_mode(node):
-    body = json.dumps(ARGUMENTS["/topic/delete"]).encode()
-    for method in ("GET", "HEAD", "PUT", "PATCH", "DELETE", "OPTIONS", "post"):
-        response = node.console.request(method, f"{API}/topic/delete?name=private", body, {"X-HTTP-Method-Override": "POST"})
-        assert (response.status, response.headers["Allow"]) == (405, "POST"), (method, response)
-    for path in ("/topic/delete/", "//topic/delete", "/Topic/Delete", "/topic%2Fdelete", "/topics/../topic/delete", "/topic/delete;a"):
-        assert node.console.request("POST", API + path, body).status == 404, path
-    for path in READS:
-        assert node.console.request("POST", API + path, body).status == 405, path
-    assert node.console.rejection("GET", "/records", {"topic": "intruded"}).status == 404, "reading must not create a topic"
-    assert_unchanged(node)
-
-
-def names_and_records_are_never_markup_CVE_2025_30219_CVE_2019_3826(node):
-    create(node, "markup", record_batch([HOSTILE.encode()]))
-    member = Member(node.bootstrap, HOSTILE, HOSTILE, "markup").enter()
-    assert await_items(node.console, "/group/members", id=HOSTILE)[0]["client_id"] == HOSTILE
-    member.client.close()
-    page, download = node.console.request("GET", "/console/"), node.console.request(
-        "GET", f"{API}/record?topic=markup&partition=0&offset=0")
-    assert download.body == HOSTILE.encode() and download.headers["Content-Type"] == "application/octet-stream", download
-    assert download.headers["Content-Disposition"].startswith("attachment;")
-    reflecting = [node.console.call("GET", "/groups"), node.console.call("GET", "/topic", {"name": HOSTILE}),
-                  node.console.request("GET", "/console/<script>"), node.console.request("GET", "/console/", headers={"Host": "<script>"})]
-    assert {response.headers["Content-Type"] for response in reflecting} == {"application/json"}
-    for response in (page, download, *reflecting):
-        policy = dict(part.strip().split(" ", 1) for part in response.headers["Content-Security-Policy"].split(";"))
-        assert policy.items() >= {"default-src": "'none'", "script-src": "'self'", "frame-ancestors": "'none'", "base-uri": "'none'",
-                                  "require-trusted-types-for": "'script'"}.items(), policy
-        assert set(" ".join(policy.values()).split()) <= {"'none'", "'self'", "'script'", "data:"}, policy
-        assert [response.headers[name] for name in ("X-Content-Type-Options", "X-Frame-Options", "Cache-Control")] == [
-            "nosniff", "DENY", "no-store"]
-    assert page.status == 200 and not re.search(rb"<script(?![^>]* src=)|\son\w+=", page.body), page.body
-
-
-def the_host_header_is_checked_on_loopback_too_CVE_2018_1099(node):
-    port = node.http_port
-    for target in ("/console/", f"{API}/records?topic=private"):
-        for host in (f"rebound.example:{port}", "localhost.rebound.example", "127.0.0.1.rebound.example", "proxy.example.rebound.example",
-                     "localhost@rebound.example", "[::1].rebound.example"):
-            response = node.console.request("GET", target, headers={"Host": host, "Origin": f"http://{host}"})
-            assert response.status == 403 and b"cairn.console.hosts" in response.body, (host, response)
-        for host in (f"localhost:{port}", "LOCALHOST", f"[::1]:{port}", "proxy.example:8443"):
-            assert node.console.request("GET", target, headers={"Host": host}).status == 200, host
-        assert exchange(node, f"GET {target} HTTP/1.0\r\n\r\n".encode()).startswith(b"HTTP/1.1 403")
-    # Probes and scrapers use any name.
-    assert node.console.request("GET", "/health/ready", headers={"Host": "pod.example"}).status == 200
-
-
-def redirects_lead_only_to_own_paths_CVE_2021_29622(node):
-    forwarded = {"X-Forwarded-Host": "other.example", "X-Forwarded-Prefix": "//other.example", "Referer": "http://other.example/"}
-    for target in ("/", "/console", "/?next=//other.example", "/console?next=//other.example"):
-        response = node.console.request("GET", target, headers=forwarded)
-        assert (response.status, response.headers["Location"]) == (302, "console/"), (target, response)
-    for target in ("//other.example", "//other.example/console", "/console//other.example", "/console/%2F%2Fother.example",
-                   "/console/\\other.example", "/console/new/http://other.example", "/console/%0d%0aLocation:%20//other.example"):
-        response = node.console.request("GET", target)
-        assert response.status == 404 and "Location" not in response.headers, (target, response)
-
-
-def oversized_requests_are_rejected_before_they_are_read_CVE_2023_46118(node):
-    head = f"POST {API}/login HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n".encode()
-    # The rest of each request is never sent, so a response proves that the node did not wait for it.
-    for data, status in ((head + b"Content-Length: 1048577\r\n\r\n", 413), (head + b"Content-Length: 9000000000000\r\n\r\n", 413),
-                         (head + b"Transfer-Encoding: chunked\r\n\r\n200000\r\n", 413), (head + b"Cookie: " + b"a" * 20_000, 431),
-                         (b"POST /metrics HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n", 413)):
-        with connect(node) as connection:
-            connection.sendall(data)
-            connection.shutdown(socket.SHUT_WR)
-            response = connection.makefile("rb").read()
-        assert response.startswith(b"HTTP/1.1 %d" % status) and b"too large" in response and b"1048576" in response, (data[:150], response)
-    assert node.console.request("POST", f"{API}/login", bytes(2 << 20)).status == 413
-    for body, headers in ((b"[" * 200_000, {}), (b'{"user":' + b"[" * 50_000 + b"]" * 50_000 + b"}", {}),
-                          (gzip.compress(b"{}"), {"Content-Encoding": "gzip"})):
-        assert node.console.request("POST", f"{API}/logout", body, headers).status == 400
-
-
-def scans_and_decompression_are_bounded_CVE_2023_46118(node):
-    inflating = record_batch([bytes(6 << 20)], attributes=wire.GZIP)
-    create(node, "inflating", *[inflating] * 6, record_batch([b"needle"]))
-    pages = list(node.console.browse("inflating", from_="oldest", search="needle"))
-    assert all(page["scanned"] <= 4 for page in pages) and sum(page["scanned"] for page in pages) == 7, pages
-    assert [one["offset"] for page in pages for one in page["items"]] == ["6"], pages
-    assert len(node.console.request("GET", f"{API}/records?topic=inflating&from=oldest").body) < 100_000
-
-    create(node, "bomb", record_batch([bytes(20 << 20)], attributes=wire.GZIP), record_batch([b"after"]))
-    pages = list(node.console.browse("bomb", from_="oldest"))
-    assert "skipped offsets 0 to 0" in pages[0]["problems"][0], pages
-    assert [content(one["value"]) for page in pages for one in page["items"]] == [b"after"]
-    assert node.console.rejection("GET", "/record", {"topic": "bomb", "partition": 0, "offset": 0}).status == 400
-
-
-def assert_healthy(node):
-    for path in ("/health/live", "/health/ready", "/metrics"):
-        assert node.console.request("GET", path).status == 200, path
-
-
-def idle_and_slow_senders_do_not_starve_health_probes(node):
-    unfinished = f"POST {API}/login HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{{".encode()
-    for sent in (b"", unfinished[:30], unfinished):
-        with contextlib.ExitStack() as stack:
-            for _ in range(100):
-                stack.enter_context(connect(node)).sendall(sent)
-            assert_healthy(node)
-            assert node.console.get("/session")
-
-
-def long_requests_do_not_starve_health_probes(node):
-    with contextlib.ExitStack() as stack:
-        tails = [stack.enter_context(connect(node)) for _ in range(60)]
-        for tail in tails:
-            tail.sendall(f"GET {API}/records?topic=private&from=end&wait=true HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
-        busy = select.select(tails, [], [], 60)[0][0].recv(4096)
-        assert busy.startswith(b"HTTP/1.1 429") and b"Retry-After" in busy, busy
-        assert_healthy(node)
-    eventually(lambda: node.console.get("/session"))
-
-
-def clients_that_do_not_read_do_not_starve_health_probes(node):
-    requests = f"GET {API}/openapi.json HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: gzip\r\n\r\n".encode() * 600
-
-    def queues():
-        """The sizes of the send and receive queues of the node's connections."""
-        rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
-        return sorted(row[4] for row in rows if row[1].endswith(f":{node.http_port:04X}") and row[3] == "01")
-    with contextlib.ExitStack() as stack:
-        for _ in range(70):
-            connection = stack.enter_context(socket.socket())
-            # Small segments keep the node's send buffer small, so that few responses fill it.
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
-            connection.connect(("127.0.0.1", node.http_port))
-            with contextlib.suppress(ConnectionError, BlockingIOError):
-                connection.send(requests, socket.MSG_DONTWAIT)
-        history = []
-        wait_until(lambda: history.append(queues()) or history[-10:] == history[-1:] * 10, 30, "a stall of all connections")
-        assert_healthy(node)
-        eventually(lambda: node.console.get("/session"), 20)
-
-
 # ---- a secured node ----
 
-def every_route_requires_a_login(node):
+@pytest.mark.asan
+def test_every_route_requires_a_login(node):
     assert WITHOUT_LOGIN == {"/openapi.json", "/session", "/login", "/logout"}
     for method, path in OPERATIONS:
         if path not in WITHOUT_LOGIN:
@@ -313,7 +84,7 @@ def every_route_requires_a_login(node):
         assert node.console.rejection("POST", "/login", {"user": user, "password": password}).status in (400, 401), user
 
 
-def every_route_checks_its_declared_permission_CVE_2024_51988(node):
+def test_every_route_checks_its_declared_permission_CVE_2024_51988(node):
     alice = browser_of(node, "alice")
     create(node, "private-open", record_batch([SECRET]))
     Producer(node.bootstrap).leave_open("private-writer", "private-open")
@@ -334,7 +105,7 @@ def every_route_checks_its_declared_permission_CVE_2024_51988(node):
     assert_unchanged(node)
 
 
-def the_console_acts_as_the_user_and_never_as_the_broker(node):
+def test_the_console_acts_as_the_user_and_never_as_the_broker(node):
     create(node, "public", record_batch([b"readable"], now_ms() - AN_HOUR_MS))
     Member(node.bootstrap, "worker", "public", "public").commit_at(0)
     Member(node.bootstrap, "worker", "public", "private").commit_at(0)
@@ -374,7 +145,7 @@ def the_console_acts_as_the_user_and_never_as_the_broker(node):
         assert eventually(lambda: bob.rejection(*request)).status == 403
 
 
-def the_quotas_of_the_user_apply(node):
+def test_the_quotas_of_the_user_apply(node):
     create(node, "limited", record_batch([bytes(12_000)]))
     allow(node, "carol", "--operation", "Read", "--topic", "limited")
     node.cairn("quota", "set", "--user", "carol", "consumer_byte_rate=1000")
@@ -386,7 +157,7 @@ def the_quotas_of_the_user_apply(node):
     eventually(check)
 
 
-def a_user_with_acls_for_certain_hosts_is_rejected(node):
+def test_a_user_with_acls_for_certain_hosts_is_rejected(node):
     """The brokers see the console's address, so the browser's would escape such an ACL."""
     allow(node, "dave", "--operation", "Read", "--topic", "private")
     dave = browser_of(node, "dave")
@@ -398,7 +169,8 @@ def a_user_with_acls_for_certain_hosts_is_rejected(node):
         assert rejection.status == 403 and "hosts" in rejection.message, (path, rejection)
 
 
-def sessions_are_random_and_end_on_the_server(node):
+@pytest.mark.asan
+def test_sessions_are_random_and_end_on_the_server(node):
     first, second = browser_of(node, "alice"), browser_of(node, "alice")
     name, token = first.cookie.split("=")
     assert re.fullmatch("[0-9a-f]{64}", token) and sum(a != b for a, b in zip(first.cookie, second.cookie)) > 32
@@ -411,7 +183,8 @@ def sessions_are_random_and_end_on_the_server(node):
     assert first.rejection("GET", "/topics").status == 401 and second.get("/topics")
 
 
-def a_session_ends_when_its_user_is_removed(node):
+@pytest.mark.asan
+def test_a_session_ends_when_its_user_is_removed(node):
     eve = browser_of(node, "eve")
     eve.get("/topics")
     node.cairn("user", "remove", "eve")
@@ -419,7 +192,7 @@ def a_session_ends_when_its_user_is_removed(node):
     assert eve.rejection("GET", "/topics").status == 401
 
 
-def requests_from_other_sites_are_rejected(node):
+def test_requests_from_other_sites_are_rejected(node):
     port = node.http_port
     foreign = [{"Origin": origin} for origin in ("http://other.example", "null", f"http://127.0.0.1:{port + 1}", "http://127.0.0.1",
                                                  f"http://127.0.0.1:{port}.other.example")]
@@ -439,7 +212,7 @@ def requests_from_other_sites_are_rejected(node):
     assert_unchanged(node)
 
 
-def forwarded_headers_are_ignored_CVE_2023_51982(node):
+def test_forwarded_headers_are_ignored_CVE_2023_51982(node):
     forwarded = {"X-Forwarded-For": "127.0.0.77", "X-Real-IP": "127.0.0.77", "Forwarded": "for=127.0.0.77;host=localhost;proto=https",
                  "X-Forwarded-Host": "localhost", "X-Forwarded-User": ADMIN, "Remote-User": ADMIN}
     assert node.console.rejection("GET", "/topics", headers=forwarded).status == 401
@@ -449,7 +222,8 @@ def forwarded_headers_are_ignored_CVE_2023_51982(node):
     assert "127.0.0.77" not in node.log.read_text(errors="replace")
 
 
-def nothing_that_a_request_names_is_dialed_or_opened_CVE_2024_32030_CVE_2025_49127(node):
+@pytest.mark.asan
+def test_nothing_that_a_request_names_is_dialed_or_opened_CVE_2024_32030_CVE_2025_49127(node):
     file = node.directory / "named"
     file.write_bytes(b"the content of a file")
     with socket.create_server(("127.0.0.1", free_port())) as bait:
@@ -469,7 +243,8 @@ def nothing_that_a_request_names_is_dialed_or_opened_CVE_2024_32030_CVE_2025_491
         assert node.admin.request("GET", target).status == 404, target
 
 
-def credentials_are_not_logged_or_shown_CVE_2025_50200(node):
+@pytest.mark.asan
+def test_credentials_are_not_logged_or_shown_CVE_2025_50200(node):
     alice = browser_of(node, "alice")
     sent = {"Authorization": "Basic c2VudC1pbi1hLWhlYWRlcg=="}
     responses = [alice.request("GET", f"{API}/nothing", headers=sent), alice.call("GET", "/users", headers=sent),
@@ -494,13 +269,19 @@ def credentials_are_not_logged_or_shown_CVE_2025_50200(node):
 
 # ---- nodes with their own settings ----
 
-def with_tls(folder, **settings):
-    """TLS and SCRAM at every Kafka listener. Returns the node and what a browser needs to trust it."""
-    folder.mkdir(exist_ok=True)
-    node, certificate = new_node(folder, **settings), issue(folder, "node", "127.0.0.1", "localhost")
+@contextlib.contextmanager
+def new_node(**settings):
+    """A node that is not started yet."""
+    with temporary_node(start=False, **SMALL | settings) as node:
+        yield prepare(node)
+
+
+def add_tls(node):
+    """TLS and SCRAM at every Kafka listener. Returns what a browser needs to trust the node."""
+    certificate = issue(node.directory, "node", "127.0.0.1", "localhost")
     secure_everywhere(node, certificate)
     node.settings["cairn.scram.initial.users"] = f'{MODULES["SCRAM-SHA-512"]} required user_{ADMIN}="{PASSWORD}";'
-    return node, ssl.create_default_context(cafile=certificate["ssl.truststore.location"])
+    return ssl.create_default_context(cafile=certificate["ssl.truststore.location"])
 
 
 def assert_requires_tls(port, trust):
@@ -514,9 +295,11 @@ def assert_requires_tls(port, trust):
     return browser
 
 
-def the_console_uses_the_certificate_of_its_listener(folder):
-    node, trust = with_tls(folder / "tls", cairn_console_tls_enable="true", cairn_console_changes_enable="true")
-    with running(node):
+@pytest.mark.asan
+def test_the_console_uses_the_certificate_of_its_listener():
+    with new_node(cairn_console_tls_enable="true", cairn_console_changes_enable="true") as node:
+        trust = add_tls(node)
+        node.start()
         browser = assert_requires_tls(node.http_port, trust)
         assert_healthy(node)
         assert exchange(node, b"\x16\x03\x01\x00\x05hello")[:4] != b"HTTP"
@@ -534,9 +317,10 @@ def assert_reveals_nothing(console):
     assert metrics.status == 200 and SECRET not in metrics.body and console.request("GET", "/console/").status == 404
 
 
-def a_console_on_its_own_port_is_not_on_the_metrics_port(folder):
+def test_a_console_on_its_own_port_is_not_on_the_metrics_port():
     port = free_port()
-    with running(new_node(folder / "separate", cairn_console_http_listener=f"127.0.0.1:{port}")) as node:
+    with new_node(cairn_console_http_listener=f"127.0.0.1:{port}") as node:
+        node.start()
         create(node, "private", record_batch([SECRET]))
         assert_reveals_nothing(node.console)
         assert content(Console(port).items("/records", topic="private")[0]["value"]) == SECRET
@@ -544,42 +328,32 @@ def a_console_on_its_own_port_is_not_on_the_metrics_port(folder):
         assert Console(port).rejection("GET", "/acls")[:2] == (409, "SECURITY_DISABLED")
 
 
-def a_secured_cluster_without_passwords_has_no_console(folder):
-    node = new_node(folder / "no-passwords", authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                    super_users="User:ANONYMOUS")
-    with running(node):
+def test_a_secured_cluster_without_passwords_has_no_console():
+    with new_node(authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer", super_users="User:ANONYMOUS") as node:
+        node.start()
         create(node, "private", record_batch([SECRET]))
         assert_reveals_nothing(node.console)
         assert b"PLAIN or SCRAM" in node.console.request("GET", "/console/").body
 
 
-def an_open_metrics_port_reveals_no_records_until_the_console_is_enabled(folder):
-    namespace = ["unshare", "--map-root-user", "--net"]
-    if not shutil.which("unshare") or subprocess.run([*namespace, "true"], capture_output=True).returncode != 0:
-        return go_without("a listener beyond loopback", "this user may not create a network namespace")
-    run(*namespace, sys.executable, __file__, IN_NAMESPACE, folder, seconds=300)
-
-
-def listen_beyond_loopback(folder):
-    """Runs in a new network namespace, where a wildcard address reaches no network."""
-    assert not pathlib.Path("/proc/net/route").read_text().splitlines()[1:], "this is not a new network namespace"
-    set_flags, up = 0x8914, 1  # SIOCSIFFLAGS, IFF_UP
-    with socket.socket() as any_socket:
-        fcntl.ioctl(any_socket, set_flags, struct.pack("16sH22x", b"lo", up))
-    node = new_node(folder / "exposed")
-    node.settings["cairn.http.listener"] = f"0.0.0.0:{node.http_port}"
-    with running(node):
+@in_namespaces
+def test_an_open_metrics_port_reveals_no_records_until_the_console_is_enabled():
+    """In the test's network namespace, a wildcard address reaches no network."""
+    with new_node() as node:
+        node.settings["cairn.http.listener"] = f"0.0.0.0:{node.http_port}"
+        node.start()
         create(node, "private", record_batch([SECRET]))
         assert_reveals_nothing(node.console)
         assert b"cairn.console.enable=true" in node.console.request("GET", "/console/").body
-    node, trust = with_tls(folder / "enabled", cairn_console_enable="true")
-    node.settings["cairn.http.listener"] = f"0.0.0.0:{node.http_port}"
-    with running(node):
+    with new_node(cairn_console_enable="true") as node:
+        trust = add_tls(node)
+        node.settings["cairn.http.listener"] = f"0.0.0.0:{node.http_port}"
+        node.start()
         browser = assert_requires_tls(node.http_port, trust)
         assert browser.rejection("POST", "/topic/create", {"name": "intruded"}).code == "CHANGES_DISABLED"
 
 
-def invalid_settings_stop_the_node(folder):
+def test_invalid_settings_stop_the_node():
     enabled = {"cairn.console.enable": "true"}
     with socket.create_server(("127.0.0.1", free_port())) as taken:
         for key, value, others, reason in (
@@ -591,32 +365,9 @@ def invalid_settings_stop_the_node(folder):
                 ("enable", "true", {"cairn.http.listener": ""}, "cairn.http.listener"),
                 ("enable", "true", {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                                     "super.users": "User:ANONYMOUS"}, "PLAIN or SCRAM")):
-            node = new_node(folder / f"invalid-{free_port()}", **others | {f"cairn.console.{key}": value})
-            with running(node, start=node.spawn):
-                assert select.select([node.process.stdout], [], [], 60)[0] and not node.process.stdout.readline(), (key, value)
+            with new_node(**others | {f"cairn.console.{key}": value}) as node:
+                node.spawn()
+                wait_until(lambda: select.select([node.process.stdout], [], [], 0)[0], 60, f"the exit for {key}={value}")
+                assert not node.process.stdout.readline(), (key, value)
                 assert node.process.wait(60) > 0, (key, value)
                 assert any(f"cairn.console.{key}" in line and reason in line for line in node.log.read_text().splitlines()), (key, value)
-
-
-def main():
-    cases = Cases()
-    cases.run(open_node, names_and_records_are_never_markup_CVE_2025_30219_CVE_2019_3826, a_search_runs_no_script_CVE_2023_52251,
-              changes_are_disabled_by_default_on_every_route, no_other_method_or_spelling_evades_read_only_mode,
-              the_host_header_is_checked_on_loopback_too_CVE_2018_1099, redirects_lead_only_to_own_paths_CVE_2021_29622,
-              oversized_requests_are_rejected_before_they_are_read_CVE_2023_46118, scans_and_decompression_are_bounded_CVE_2023_46118,
-              idle_and_slow_senders_do_not_starve_health_probes, clients_that_do_not_read_do_not_starve_health_probes,
-              long_requests_do_not_starve_health_probes)
-    cases.run(secured_node, the_console_acts_as_the_user_and_never_as_the_broker, the_quotas_of_the_user_apply,
-              every_route_requires_a_login, every_route_checks_its_declared_permission_CVE_2024_51988,
-              a_user_with_acls_for_certain_hosts_is_rejected, sessions_are_random_and_end_on_the_server,
-              a_session_ends_when_its_user_is_removed, requests_from_other_sites_are_rejected, forwarded_headers_are_ignored_CVE_2023_51982,
-              nothing_that_a_request_names_is_dialed_or_opened_CVE_2024_32030_CVE_2025_49127,
-              credentials_are_not_logged_or_shown_CVE_2025_50200, at_once=3)
-    cases.run(temporary_folder, an_open_metrics_port_reveals_no_records_until_the_console_is_enabled, invalid_settings_stop_the_node,
-              the_console_uses_the_certificate_of_its_listener, a_console_on_its_own_port_is_not_on_the_metrics_port,
-              a_secured_cluster_without_passwords_has_no_console, at_once=2)
-    cases.finish()
-
-
-if __name__ == "__main__":
-    listen_beyond_loopback(pathlib.Path(sys.argv[2])) if sys.argv[1:2] == [IN_NAMESPACE] else main()

@@ -1,24 +1,27 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What /metrics says of a real cluster of three while a follower pauses, a leader is killed, a partition
 loses all its replicas, and one comes back that was not in sync: each number that OPERATIONS.md raises an
-alarm by must move, and go back. METRICS.md must say of each metric what it says of itself: --write makes it so.
+alarm by must move, and go back. METRICS.md must say of each metric what it says of itself: CAIRN_WRITE_METRICS=1
+makes it so. Some cases need the traffic of those before them, and the faults come last.
 """
 import contextlib
-import pathlib
+import os
 import re
-import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 import urllib.request
 
-from cairn_process import CAIRN, run
-from clusters import Cluster
-from waiting import wait_until
-from node_metrics import active_of
+import pytest
+
+from cairn_process import CAIRN, ROOT, run
+from command_line import Cli
+from module_cluster import module_cluster
+from needs import need_clients
+from node_metrics import metrics
+from waiting import wait_for_records, wait_until
+
+pytestmark = pytest.mark.seconds(20)
 
 PATIENCE = 60
 REPLICAS = "kafka_server_replicamanager_"
@@ -27,19 +30,7 @@ ELECTIONS = "kafka_controller_controllerstats_"
 QUORUM = "kafka_server_raft_metrics_"
 REQUESTS = "kafka_network_requestmetrics_"
 UNDECIDED = "kafka_cluster_partition_laststableoffsetlag"
-
-
-def metrics(node):
-    """Every line of a node: {name: {labels: value}}, labels as they are printed."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.http_port}/metrics", timeout=10) as answer:
-        text = answer.read().decode()
-    found = {}
-    for name, labels, value in re.findall(r"^([a-z_]\w*)(?:\{(.*)\})? (\S+)$", text, re.M):
-        found.setdefault(name, {})[labels] = float(value)
-    return found
-
-
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/METRICS.md"
+PAGE = ROOT / "docs/METRICS.md"
 
 
 def rows(node):
@@ -56,22 +47,6 @@ def rows(node):
     return found
 
 
-def the_page_says_what_metrics_say_of_themselves(cluster):
-    served = {}  # a node without traffic has fewer labels
-    with open_transaction(cluster, "shown-undecided"):
-        for node in cluster.nodes:
-            for name, row in rows(node).items():
-                served[name] = max(row, served.get(name, ""), key=len)
-    page = PAGE.read_text(encoding="utf-8")
-    head, lines = page.split("|---|---|---|---|\n")
-    kept = {re.match(r"\| `(\w+)`", line)[1]: line for line in lines.splitlines()}  # some show after a fault only
-    written = head + "|---|---|---|---|\n" + "\n".join(row for _, row in sorted({**kept, **served}.items())) + "\n"
-    if "--write" in sys.argv:
-        PAGE.write_text(written, encoding="utf-8")
-    else:
-        assert page == written, "docs/METRICS.md says something else: tests/features/diagnosis/metrics_test.py --write"
-
-
 def value(node, name, labels=""):
     return metrics(node).get(name, {}).get(labels, 0)
 
@@ -80,48 +55,44 @@ def total(nodes, name):
     return sum(value(node, name) for node in nodes)
 
 
-class Cluster(Cluster):
-    def __init__(self, directory):
-        super().__init__(directory, default_replication_factor=1, min_insync_replicas=1, replica_lag_time_max_ms=600,
-                         offsets_topic_num_partitions=1, auto_leader_rebalance_enable="false",
-                         replica_selector_class="org.apache.kafka.common.replica.RackAwareReplicaSelector")
-        for node in self.nodes:
-            node.settings["broker.rack"] = f"rack-{self.id_of(node)}"
+@pytest.fixture(scope="module")
+def cluster(request):
+    with module_cluster(request, 3, stops=3, default_replication_factor=1, min_insync_replicas=1, replica_lag_time_max_ms=600,
+                        offsets_topic_num_partitions=1, auto_leader_rebalance_enable="false",
+                        replica_selector_class="org.apache.kafka.common.replica.RackAwareReplicaSelector") as cluster:
+        for node in cluster.nodes:
+            node.settings["broker.rack"] = f"rack-{cluster.id_of(node)}"
+        yield cluster.start()
 
-    def id_of(self, node):
-        return self.nodes.index(node) + 1
 
-    def create(self, topic, replicas, **configs):
-        """One partition, led by the first of these nodes."""
-        assigned = ",".join(str(self.id_of(node)) for node in replicas)
-        arguments = [part for key, kept in configs.items() for part in ("-c", f"{key.replace('_', '.')}={kept}")]
-        run(CAIRN, "-b", replicas[0].bootstrap, "topic", "create", topic, "--assign", assigned, *arguments)
-
-    def active(self, among=None):
-        return wait_until(lambda: active_of(among or self.nodes), PATIENCE, "one active controller")
+def create(cluster, topic, replicas, **configs):
+    """One partition, led by the first of these nodes."""
+    assigned = ",".join(str(cluster.id_of(node)) for node in replicas)
+    arguments = [part for key, kept in configs.items() for part in ("-c", f"{key.replace('_', '.')}={kept}")]
+    Cli(replicas[0].bootstrap)("topic", "create", topic, "--assign", assigned, *arguments)
 
 
 def produce(node, topic, *options):
-    run(CAIRN, "-b", node.bootstrap, "produce", topic, *options, stdin="".join(f"record {n}\n" for n in range(100)))
+    Cli(node.bootstrap)("produce", topic, *options, stdin="".join(f"record {n}\n" for n in range(100)))
 
 
 @contextlib.contextmanager
 def open_transaction(cluster, topic):
     """A new topic, led by the first node, with two records of which nobody knows yet whether they count."""
     leader = cluster.nodes[0]
-    cluster.create(topic, cluster.nodes)
+    create(cluster, topic, cluster.nodes)
     producer = subprocess.Popen([CAIRN, "-b", leader.bootstrap, "produce", topic, "--transactional-id", topic,
                                  "--records-per-transaction", "100"], stdin=subprocess.PIPE, text=True)
     try:
         producer.stdin.write("one\ntwo\n")
         producer.stdin.flush()
-        wait_until(lambda: 2 in metrics(leader).get(UNDECIDED, {}).values(), PATIENCE, "two undecided records")
+        wait_for_records(lambda: 2 in metrics(leader).get(UNDECIDED, {}).values(), PATIENCE, "two undecided records")
         yield
     finally:
         producer.communicate(timeout=PATIENCE)
 
 
-def everybody_agrees_on_the_quorum(cluster):
+def test_everybody_agrees_on_the_quorum(cluster):
     active = cluster.active()
     leader = cluster.id_of(active)
     for node in cluster.nodes:
@@ -137,11 +108,11 @@ def everybody_agrees_on_the_quorum(cluster):
     assert value(active, CONTROLLER + "activebrokercount") == 3
 
 
-def the_time_of_a_request_is_what_it_queued_worked_and_waited(cluster):
+def test_the_time_of_a_request_is_what_it_queued_worked_and_waited(cluster):
     leader = cluster.nodes[0]
-    cluster.create("timed", [leader, *cluster.nodes[1:]])
+    create(cluster, "timed", [leader, *cluster.nodes[1:]])
     produce(leader, "timed")
-    run(CAIRN, "-b", leader.bootstrap, "consume", "timed", "--exit")
+    Cli(leader.bootstrap)("consume", "timed", "--exit")
     seen = metrics(leader)
     for api in ("Produce", "Fetch", "Metadata"):
         label = f'request="{api}"'
@@ -155,9 +126,9 @@ def the_time_of_a_request_is_what_it_queued_worked_and_waited(cluster):
         assert seen[f"{REQUESTS}remotetimems_sum"][f'request="{waits}"'] > 0
 
 
-def the_process_and_its_flushes_are_measured(cluster):
+def test_the_process_and_its_flushes_are_measured(cluster):
     node = cluster.nodes[0]
-    cluster.create("measured", cluster.nodes)
+    create(cluster, "measured", cluster.nodes)
     began, before = time.monotonic(), metrics(node)
     flushes = "kafka_log_logflushstats_logflushrateandtimems_count"
     produce(node, "measured")
@@ -173,11 +144,11 @@ def the_process_and_its_flushes_are_measured(cluster):
         assert 0 < seen[name][""] < 1, (name, seen[name])
 
 
-def what_dashboards_ask_for_is_there(cluster):
+def test_what_dashboards_ask_for_is_there(cluster):
     leader, follower, _ = cluster.nodes
-    cluster.create("shown", cluster.nodes)
+    create(cluster, "shown", cluster.nodes)
     produce(leader, "shown")
-    run(CAIRN, "-b", leader.bootstrap, "consume", "shown", "--group", "shown", "--exit")
+    Cli(leader.bootstrap)("consume", "shown", "--group", "shown", "--exit")
     for node in cluster.nodes:
         assert value(node, "kafka_server_kafkaserver_brokerstate") == 3
         assert value(node, "kafka_log_logmanager_offlinelogdirectorycount") == 0
@@ -189,11 +160,11 @@ def what_dashboards_ask_for_is_there(cluster):
     assert min(by_who) > 0 and fetches['request="Fetch"'] == sum(by_who), fetches
 
 
-def readers_of_committed_transactions_wait_for_an_open_one(cluster):
+def test_readers_of_committed_transactions_wait_for_an_open_one(cluster):
     leader = cluster.nodes[0]
     with open_transaction(cluster, "undecided"):
         assert metrics(leader)[UNDECIDED] == {'topic="undecided",partition="0"': 2}
-    wait_until(lambda: UNDECIDED not in metrics(leader), PATIENCE, "the decision")
+    wait_for_records(lambda: UNDECIDED not in metrics(leader), PATIENCE, "the decision")
     assert value(leader, "kafka_server_addpartitionstotxnmanager_verificationtimems_count") >= 1
     for coordinator in ("group", "transaction"):
         slowest, average = (max(value(node, f"kafka_server_{coordinator}_coordinator_metrics_partition_load_time_{which}")
@@ -201,12 +172,27 @@ def readers_of_committed_transactions_wait_for_an_open_one(cluster):
         assert slowest >= average > 0, (coordinator, slowest, average)
 
 
-def a_consumer_reads_from_the_replica_in_its_rack(cluster):
-    if not shutil.which("kcat"):
-        print("   no kcat, no consumer with a rack")
-        return
+def test_the_page_says_what_metrics_say_of_themselves(cluster):
+    served = {}  # a node without traffic has fewer labels
+    with open_transaction(cluster, "shown-undecided"):
+        for node in cluster.nodes:
+            for name, row in rows(node).items():
+                served[name] = max(row, served.get(name, ""), key=len)
+    page = PAGE.read_text(encoding="utf-8")
+    head, lines = page.split("|---|---|---|---|\n")
+    kept = {re.match(r"\| `(\w+)`", line)[1]: line for line in lines.splitlines()}  # some show after a fault only
+    written = head + "|---|---|---|---|\n" + "\n".join(row for _, row in sorted({**kept, **served}.items())) + "\n"
+    if os.environ.get("CAIRN_WRITE_METRICS"):
+        PAGE.write_text(written, encoding="utf-8")
+    else:
+        assert page == written, "docs/METRICS.md says something else: run this file with CAIRN_WRITE_METRICS=1"
+
+
+@pytest.mark.with_clients
+def test_a_consumer_reads_from_the_replica_in_its_rack(cluster):
+    need_clients("kcat")
     leader, near, _ = cluster.nodes
-    cluster.create("near", cluster.nodes)
+    create(cluster, "near", cluster.nodes)
     produce(leader, "near")
     read = run("kcat", "-C", "-b", leader.bootstrap, "-t", "near", "-o", "beginning", "-c", 100,
                "-X", f"client.rack={near.settings['broker.rack']}")
@@ -215,14 +201,15 @@ def a_consumer_reads_from_the_replica_in_its_rack(cluster):
     assert sent[0] == sent[2] == 0 < sent[1], sent
 
 
-def a_follower_that_pauses_leaves_the_isr_and_comes_back(cluster):
+def test_a_follower_that_pauses_leaves_the_isr_and_comes_back(cluster):
     active = cluster.active()
     leader = active
     follower = next(node for node in cluster.nodes if node is not active)
     order = [leader] + [node for node in cluster.nodes if node is not leader]
-    cluster.create("paused", order, min_insync_replicas=3)
+    create(cluster, "paused", order, min_insync_replicas=3)
     produce(leader, "paused")
-    before = metrics(leader)
+    before = wait_until(lambda: (m := metrics(leader))[REPLICAS + "underreplicatedpartitions"].get("", 0) == 0 and m,
+                        PATIENCE, "all in sync")
     at_ease = {name: before[REPLICAS + name].get("", 0) for name in
                ("isrexpands_total", "underreplicatedpartitions", "underminisrpartitioncount")}
     assert at_ease["underreplicatedpartitions"] == at_ease["underminisrpartitioncount"] == 0, at_ease
@@ -242,11 +229,11 @@ def a_follower_that_pauses_leaves_the_isr_and_comes_back(cluster):
     assert any('topic="paused"' in labels for labels in lags), lags
 
 
-def a_killed_leader_is_followed_by_an_election(cluster):
+def test_a_killed_leader_is_followed_by_an_election(cluster):
     active = cluster.active()
     victim, other = [node for node in cluster.nodes if node is not active]
-    cluster.create("elected", [victim, active, other])
-    cluster.create("alone", [victim])
+    create(cluster, "elected", [victim, active, other])
+    create(cluster, "alone", [victim])
     elections = value(active, ELECTIONS + "leaderelectionrateandtimems_count")
     victim.kill()
     wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 1, PATIENCE, "a fenced broker")
@@ -261,10 +248,10 @@ def a_killed_leader_is_followed_by_an_election(cluster):
     wait_until(lambda: total(cluster.nodes, REPLICAS + "underreplicatedpartitions") == 0, PATIENCE, "all in sync again")
 
 
-def an_unclean_election_is_counted(cluster):
+def test_an_unclean_election_is_counted(cluster):
     active = cluster.active()
     leader, follower = [node for node in cluster.nodes if node is not active]
-    cluster.create("unclean", [leader, follower], min_insync_replicas=1, unclean_leader_election_enable="true")
+    create(cluster, "unclean", [leader, follower], min_insync_replicas=1, unclean_leader_election_enable="true")
     produce(leader, "unclean")
     follower.kill()
     wait_until(lambda: value(active, CONTROLLER + "fencedbrokercount") == 1, PATIENCE, "a fenced broker")
@@ -276,37 +263,3 @@ def an_unclean_election_is_counted(cluster):
     decided = cluster.active(alive)
     assert re.search(r"unclean leader election.*unclean-0", decided.log.read_text())
     leader.start(seconds=PATIENCE)
-
-
-CHECKS = [everybody_agrees_on_the_quorum, the_time_of_a_request_is_what_it_queued_worked_and_waited,
-          the_process_and_its_flushes_are_measured, what_dashboards_ask_for_is_there,
-          readers_of_committed_transactions_wait_for_an_open_one,
-          the_page_says_what_metrics_say_of_themselves,
-          a_consumer_reads_from_the_replica_in_its_rack,
-          a_follower_that_pauses_leaves_the_isr_and_comes_back, a_killed_leader_is_followed_by_an_election,
-          an_unclean_election_is_counted]
-
-
-def main():
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-"))
-    cluster = Cluster(directory)
-    try:
-        cluster.start()
-        for check in CHECKS:
-            began = time.monotonic()
-            check(cluster)
-            print(f"ok {check.__name__} ({time.monotonic() - began:.1f} s)", flush=True)
-        for node in cluster.nodes:
-            node.stop(PATIENCE)
-    except BaseException:
-        for node in cluster.nodes:
-            sys.stderr.write(f"--- the end of the log of {node.directory.name}\n{node.log_tail()}\n")
-        raise
-    finally:
-        for node in cluster.nodes:
-            node.kill()
-        shutil.rmtree(directory, ignore_errors=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,26 +1,26 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Checks the alerting rules and the dashboard in config/monitoring with promtool and against the /metrics of real nodes,
-and the values of the consumer lag metrics."""
+and the values of the consumer lag metrics. The last case stops a node of the shared cluster."""
 import contextlib
 import json
-import pathlib
 import re
-import sys
 import time
 import urllib.request
 
+import pytest
+
 import wire
 from cairn_process import CACHE, ROOT, free_port, run
-from clusters import Cluster
-from needs import go_without
-from waiting import wait_until
+from command_line import Cli
 from console_client import HOSTILE
-from waiting import eventually
-from findings import Cases, Member, NamedClient, Operator, now_ms
-from clusters import temporary_folder
-from protection import issue, running
+from findings import Member, NamedClient, now_ms
+from module_cluster import module_cluster
+from needs import need_clients
+from protection import issue
 from transaction_wire import coordinator_of
+from waiting import eventually, wait_until
+
+pytestmark = pytest.mark.seconds(20)
 
 PROMTOOL = CACHE / "promtool"
 RULES = ROOT / "config/monitoring/prometheus-alerts.yaml"
@@ -66,14 +66,18 @@ def series(metric, values, job="cairn", instance="a"):
 
 # ---- promtool ----
 
-def promtool_accepts_the_rules_and_the_dashboards_queries(folder):
+@pytest.mark.with_clients
+def test_promtool_accepts_the_rules_and_the_dashboards_queries(folder):
+    need_clients(PROMTOOL)
     assert f"{len(ALERTS)} rules found" in run(PROMTOOL, "check", "rules", RULES)
     rules = [{"record": f"query_{index}", "expr": query.replace("$__rate_interval", "1m")} for index, query in enumerate(QUERIES)]
     (folder / "queries.json").write_text(json.dumps({"groups": [{"name": "dashboard", "rules": rules}]}))
     run(PROMTOOL, "check", "rules", folder / "queries.json")
 
 
-def each_alert_fires_for_its_problem_only(folder):
+@pytest.mark.with_clients
+def test_each_alert_fires_for_its_problem_only(folder):
+    need_clients(PROMTOOL)
     assert SCENARIOS.keys() == set(ALERTS), SCENARIOS.keys() ^ set(ALERTS)
     # A healthy node, and a failed target that is not Cairn.
     background = [series(QUORUM + "high_watermark", "50+100x60", instance="b"), series("up", ZERO, job="other")]
@@ -94,23 +98,21 @@ def each_alert_fires_for_its_problem_only(folder):
     run(PROMTOOL, "test", "rules", folder / "tests.json")
 
 
-def the_manual_lists_every_alert(_):
+def test_the_manual_lists_every_alert():
     listed = re.findall(r"^\| `(Cairn[A-Z]\w+)`", (ROOT / "docs/OPERATIONS.md").read_text(encoding="utf-8"), re.M)
     assert sorted(listed) == sorted(ALERTS), set(listed) ^ set(ALERTS)
 
 
 # ---- real nodes ----
 
-@contextlib.contextmanager
-def three_nodes():
-    with temporary_folder() as folder:
-        cluster = Cluster(folder, offsets_topic_num_partitions=3, share_coordinator_state_topic_num_partitions=1, cairn_data_shards=2)
+@pytest.fixture(scope="module")
+def cluster(request):
+    with module_cluster(request, 3, offsets_topic_num_partitions=3, share_coordinator_state_topic_num_partitions=1,
+                        cairn_data_shards=2) as cluster:
         first = cluster.nodes[0]
-        first.settings.update(issue(folder, "node", "127.0.0.1"))
+        first.settings.update(issue(cluster.directory, "node", "127.0.0.1"))
         first.settings["listeners"] += f",SSL://127.0.0.1:{free_port()}"
-        cluster.cairn = Operator(first.bootstrap)
-        with running(*cluster.nodes, start=cluster.start):
-            yield cluster
+        yield cluster.start()
 
 
 def scrape(node):
@@ -142,7 +144,7 @@ def await_lag(nodes, group, expected):
 
 def fill(cluster, topic, *partitions):
     """Each partition is a list of timestamps, and gets ten records with each."""
-    cluster.cairn("topic", "create", topic, *["--assign", "1,2,3"] * len(partitions))
+    Cli(cluster.bootstrap)("topic", "create", topic, *["--assign", "1,2,3"] * len(partitions))
     client = NamedClient(cluster.nodes[0].bootstrap, "writer")
     for partition, timestamps in enumerate(partitions):
         for timestamp in timestamps:
@@ -161,7 +163,7 @@ def minutes_ago(*minutes):
     return [now_ms() - one * 60_000 for one in minutes]
 
 
-def lag_is_reported_once_in_records_and_seconds_until_the_group_is_deleted(cluster):
+def test_lag_is_reported_once_in_records_and_seconds_until_the_group_is_deleted(cluster):
     oldest, older, old, recent = minutes_ago(60, 40, 20, 10)
     fill(cluster, "orders", [oldest, old], [older, recent])
     fill(cluster, "refunds", [old])
@@ -178,24 +180,32 @@ def lag_is_reported_once_in_records_and_seconds_until_the_group_is_deleted(clust
     await_lag(cluster.nodes, "billing", {})
 
 
-def share_groups_and_hostile_names_have_a_lag(cluster):
+def test_share_groups_and_hostile_names_have_a_lag(cluster, cli):
     old, = minutes_ago(20)
     fill(cluster, "jobs", [old])
-    cluster.cairn("group", "reset", "queue", "--share", "--topic", "jobs", "--to", 4)
-    member = member_of(cluster, HOSTILE, "jobs").commit_at(2)
+    cli("group", "reset", "queue", "--share", "--topic", "jobs", "--to", 4)
+    member_of(cluster, HOSTILE, "jobs").commit_at(2)
     await_lag(cluster.nodes, "queue", {"jobs": (6, old)})
     await_lag(cluster.nodes, HOSTILE, {"jobs": (8, old)})
-    if PROMTOOL.exists():
-        lag = "".join(f"{line}\n" for line in scrape(member.coordinator).split("\n") if "cairn_group_lag_" in line)
-        run(PROMTOOL, "check", "metrics", stdin=lag)
 
 
-def nodes_serve_every_metric_and_label_that_the_files_name(cluster):
+@pytest.mark.with_clients
+def test_promtool_accepts_the_lag_of_a_group_with_a_hostile_name(cluster):
+    need_clients(PROMTOOL)
+    old, = minutes_ago(20)
+    fill(cluster, "checked", [old])
+    member = member_of(cluster, f"checked {HOSTILE}", "checked").commit_at(2)
+    await_lag(cluster.nodes, member.name, {"checked": (8, old)})
+    lag = "".join(f"{line}\n" for line in scrape(member.coordinator).split("\n") if "cairn_group_lag_" in line)
+    run(PROMTOOL, "check", "metrics", stdin=lag)
+
+
+def test_nodes_serve_every_metric_and_label_that_the_files_name(cluster, cli):
     fill(cluster, "named", minutes_ago(1))
     member = member_of(cluster, "named", "named").commit_at(1)
     # Errors and throttling have series only once they have occurred.
     assert member.client.fetch("missing", 0, 0)[0] != 0
-    cluster.cairn("quota", "set", "--client-id", "limited", "producer_byte_rate=1000")
+    cli("quota", "set", "--client-id", "limited", "producer_byte_rate=1000")
     text = RULES.read_text(encoding="utf-8") + "\n".join(QUERIES + [one["query"] for one in DASHBOARD["templating"]["list"]])
     named = set(re.findall(r"\b((?:kafka|cairn|process)_\w+)(\{[^}]*\})?", text))
     assert len(named) > 30, named
@@ -212,27 +222,10 @@ def nodes_serve_every_metric_and_label_that_the_files_name(cluster):
     eventually(check)
 
 
-def lag_moves_with_the_coordinator(cluster):
+def test_lag_moves_with_the_coordinator(cluster):
     old, = minutes_ago(20)
     fill(cluster, "moved", [old])
     coordinator = member_of(cluster, "moved", "moved").commit_at(3).coordinator
     await_lag([coordinator], "moved", {"moved": (7, old)})
     coordinator.stop(60)
     await_lag([node for node in cluster.nodes if node is not coordinator], "moved", {"moved": (7, old)})
-
-
-def main():
-    cases = Cases()
-    cases.run(contextlib.nullcontext, the_manual_lists_every_alert)
-    if PROMTOOL.exists():
-        cases.run(temporary_folder, promtool_accepts_the_rules_and_the_dashboards_queries, each_alert_fires_for_its_problem_only)
-    else:
-        go_without("the checks by promtool", "scripts/test --with-clients fetches it")
-    cases.run(three_nodes, lag_is_reported_once_in_records_and_seconds_until_the_group_is_deleted,
-              share_groups_and_hostile_names_have_a_lag, nodes_serve_every_metric_and_label_that_the_files_name,
-              lag_moves_with_the_coordinator)
-    cases.finish()
-
-
-if __name__ == "__main__":
-    main()
