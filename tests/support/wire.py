@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Kafka's protocol by hand, in as few lines as the process tests need: frames as old or as odd as a test
 wants them, which no client library would send."""
+import contextlib
 import gzip
 import socket
 import struct
 import time
+
+from waiting import TimedOut
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA = 0, 1, 2, 3
 API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, INIT_PRODUCER_ID = 18, 19, 20, 22
@@ -16,8 +19,9 @@ CREATE_DELEGATION_TOKEN, ENVELOPE, DESCRIBE_CLUSTER = 38, 58, 60
 SASL_HANDSHAKE, SASL_AUTHENTICATE, CREATE_ACLS, DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS = 17, 36, 30, 61, 65
 ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, WRITE_TXN_MARKERS, TXN_OFFSET_COMMIT = 24, 25, 26, 27, 28
 LEAVE_GROUP, LIST_GROUPS, DELETE_GROUPS, OFFSET_DELETE, CONSUMER_GROUP_HEARTBEAT, CONSUMER_GROUP_DESCRIBE = 13, 16, 42, 47, 68, 69
+BROKER_REGISTRATION, BROKER_HEARTBEAT = 62, 63
 SHARE_AND_STREAMS = (76, 77, 78, 79, 88, 89, 90, 91, 92)
-NOT_LEADER_OR_FOLLOWER = 6
+NOT_LEADER_OR_FOLLOWER, STORAGE_ERROR = 6, 56
 GZIP = 1  # among a batch's attributes
 FIRST_FLEXIBLE = {PRODUCE: 9, FETCH: 12, LIST_OFFSETS: 6, METADATA: 9, API_VERSIONS: 3, CREATE_TOPICS: 5,
                   DELETE_TOPICS: 4, INIT_PRODUCER_ID: 2, OFFSET_COMMIT: 8, OFFSET_FETCH: 6, FIND_COORDINATOR: 3,
@@ -27,7 +31,7 @@ FIRST_FLEXIBLE = {PRODUCE: 9, FETCH: 12, LIST_OFFSETS: 6, METADATA: 9, API_VERSI
                   DESCRIBE_CLIENT_QUOTAS: 1, DESCRIBE_USER_SCRAM_CREDENTIALS: 0, LIST_TRANSACTIONS: 0, DESCRIBE_CLUSTER: 0, ENVELOPE: 0,
                   END_TXN: 3, WRITE_TXN_MARKERS: 1, TXN_OFFSET_COMMIT: 3, DESCRIBE_PRODUCERS: 0, DESCRIBE_TRANSACTIONS: 0,
                   CONSUMER_GROUP_HEARTBEAT: 0, CONSUMER_GROUP_DESCRIBE: 0, LIST_GROUPS: 3, CREATE_ACLS: 2,
-                  **dict.fromkeys(SHARE_AND_STREAMS, 0)}
+                  BROKER_REGISTRATION: 0, BROKER_HEARTBEAT: 0, **dict.fromkeys(SHARE_AND_STREAMS, 0)}
 
 
 CRC_TABLE = []
@@ -177,6 +181,15 @@ class Cursor:
             tag, size = self.uvarint(), self.uvarint()
             found[tag] = self.take(size)
         return found
+
+
+@contextlib.contextmanager
+def in_time(what):
+    """Turns the timeout of a connection into TimedOut. Not for a response whose absence means that a record is lost."""
+    try:
+        yield
+    except TimeoutError:
+        raise TimedOut(f"{what} did not happen within the timeout of the connection") from None
 
 
 class Client:
