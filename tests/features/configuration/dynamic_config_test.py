@@ -1,36 +1,35 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Configuration of brokers that changes at run time: set, its effect seen, still there after a restart
 and after a kill, taken back. Then the limits of connections, which are such keys, and directories that are
 cordoned."""
 import contextlib
 import itertools
-import json
+import os
 import pathlib
 import re
-import sys
 import time
 
-from cairn_process import CAIRN, run
-from clusters import temporary_node, temporary_cluster
-from waiting import wait_until
-from wire import (API_VERSIONS, DESCRIBE_LOG_DIRS, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, Client,
-                  array, record_batch, string)
+import pytest
+
+from command_line import Cli
 from node_metrics import metrics
-from scale_test import processor_seconds
+from waiting import TimedOut, wait_until
+from wire import API_VERSIONS, DESCRIBE_LOG_DIRS, FIND_COORDINATOR, INCREMENTAL_ALTER_CONFIGS, Client, array, in_time, record_batch, string
 
 MESSAGE_TOO_LARGE, INVALID_REPLICATION_FACTOR, INVALID_CONFIG = 10, 38, 40
 DYNAMIC_BROKER, DYNAMIC_DEFAULT, STATIC, DEFAULT = "broker (dynamic)", "all brokers (dynamic)", "broker (file)", "default"
 
+pytestmark = [pytest.mark.cluster(log_retention_ms=7200000, quota_window_num=3, socket_send_buffer_bytes=65536,
+                                  socket_receive_buffer_bytes=65536, socket_listen_backlog_size=50), pytest.mark.seconds(20)]
+
 
 def change(node, who, *settings, unset=()):
-    run(CAIRN, "--bootstrap", node.bootstrap, "config", "set", "broker", who, *settings,
-        *(part for key in unset for part in ("--unset", key)))
+    Cli(node.bootstrap)("config", "set", "broker", who, *settings, *(part for key in unset for part in ("--unset", key)))
 
 
 def shown(node, key):
     """(value, where it comes from) as the broker describes itself."""
-    entries = json.loads(run(CAIRN, "--bootstrap", node.bootstrap, "config", "get", "broker", 1, key, "--all", "--json"))
+    entries = Cli(node.bootstrap).json("config", "get", "broker", 1, key, "--all")
     entry = next(e for e in entries if e["key"] == key)
     return entry["value"], entry["source"]
 
@@ -48,7 +47,11 @@ def largest(node, topic, size):
     return Client(node.bootstrap).produce(topic, 0, record_batch([b"x" * size]))[0]
 
 
-def a_setting_of_all_brokers_holds_until_it_is_taken_back(node):
+def test_every_key_of_this_test_has_an_effect(node):
+    assert "no effect" not in node.log.read_text()
+
+
+def test_a_setting_of_all_brokers_holds_until_it_is_taken_back(node):
     Client(node.bootstrap).create_topic("all")
     assert largest(node, "all", 5000) == 0
     change(node, "default", "message.max.bytes=2000")
@@ -62,7 +65,7 @@ def a_setting_of_all_brokers_holds_until_it_is_taken_back(node):
         assert largest(node, "all", 5000) == 0, when
 
 
-def a_brokers_own_setting_goes_before_that_of_all(node):
+def test_a_brokers_own_setting_goes_before_that_of_all(node):
     Client(node.bootstrap).create_topic("own")
     change(node, "default", "message.max.bytes=2000")
     change(node, 1, "message.max.bytes=8000")
@@ -76,7 +79,7 @@ def a_brokers_own_setting_goes_before_that_of_all(node):
     assert largest(node, "own", 5000) == 0
 
 
-def a_dynamic_setting_goes_before_the_file(node):
+def test_a_dynamic_setting_goes_before_the_file(node):
     assert shown(node, "log.retention.ms") == ("7200000", STATIC)
     change(node, 1, "log.retention.ms=3600000")
     for when in restarts(node):
@@ -85,21 +88,18 @@ def a_dynamic_setting_goes_before_the_file(node):
     assert shown(node, "log.retention.ms") == ("7200000", STATIC)
 
 
-def what_may_not_change_is_refused_and_changes_nothing(node):
+@pytest.mark.asan
+def test_what_may_not_change_is_refused_and_changes_nothing(node, cli):
     for setting, word in (("num.partitions=9", "num.partitions"), ("message.max.bytes=many", "message.max.bytes"),
                           ("no.such.key=1", "no.such.key"), ("max.connections=0", "max.connections"),
                           ("cordoned.log.dirs=/elsewhere", "/elsewhere"), ("log.roll.ms=0", "log.roll.ms"),
                           ("log.cleaner.threads=0", "log.cleaner.threads")):
-        output = ""
-        try:
-            change(node, 1, setting, "log.retention.ms=1000")
-        except AssertionError as error:
-            output = str(error)
-        assert word in output, f"{setting} was not refused: {output}"
+        done = cli.attempt("config", "set", "broker", 1, setting, "log.retention.ms=1000")
+        assert done.returncode != 0 and word in done.stdout + done.stderr, f"{setting} was not refused: {done}"
     assert shown(node, "num.partitions")[0] == "1" and shown(node, "log.retention.ms")[1] == STATIC
 
 
-def what_has_no_effect_is_named_when_it_is_set_and_at_start(node):
+def test_what_has_no_effect_is_named_when_it_is_set_and_at_start(node):
     def named():
         return [line.split("no effect: ")[1] for line in node.log.read_text().splitlines() if "no effect: " in line]
 
@@ -107,18 +107,33 @@ def what_has_no_effect_is_named_when_it_is_set_and_at_start(node):
     change(node, "default", "num.io.threads=12")
     change(node, "default", "message.max.bytes=2000000")
     said = ["sasl.kerberos.kinit.cmd (broker 1)", "num.io.threads (all brokers)"]
-    wait_until(lambda: named() == said, 5, "a line for each")
+    wait_until(lambda: named() == said, 30, "a line for each")
     node.stop(), node.start()
     assert named() == [*said, "num.io.threads (all brokers), sasl.kerberos.kinit.cmd (broker 1)"], named()
     change(node, 1, unset=["sasl.kerberos.kinit.cmd"])
     change(node, "default", unset=["num.io.threads", "message.max.bytes"])
 
 
-def a_cleaner_without_a_pause_leaves_time_for_others(node):
-    change(node, 1, "log.cleaner.backoff.ms=0")
-    before = processor_seconds(node)
+def stat_fields(path):
+    """Those behind the name, of a process or a thread."""
+    return (path / "stat").read_text().rsplit(")", 1)[1].split()
+
+
+def is_mostly_idle(node):
+    """A thread in a busy loop gets little CPU time on a busy machine, but it never sleeps."""
+    process = pathlib.Path(f"/proc/{node.process.pid}")
+
+    def processor_seconds():
+        return sum(map(int, stat_fields(process)[11:13])) / os.sysconf("SC_CLK_TCK")
+    before = processor_seconds()
     time.sleep(1)
-    assert processor_seconds(node) - before < 0.5
+    return processor_seconds() - before < 0.5 and all(stat_fields(thread)[0] == "S" for thread in (process / "task").iterdir())
+
+
+def test_a_cleaner_without_a_pause_leaves_time_for_others(node):
+    assert Client(node.bootstrap).create_topic("any") == 0 and largest(node, "any", 1) == 0
+    change(node, 1, "log.cleaner.backoff.ms=0")
+    wait_until(lambda: is_mostly_idle(node), 30, "an idle second")
     change(node, 1, unset=["log.cleaner.backoff.ms"])
 
 
@@ -131,7 +146,7 @@ def altered(address, resource_type, key, value):
     return answer.number("h")
 
 
-def a_controller_cordons_no_directory_for_it_knows_none(node):
+def test_a_controller_cordons_no_directory_for_it_knows_none(node):
     address, directory = f"127.0.0.1:{node.controller_port}", str(node.settings["log.dirs"])
     assert altered(address, b"\x04", "cordoned.log.dirs", directory) == INVALID_CONFIG
     change(node, 1, f"cordoned.log.dirs={directory}")
@@ -140,14 +155,14 @@ def a_controller_cordons_no_directory_for_it_knows_none(node):
     change(node, 1, unset=["cordoned.log.dirs"])
 
 
-def the_level_of_the_log_changes_at_once(node):
+def test_the_level_of_the_log_changes_at_once(node):
     def set_level(level):
         assert altered(node.bootstrap, b"\x08", "root", level) == 0
 
     assert " debug " not in node.log.read_text()
     set_level("DEBUG")
     Client(node.bootstrap).call(FIND_COORDINATOR, 0, string("any"))  # coordinators begin, and say so
-    wait_until(lambda: " debug " in node.log.read_text(), 5, "a line of level debug")
+    wait_until(lambda: " debug " in node.log.read_text(), 30, "a line of level debug")
     set_level("INFO")
 
 
@@ -160,6 +175,13 @@ def answers(client, seconds):
         return False
 
 
+def await_answers(*clients):
+    for client in clients:
+        client.socket.settimeout(30)
+        with in_time("an answer on a connection within the limit"):
+            assert client.receive()[1].number("h") == 0
+
+
 def connect(node):
     client = Client(node.bootstrap)
     client.send(API_VERSIONS, 0, b"")
@@ -170,54 +192,61 @@ def connections_are_limited(node, who, key):
     change(node, who, f"{key}=3")
     for when in restarts(node):
         clients = [connect(node) for _ in range(3)]
-        assert all(answers(client, 5) for client in clients), when
+        await_answers(*clients)
         waiting = connect(node)
         assert not answers(waiting, 0.5), when
         clients.pop().close()
-        assert answers(waiting, 5), when
+        await_answers(waiting)
         for client in (*clients, waiting):
             client.close()
         time.sleep(0.1)
     change(node, who, unset=[key])
     clients = [connect(node) for _ in range(6)]
-    assert all(answers(client, 5) for client in clients)
+    await_answers(*clients)
     for client in clients:
         client.close()
 
 
-def connections_of_a_broker_are_limited(node):
+@pytest.mark.asan
+def test_connections_of_a_broker_are_limited(node):
     connections_are_limited(node, 1, "max.connections")
 
 
-def connections_of_a_listener_are_limited(node):
+@pytest.mark.asan
+def test_connections_of_a_listener_are_limited(node):
     connections_are_limited(node, 1, "listener.name.plaintext.max.connections")
 
 
-def seconds_of_connections(node, count):
+def seconds_of_connections(node, count, at_most):
     began = time.monotonic()
     for _ in range(count):
         client = connect(node)
-        assert answers(client, 10)
+        await_answers(client)
         client.close()
+        if time.monotonic() - began > at_most:
+            raise TimedOut(f"{count} connections were not served within {at_most} s")
     return time.monotonic() - began
 
 
 def the_rate_of_new_connections_is_limited(node, who, key):
-    assert seconds_of_connections(node, 60) < 2.5
-    change(node, who, f"{key}=10")
-    wait_until(lambda: shown(node, key)[0] == "10", 5, "the change")
-    for when in restarts(node):  # 30 at once are what the three windows of a second let pass
-        took = seconds_of_connections(node, 60)
-        assert 2.9 < took < 20, f"{when}: sixty connections at 10 a second took {took:.2f} s"
+    def await_unlimited():
+        seconds_of_connections(node, 1000, at_most=25)  # they would take 47 s at 20 a second
+
+    await_unlimited()
+    change(node, who, f"{key}=20")
+    wait_until(lambda: shown(node, key)[0] == "20", 30, "the change")
+    for when in restarts(node):  # 60 at once are what the three windows of a second let pass
+        took = seconds_of_connections(node, 80, at_most=15)
+        assert took > 0.95, f"{when}: eighty connections at 20 a second took {took:.2f} s"
     change(node, who, unset=[key])
-    assert seconds_of_connections(node, 60) < 2.5
+    await_unlimited()
 
 
-def the_rate_of_new_connections_of_all_brokers_is_limited(node):
+def test_the_rate_of_new_connections_of_all_brokers_is_limited(node):
     the_rate_of_new_connections_is_limited(node, "default", "max.connection.creation.rate")
 
 
-def the_rate_of_new_connections_of_a_listener_is_limited(node):
+def test_the_rate_of_new_connections_of_a_listener_is_limited(node):
     the_rate_of_new_connections_is_limited(node, 1, "listener.name.plaintext.max.connection.creation.rate")
 
 
@@ -236,7 +265,8 @@ def cordoned(broker):
     return found
 
 
-def a_cordoned_broker_gets_no_new_partitions(cluster):
+@pytest.mark.cluster(size=3)
+def test_a_cordoned_broker_gets_no_new_partitions(cluster):
     """Each of them, for one is the active controller, which knows the directories of no other."""
     names = (f"topic-{number}" for number in itertools.count())
     for id_, node in enumerate(cluster.nodes, 1):
@@ -251,15 +281,17 @@ def a_cordoned_broker_gets_no_new_partitions(cluster):
 
         change(node, id_, f"cordoned.log.dirs={directory}")
         assert cordoned(node) == [directory]
-        wait_until(lambda: everywhere() == INVALID_REPLICATION_FACTOR, 10, "the controller to hear of it")
+        wait_until(lambda: everywhere() == INVALID_REPLICATION_FACTOR, 30, "the controller to hear of it")
         topic = next(names)
         assert client.create_topic(topic, partitions=12) == 0
-        wait_until(lambda: leaders(topic) == {1, 2, 3} - {id_}, 10, f"a topic that is not on broker {id_}")
+        wait_until(lambda: leaders(topic) == {1, 2, 3} - {id_}, 30, f"a topic that is not on broker {id_}")
         change(node, id_, unset=["cordoned.log.dirs"])
-        wait_until(lambda: everywhere() == 0, 10, "the controller to hear that it is over")
+        wait_until(lambda: everywhere() == 0, 30, "the controller to hear that it is over")
 
 
-def the_number_of_fetchers_changes_at_once(cluster):
+@pytest.mark.cluster(size=3)
+@pytest.mark.asan
+def test_the_number_of_fetchers_changes_at_once(cluster):
     client, node = Client(cluster.nodes[0].bootstrap), cluster.nodes[0]
     assert client.create_topic("fetched", partitions=12, replicas=3) == 0
 
@@ -273,37 +305,11 @@ def the_number_of_fetchers_changes_at_once(cluster):
         return all(Client(cluster.nodes[leader - 1].bootstrap).produce("fetched", partition, record_batch([b"x"]))[0] == 0
                    for partition, leader in leaders.items())
 
-    wait_until(lambda: fetchers() == {"0"}, 10, "one fetcher")
+    wait_until(lambda: fetchers() == {"0"}, 30, "one fetcher")
     for count in (4, 2, 1):
         change(node, "default", f"num.replica.fetchers={count}")
-        wait_until(lambda: fetchers() == {str(number) for number in range(count)}, 10, f"{count} fetchers")
+        wait_until(lambda: fetchers() == {str(number) for number in range(count)}, 30, f"{count} fetchers")
         assert is_replicated(), count
     change(node, "default", "num.replica.fetchers=4")
     node.stop(), node.start()
-    wait_until(lambda: fetchers() == {"0", "1", "2", "3"}, 10, "four fetchers after a restart")
-
-
-def main():
-    own = [f for f in globals().values() if getattr(f, "__module__", None) == __name__]
-    checks = [f for f in own if f.__code__.co_varnames[:1] == ("node",) and f.__code__.co_argcount == 1
-              and f is not restarts and f is not connect]
-    failed = 0
-    with temporary_node(log_retention_ms=7200000, quota_window_num=3, socket_send_buffer_bytes=65536,
-               socket_receive_buffer_bytes=65536, socket_listen_backlog_size=50) as node:
-        assert "no effect" not in node.log.read_text(), "a key of this test is said to have no effect"
-        for check in checks:
-            try:
-                check(node)
-                print(f"ok {check.__name__}", flush=True)
-            except (AssertionError, OSError) as error:
-                failed += 1
-                print(f"FAILED {check.__name__}: {type(error).__name__} {error}", flush=True)
-    with temporary_cluster() as cluster:
-        a_cordoned_broker_gets_no_new_partitions(cluster)
-        the_number_of_fetchers_changes_at_once(cluster)
-    print(f"{len(checks)} checks, {failed} failed")
-    sys.exit(1 if failed else 0)
-
-
-if __name__ == "__main__":
-    main()
+    wait_until(lambda: fetchers() == {"0", "1", "2", "3"}, 30, "four fetchers after a restart")

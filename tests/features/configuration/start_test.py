@@ -1,19 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """How cairnd starts and ends: the ready line, free ports, SIGTERM, and each way a start can fail, with
 one clear line and a non-zero exit."""
 import os
-import pathlib
 import re
 import shutil
 import signal
 import socket
 import subprocess
 import sys
-import tempfile
 
-from cairn_process import CAIRN, CAIRND, Cairn, free_port
-from needs import go_without
+import pytest
+
+from cairn_process import CAIRN, CAIRND, free_port
+from needs import skip
 from wire import Client, record_batch
 
 
@@ -33,7 +32,7 @@ def free(directory):
             "--override", f"log.dirs={directory}"]
 
 
-def it_says_where_it_serves_and_ends_with_0(folder):
+def test_it_says_where_it_serves_and_ends_with_0(folder):
     process = subprocess.Popen([CAIRND, *free(folder / "a")], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
     line = process.stdout.readline()
     assert re.fullmatch(r"ready node\.id=1 listeners=PLAINTEXT://127\.0\.0\.1:[1-9]\d*\n", line), line
@@ -41,7 +40,7 @@ def it_says_where_it_serves_and_ends_with_0(folder):
     assert process.wait(20) == 0 and process.stdout.read() == ""
 
 
-def a_closed_terminal_ends_it_in_order_unless_it_runs_under_nohup(folder):
+def test_a_closed_terminal_ends_it_in_order_unless_it_runs_under_nohup(folder):
     usual = signal.getsignal(signal.SIGHUP)
     for inherited, stops in ((signal.SIG_DFL, signal.SIGHUP), (signal.SIG_IGN, signal.SIGTERM)):
         signal.signal(signal.SIGHUP, inherited)
@@ -55,28 +54,25 @@ def a_closed_terminal_ends_it_in_order_unless_it_runs_under_nohup(folder):
         assert process.returncode == 0 and f"stopping: signal {stops:d}" in said, (process.returncode, said)
 
 
-def what_was_stored_is_there_after_a_restart(folder):
-    node = Cairn(folder / "b")
-    node.start()
+def test_what_was_stored_is_there_after_a_restart(node):
     client = Client(node.bootstrap)
     assert client.create_topic("kept") == 0
     assert client.produce("kept", 0, record_batch([b"value"]))[0] == 0
     node.stop()
-    seconds = node.start()
-    assert Client(node.bootstrap).read_all("kept") == [(0, b"value")]
-    print(f"   a restart took {seconds:.3f} s")
-    node.stop()
-
-
-def a_directory_in_use_is_refused(folder):
-    node = Cairn(folder / "c")
     node.start()
-    line = refused(*free(folder / "c/data"))
-    assert str(folder / "c/data") in line, line
+    assert Client(node.bootstrap).read_all("kept") == [(0, b"value")]
     node.stop()
 
 
-def a_taken_port_is_refused(folder):
+@pytest.mark.asan
+def test_a_directory_in_use_is_refused(node):
+    line = refused(*free(node.directory / "data"))
+    assert str(node.directory / "data") in line, line
+    node.stop()
+
+
+@pytest.mark.asan
+def test_a_taken_port_is_refused(folder):
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         taken.listen()
@@ -86,34 +82,35 @@ def a_taken_port_is_refused(folder):
         assert str(port) in line, line
 
 
-def an_unknown_key_names_the_nearest(folder):
+def test_an_unknown_key_names_the_nearest(folder):
     assert "log.retention.hours" in refused("--override", "log.retention.hour=1", *free(folder / "e"))
 
 
-def a_bad_value_names_key_value_and_what_was_expected(folder):
+def test_a_bad_value_names_key_value_and_what_was_expected(folder):
     line = refused("--override", "num.partitions=many", *free(folder / "f"))
     assert "num.partitions" in line and "many" in line, line
 
 
-def a_bad_listener_is_one_line(folder):
+@pytest.mark.asan
+def test_a_bad_listener_is_one_line(folder):
     assert "NAME://host:port" in refused("--override", "listeners=127.0.0.1:9092", "--override", f"log.dirs={folder / 'n'}")
 
 
-def a_key_that_no_listener_has_is_refused(folder):
+def test_a_key_that_no_listener_has_is_refused(folder):
     assert "num.partitions" in refused("--override", "listener.name.plaintext.num.partitions=3", *free(folder / "o"))
     assert "no listener PLAINTEXT" in refused("--override", "listener.name.PLAINTEXT.max.connections=3", *free(folder / "o"))
 
 
-def an_unknown_option_is_named(folder):
+def test_an_unknown_option_is_named():
     assert "--bogus" in refused("--bogus")
     assert "LOUD" in refused("--log-level", "LOUD")
 
 
-def a_missing_file_is_named(folder):
+def test_a_missing_file_is_named(folder):
     assert "nowhere.yaml" in refused("--config", folder / "nowhere.yaml")
 
 
-def a_directory_that_cannot_be_used_is_named_with_the_cause(folder):
+def test_a_directory_that_cannot_be_used_is_named_with_the_cause(folder):
     (folder / "g").write_text("a file, not a directory")
     for path in (folder / "g", folder / "g/below"):
         assert f"{path} cannot be created: a file exists where a directory is expected" in refused(*free(path))
@@ -123,29 +120,26 @@ def a_directory_that_cannot_be_used_is_named_with_the_cause(folder):
     assert "/proc/cairn cannot be created: " in line, line
 
 
-def a_foreign_directory_is_refused(folder):
-    node = Cairn(folder / "h")
-    node.start()
+def test_a_foreign_directory_is_refused(node):
     node.stop()
-    meta = folder / "h/data/meta.properties"
+    meta = node.directory / "data/meta.properties"
     meta.write_text(re.sub(r"node\.id=1", "node.id=7", meta.read_text()))
-    line = refused(*free(folder / "h/data"))
+    line = refused(*free(node.directory / "data"))
     assert "7" in line and "node.id" in line, line
 
 
-def a_cluster_id_that_is_asked_for_is_taken_and_another_refused(folder):
-    node = Cairn(folder / "k", cairn_cluster_id="4L6g3nShT-eMCtK--X86sw")
-    node.start()
-    assert "cluster.id=4L6g3nShT-eMCtK--X86sw" in (folder / "k/data/meta.properties").read_text()
+@pytest.mark.cluster(cairn_cluster_id="4L6g3nShT-eMCtK--X86sw")
+def test_a_cluster_id_that_is_asked_for_is_taken_and_another_refused(node, folder):
+    assert "cluster.id=4L6g3nShT-eMCtK--X86sw" in (node.directory / "data/meta.properties").read_text()
     node.stop()
-    line = refused(*free(folder / "k/data"), "--override", "cairn.cluster.id=MkU3OEVBNTcwNTJENDM2Qk")
+    line = refused(*free(node.directory / "data"), "--override", "cairn.cluster.id=MkU3OEVBNTcwNTJENDM2Qk")
     assert "MkU3OEVBNTcwNTJENDM2Qk" in line and "4L6g3nShT-eMCtK--X86sw" in line, line
     assert "cairn.cluster.id" in refused(*free(folder / "l"), "--override", "cairn.cluster.id=two words")
 
 
-def kafkas_own_file_works_as_it_is(folder):
+@pytest.mark.cluster(start=False)
+def test_kafkas_own_file_works_as_it_is(node):
     """All settings of the server.properties that Kafka 4.3 comes with; ports and folder are ours."""
-    node = Cairn(folder / "n")
     clients, controllers = free_port(), free_port()
     node.port, node.settings = clients, {
         "process.roles": "broker,controller", "node.id": 1,
@@ -158,27 +152,26 @@ def kafkas_own_file_works_as_it_is(folder):
                                           "SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
         "num.network.threads": 3, "num.io.threads": 8, "socket.send.buffer.bytes": 102400,
         "socket.receive.buffer.bytes": 102400, "socket.request.max.bytes": 104857600,
-        "log.dirs": folder / "n/data", "num.partitions": 1, "num.recovery.threads.per.data.dir": 1,
+        "log.dirs": node.directory / "data", "num.partitions": 1, "num.recovery.threads.per.data.dir": 1,
         "offsets.topic.replication.factor": 1, "share.coordinator.state.topic.replication.factor": 1,
         "share.coordinator.state.topic.min.isr": 1, "transaction.state.log.replication.factor": 1,
         "transaction.state.log.min.isr": 1, "log.retention.hours": 168, "log.segment.bytes": 1073741824,
         "log.retention.check.interval.ms": 300000}
     for start in ("first", "second"):
-        print(f"   the {start} start took {node.start(seconds=10):.3f} s")
+        node.start()
         assert Client(node.bootstrap).create_topic(start) == 0
         node.stop()
 
 
-def without_its_metadata_it_begins_no_new_cluster(folder):
-    node = Cairn(folder / "o")
-    node.start()
+@pytest.mark.asan
+def test_without_its_metadata_it_begins_no_new_cluster(node):
     assert Client(node.bootstrap).create_topic("kept") == 0
     assert Client(node.bootstrap).produce("kept", 0, record_batch([b"value"]))[0] == 0
     node.stop()
-    metadata, aside = folder / "o/data/__cluster_metadata-0", folder / "o/aside"
+    metadata, aside = node.directory / "data/__cluster_metadata-0", node.directory / "aside"
     metadata.rename(aside)
     for _ in range(2):
-        line = refused("--config", folder / "o/server.properties")
+        line = refused("--config", node.directory / "server.properties")
         assert str(metadata) in line and "data/kept-0" in line, line
     shutil.rmtree(metadata)
     aside.rename(metadata)
@@ -187,19 +180,17 @@ def without_its_metadata_it_begins_no_new_cluster(folder):
     node.stop()
 
 
-def a_directory_whose_visible_files_were_removed_begins_anew(folder):
-    node = Cairn(folder / "p")
-    node.start()
+def test_a_directory_whose_visible_files_were_removed_begins_anew(node):
     assert Client(node.bootstrap).create_topic("gone") == 0
     node.stop()
-    subprocess.run(f"rm -rf {folder / 'p/data'}/*", shell=True, check=True)
-    assert (folder / "p/data/.kafka_cleanshutdown").exists()
+    subprocess.run(f"rm -rf {node.directory / 'data'}/*", shell=True, check=True)
+    assert (node.directory / "data/.kafka_cleanshutdown").exists()
     node.start()
     assert Client(node.bootstrap).create_topic("gone") == 0
     node.stop()
 
 
-def variables_of_apaches_image_do_no_harm(folder):
+def test_variables_of_apaches_image_do_no_harm():
     foreign = ("HEAP_OPTS", "OPTS", "JMX_OPTS", "JMX_PORT", "JMX_HOSTNAME", "JVM_PERFORMANCE_OPTS", "GC_LOG_OPTS",
                "LOG4J_OPTS", "LOG4J_LOGGERS", "LOG4J_ROOT_LOGLEVEL", "TOOLS_LOG4J_LOGLEVEL", "VERSION", "HOME")
     done = subprocess.run([CAIRND, "--print-config"], capture_output=True, text=True, timeout=20,
@@ -207,7 +198,7 @@ def variables_of_apaches_image_do_no_harm(folder):
     assert done.returncode == 0 and "-Xmx1G" not in done.stdout, done.stderr
 
 
-def services_around_do_no_harm(folder):
+def test_services_around_do_no_harm():
     """What Kubernetes sets for services named kafka, kafka-headless and kafka-ui, and shells for clients."""
     links = {"KAFKA_SERVICE_HOST": "10.0.0.1", "KAFKA_PORT": "tcp://10.0.0.1:9092", "KAFKA_HEADLESS_SERVICE_HOST": "10.0.0.2",
              "KAFKA_HEADLESS_SERVICE_PORT_CLIENT": "9092", "KAFKA_HEADLESS_PORT": "tcp://10.0.0.2:9092",
@@ -217,7 +208,8 @@ def services_around_do_no_harm(folder):
     assert done.returncode == 0 and "10.0.0." not in done.stdout, done.stderr
 
 
-def where_no_address_is_named_the_machines_full_name_is_advertised(folder):
+@pytest.mark.cluster(start=False)
+def test_where_no_address_is_named_the_machines_full_name_is_advertised(node, folder):
     """On a machine like a pod, whose short name leads nowhere from others."""
     (folder / "hosts").write_text("127.0.0.1 localhost\n127.0.0.1 pod-0.example pod-0\n")
     pod = ["unshare", "--map-root-user", "--uts", "--mount", "sh", "-c",
@@ -225,9 +217,9 @@ def where_no_address_is_named_the_machines_full_name_is_advertised(folder):
     ask = "import socket; print(socket.getaddrinfo(socket.gethostname(), None, flags=socket.AI_CANONNAME)[0][3], end='')"
     named = shutil.which("unshare") and subprocess.run([*pod, sys.executable, "-c", ask], capture_output=True, text=True)
     if not named or named.returncode != 0:
-        return go_without("the name that is advertised", "this user may not rename a machine for itself")
+        skip("no user namespaces")
     port = free_port()
-    node = Cairn(folder / "m", listeners=f"PLAINTEXT://:{port},CONTROLLER://127.0.0.1:0")
+    node.settings["listeners"] = f"PLAINTEXT://:{port},CONTROLLER://127.0.0.1:0"
     node.start(pod)
     client = Client(f"127.0.0.1:{port}")
     answer = client.call(3, 1, b"\xff\xff\xff\xff")  # Metadata: of all topics
@@ -236,7 +228,7 @@ def where_no_address_is_named_the_machines_full_name_is_advertised(folder):
     node.stop()
 
 
-def yaml_properties_and_environment_work_alike(folder):
+def test_yaml_properties_and_environment_work_alike(folder):
     (folder / "one.yaml").write_text(f"log.dirs: {folder / 'i'}\nnum.partitions: 5\n")
     (folder / "one.properties").write_text(f"log.dirs={folder / 'i'}\nnum.partitions=5\n")
     for arguments, environment in ((["--config", folder / "one.yaml"], {}), (["--config", folder / "one.properties"], {}),
@@ -254,7 +246,8 @@ def configured(*arguments, **variables):
     return dict(re.findall(r"^(\S+) = (.*?)  # ", done.stdout, re.M))
 
 
-def a_file_is_read_as_its_editor_saved_it(folder):
+@pytest.mark.asan
+def test_a_file_is_read_as_its_editor_saved_it(folder):
     for name, text in (("saved.yaml", "# a node\nnum.partitions: 5\nbroker.rack: zürich\n"),
                        ("saved.properties", "# a node\nnum.partitions=5\nbroker.rack=zürich\n")):
         for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"):
@@ -268,7 +261,7 @@ def a_file_is_read_as_its_editor_saved_it(folder):
         assert f"{name} contains no settings" in refused("--config", folder / name)
 
 
-def variables_of_bitnamis_image_count(folder):
+def test_variables_of_bitnamis_image_count():
     cluster = {"KAFKA_CFG_NODE_ID": "2", "KAFKA_CFG_PROCESS_ROLES": "broker,controller",
                "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": "1@a:9093,2@b:9093,3@c:9093",
                "KAFKA_CFG_LISTENERS": "PLAINTEXT://b:9092,CONTROLLER://b:9093", "KAFKA_CFG_CONTROLLER_LISTENER_NAMES": "CONTROLLER"}
@@ -278,7 +271,7 @@ def variables_of_bitnamis_image_count(folder):
     assert "needs a Krb5LoginModule" in refused(environment=login)
 
 
-def values_may_be_elsewhere(folder):
+def test_values_may_be_elsewhere(folder):
     """By Kafka's config providers: in the environment, in a properties file, in a directory of files."""
     provider = "org.apache.kafka.common.config.provider."
     (folder / "ids.properties").write_text("id=7\n")
@@ -298,7 +291,7 @@ sasl.oauthbearer.assertion.private.key.passphrase=${{env:VOLUME}}
     assert "the environment variable VOLUME is not set" in refused("--config", folder / "elsewhere.properties")
 
 
-def a_listener_for_clients_is_enough_for_one_node(folder):
+def test_a_listener_for_clients_is_enough_for_one_node(folder):
     port = free_port()
     alone = ["--override", f"listeners=PLAINTEXT://127.0.0.1:{port}", "--override", f"log.dirs={folder / 'u'}",
              "--override", "cairn.http.listener="]
@@ -313,8 +306,8 @@ def a_listener_for_clients_is_enough_for_one_node(folder):
         assert process.wait(20) == 0
 
 
-def health_waits_for_a_node_that_starts_later(folder):
-    node = Cairn(folder / "s")
+@pytest.mark.cluster(start=False)
+def test_health_waits_for_a_node_that_starts_later(node):
     with socket.socket() as nobody:
         nobody.bind(("127.0.0.1", node.port))
         nobody.listen()
@@ -327,27 +320,8 @@ def health_waits_for_a_node_that_starts_later(folder):
     node.stop()
 
 
-def a_port_that_was_free_serves_again_at_once_after_a_kill(folder):
-    node = Cairn(folder / "j", listeners=f"PLAINTEXT://127.0.0.1:{free_port()},CONTROLLER://127.0.0.1:{free_port()}")
+@pytest.mark.cluster(start=False)
+def test_a_port_that_was_free_serves_again_at_once_after_a_kill(node):
     for _ in range(3):
         node.start()
         node.kill()
-
-
-def main():
-    checks = [f for f in globals().values() if getattr(f, "__code__", None) and f.__code__.co_varnames[:1] == ("folder",)]
-    failed = 0
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as folder:
-        for check in checks:
-            try:
-                check(pathlib.Path(folder))
-                print(f"ok {check.__name__}", flush=True)
-            except (AssertionError, OSError, subprocess.TimeoutExpired) as error:
-                failed += 1
-                print(f"FAILED {check.__name__}: {error}", flush=True)
-    print(f"{len(checks)} checks, {failed} failed")
-    sys.exit(1 if failed else 0)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,104 +1,80 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that do not wait: each asks a node as soon as its port answers, while three new nodes start, when all come
-back after a kill -9, and when one does. Nobody may meet a broker that names no controller (librdkafka never asks again,
-kafkajs fails), and a topic can be made at once."""
-import pathlib
-import shutil
-import struct
-import sys
-import tempfile
-import threading
+"""Clients send requests as soon as a node's port accepts connections: while three new nodes start, when all restart
+after kill -9, and when one does. Every response must name a controller (librdkafka does not retry, and kafkajs fails),
+and a topic can be created at once."""
+import concurrent.futures
+import os
 import time
 
-from clusters import Cluster
-from wire import DESCRIBE_CLUSTER, METADATA, Client, array
+import pytest
 
-STARTS = 4
-PATIENCE = 60
+from waiting import TimedOut
+from wire import DESCRIBE_CLUSTER, METADATA, Client, array, in_time
+
+ROUNDS = int(os.environ.get("CAIRN_ROUNDS", 4))
+TIMEOUT = 60
 
 
 def connect(node):
-    """As soon as there is somebody."""
-    deadline = time.monotonic() + PATIENCE
+    """Polls more often than wait_until(), to connect as early as possible."""
+    deadline = time.monotonic() + TIMEOUT
     while time.monotonic() < deadline:
         try:
-            return Client(node.bootstrap, PATIENCE)
+            return Client(node.bootstrap, TIMEOUT)
         except ConnectionRefusedError:
             time.sleep(0.001)
-    raise AssertionError(f"nobody listens at {node.bootstrap}")
+    raise TimedOut(f"{node.bootstrap} accepted no connection within {TIMEOUT} s")
 
 
 def named_in_metadata(client):
     """(the controller, the brokers) by Metadata 1."""
-    answer = client.call(METADATA, 1, array([]))
+    response = client.call(METADATA, 1, array([]))
     brokers = set()
-    for _ in range(answer.number("i")):
-        brokers.add(answer.number("i"))
-        answer.string(), answer.take(4), answer.string()
-    return answer.number("i"), brokers
+    for _ in range(response.number("i")):
+        brokers.add(response.number("i"))
+        response.string(), response.take(4), response.string()
+    return response.number("i"), brokers
 
 
 def named_in_description(client):
     """The same by DescribeCluster 0."""
-    answer = client.call(DESCRIBE_CLUSTER, 0, b"\0\0")
-    answer.take(4)
-    assert answer.number("h") == 0
-    answer.compact(), answer.compact()
-    controller, brokers = answer.number("i"), set()
-    for _ in range(answer.uvarint() - 1):
-        brokers.add(answer.number("i"))
-        answer.compact(), answer.take(4), answer.compact(), answer.tags()
+    response = client.call(DESCRIBE_CLUSTER, 0, b"\0\0")
+    response.take(4)
+    assert response.number("h") == 0
+    response.compact(), response.compact()
+    controller, brokers = response.number("i"), set()
+    for _ in range(response.uvarint() - 1):
+        brokers.add(response.number("i"))
+        response.compact(), response.take(4), response.compact(), response.tags()
     return controller, brokers
 
 
-class Visitor(threading.Thread):
-    """Asks one node at once, and makes a topic."""
-
-    def __init__(self, node, topic):
-        super().__init__(daemon=True)
-        self.node, self.topic, self.failure = node, topic, "it never ended"
-        self.start()
-
-    def run(self):
-        try:
-            client = connect(self.node)
-            for controller, brokers in (named_in_metadata(client), named_in_description(client)):
-                assert controller in brokers, f"controller {controller} of brokers {brokers}"
-            code = client.create_topic(self.topic)
-            assert code == 0, f"the topic was refused with {code}"
-            self.failure = None
-        except (AssertionError, OSError, struct.error) as failure:
-            self.failure = f"{type(failure).__name__} {failure}"
+def first_requests(node, topic):
+    client = connect(node)
+    with in_time(f"a response before the creation of {topic}"):
+        for controller, brokers in (named_in_metadata(client), named_in_description(client)):
+            assert controller in brokers, f"{topic}: controller {controller} of brokers {brokers}"
+        code = client.create_topic(topic)
+    assert code == 0, f"{topic} was rejected with {code}"
 
 
-def visit(nodes, name):
-    """Starts them while clients ask for them."""
-    visitors = [Visitor(node, f"{name}-{node.directory.name}") for node in nodes]
-    for node in nodes:
-        node.spawn()
-    for visitor in visitors:
-        visitor.join(2 * PATIENCE)
-        assert visitor.failure is None, f"{name}, node {visitor.node.directory.name}: {visitor.failure}"
+def start_with_waiting_clients(nodes, name):
+    with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
+        clients = [pool.submit(first_requests, node, f"{name}-{node.directory.name}") for node in nodes]
+        for node in nodes:
+            node.spawn()
+    # A timeout of one client must not hide the failure of another.
+    for client in sorted(clients, key=lambda one: isinstance(one.exception(), TimedOut)):
+        client.result()
     for node in nodes:
         node.await_ready()
-    print(f"ok {name}", flush=True)
 
 
-def main():
-    for start in range(STARTS):
-        directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-"))
-        cluster = Cluster(directory)
-        try:
-            visit(cluster.nodes, f"new-{start}")
-            cluster.kill()
-            visit(cluster.nodes, f"all-back-{start}")
-            cluster.nodes[start % 3].kill()
-            visit([cluster.nodes[start % 3]], f"one-back-{start}")
-        finally:
-            cluster.kill()
-            shutil.rmtree(directory, ignore_errors=True)
-
-
-if __name__ == "__main__":
-    main()
+@pytest.mark.cluster(size=3, start=False)
+@pytest.mark.parametrize("round_", range(ROUNDS))
+def test_the_first_response_of_a_node_names_a_controller(cluster, round_):
+    start_with_waiting_clients(cluster.nodes, "new")
+    cluster.kill()
+    start_with_waiting_clients(cluster.nodes, "all-restarted")
+    cluster.nodes[round_ % 3].kill()
+    start_with_waiting_clients([cluster.nodes[round_ % 3]], "one-restarted")

@@ -1,23 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Where a broker that looks right trips real clients: version negotiation, topic ids, groups of any
-protocol, what answers promise. Each check says what Apache Kafka 4.4.0 does.
-
-    protocol_traps_test.py [HOST:PORT]   another broker than a cairnd of its own, such as a real Kafka
-"""
-import pathlib
+protocol, what answers promise. Each check says what Apache Kafka 4.4.0 does; the long
+variants run them against Kafka to verify that."""
 import struct
-import sys
 import time
 
+import pytest
+
 from clusters import temporary_node
+from join_and_sync import join, sync
+from waiting import wait_until
 from wire import (API_VERSIONS, CREATE_PARTITIONS, DELETE_ACLS, DELETE_RECORDS, DELETE_TOPICS, DESCRIBE_ACLS,
                   DESCRIBE_CLIENT_QUOTAS, DESCRIBE_CONFIGS, DESCRIBE_GROUPS, DESCRIBE_TOPIC_PARTITIONS,
                   DESCRIBE_USER_SCRAM_CREDENTIALS, FETCH, FIND_COORDINATOR, GZIP, HEARTBEAT, INCREMENTAL_ALTER_CONFIGS,
                   INIT_PRODUCER_ID, JOIN_GROUP, LIST_OFFSETS, LIST_TRANSACTIONS, METADATA, OFFSET_COMMIT, OFFSET_FETCH,
-                  OFFSET_FOR_LEADER_EPOCH, PRODUCE, SYNC_GROUP, UNREGISTER_CONTROLLER, Client, Cursor, array, compact,
-                  compact_array, data,
-                  record_batch, string)
+                  OFFSET_FOR_LEADER_EPOCH, PRODUCE, UNREGISTER_CONTROLLER, Client, Cursor, array, compact,
+                  compact_array, data, record_batch, string)
 
 OFFSET_OUT_OF_RANGE, MESSAGE_TOO_LARGE, INCONSISTENT_GROUP_PROTOCOL, INVALID_REQUEST = 1, 10, 23, 42
 INVALID_TRANSACTION_TIMEOUT, GROUP_ID_NOT_FOUND, MEMBER_ID_REQUIRED, UNKNOWN_TOPIC_ID = 50, 69, 79, 100
@@ -38,21 +36,31 @@ SERVED = {0: (0, 13), 1: (4, 18), 2: (1, 11), 3: (0, 13), 8: (2, 10), 9: (1, 10)
           57: (0, 2), 60: (0, 2), 61: (0, 0), 64: (0, 0), 65: (0, 0), 66: (0, 2), 68: (0, 1), 69: (0, 1),
           74: (0, 1), 75: (0, 0), 76: (1, 1), 77: (1, 1), 78: (1, 2), 79: (1, 2), 80: (0, 1), 81: (0, 0), 83: (0, 0), 84: (0, 0),
           85: (0, 1), 86: (0, 0), 87: (0, 1), 88: (0, 1), 89: (0, 1), 90: (0, 1), 91: (0, 0), 92: (0, 0), 94: (0, 0)}
+SETTINGS = {"shared": True, "auto_create_topics_enable": "false", "max_request_partition_size_limit": 2}
+
+pytestmark = [pytest.mark.cluster(**SETTINGS), pytest.mark.kafka(**SETTINGS), pytest.mark.asan]
+
+
+@pytest.fixture(params=[pytest.param("cluster", id="cairn"), pytest.param("kafka", marks=pytest.mark.long)])
+def node(request):
+    """It has the topic "protocol" and a group coordinator."""
+    node = request.getfixturevalue(request.param).nodes[0]
+    if not hasattr(node, "foreign"):
+        node.foreign = request.param == "kafka"
+        client = Client(node.bootstrap, 60)
+        make_topic(client, "protocol")
+        assert patient(lambda: find_coordinator(client, "any")) == (0, 1)
+    return node
 
 
 def patient(call):
     """Asks again while the coordinator is being made or loads."""
-    for _ in range(200):
-        result = call()
-        if result[0] not in LOADING:
-            return result
-        time.sleep(0.05)
-    return result
+    return wait_until(lambda: (result := call())[0] not in LOADING and result, 30, "a loaded coordinator")
 
 
 def serves(client, topic, partition):
-    """Whether it does within a while; a broker may hear of what its controller did a moment later."""
-    return patient(lambda: (14 if client.fetch(topic, partition, 0)[0] in (3, 6) else 0,)) == (0,)
+    """Waits until it does; a broker may hear of what its controller did a moment later."""
+    return wait_until(lambda: client.fetch(topic, partition, 0, wait_ms=0)[0] not in (3, 6), 30, f"a leader for {topic}-{partition}")
 
 
 def make_topic(client, topic, partitions=1, **configs):
@@ -78,7 +86,7 @@ def topic_id(node, topic):
     return answer.take(16)
 
 
-def ranges_are_kafkas_and_nothing_is_advertised_that_is_not_served(node):
+def test_ranges_are_kafkas_and_nothing_is_advertised_that_is_not_served(node):
     answer = Client(node.bootstrap).call(API_VERSIONS, 0, b"")
     assert answer.number("h") == 0
     ranges = {key: (low, high) for key, low, high in
@@ -88,7 +96,7 @@ def ranges_are_kafkas_and_nothing_is_advertised_that_is_not_served(node):
     assert node.foreign or ranges.keys() == SERVED.keys(), ranges.keys() - SERVED.keys()
 
 
-def api_versions_3_leaves_out_features_that_begin_at_0(node):
+def test_api_versions_3_leaves_out_features_that_begin_at_0(node):
     minimums = {}
     for version in (3, 4):
         answer = Client(node.bootstrap).call(API_VERSIONS, version, compact("a-client") + compact("1.0") + b"\0")
@@ -105,12 +113,12 @@ def api_versions_3_leaves_out_features_that_begin_at_0(node):
     assert minimums[4].get("kraft.version") == 0, minimums
 
 
-def a_bad_software_version_is_an_invalid_request(node):
+def test_a_bad_software_version_is_an_invalid_request(node):
     answer = Client(node.bootstrap).call(API_VERSIONS, 3, compact("a-client") + compact("no good!") + b"\0")
     assert answer.number("h") == INVALID_REQUEST
 
 
-def a_client_that_looks_for_another_node_or_cluster_is_told_to_begin_anew(node):
+def test_a_client_that_looks_for_another_node_or_cluster_is_told_to_begin_anew(node):
     client = Client(node.bootstrap)
     answer = client.call(METADATA, 2, array([]))
     assert answer.number("i") == 1
@@ -124,12 +132,12 @@ def a_client_that_looks_for_another_node_or_cluster_is_told_to_begin_anew(node):
         assert (answer.uvarint() > 1) == (code == 0), "a refusal names no APIs"
 
 
-def a_login_that_nobody_asked_for_is_refused_at_once(node):
+def test_a_login_that_nobody_asked_for_is_refused_at_once(node):
     answer = Client(node.bootstrap).call(SASL_HANDSHAKE, 1, string("PLAIN"))
     assert (answer.number("h"), answer.number("i")) == (ILLEGAL_SASL_STATE, 0), "and no mechanism is named"
 
 
-def metadata_1_means_all_topics_by_null(node):
+def test_metadata_1_means_all_topics_by_null(node):
     answer = Client(node.bootstrap).call(METADATA, 1, struct.pack(">i", -1))
     for _ in range(answer.number("i")):
         answer.take(4), answer.string(), answer.take(4), answer.string()
@@ -137,7 +145,7 @@ def metadata_1_means_all_topics_by_null(node):
     assert answer.number("i") >= 1
 
 
-def metadata_says_127_0_0_1_and_not_localhost(node):
+def test_metadata_says_127_0_0_1_and_not_localhost(node):
     answer = Client(node.bootstrap).call(METADATA, 1, struct.pack(">i", 0))
     assert answer.number("i") == 1
     answer.take(4)
@@ -155,7 +163,7 @@ def metadata_by_topic_id(client, version, wanted):
     return answer.number("h"), answer.compact()
 
 
-def metadata_takes_topic_ids_from_12_on(node):
+def test_metadata_takes_topic_ids_from_12_on(node):
     client = Client(node.bootstrap)
     wanted = topic_id(node, "protocol")
     assert metadata_by_topic_id(client, 12, wanted) == (0, b"protocol")
@@ -172,12 +180,12 @@ def produce_13(node, topic, batch, client_id="wire"):
     return answer.number("h")
 
 
-def produce_13_goes_by_topic_id(node):
+def test_produce_13_goes_by_topic_id(node):
     assert produce_13(node, topic_id(node, "protocol"), record_batch([b"by id"])) == 0
     assert produce_13(node, NOWHERE, record_batch([b"nowhere"])) == UNKNOWN_TOPIC_ID
 
 
-def only_the_admin_client_writes_to_internal_topics(node):
+def test_only_the_admin_client_writes_to_internal_topics(node):
     client, internal = Client(node.bootstrap), "__consumer_offsets"
     record = record_batch([b"v"], keys=[b"\x75\x75 is no type of record"])
     assert serves(client, internal, 0)
@@ -188,7 +196,7 @@ def only_the_admin_client_writes_to_internal_topics(node):
     assert produce_13(node, topic_id(node, internal), record, "__admin_client") == 0
 
 
-def what_is_no_batch_is_corrupt_and_what_is_cut_is_an_invalid_record(node):
+def test_what_is_no_batch_is_corrupt_and_what_is_cut_is_an_invalid_record(node):
     good, client = record_batch([b"v"]), Client(node.bootstrap)
     short = lambda length: good[:8] + struct.pack(">i", length) + good[12:]  # noqa: E731
     corrupt = [b"junk" * 20, bytes(80), b"\xff" * 80, good[:16] + b"\3" + good[17:], good[:-1] + b"?", short(13), short(40)]
@@ -197,7 +205,7 @@ def what_is_no_batch_is_corrupt_and_what_is_cut_is_an_invalid_record(node):
         assert client.produce("protocol", 0, batch)[0] == code, (batch, code)
 
 
-def bytes_behind_a_batch_are_passed_over_if_they_are_no_other(node):
+def test_bytes_behind_a_batch_are_passed_over_if_they_are_no_other(node):
     client, good = Client(node.bootstrap), record_batch([b"v"])
     make_topic(client, "trailing")
     for behind in (b"x", b"x" * 16, good[:-1]):
@@ -221,7 +229,7 @@ def fetch_13(node, topic):
     return answer.number("h")
 
 
-def fetch_13_goes_by_topic_id(node):
+def test_fetch_13_goes_by_topic_id(node):
     assert fetch_13(node, topic_id(node, "protocol")) == 0
     assert fetch_13(node, NOWHERE) == UNKNOWN_TOPIC_ID
 
@@ -248,10 +256,10 @@ def fetch_in_session(client, version, topic, session=0, epoch=0):
 
 def delete_topic(client, topic):
     client.call(DELETE_TOPICS, 1, array([string(topic)]) + struct.pack(">i", 10000))
-    assert patient(lambda: (0 if client.fetch(topic, 0, 0)[0] == UNKNOWN_TOPIC else 14,)) == (0,)
+    wait_until(lambda: client.fetch(topic, 0, 0)[0] == UNKNOWN_TOPIC, 30, f"the deletion of {topic}")
 
 
-def a_fetch_session_by_id_tells_a_topic_from_its_namesake(node):
+def test_a_fetch_session_by_id_tells_a_topic_from_its_namesake(node):
     client = Client(node.bootstrap)
     make_topic(client, "namesake")
     old = topic_id(node, "namesake")
@@ -265,7 +273,7 @@ def a_fetch_session_by_id_tells_a_topic_from_its_namesake(node):
     assert codes == [INCONSISTENT_TOPIC_ID], codes
 
 
-def a_fetch_session_that_cannot_be_is_not_found(node):
+def test_a_fetch_session_that_cannot_be_is_not_found(node):
     client = Client(node.bootstrap)
     for session in (-5, -1, 7):
         body = struct.pack(">iiiibii", -1, 100, 1, 1 << 20, 0, session, 1)
@@ -274,7 +282,7 @@ def a_fetch_session_that_cannot_be_is_not_found(node):
         assert answer.number("h") == FETCH_SESSION_ID_NOT_FOUND, session
 
 
-def a_fetch_session_by_name_goes_on_with_the_namesake(node):
+def test_a_fetch_session_by_name_goes_on_with_the_namesake(node):
     client, topic = Client(node.bootstrap), compact("renewed")
     make_topic(client, "renewed")
     session, codes = fetch_in_session(client, 12, topic)
@@ -311,7 +319,7 @@ def fetch_offsets_10(node, group, topic):
     return answer.number("h"), offset
 
 
-def offsets_go_by_topic_id_from_10_on(node):
+def test_offsets_go_by_topic_id_from_10_on(node):
     known = topic_id(node, "protocol")
     assert patient(lambda: commit_10(node, "ids", known, 7)) == (0,)
     assert commit_10(node, "ids", NOWHERE, 7) == (UNKNOWN_TOPIC_ID,)
@@ -328,7 +336,7 @@ def commit_2(client, group, metadata, offset=3, member="", generation=-1):
     return (answer.number("h"),)
 
 
-def a_commits_metadata_comes_back_verbatim_and_a_retry_is_no_error(node):
+def test_a_commits_metadata_comes_back_verbatim_and_a_retry_is_no_error(node):
     client = Client(node.bootstrap)
     for metadata in ("plain", "", "{\"\\u0000\": 'ü'} \t\n", "x" * 4096):
         for _ in range(2):
@@ -340,7 +348,7 @@ def a_commits_metadata_comes_back_verbatim_and_a_retry_is_no_error(node):
     assert commit_2(client, "verbatim", "x" * 4097) == (12,)  # OFFSET_METADATA_TOO_LARGE
 
 
-def offset_fetch_8_and_find_coordinator_4_take_several_groups(node):
+def test_offset_fetch_8_and_find_coordinator_4_take_several_groups(node):
     client = Client(node.bootstrap)
     for group in ("several-1", "several-2"):
         assert patient(lambda: commit_2(client, group, group)) == (0,)
@@ -380,37 +388,12 @@ def describe_group(node, version, group):
     return code, answer.compact()
 
 
-def an_unknown_group_is_dead_and_from_describe_groups_6_on_not_found(node):
+def test_an_unknown_group_is_dead_and_from_describe_groups_6_on_not_found(node):
     assert patient(lambda: describe_group(node, 5, "nobody")) == (0, b"Dead")
     assert describe_group(node, 6, "nobody") == (GROUP_ID_NOT_FOUND, b"Dead")
 
 
-def join(client, version, group, member="", kind="consumer", protocols=(("range", b"\0\0"),), instance=None):
-    """(code, generation, protocol, leader, member id, {member id: metadata})"""
-    body = string(group) + struct.pack(">i", 10000) + (struct.pack(">i", 10000) if version >= 1 else b"") + string(member)
-    body += string(instance) if version >= 5 else b""
-    body += string(kind) + array([string(name) + data(metadata) for name, metadata in protocols])
-    answer = client.call(JOIN_GROUP, version, body)
-    if version >= 2:
-        answer.take(4)
-    code, generation, protocol, leader, me = (answer.number("h"), answer.number("i"), answer.string(), answer.string(),
-                                              answer.string())
-    members = {}
-    for _ in range(answer.number("i")):
-        name = answer.string()
-        if version >= 5:
-            answer.string()
-        members[name] = answer.take(answer.number("i"))
-    return code, generation, protocol, leader, me, members
-
-
-def sync(client, group, generation, member, assignments=()):
-    body = string(group) + struct.pack(">i", generation) + string(member)
-    answer = client.call(SYNC_GROUP, 0, body + array([string(m) + data(a) for m, a in assignments]))
-    return answer.number("h"), answer.take(answer.number("i"))
-
-
-def join_group_0_and_1_are_served_for_old_clients(node):
+def test_join_group_0_and_1_are_served_for_old_clients(node):
     for version in (0, 1):
         client = Client(node.bootstrap)
         code, generation, protocol, leader, me, members = patient(lambda: join(client, version, f"old-{version}"))
@@ -418,7 +401,7 @@ def join_group_0_and_1_are_served_for_old_clients(node):
         assert sync(client, f"old-{version}", 1, me, [(me, b"mine")]) == (0, b"mine")
 
 
-def any_protocol_type_and_any_bytes_make_a_group(node):
+def test_any_protocol_type_and_any_bytes_make_a_group(node):
     client, other = Client(node.bootstrap), Client(node.bootstrap)
     odd = bytes(range(256))
     code, generation, protocol, _, me, members = patient(
@@ -431,15 +414,14 @@ def any_protocol_type_and_any_bytes_make_a_group(node):
     # One that shares v0 is let in; both agree on it.
     other.send(JOIN_GROUP, 1, string("odd") + struct.pack(">ii", 10000, 10000) + string("") + string("connect") +
                array([string("v0") + data(b"other")]))
-    deadline = time.monotonic() + 10
-    while client.call(HEARTBEAT, 0, string("odd") + struct.pack(">i", generation) + string(me)).number("h") != 27:
-        assert time.monotonic() < deadline, "no rebalance"
+    heartbeat = string("odd") + struct.pack(">i", generation) + string(me)
+    wait_until(lambda: client.call(HEARTBEAT, 0, heartbeat).number("h") == 27, 30, "a rebalance")
     code, generation, protocol, _, _, members = join(client, 1, "odd", member=me, kind="connect",
                                                      protocols=(("v1", odd), ("v0", b"")))
     assert (code, generation, protocol) == (0, 2, "v0") and sorted(members.values()) == [b"", b"other"]
 
 
-def a_first_join_from_4_on_gets_a_member_id_to_come_back_with(node):
+def test_a_first_join_from_4_on_gets_a_member_id_to_come_back_with(node):
     client = Client(node.bootstrap)
     code, _, _, _, me, _ = patient(lambda: join(client, 4, "required"))
     assert code == MEMBER_ID_REQUIRED and me
@@ -447,7 +429,7 @@ def a_first_join_from_4_on_gets_a_member_id_to_come_back_with(node):
     assert (code, generation) == (0, 1) and leader == again == me
 
 
-def a_static_member_needs_no_id_and_keeps_its_place(node):
+def test_a_static_member_needs_no_id_and_keeps_its_place(node):
     client = Client(node.bootstrap)
     code, generation, _, _, first, _ = patient(lambda: join(client, 5, "static", instance="i"))
     assert (code, generation) == (0, 1)
@@ -467,7 +449,7 @@ def offset_at(client, topic, timestamp, version=7):
     return offset, when
 
 
-def list_offsets_finds_the_first_record_at_or_after_a_time(node):
+def test_list_offsets_finds_the_first_record_at_or_after_a_time(node):
     client = Client(node.bootstrap)
     make_topic(client, "times")
     now = int(time.time() * 1000) - 10_000
@@ -500,10 +482,8 @@ def altered(client, kind, name, key, operation, value):
     return answer.number("h"), answer.string()
 
 
-def metadata_does_not_say_why_a_topic_could_not_be_created(node):
+def test_metadata_does_not_say_why_a_topic_could_not_be_created():
     """librdkafka up to 2.8 would take another error for the end of all that it has queued."""
-    if node.foreign:
-        return
     with temporary_node(default_replication_factor=3) as small:
         answer = Client(small.bootstrap).call(METADATA, 4, array([string("too-many-replicas")]) + b"\1")
         answer.take(4)
@@ -514,14 +494,14 @@ def metadata_does_not_say_why_a_topic_could_not_be_created(node):
         assert "INVALID_REPLICATION_FACTOR" in small.log.read_text()
 
 
-def what_is_wrong_with_a_topics_name_is_told(node):
+def test_what_is_wrong_with_a_topics_name_is_told(node):
     client = Client(node.bootstrap)
     assert described(client, 2, "bad name!") == (INVALID_TOPIC, "Topic name is invalid: 'bad name!' contains one or more "
                                                  "characters other than ASCII alphanumerics, '.', '_' and '-'")
     assert described(client, 2, "nowhere") == (UNKNOWN_TOPIC, "")
 
 
-def the_root_logger_has_a_level_that_can_be_set(node):
+def test_the_root_logger_has_a_level_that_can_be_set(node):
     client = Client(node.bootstrap)
     before = describe_configs(client, 8, "1")["root"][0]
     for level in ("ERROR", before):
@@ -554,7 +534,7 @@ def describe_configs(client, kind, name, version=1, keys=struct.pack(">i", -1)):
     return entries
 
 
-def configurations_have_values_sources_and_synonyms(node):
+def test_configurations_have_values_sources_and_synonyms(node):
     client = Client(node.bootstrap)
     make_topic(client, "configured", max_message_bytes=5000)
     topic = describe_configs(client, 2, "configured")
@@ -567,7 +547,7 @@ def configurations_have_values_sources_and_synonyms(node):
     assert len(broker) > 200
 
 
-def a_topics_largest_message_is_enforced_both_ways(node):
+def test_a_topics_largest_message_is_enforced_both_ways(node):
     client = Client(node.bootstrap)
     make_topic(client, "small", max_message_bytes=1000)
     assert client.produce("small", 0, record_batch([b"x" * 2000]))[0] == MESSAGE_TOO_LARGE
@@ -578,14 +558,14 @@ def a_topics_largest_message_is_enforced_both_ways(node):
     assert len(client.fetch("large", 0, 0, max_bytes=1000)[2]) > 6_000_000  # the first batch, whole
 
 
-def a_record_is_measured_again_once_it_is_unpacked(node):
+def test_a_record_is_measured_again_once_it_is_unpacked(node):
     client = Client(node.bootstrap)
     make_topic(client, "measured", max_decompressed_message_bytes=1000)
     for size, attributes, code in ((993, GZIP, 0), (994, GZIP, INVALID_RECORD), (2000, 0, 0)):
         assert client.produce("measured", 0, record_batch([b"a" * size], attributes=attributes))[0] == code, size
 
 
-def more_than_ten_thousand_partitions_are_not_added_at_once(node):
+def test_more_than_ten_thousand_partitions_are_not_added_at_once(node):
     client = Client(node.bootstrap)
     for count, expected in ((10001, 0), (10002, POLICY_VIOLATION)):
         wanted = string("protocol") + struct.pack(">ii", count, -1)
@@ -594,7 +574,7 @@ def more_than_ten_thousand_partitions_are_not_added_at_once(node):
         assert answer.number("h") == expected, count
 
 
-def the_active_controller_stays_registered(node):
+def test_the_active_controller_stays_registered(node):
     client = Client(node.bootstrap)
     for id_, expected in ((1, INVALID_REQUEST), (99, CONTROLLER_ID_NOT_REGISTERED)):
         answer = client.call(UNREGISTER_CONTROLLER, 0, struct.pack(">i", id_) + b"\0")
@@ -610,7 +590,7 @@ def delete_records(client, topic, before):
     return answer.number("q"), answer.number("h")
 
 
-def records_are_deleted_but_where_the_policy_only_compacts(node):
+def test_records_are_deleted_but_where_the_policy_only_compacts(node):
     client = Client(node.bootstrap)
     for policy, expected in (("compact", (-1, POLICY_VIOLATION)), ("compact,delete", (1, 0)), ("delete", (1, 0)), ("", (1, 0))):
         topic = "policy-" + policy.replace(",", "-")
@@ -619,7 +599,7 @@ def records_are_deleted_but_where_the_policy_only_compacts(node):
         assert delete_records(client, topic, 1) == expected, policy
 
 
-def what_administration_answers_is_done(node):
+def test_what_administration_answers_is_done(node):
     client = Client(node.bootstrap)
     make_topic(client, "administered", 1)
     for i in range(3):
@@ -635,11 +615,11 @@ def what_administration_answers_is_done(node):
     assert offset_at(client, "administered", -2)[0] == 4
     assert altered(client, 2, "administered", "max.message.bytes", 0, "300")[0] == 0
     produced = lambda: client.produce("administered", 0, record_batch([b"x" * 500]))  # noqa: E731
-    assert patient(lambda: (14 if produced()[0] == 0 else MESSAGE_TOO_LARGE,)) == (MESSAGE_TOO_LARGE,)
+    wait_until(lambda: produced()[0] == MESSAGE_TOO_LARGE, 30, "the new limit")
     assert describe_configs(client, 2, "administered")["max.message.bytes"][:2] == ("300", 1)
 
 
-def describe_topic_partitions_goes_on_behind_its_cursor(node):
+def test_describe_topic_partitions_goes_on_behind_its_cursor(node):
     client = Client(node.bootstrap)
     make_topic(client, "paged", 5)
     seen, cursor = [], b"\xff"
@@ -664,7 +644,7 @@ def describe_topic_partitions_goes_on_behind_its_cursor(node):
     assert seen == [0, 1, 2, 3, 4], seen
 
 
-def a_cursor_names_a_topic_that_is_asked_for(node):
+def test_a_cursor_names_a_topic_that_is_asked_for(node):
     answer = Client(node.bootstrap).call(
         DESCRIBE_TOPIC_PARTITIONS, 0, compact_array([compact("protocol") + b"\0"]) + struct.pack(">i", 10) +
         b"\1" + compact("another") + struct.pack(">i", 0) + b"\0" + b"\0")
@@ -672,7 +652,7 @@ def a_cursor_names_a_topic_that_is_asked_for(node):
     assert (answer.uvarint(), answer.number("h")) == (2, INVALID_REQUEST)
 
 
-def who_only_looks_is_told_that_there_is_nothing(node):
+def test_who_only_looks_is_told_that_there_is_nothing(node):
     """Tools ask for access rights, quotas, logins and transactions, and throw where the API is not there."""
     client = Client(node.bootstrap)
     anything = struct.pack(">b", 1) + string(None) + struct.pack(">b", 1) + string(None) + string(None) + b"\1\1"
@@ -692,7 +672,7 @@ def who_only_looks_is_told_that_there_is_nothing(node):
     assert transactions.uvarint() == 1
 
 
-def the_end_of_a_leader_epoch_is_told(node):
+def test_the_end_of_a_leader_epoch_is_told(node):
     client = Client(node.bootstrap)
     make_topic(client, "epochs")
     assert client.produce("epochs", 0, record_batch([b"a", b"b", b"c"]))[0] == 0
@@ -704,12 +684,15 @@ def the_end_of_a_leader_epoch_is_told(node):
         assert (code, answer.number("i"), answer.number("q")) == expected, epoch
 
 
-def a_transaction_needs_its_coordinator(node):
+def test_a_transaction_needs_its_coordinator(node):
     """Without a transactional id, or with one that nobody gave the producer, a batch would never be decided."""
     client = Client(node.bootstrap)
     transactional = record_batch([b"v"], producer=(4711, 0, 0), attributes=0x10)
     assert client.produce("protocol", 0, transactional)[0] == TRANSACTIONAL_ID_REFUSED
-    answer = client.call(FIND_COORDINATOR, 1, string("my-transactions") + b"\1")
+    find = lambda: client.call(FIND_COORDINATOR, 1, string("my-transactions") + b"\1")
+    if node.foreign:  # Kafka responds before it has created the topic of the coordinator
+        patient(lambda: struct.unpack(">4xh", find().take(6)))
+    answer = find()
     answer.take(4)
     assert answer.number("h") == 0
     answer.string()
@@ -717,37 +700,3 @@ def a_transaction_needs_its_coordinator(node):
     answer = client.call(INIT_PRODUCER_ID, 0, string("my-transactions") + struct.pack(">i", 0))
     answer.take(4)
     assert answer.number("h") == INVALID_TRANSACTION_TIMEOUT
-
-
-def main():
-    checks = [f for f in globals().values() if getattr(f, "__code__", None) and f.__code__.co_varnames[:1] == ("node",)
-              and f.__code__.co_argcount == 1]
-
-    def check_all(node):
-        failed = 0
-        client = Client(node.bootstrap)
-        make_topic(client, "protocol")
-        assert patient(lambda: find_coordinator(client, "any")) == (0, 1)
-        for check in checks:
-            try:
-                check(node)
-                print(f"ok {check.__name__}", flush=True)
-            except (AssertionError, OSError, struct.error, KeyError) as error:
-                failed += 1
-                print(f"FAILED {check.__name__}: {type(error).__name__} {error}", flush=True)
-        print(f"{len(checks)} traps, {failed} sprung")
-        return 1 if failed else 0
-
-    class Foreign:
-        bootstrap, foreign = sys.argv[1] if len(sys.argv) > 1 else "", True
-
-    if Foreign.bootstrap:
-        sys.exit(check_all(Foreign))
-    with temporary_node(auto_create_topics_enable="false", max_request_partition_size_limit=2) as node:
-        node.foreign = False
-        code = check_all(node)
-    sys.exit(code)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The number of data shards is invisible to clients. Each script runs against nodes with 1, 3 and 16 shards, asserts what
 Kafka's protocol demands, and returns what it saw, which must be the same for all three."""
@@ -8,22 +7,21 @@ import os
 import pathlib
 import re
 import struct
-import sys
 import time
 import zlib
 from typing import NamedTuple
 
+import pytest
+
 import wire
-from cairn_process import CAIRN, run
 from clusters import temporary_node
-from waiting import wait_until
-from checks import run_checks
+from command_line import Cli
 from left_open import Producer
 from transaction_wire import coordinator_of
-from wire import Client, array, compact, compact_array, data, record_batch, string
+from waiting import poll, wait_for_records, wait_until
+from wire import Client, array, compact, compact_array, data, in_time, record_batch, string
 
 SHARD_COUNTS = [int(count) for count in os.environ.get("CAIRN_SHARD_COUNTS", "1,3,16").split(",")]
-NODES = {}  # by shard count
 MIB = 1 << 20
 NOW = int(time.time() * 1000)
 LIST_GROUPS, ALTER_REPLICA_LOG_DIRS, DELETE_GROUPS = 16, 34, 42
@@ -31,18 +29,28 @@ UNKNOWN_TOPIC_OR_PARTITION, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, UNKNOWN_TO
 SHUFFLED = [5, 0, 7, 2, 1, 6, 3, 4]
 RATE = 100_000
 
+pytestmark = pytest.mark.seconds(15)
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    """{shard count: node}"""
+    with contextlib.ExitStack() as stack, pytest.MonkeyPatch.context() as patch:
+        # AddressSanitizer would keep freed memory.
+        patch.setenv("ASAN_OPTIONS", "quarantine_size_mb=1", prepend=":")
+        yield {shards: stack.enter_context(temporary_node(
+            cairn_data_shards=shards, quota_window_num=2, auto_create_topics_enable="false", offsets_topic_num_partitions=16,
+            transaction_state_log_num_partitions=16)) for shards in SHARD_COUNTS}
+
 
 def on_every_node(script):
-    """A check that compares what `script(node)` returns."""
-    @functools.wraps(script)
-    def check(_):
-        seen, failures = {}, {}
-        for shards, node in NODES.items():
-            try:
-                seen[shards] = script(node)
-            except AssertionError as error:
-                failures[shards] = f"line {error.__traceback__.tb_next.tb_lineno}: {error}"[:400]
-        assert not failures, f"by shard count: {failures}"
+    """A test that compares what `script(node)` returns."""
+    @pytest.mark.asan
+    def check(nodes):
+        seen = {}
+        for shards, node in nodes.items():
+            print(f"with {shards} shards")
+            seen[shards] = script(node)
         first, *others = seen
         for shards in others:
             for step, (expected, found) in enumerate(zip(seen[first], seen[shards], strict=True)):
@@ -72,7 +80,7 @@ def fill(client, topic, partitions, size, count=1):
         assert client.produce(topic, partition, batch_of(size))[0] == 0
         for _ in range(count - 1):
             assert client.produce(topic, partition, batch_of(size), acks=1)[0] == 0
-        wait_until(lambda index=partition: client.latest_offset(topic, index) >= count, 30, "the commit")
+        wait_for_records(lambda index=partition: client.latest_offset(topic, index) >= count, 30, "the commit")
 
 
 # ---- Fetch ----
@@ -125,24 +133,24 @@ class Fetcher:
         forgotten = [self.name(topic) + compact_array(ints(indexes)) + b"\0" for topic, indexes in (forget or {}).items()]
         body = struct.pack(">iiiibii", -1, wait_ms, min_bytes, max_bytes, 0, self.session, self.epoch)
         body += compact_array(topics) + compact_array(forgotten) + compact("") + b"\0"
-        answer = self.client.call(wire.FETCH, 13 if self.ids else 12, body, self.client_id)
-        throttle_ms, error, session = struct.unpack(">ihi", answer.take(10))
+        response = self.client.call(wire.FETCH, 13 if self.ids else 12, body, self.client_id)
+        throttle_ms, error, session = struct.unpack(">ihi", response.take(10))
         if error == 0 and session != 0:
             assert self.epoch == 0 or session == self.session, "the session ID changed"
             self.session, self.epoch = session, self.epoch + 1
-        return Fetched(throttle_ms, error, session != 0, [self.read_topic(answer) for _ in range(answer.uvarint() - 1)])
+        return Fetched(throttle_ms, error, session != 0, [self.read_topic(response) for _ in range(response.uvarint() - 1)])
 
-    def read_topic(self, answer):
-        name = {id_: name for name, id_ in self.ids.items()}[answer.take(16)] if self.ids else answer.compact().decode()
+    def read_topic(self, response):
+        name = {id_: name for name, id_ in self.ids.items()}[response.take(16)] if self.ids else response.compact().decode()
         partitions = []
-        for _ in range(answer.uvarint() - 1):
-            index, error, *offsets = struct.unpack(">ihqqq", answer.take(30))
-            assert answer.uvarint() <= 1, "no transaction was aborted"
-            answer.take(4)
-            records = answer.compact() or b""
-            answer.tags()
+        for _ in range(response.uvarint() - 1):
+            index, error, *offsets = struct.unpack(">ihqqq", response.take(30))
+            assert response.uvarint() <= 1, "no transaction was aborted"
+            response.take(4)
+            records = response.compact() or b""
+            response.tags()
             partitions.append(Partition(index, error, tuple(offsets), len(records), zlib.crc32(records)))
-        answer.tags()
+        response.tags()
         return name, partitions
 
 
@@ -151,13 +159,13 @@ def from_start(partitions):
 
 
 def topic_id(client, topic):
-    answer = client.call(wire.METADATA, 10, compact_array([bytes(16) + compact(topic) + b"\0"]) + bytes(4))
-    at = answer.data.index(compact(topic)) + len(compact(topic))
-    return answer.data[at:at + 16]
+    response = client.call(wire.METADATA, 10, compact_array([bytes(16) + compact(topic) + b"\0"]) + bytes(4))
+    at = response.data.index(compact(topic)) + len(compact(topic))
+    return response.data[at:at + 16]
 
 
 @on_every_node
-def only_the_first_batch_may_exceed_max_bytes(node):
+def test_only_the_first_batch_may_exceed_max_bytes(node):
     client = with_topics(node, 6, "large")
     fill(client, "large", range(6), 900_000)
     seen = [Fetcher(client).fetch({"large": from_start([4, 0, 5, 2, 1, 3])}, max_bytes=limit) for limit in (1_000_000, 1000)]
@@ -168,7 +176,7 @@ def only_the_first_batch_may_exceed_max_bytes(node):
 
 
 @on_every_node
-def a_backlog_in_one_partition_gets_all_of_max_bytes(node):
+def test_a_backlog_in_one_partition_gets_all_of_max_bytes(node):
     client = with_topics(node, 8, "backlog")
     fill(client, "backlog", [3], 30_000, count=50)
     fetched = Fetcher(client).fetch({"backlog": from_start(range(8))}, max_bytes=MIB)
@@ -177,13 +185,12 @@ def a_backlog_in_one_partition_gets_all_of_max_bytes(node):
 
 
 @on_every_node
-def min_bytes_counts_all_partitions(node):
+def test_min_bytes_counts_all_partitions(node):
     client = with_topics(node, 8, "spread")
     fill(client, "spread", range(8), 2000)
     wanted = {"spread": from_start(range(8))}
-    began = time.monotonic()
-    enough = Fetcher(client).fetch(wanted, min_bytes=12_000, wait_ms=5000)
-    assert time.monotonic() - began < 4, "it waited although min_bytes were there"
+    with in_time("the response to a fetch whose min_bytes are available"):
+        enough = Fetcher(client).fetch(wanted, min_bytes=12_000, wait_ms=600_000)
     began = time.monotonic()
     too_few = Fetcher(client).fetch(wanted, min_bytes=20_000, wait_ms=300)
     assert time.monotonic() - began > 0.25, "it did not wait for min_bytes"
@@ -192,7 +199,7 @@ def min_bytes_counts_all_partitions(node):
 
 
 @on_every_node
-def a_full_fetch_keeps_the_order_of_its_request(node):
+def test_a_full_fetch_keeps_the_order_of_its_request(node):
     client = with_topics(node, 8, "order-z", "order-a")
     fill(client, "order-a", range(8), 100)
     wanted = {"order-z": from_start(SHUFFLED), "order-a": from_start(reversed(SHUFFLED))}
@@ -203,7 +210,7 @@ def a_full_fetch_keeps_the_order_of_its_request(node):
 
 
 @on_every_node
-def a_session_continues_on_another_connection(node):
+def test_a_session_continues_on_another_connection(node):
     client = with_topics(node, 8, "moved")
     fetcher = Fetcher(client)
     seen = [fetcher.open({"moved": from_start(range(8))}), fetcher.fetch()]
@@ -218,7 +225,7 @@ def a_session_continues_on_another_connection(node):
 
 
 @on_every_node
-def a_session_serves_its_partitions_in_turn(node):
+def test_a_session_serves_its_partitions_in_turn(node):
     client = with_topics(node, 8, "fair")
     fill(client, "fair", range(8), 1000, count=4)
     fetcher, offsets, room = Fetcher(client), from_start(range(8)), len(batch_of(1000))
@@ -234,7 +241,7 @@ def a_session_serves_its_partitions_in_turn(node):
 
 
 @on_every_node
-def a_wrong_epoch_or_session_is_refused(node):
+def test_a_wrong_epoch_or_session_is_rejected(node):
     fetcher = Fetcher(with_topics(node, 8, "epochs"))
     wanted = {"epochs": from_start(range(8))}
     seen = [fetcher.open(wanted), fetcher.fetch()]
@@ -249,7 +256,7 @@ def a_wrong_epoch_or_session_is_refused(node):
 
 
 @on_every_node
-def a_session_forgets_partitions_and_topics(node):
+def test_a_session_forgets_partitions_and_topics(node):
     client = with_topics(node, 4, "kept", "dropped")
     fetcher = Fetcher(client)
     seen = [fetcher.open({"kept": from_start(range(4)), "dropped": from_start(range(4))}),
@@ -264,7 +271,7 @@ def a_session_forgets_partitions_and_topics(node):
 
 
 @on_every_node
-def unknown_topics_fail_alone(node):
+def test_unknown_topics_fail_alone(node):
     client = with_topics(node, 4, "known")
     fill(client, "known", range(4), 100)
     wanted = {"missing": from_start([1, 0]), "known": from_start([3, 9, 0, 2, 1])}
@@ -279,8 +286,8 @@ def unknown_topics_fail_alone(node):
 
 # ---- the other APIs that are split over shards ----
 
-def rest(answer):
-    return answer.data[answer.at:]
+def rest(response):
+    return response.data[response.at:]
 
 
 def by_topic(topics, partition):
@@ -289,7 +296,7 @@ def by_topic(topics, partition):
 
 
 @on_every_node
-def requests_for_partitions_get_the_same_responses(node):
+def test_requests_for_partitions_get_the_same_responses(node):
     client = with_topics(node, 8, "split-z", "split-a")
     topics = ["split-z", "split-missing", "split-a"]
     flexible = compact_array([compact(topic) + compact_array(ints(SHUFFLED)) + b"\0" for topic in topics])
@@ -312,37 +319,37 @@ def requests_for_partitions_get_the_same_responses(node):
 
 def log_dirs(client, topics):
     """Sorted: Kafka defines no order."""
-    answer = client.call(wire.DESCRIBE_LOG_DIRS, 1, by_topic(topics, lambda index: struct.pack(">i", index)))
-    assert struct.unpack(">iih", answer.take(10)) == (0, 1, 0)
-    answer.string()
-    found = sorted((answer.string(), sorted(answer.take(21) for _ in range(answer.number("i")))) for _ in range(answer.number("i")))
+    response = client.call(wire.DESCRIBE_LOG_DIRS, 1, by_topic(topics, lambda index: struct.pack(">i", index)))
+    assert struct.unpack(">iih", response.take(10)) == (0, 1, 0)
+    response.string()
+    found = sorted((response.string(), sorted(response.take(21) for _ in range(response.number("i")))) for _ in range(response.number("i")))
     assert [len(partitions) for _, partitions in found] == [8, 8], found
     return found
 
 
 @on_every_node
-def requests_for_groups_get_the_same_responses(node):
+def test_requests_for_groups_get_the_same_responses(node):
     client = with_topics(node, 1, "committed")
     groups = [f"group-{index}" for index in SHUFFLED]
     wait_until(lambda: coordinator_of(client, groups[0], 0)[0] == 0, 30, "a coordinator")
     for offset, group in enumerate(groups):
         body = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">q", -1)
         body += array([string("committed") + array([struct.pack(">iq", 0, offset) + string("")])])
-        wait_until(lambda commit=body: client.call(wire.OFFSET_COMMIT, 2, commit).data.endswith(bytes(2)), 30, "the commit")
+        wait_for_records(lambda commit=body: client.call(wire.OFFSET_COMMIT, 2, commit).data.endswith(bytes(2)), 30, "the commit")
     wait_until(lambda: client.call(LIST_GROUPS, 0, b"").number("h") == 0, 30, "loaded groups")
-    answer = client.call(LIST_GROUPS, 0, b"")
-    answer.take(2)
-    listed = sorted((answer.string(), answer.string()) for _ in range(answer.number("i")))  # Kafka defines no order
+    response = client.call(LIST_GROUPS, 0, b"")
+    response.take(2)
+    listed = sorted((response.string(), response.string()) for _ in range(response.number("i")))  # Kafka defines no order
     assert [name for name, _ in listed] == sorted(groups), listed
-    asked = [*groups[:4], "no-group", *groups[4:]]
-    requests = [(wire.OFFSET_FETCH, 8, compact_array([compact(group) + bytes(2) for group in asked]) + bytes(2)),
-                (wire.DESCRIBE_GROUPS, 2, array([string(group) for group in asked])),
-                (DELETE_GROUPS, 1, array([string(group) for group in asked]))]
+    requested = [*groups[:4], "no-group", *groups[4:]]
+    requests = [(wire.OFFSET_FETCH, 8, compact_array([compact(group) + bytes(2) for group in requested]) + bytes(2)),
+                (wire.DESCRIBE_GROUPS, 2, array([string(group) for group in requested])),
+                (DELETE_GROUPS, 1, array([string(group) for group in requested]))]
     return [listed] + [(key, rest(client.call(key, version, body))) for key, version, body in requests]
 
 
 @on_every_node
-def requests_for_transactions_get_the_same_responses(node):
+def test_requests_for_transactions_get_the_same_responses(node):
     """Without producer IDs, which depend on the order in which blocks of them were allocated."""
     producer = Producer(node.bootstrap)
     ids = [f"id-{index}" for index in SHUFFLED]
@@ -353,12 +360,12 @@ def requests_for_transactions_get_the_same_responses(node):
     wait_until(lambda: list_all().take(6) == bytes(6), 30, "loaded transactions")
     listed = sorted(re.findall(rb"id-\d", rest(list_all())))  # Kafka defines no order
     assert listed == sorted(id_.encode() for id_ in ids), listed
-    answer = client.call(wire.DESCRIBE_TRANSACTIONS, 0, compact_array([compact(id_) for id_ in [*ids, "no-id"]]) + b"\0")
-    described = [answer.number("i")]
-    for _ in range(answer.uvarint() - 1):
-        error, id_, state, timeout = answer.number("h"), answer.compact(), answer.compact(), answer.number("i")
-        answer.take(16)
-        described.append((error, id_, state, timeout, answer.number("h"), answer.uvarint(), answer.tags()))
+    response = client.call(wire.DESCRIBE_TRANSACTIONS, 0, compact_array([compact(id_) for id_ in [*ids, "no-id"]]) + b"\0")
+    described = [response.number("i")]
+    for _ in range(response.uvarint() - 1):
+        error, id_, state, timeout = response.number("h"), response.compact(), response.compact(), response.number("i")
+        response.take(16)
+        described.append((error, id_, state, timeout, response.number("h"), response.uvarint(), response.tags()))
     partitions = compact_array([compact("verified") + compact_array(ints([0])) + b"\0"])
     verify = [compact(id_) + struct.pack(">qh?", *owner, True) + partitions + b"\0" for id_, owner in owners.items()]
     # wire.py sends this API with the header of its old versions, so the body begins with the header's tagged fields.
@@ -370,8 +377,7 @@ def requests_for_transactions_get_the_same_responses(node):
 def throttle_times(node):
     """Of a Produce and a Fetch over 8 partitions that exceed their quotas, in milliseconds, and the bytes fetched."""
     client = with_topics(node, 8, "throttled")
-    run(CAIRN, "--bootstrap", node.bootstrap, "quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE}",
-        f"consumer_byte_rate={RATE}")
+    Cli(node.bootstrap)("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE}", f"consumer_byte_rate={RATE}")
     assert client.create_topic("after-the-quota") == 0  # metadata is applied in order
     wait_until(lambda: client.latest_offset("after-the-quota") == 0, 30, "the quota")
     batches = array([struct.pack(">i", index) + data(batch_of(RATE // 2)) for index in range(8)])
@@ -383,8 +389,8 @@ def throttle_times(node):
     return produced, fetched.throttle_ms, fetched.size
 
 
-def throttle_times_are_the_same(_):
-    seen = {shards: throttle_times(node) for shards, node in NODES.items()}
+def test_throttle_times_are_the_same(nodes):
+    seen = {shards: throttle_times(node) for shards, node in nodes.items()}
     expected = seen[SHARD_COUNTS[0]]
     assert min(expected) > 1000, seen
     for found in seen.values():
@@ -407,37 +413,11 @@ def memory_before_reads(node):
     return before
 
 
-def memory_is_the_same(_):
-    before = {shards: memory_before_reads(node) for shards, node in NODES.items()}
+def test_memory_is_the_same(nodes):
+    before = {shards: memory_before_reads(node) for shards, node in nodes.items()}
 
     def grown():
-        return {shards: (anonymous_memory(node) - before[shards]) // MIB for shards, node in NODES.items()}
+        return {shards: (anonymous_memory(node) - before[shards]) // MIB for shards, node in nodes.items()}
 
     allowed = max(grown()[SHARD_COUNTS[0]], 0) + 64
-    with contextlib.suppress(AssertionError):
-        wait_until(lambda: max(grown().values()) <= allowed, 30, "the release of idle buffers")
-    print(f"MiB grown, by shard count: {grown()}")
-    assert max(grown().values()) <= allowed, grown()
-
-
-def main():
-    # AddressSanitizer would keep freed memory.
-    os.environ["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=1"
-    with contextlib.ExitStack() as stack:
-        for shards in SHARD_COUNTS:
-            NODES[shards] = stack.enter_context(temporary_node(
-                cairn_data_shards=shards, quota_window_num=2,
-                auto_create_topics_enable="false", offsets_topic_num_partitions=16, transaction_state_log_num_partitions=16))
-        try:
-            run_checks(only_the_first_batch_may_exceed_max_bytes, a_backlog_in_one_partition_gets_all_of_max_bytes,
-                       min_bytes_counts_all_partitions, a_full_fetch_keeps_the_order_of_its_request,
-                       a_session_continues_on_another_connection, a_session_serves_its_partitions_in_turn,
-                       a_wrong_epoch_or_session_is_refused, a_session_forgets_partitions_and_topics, unknown_topics_fail_alone,
-                       requests_for_partitions_get_the_same_responses, requests_for_groups_get_the_same_responses,
-                       requests_for_transactions_get_the_same_responses, throttle_times_are_the_same, memory_is_the_same)
-        except SystemExit as end:  # temporary_node() would take it for a failure and print the logs
-            return end.code
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert poll(lambda: max(grown().values()) <= allowed, 30), f"idle buffers are kept; MiB grown, by shard count: {grown()}"

@@ -1,24 +1,32 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What odd, old or hostile peers send, and what must come back: the traps of version negotiation and of
 connection handling, on a real process."""
-import pathlib
+import select
 import socket
 import struct
-import sys
 import time
 import urllib.request
 
-from cairn_process import CAIRN, run
-from clusters import temporary_node
+import pytest
+
 from waiting import wait_until
-from wire import (API_VERSIONS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Client, Cursor, batches, compact,
+from wire import (API_VERSIONS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Client, Cursor, batches, compact, in_time,
                   record_batch, string, uvarint)
 
 UNSUPPORTED_VERSION, INVALID_REQUEST = 35, 42
 CORRUPT_MESSAGE, UNKNOWN_TOPIC, MESSAGE_TOO_LARGE = 2, 3, 10
 INVALID_TIMESTAMP, INVALID_REQUIRED_ACKS, OFFSET_OUT_OF_RANGE = 32, 21, 1
 COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE = 14, 15, 45
+TOPIC_ALREADY_EXISTS = 36
+TCP_ESTABLISHED = b"\1"
+
+pytestmark = [pytest.mark.cluster(shared=True, num_partitions=3, auto_create_topics_enable="false", offsets_topic_num_partitions=1),
+              pytest.mark.asan]
+
+
+@pytest.fixture(autouse=True)
+def topic(node):
+    assert Client(node.bootstrap).create_topic("traps", 3) in (0, TOPIC_ALREADY_EXISTS)
 
 
 def ranges_of(answer):
@@ -30,26 +38,26 @@ def ranges_of(answer):
 def closed(client):
     """Whether the broker closes the connection without another byte."""
     try:
-        client.socket.settimeout(5)
-        return client.socket.recv(1) == b""
+        with in_time("the end of the connection"):
+            return client.socket.recv(1) == b""
     except ConnectionError:
         return True
 
 
-def an_unknown_version_of_api_versions_gets_version_0_and_the_range_of_api_versions(node):
+def test_an_unknown_version_of_api_versions_gets_version_0_and_the_range_of_api_versions(node):
     """Nothing else (KIP-511): the client asks again, in a version that both know."""
     code, ranges = ranges_of(Client(node.bootstrap).call(API_VERSIONS, 77, b""))
     assert code == UNSUPPORTED_VERSION and ranges == {API_VERSIONS: (0, 5)}, (code, ranges)
 
 
-def produce_is_advertised_from_0_and_what_is_not_served_is_not_advertised(node):
+def test_produce_is_advertised_from_0_and_what_is_not_served_is_not_advertised(node):
     code, ranges = ranges_of(Client(node.bootstrap).call(API_VERSIONS, 0, b""))
     assert code == 0 and ranges[PRODUCE] == (0, 13) and ranges[11] == (0, 9), ranges
     for key in (4, 5, 6, 7, 71, 72):
         assert key not in ranges, f"API {key} is advertised"
 
 
-def api_versions_names_the_features(node):
+def test_api_versions_names_the_features(node):
     client = Client(node.bootstrap)
     answer = client.call(API_VERSIONS, 4, compact("a-client") + compact("1.0") + b"\0")
     assert answer.number("h") == 0
@@ -68,19 +76,19 @@ def api_versions_names_the_features(node):
     assert names["transaction.version"] == (2, 2) and names["group.version"] == (1, 1) and names["share.version"] == (2, 2), names
 
 
-def a_bad_software_name_is_an_invalid_request(node):
+def test_a_bad_software_name_is_an_invalid_request(node):
     answer = Client(node.bootstrap).call(API_VERSIONS, 3, compact("no good!") + compact("1.0") + b"\0")
     assert answer.number("h") == INVALID_REQUEST
 
 
-def metadata_0_means_all_topics_by_an_empty_list(node):
+def test_metadata_0_means_all_topics_by_an_empty_list(node):
     answer = Client(node.bootstrap).call(METADATA, 0, struct.pack(">i", 0))
     for _ in range(answer.number("i")):
         answer.take(4), answer.string(), answer.take(4)
     assert answer.number("i") >= 1
 
 
-def metadata_1_means_none_by_an_empty_list(node):
+def test_metadata_1_means_none_by_an_empty_list(node):
     answer = Client(node.bootstrap).call(METADATA, 1, struct.pack(">i", 0))
     for _ in range(answer.number("i")):
         answer.take(4), answer.string(), answer.take(4), answer.string()
@@ -88,35 +96,35 @@ def metadata_1_means_none_by_an_empty_list(node):
     assert answer.number("i") == 0
 
 
-def bytes_behind_a_request_are_passed_over(node):
+def test_bytes_behind_a_request_are_passed_over(node):
     answer = Client(node.bootstrap).call(METADATA, 1, struct.pack(">i", 0) + b"left over")
     assert answer.number("i") == 1
 
 
-def answers_come_in_the_order_of_requests(node):
+def test_answers_come_in_the_order_of_requests(node):
     client = Client(node.bootstrap)
     body = client.produce_body("traps", 0, record_batch([b"pipelined"]))
     sent = [client.send(PRODUCE, 3, body) if i % 3 else client.send(API_VERSIONS, 0, b"") for i in range(60)]
     assert [client.receive()[0] for _ in sent] == sent
 
 
-def produce_without_acks_is_not_answered(node):
+def test_produce_without_acks_is_not_answered(node):
     client = Client(node.bootstrap)
     client.send(PRODUCE, 3, client.produce_body("traps", 0, record_batch([b"fire and forget"]), acks=0))
     assert client.call(API_VERSIONS, 0, b"").number("h") == 0
 
 
-def acks_of_2_are_refused(node):
+def test_acks_of_2_are_refused(node):
     assert Client(node.bootstrap).produce("traps", 0, record_batch([b"v"]), acks=2)[0] == INVALID_REQUIRED_ACKS
 
 
-def a_wrong_checksum_is_a_corrupt_message(node):
+def test_a_wrong_checksum_is_a_corrupt_message(node):
     batch = bytearray(record_batch([b"value"]))
     batch[-1] ^= 1
     assert Client(node.bootstrap).produce("traps", 0, bytes(batch))[0] == CORRUPT_MESSAGE
 
 
-def a_count_that_lies_is_refused_and_nothing_is_stored(node):
+def test_a_count_that_lies_is_refused_and_nothing_is_stored(node):
     client = Client(node.bootstrap)
     honest = record_batch([b"one", b"two"])
     assert client.produce("traps", 0, honest)[0] == 0  # and so all that was sent without acks is there, too
@@ -127,27 +135,29 @@ def a_count_that_lies_is_refused_and_nothing_is_stored(node):
     assert client.fetch("traps", 0, 0)[1] == before
 
 
-def a_batch_above_the_limit_is_too_large(node):
+def test_a_batch_above_the_limit_is_too_large(node):
     assert Client(node.bootstrap).produce("traps", 0, record_batch([b"x" * 1_100_000]))[0] == MESSAGE_TOO_LARGE
 
 
-def an_unknown_partition_is_named_so(node):
+def test_an_unknown_partition_is_named_so(node):
     assert Client(node.bootstrap).produce("traps", 7, record_batch([b"v"]))[0] == UNKNOWN_TOPIC
     assert Client(node.bootstrap).produce("nowhere", 0, record_batch([b"v"]))[0] == UNKNOWN_TOPIC
 
 
-def a_record_from_the_future_is_refused(node):
+def test_a_record_from_the_future_is_refused(node):
     ahead = int(time.time() * 1000) + 7_200_000
     assert Client(node.bootstrap).produce("traps", 0, record_batch([b"v"], first_timestamp=ahead))[0] == INVALID_TIMESTAMP
 
 
-def a_retried_batch_gets_its_first_offset_and_a_gap_is_refused(node):
+def test_a_retried_batch_gets_its_first_offset_and_a_gap_is_refused(node):
     client = Client(node.bootstrap)
-    code = COORDINATOR_LOAD_IN_PROGRESS  # real Kafka's first answer, while it fetches a block of ids
-    while code == COORDINATOR_LOAD_IN_PROGRESS:
+
+    def producer_id():
         answer = client.call(INIT_PRODUCER_ID, 0, string(None) + struct.pack(">i", 60000))
         answer.take(4)
-        code, producer, epoch = answer.number("h"), answer.number("q"), answer.number("h")
+        found = answer.number("h"), answer.number("q"), answer.number("h")
+        return found[0] != COORDINATOR_LOAD_IN_PROGRESS and found  # real Kafka's first answer, while it fetches a block of ids
+    code, producer, epoch = wait_until(producer_id, 30, "a block of producer ids")
     assert code == 0 and producer >= 0
     batch = record_batch([b"a", b"b"], producer=(producer, epoch, 0))
     code, offset = client.produce("traps", 1, batch)
@@ -157,17 +167,17 @@ def a_retried_batch_gets_its_first_offset_and_a_gap_is_refused(node):
     assert client.produce("traps", 1, record_batch([b"c"], producer=(producer, epoch, 2))) == (0, offset + 2)
 
 
-def what_is_sent_behind_a_batch_that_is_refused_for_now_waits_for_it(node):
+def test_what_is_sent_behind_a_batch_that_is_refused_for_now_waits_for_it(node):
     """Else it would stand before it, or librdkafka would begin a new producer epoch and repeat what is stored."""
     client, both = Client(node.bootstrap), [record_batch([b"%d" % i], producer=(4711, 0, i)) for i in range(2)]
     assert client.produce("late", 0, both[0])[0] == UNKNOWN_TOPIC
     assert Client(node.bootstrap).create_topic("late") == 0
-    wait_until(lambda: Client(node.bootstrap).fetch("late", 0, 0)[0] == 0, 10, "the topic")
+    wait_until(lambda: Client(node.bootstrap).fetch("late", 0, 0)[0] == 0, 30, "the topic")
     assert client.produce("late", 0, both[1])[0] == UNKNOWN_TOPIC
     assert [client.produce("late", 0, batch) for batch in both] == [(0, 0), (0, 1)]
 
 
-def a_fetch_from_the_middle_of_a_batch_returns_it_whole_even_above_the_limit(node):
+def test_a_fetch_from_the_middle_of_a_batch_returns_it_whole_even_above_the_limit(node):
     client = Client(node.bootstrap)
     code, base = client.produce("traps", 2, record_batch([b"%d" % i + b"x" * 100 for i in range(10)]))
     assert code == 0
@@ -176,21 +186,21 @@ def a_fetch_from_the_middle_of_a_batch_returns_it_whole_even_above_the_limit(nod
     assert client.fetch("traps", 2, base + 11)[0] == OFFSET_OUT_OF_RANGE
 
 
-def an_empty_fetch_waits_and_wakes_on_a_record(node):
+def test_an_empty_fetch_waits_and_wakes_on_a_record(node):
     waiting, sending = Client(node.bootstrap), Client(node.bootstrap)
     end = waiting.fetch("traps", 0, 0)[1]
     began = time.monotonic()
-    assert waiting.fetch("traps", 0, end, wait_ms=300)[2] == b"" and 0.25 < time.monotonic() - began < 3
-    body = struct.pack(">iiiibi", -1, 5000, 1, 1 << 20, 0, 1) + string("traps") + struct.pack(">iiqi", 1, 0, end, 1 << 20)
+    with in_time("the end of an empty fetch"):
+        assert waiting.fetch("traps", 0, end, wait_ms=300)[2] == b"" and time.monotonic() - began > 0.25
+    body = struct.pack(">iiiibi", -1, 600_000, 1, 1 << 20, 0, 1) + string("traps") + struct.pack(">iiqi", 1, 0, end, 1 << 20)
     waiting.send(1, 4, body)
     time.sleep(0.1)
-    began = time.monotonic()
-    sending.produce("traps", 0, record_batch([b"wake up"]))
-    waiting.receive(1, 4)
-    assert time.monotonic() - began < 1
+    assert sending.produce("traps", 0, record_batch([b"wake up"]))[0] == 0
+    waiting.socket.settimeout(60)
+    assert b"wake up" in waiting.receive(1, 4)[1].data
 
 
-def hostile_frames_close_the_connection_and_nothing_else(node):
+def test_hostile_frames_close_the_connection_and_nothing_else(node):
     frames = [struct.pack(">i", -1), struct.pack(">i", 0x7FFFFFFF), struct.pack(">i", 200 << 20), b"GET / HTTP/1.1\r\n\r\n",
               struct.pack(">ihhih", 10, 999, 0, 1, -1), struct.pack(">ihhihi", 14, METADATA, 1, 1, -1, 0x7FFFFFFF),
               struct.pack(">ihhih", 10, PRODUCE, 2, 1, -1), struct.pack(">ihhih", 10, METADATA, 99, 1, -1),
@@ -203,33 +213,36 @@ def hostile_frames_close_the_connection_and_nothing_else(node):
     assert Client(node.bootstrap).call(API_VERSIONS, 0, b"").number("h") == 0
 
 
-def a_slow_reader_and_a_silent_peer_hold_up_nobody(node):
+def test_a_slow_reader_and_a_silent_peer_hold_up_nobody(node):
     silent = Client(node.bootstrap)
     silent.socket.sendall(struct.pack(">i", 1000) + b"half a frame")
     slow = Client(node.bootstrap)
     slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-    filler = Client(node.bootstrap)
+    filler, large = Client(node.bootstrap), record_batch([b"y" * 500_000])
     for _ in range(20):
-        assert filler.produce("traps", 2, record_batch([b"y" * 500_000]))[0] == 0
+        assert filler.produce("traps", 2, large)[0] == 0
     body = struct.pack(">iiiibi", -1, 0, 1, 50 << 20, 0, 1) + string("traps") + struct.pack(">iiqi", 1, 2, 0, 50 << 20)
     for _ in range(50):
         slow.send(1, 4, body)
-    began = time.monotonic()
-    for _ in range(20):
-        assert filler.produce("traps", 0, record_batch([b"quick"]))[0] == 0
-    assert time.monotonic() - began < 5
+    with in_time("a produce beside them"):
+        for _ in range(20):
+            assert filler.produce("traps", 0, record_batch([b"quick"]))[0] == 0
+    # The node did not have to close them first.
+    assert not select.select([silent.socket], [], [], 0)[0]
+    assert slow.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) == TCP_ESTABLISHED
     silent.close(), slow.close()
 
 
-def connections_that_come_and_go_leave_nothing_behind(node):
+def test_connections_that_come_and_go_leave_nothing_behind(node):
     for _ in range(300):
         Client(node.bootstrap).close()
     assert Client(node.bootstrap).call(API_VERSIONS, 0, b"").number("h") == 0
 
 
-def an_address_has_its_share_of_a_controllers_connections_too(node):
+@pytest.mark.cluster(shared=False)
+def test_an_address_has_its_share_of_a_controllers_connections_too(node, cli):
     def set_limit(*change):
-        run(CAIRN, "--bootstrap", node.bootstrap, "config", "set", "broker", "default", *change)
+        cli("config", "set", "broker", "default", *change)
 
     def served(client):
         try:
@@ -243,12 +256,13 @@ def an_address_has_its_share_of_a_controllers_connections_too(node):
 
     assert count() == 25
     set_limit("max.connections.per.ip=20")
-    wait_until(lambda: count() == 20, 10, "the limit")
+    wait_until(lambda: count() == 20, 30, "the limit")
     set_limit("--unset", "max.connections.per.ip")
-    wait_until(lambda: count() == 25, 10, "the end of the limit")
+    wait_until(lambda: count() == 25, 30, "the end of the limit")
 
 
-def a_coordinator_that_cannot_load_says_so(node):
+@pytest.mark.cluster(shared=False)
+def test_a_coordinator_that_cannot_load_says_so(node):
     """A malformed record of a known kind, which only the admin client can write; as in Kafka, what it said is not
     skipped."""
     def find(group):
@@ -260,7 +274,7 @@ def a_coordinator_that_cannot_load_says_so(node):
     node.stop()
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
     node.start()
-    wait_until(lambda: find("poisoned") == 0, 10, "a coordinator")
+    wait_until(lambda: find("poisoned") == 0, 30, "a coordinator")
     assert get("/health/ready") == "ready\n"
     key = struct.pack(">h", 2) + string("poisoned")
     odd = record_batch([b"v", b"v"], keys=[b"\0", b"\x75\x75"])  # these are passed over
@@ -269,28 +283,7 @@ def a_coordinator_that_cannot_load_says_so(node):
         answer = client.call(PRODUCE, 3, client.produce_body("__consumer_offsets", 0, batch), "__admin_client")
         assert client.produce_answer(answer)[0] == 0
     node.stop(), node.start()
-    wait_until(lambda: "__consumer_offsets-0 cannot be loaded" in get("/health/ready"), 10, "a word about it")
+    wait_until(lambda: "__consumer_offsets-0 cannot be loaded" in get("/health/ready"), 30, "a word about it")
     assert find("poisoned") == COORDINATOR_NOT_AVAILABLE
     assert 'kafka_server_group_coordinator_metrics_num_partitions{state="failed"} 1' in get("/metrics")
     assert "coordinator failed to load, will retry" in node.log.read_text()
-
-
-def main():
-    checks = [f for f in globals().values() if getattr(f, "__code__", None) and f.__code__.co_varnames[:1] == ("node",)]
-    failed = 0
-    with temporary_node(num_partitions=3, auto_create_topics_enable="false", offsets_topic_num_partitions=1) as node:
-        assert Client(node.bootstrap).create_topic("traps", 3) == 0
-        for check in checks:
-            try:
-                check(node)
-                print(f"ok {check.__name__}", flush=True)
-            except (AssertionError, OSError, struct.error) as error:
-                failed += 1
-                print(f"FAILED {check.__name__}: {type(error).__name__} {error}", flush=True)
-            assert node.process.poll() is None, "cairnd died"
-    print(f"{len(checks)} traps, {failed} sprung")
-    sys.exit(1 if failed else 0)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,30 +1,29 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The cleaner in a real process. kill -9 in a loop while it works: the latest value of every key stays, a
 record keeps its offset for ever, tombstones go after delete.retention.ms and not with them what they
 deleted, the log's end and the last sequence of a producer stay. Then Kafka's dump-log reads every file, and
-the same records in a real Kafka leave the same survivors; these two are skipped by name without a JVM.
-
-    compaction_test.py [ROUNDS]
-"""
-import pathlib
+the same records leave the same survivors as in Kafka."""
 import random
 import struct
-import sys
-import threading
 import time
 
-import kafka_process
-from clusters import temporary_node
-from needs import go_without
-from waiting import wait_until
-from log_files import check_with_kafka, kafka_can_read
-from wire import (GZIP, INIT_PRODUCER_ID, NOT_LEADER_OR_FOLLOWER, Client, record_batch, records,
-                  string)
+import pytest
 
-ROUNDS = int(sys.argv[1]) if len(sys.argv) > 1 else 8
+import kafka_process
+from clusters import temporary_kafka
+from crash_load import Writers, rounds, seed_random
+from log_files import check_with_kafka
+from needs import need_jars
+from transcripts import assert_same_as_kafka, kafka_transcript
+from waiting import wait_for_records, wait_until
+from wire import GZIP, INIT_PRODUCER_ID, NOT_LEADER_OR_FOLLOWER, Client, record_batch, records, string
+
 KEYS = 60
 ALWAYS_DUE = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": "0.0001", "segment_ms": 100}
+EAGER_CLEANER = {"log_cleaner_backoff_ms": 100, "log_initial_task_delay_ms": 100}
+CODECS = {"plain": 0, "gzip": GZIP}
+
+pytestmark = pytest.mark.seconds(20)
 
 
 def next_offset(data):
@@ -71,30 +70,18 @@ def new_producer_id(client):
     return wait_until(given, 20, "a producer id")
 
 
-class Load(threading.Thread):
-    """Overwrites and deletes keys until the connection breaks; keeps what was acknowledged, by offset. It writes
-    slower than the throttled cleaner reads, however fast the machine: else the cleaner falls ever further behind."""
-
-    def __init__(self, bootstrap, partition, acknowledged, sent):
-        super().__init__(daemon=True)
-        self.bootstrap, self.partition = bootstrap, partition
-        self.acknowledged, self.sent = acknowledged, sent
-
-    def run(self):
-        try:
-            client = Client(self.bootstrap)
-            while True:
-                pairs = []
-                for _ in range(random.randrange(1, 6)):
-                    value = b"%d-%s" % (random.getrandbits(60), b"x" * random.randrange(400))
-                    pairs.append((b"key-%d" % random.randrange(KEYS), None if random.random() < 0.1 else value))
-                self.sent.update(pairs)
-                code, base = client.produce("load", self.partition, keyed_batch(pairs, codec=random.choice((0, GZIP))))
-                if code == 0:
-                    self.acknowledged.update({base + i: pair for i, pair in enumerate(pairs)})
-                time.sleep(0.005)
-        except (OSError, AssertionError):
-            pass
+def write_keys(client, partition, acknowledged, sent):
+    """Overwrites and deletes keys; keeps what was acknowledged, by offset. It writes slower than the throttled cleaner
+    reads, however fast the machine: else the cleaner falls ever further behind."""
+    pairs = []
+    for _ in range(random.randrange(1, 6)):
+        value = b"%d-%s" % (random.getrandbits(60), b"x" * random.randrange(400))
+        pairs.append((b"key-%d" % random.randrange(KEYS), None if random.random() < 0.1 else value))
+    sent.update(pairs)
+    code, base = client.produce("load", partition, keyed_batch(pairs, codec=random.choice((0, GZIP))))
+    if code == 0:
+        acknowledged.update({base + i: pair for i, pair in enumerate(pairs)})
+    time.sleep(0.005)
 
 
 def check(partition, found, seen, acknowledged, sent):
@@ -121,46 +108,39 @@ def cleanings(node):
     return node.log.read_text(errors="replace").count("cleaned: partition=load")
 
 
-def killed_while_it_cleans():
-    seed = random.randrange(1 << 32)
-    random.seed(seed)
-    print(f"seed {seed}")
-    partitions = 2
+@pytest.mark.cluster(log_cleaner_backoff_ms=5, log_cleaner_io_max_bytes_per_second=1 << 20)
+def test_killed_while_it_cleans(node):
+    """The cleaner is slow enough to be met in the middle of its work."""
+    seed_random()
+    partitions, kills = 2, rounds(8)
     acknowledged, seen = [{} for _ in range(partitions)], [{} for _ in range(partitions)]
     sent = [set() for _ in range(partitions)]
-    # Slow enough to be met in the middle of its work.
-    with temporary_node(log_cleaner_backoff_ms=5, log_cleaner_io_max_bytes_per_second=1 << 20) as node:
-        client = Client(node.bootstrap)
-        assert client.create_topic("load", partitions, delete_retention_ms=1500, **ALWAYS_DUE) == 0
-        producer, epoch = new_producer_id(client)
-        lone = keyed_batch([(b"lone", b"1")], (producer, epoch, 0))
-        assert client.produce("load", 0, lone) == (0, 0)
-        acknowledged[0][0] = (b"lone", b"1")
-        for round_ in range(ROUNDS):
-            load = [Load(node.bootstrap, p, acknowledged[p], sent[p]) for p in range(partitions)]
-            for thread in load:
-                thread.start()
-            if round_ % 2:  # else a loaded machine may never get to the end of one
-                wait_until(lambda before=cleanings(node): cleanings(node) > before, 60, "a log to be cleaned")
-            time.sleep(random.uniform(0.1, 1.2))
-            node.kill()
-            for thread in load:
-                thread.join(10)
-            node.start()
-            client = Client(node.bootstrap)
-            for p in range(partitions):
-                found, end = read_all(client, "load", p)
-                assert end > max(acknowledged[p]), f"round {round_}: the log ends at {end}"
-                check(p, found, seen[p], acknowledged[p], sent[p])
-        assert cleanings(node) >= ROUNDS // 2, "hardly anything was cleaned"
-        assert client.produce("load", 0, lone) == (0, 0), "the producer's last sequence is forgotten"
-        tombstones_go(client, seen, acknowledged, sent)
-        count = cleanings(node)
-        node.stop()
-        check_with_kafka(node.directory / "data")
+    client = Client(node.bootstrap)
+    assert client.create_topic("load", partitions, delete_retention_ms=1500, **ALWAYS_DUE) == 0
+    producer, epoch = new_producer_id(client)
+    lone = keyed_batch([(b"lone", b"1")], (producer, epoch, 0))
+    assert client.produce("load", 0, lone) == (0, 0)
+    acknowledged[0][0] = (b"lone", b"1")
+    for round_ in range(kills):
+        writers = Writers(node.bootstrap, partitions, lambda own, p: write_keys(own, p, acknowledged[p], sent[p]))
+        wait_for_records(lambda: all(acknowledged), 60, "a record in each partition")
+        if round_ % 2:  # else a loaded machine may never get to the end of one
+            wait_until(lambda before=cleanings(node): cleanings(node) > before, 60, "a log to be cleaned")
+        time.sleep(random.uniform(0.1, 1.2))
+        node.kill()
+        writers.join()
         node.start()
-        print(f"{ROUNDS} kills, {count} cleanings, {sum(map(len, acknowledged))} acknowledged records, "
-              f"{sum(map(len, seen))} seen, nothing lost")
+        client = Client(node.bootstrap)
+        for p in range(partitions):
+            found, end = read_all(client, "load", p)
+            assert end > max(acknowledged[p]), f"round {round_}: the log ends at {end}"
+            check(p, found, seen[p], acknowledged[p], sent[p])
+    assert cleanings(node) >= kills // 2, "hardly anything was cleaned"
+    assert client.produce("load", 0, lone) == (0, 0), "the producer's last sequence is forgotten"
+    tombstones_go(client, seen, acknowledged, sent)
+    node.stop()
+    check_with_kafka(node.directory / "data")
+    node.start()
 
 
 def tombstones_go(client, seen, acknowledged, sent):
@@ -184,61 +164,64 @@ def tombstones_go(client, seen, acknowledged, sent):
         time.sleep(0.3)
 
 
-def survivors(bootstrap, topic, count):
-    """As Kafka's own consumer reads them."""
-    printed = kafka_process.tool(
-        "console-consumer", "--bootstrap-server", bootstrap, "--topic", topic, "--partition", 0, "--offset", "earliest",
-        "--max-messages", count, "--timeout-ms", 30000, "--property", "print.key=true", "--property",
-        "print.offset=true")
-    return sorted(line for line in printed.splitlines() if line.startswith("Offset:"))
+def write_rounds(client, topic, codec):
+    """The last record is alone in the active segment, so all before it is compacted."""
+    assert client.create_topic(topic, delete_retention_ms=600000, **ALWAYS_DUE) == 0
+    producer, sequence = new_producer_id(client), 0
+    wait_until(lambda: client.produce(topic, 0, keyed_batch([(b"first", b"")]))[0] == 0, 20, "a leader")
+    for round_ in range(4):
+        pairs = [(b"key-%d" % (i * 7 % 23), None if i % 11 == 0 else b"%d-%d" % (round_, i)) for i in range(200)]
+        for i in range(0, len(pairs), 10):
+            part = pairs[i:i + 10]
+            code, _ = client.produce(topic, 0, keyed_batch(part, (*producer, sequence), codec))
+            assert code == 0, code
+            sequence += len(part)
+        time.sleep(0.3)
+    assert client.produce(topic, 0, keyed_batch([(b"roll", b"")]))[0] == 0
 
 
-def same_survivors_as_kafka():
-    """The same records into both. The last one is alone in the active segment, so all before it is compacted."""
-    if not kafka_can_read():
-        return go_without("the same records in a real Kafka", "no java, or no jars of Kafka")
-    settings = {"log_cleaner_backoff_ms": 100, "log_initial_task_delay_ms": 100}
-    rounds = [[(b"key-%d" % (i * 7 % 23), None if i % 11 == 0 else b"%d-%d" % (r, i)) for i in range(200)] for r in range(4)]
-    with temporary_node(**settings) as ours, kafka_process.kafka(**settings) as theirs:
-        def write(bootstrap, topic, codec):
-            client = Client(bootstrap)
-            assert client.create_topic(topic, delete_retention_ms=600000, **ALWAYS_DUE) == 0
-            producer, sequence = (*new_producer_id(client),), 0
-            wait_until(lambda: client.produce(topic, 0, keyed_batch([(b"first", b"")]))[0] == 0, 20, "a leader")
-            for pairs in rounds:
-                for i in range(0, len(pairs), 10):
-                    part = pairs[i:i + 10]
-                    code, _ = client.produce(topic, 0, keyed_batch(part, (*producer, sequence), codec))
-                    assert code == 0, code
-                    sequence += len(part)
-                time.sleep(0.3)
-            assert client.produce(topic, 0, keyed_batch([(b"roll", b"")]))[0] == 0
+def survivors(node):
+    """Writes a topic with each codec. {topic: (records, log end)}, once each key is left once and nothing changes any more."""
+    client, history = Client(node.bootstrap, 60), []
+    for topic, codec in CODECS.items():
+        write_rounds(client, topic, codec)
 
-        def stable(bootstrap, topic):
-            client, last = Client(bootstrap), [None, 0]
-
-            def settled():
-                found, end = read_all(client, topic)
-                last[:] = [found, last[1] + 1 if found == last[0] else 0]
-                time.sleep(0.5)
-                return len({key for key, _ in found.values()}) == len(found) and last[1] >= 2
-            wait_until(settled, 90, f"the compaction of {topic} at {bootstrap}")
-
-        for topic, codec in (("plain", 0), ("gzip", GZIP)):
-            for node in (ours, theirs):
-                write(node.bootstrap, topic, codec)
-            results = []
-            for node in (ours, theirs):
-                stable(node.bootstrap, topic)
-                results.append(read_all(Client(node.bootstrap), topic))
-            assert results[0] == results[1], f"{topic}: {results}"
-            found, end = results[0]
-            printed = [survivors(node.bootstrap, topic, len(found)) for node in (ours, theirs)]
-            assert len(printed[0]) == len(found) and printed[0] == printed[1], f"{topic}: {printed}"
-            print(f"{topic}: {len(found)} of {end} records survive in both, "
-                  f"{sum(value is None for _, value in found.values())} of them tombstones")
+    def settled():
+        time.sleep(0.5)
+        history.append(now := {topic: read_all(client, topic) for topic in CODECS})
+        return history[-3:] == [now] * 3 and all(len({key for key, _ in found.values()}) == len(found) for found, _ in now.values())
+    wait_for_records(settled, 90, "the compaction")
+    return history[-1]
 
 
-if __name__ == "__main__":
-    killed_while_it_cleans()
-    same_survivors_as_kafka()
+def consumed(node, left):
+    """The survivors as Kafka's own consumer reads them."""
+    lines = {}
+    for topic, (found, _) in left.items():
+        printed = kafka_process.tool(
+            "console-consumer", "--bootstrap-server", node.bootstrap, "--topic", topic, "--partition", 0, "--offset", "earliest",
+            "--max-messages", len(found), "--timeout-ms", 30000, "--property", "print.key=true", "--property", "print.offset=true")
+        lines[topic] = sorted(line for line in printed.splitlines() if line.startswith("Offset:"))
+        assert len(lines[topic]) == len(found), printed
+    return lines
+
+
+@pytest.fixture(scope="module")
+def in_kafka():
+    def record():
+        with temporary_kafka(**EAGER_CLEANER) as kafka:
+            left = survivors(kafka)
+            return {"fetched": left, "consumed": consumed(kafka, left)}
+    return kafka_transcript("compaction", record)
+
+
+@pytest.mark.cluster(**EAGER_CLEANER)
+def test_same_survivors_as_kafka(in_kafka, node):
+    assert_same_as_kafka(survivors(node), in_kafka["fetched"])
+
+
+@pytest.mark.with_clients
+@pytest.mark.cluster(**EAGER_CLEANER)
+def test_kafkas_consumer_reads_the_same_survivors(in_kafka, node):
+    need_jars()
+    assert_same_as_kafka(consumed(node, survivors(node)), in_kafka["consumed"])

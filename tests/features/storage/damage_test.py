@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A real directory is damaged: `cairn log verify` names the place, `cairn log repair` keeps its hands off while a
 node runs, says first what it would do, and then does it; the node serves what is sound and nothing else. After
@@ -6,20 +5,22 @@ kill -9 all partitions come back, and the metrics say when. A segment that is go
 file of a node is harmed, it serves all that was acknowledged or names the file; without its metadata it refuses."""
 import fcntl
 import os
-import pathlib
 import shutil
 import struct
 import subprocess
-import sys
 import urllib.request
+
+import pytest
 
 import wire
 from cairn_process import CAIRN
 from clusters import temporary_node
-from waiting import wait_until
 from log_files import check_with_kafka
+from waiting import TimedOut, wait_until
 
 PARTITIONS, BATCHES = 4, 60
+
+pytestmark = [pytest.mark.cluster(log_segment_bytes=1048576), pytest.mark.seconds(25)]
 
 
 def command(*arguments, within=None):
@@ -49,15 +50,16 @@ def flip(log, batch):
     return content
 
 
-def lose_a_segment(node, stop):
+@pytest.mark.parametrize("stop", ["kill", "stop"])
+def test_lose_a_segment(node, stop):
     """Of three. As in Kafka the others are served; that one is missing is said by the start, and by verify."""
-    client, topic = wire.Client(node.bootstrap), f"gone-{stop.__name__}"
+    client, topic = wire.Client(node.bootstrap), "gone"
     assert client.create_topic(topic) == 0
     values = [b"%02d" % i * 30000 for i in range(40)]
     for value in values:
         assert client.produce(topic, 0, wire.record_batch([value]))[0] == 0
     client.close()
-    stop()
+    getattr(node, stop)()
     directory = node.directory / "data" / f"{topic}-0"
     first, middle, last = sorted(directory.glob("*.log"))
     middle.unlink()
@@ -67,7 +69,6 @@ def lose_a_segment(node, stop):
     from_, to = int(middle.stem), int(last.stem)
     assert wire.Client(node.bootstrap).read_all(topic) == [*enumerate(values)][:from_] + [*enumerate(values)][to:]
     assert f"a segment is missing: file={middle}" in node.log.read_text()
-    print(f"after {stop.__name__}: offsets {from_} to {to - 1} are gone, the others are served")
 
 
 # Each kind of file that a start reads, and what becomes of the node where the file is harmed in each of HARMS.
@@ -128,6 +129,8 @@ def what_becomes_of(node, file, acknowledged):
     said = lambda: node.log.read_bytes()[before:].decode(errors="replace")
     try:
         node.start()
+    except TimedOut:
+        raise
     except AssertionError:
         assert any(line.startswith("cairnd: ") and file.name in line for line in said().splitlines()), said()
         return REFUSES
@@ -145,34 +148,45 @@ def what_becomes_of(node, file, acknowledged):
         node.kill()
 
 
-def harm_each_file():
+@pytest.fixture(scope="module")
+def stopped():
+    """A stopped node whose data was renamed to `whole`, and what it acknowledged."""
     with temporary_node(log_segment_bytes=1048576, log_cleaner_backoff_ms=50,
-               metadata_log_max_record_bytes_between_snapshots=4000) as node:
+                        metadata_log_max_record_bytes_between_snapshots=4000) as node:
         acknowledged = write_one_of_each(node)
         node.stop()
-        data, whole = node.directory / "data", node.directory / "whole"
-        data.rename(whole)
-        wrong = []
-        for pattern, outcomes in FILES.items():
-            files = sorted(whole.glob(pattern))
-            assert files, f"there is no {pattern}"
-            name = files[-1 if "checkpoint" in pattern else len(files) // 2].relative_to(whole)
-            for (how, harm), wanted in zip(HARMS.items(), outcomes):
-                shutil.copytree(whole, data)
-                harmed = harm((data / name).read_bytes())
-                (data / name).unlink() if harmed is None else (data / name).write_bytes(harmed)
-                found = what_becomes_of(node, data / name, acknowledged)
-                if found not in wanted:
-                    wrong.append(f"{name} {how}: {found}, not: {wanted}")
-                shutil.rmtree(data)
-        assert not wrong, "\n".join(wrong)
-        print(f"{len(FILES)} kinds of files, each harmed in {len(HARMS)} ways: all is served, or the file is named")
-        go_on_without_lost_metadata(node, whole, acknowledged)
+        (node.directory / "data").rename(node.directory / "whole")
+        yield node, acknowledged
 
 
-def go_on_without_lost_metadata(node, whole, acknowledged):
+@pytest.fixture
+def restored(stopped):
+    """The same, with a copy of its data."""
+    node, _ = stopped
+    shutil.copytree(node.directory / "whole", node.directory / "data")
+    yield stopped
+    node.kill()
+    print(node.log_tail())
+    shutil.rmtree(node.directory / "data")
+
+
+@pytest.mark.asan
+@pytest.mark.parametrize("how", HARMS)
+@pytest.mark.parametrize("pattern", FILES)
+def test_harm_each_file(restored, pattern, how):
+    node, acknowledged = restored
+    files = sorted((node.directory / "data").glob(pattern))
+    assert files, f"there is no {pattern}"
+    file = files[-1 if "checkpoint" in pattern else len(files) // 2]
+    harmed = HARMS[how](file.read_bytes())
+    file.unlink() if harmed is None else file.write_bytes(harmed)
+    assert what_becomes_of(node, file, acknowledged) == dict(zip(HARMS, FILES[pattern]))[how]
+
+
+@pytest.mark.asan
+def test_go_on_without_lost_metadata(restored):
     """Who has no copy can accept the loss; what a snapshot holds is no loss."""
-    whole.rename(node.directory / "data")
+    node, acknowledged = restored
     metadata = node.directory / "data/__cluster_metadata-0"
     log = metadata / "00000000000000000000.log"
     log.write_bytes(HARMS["flipped"](log.read_bytes()))
@@ -182,7 +196,6 @@ def go_on_without_lost_metadata(node, whole, acknowledged):
     assert code == 0 and "is kept as" in said, (code, said)
     assert what_becomes_of(node, log, acknowledged) == SERVES
     node.start()
-    print("a metadata log that was rescued has what its snapshot holds")
 
 
 def refuse_what_is_not_free(data):
@@ -205,61 +218,50 @@ def refuse_what_is_not_free(data):
     elsewhere.rename(partition)
 
 
-def main():
-    harm_each_file()
-    with temporary_node(log_segment_bytes=1048576) as node:
-        node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
-        client = wire.Client(node.bootstrap)
-        assert client.create_topic("t", PARTITIONS) == 0
-        for partition in range(PARTITIONS):
-            for i in range(BATCHES):
-                assert client.produce("t", partition, wire.record_batch([b"%d of %d" % (i, partition)]))[0] == 0
-        data = node.directory / "data"
-        for path, within in ((data, None), (data / "t-0/.", None), (".", data / "t-0")):
-            for what in ("verify", "repair"):
-                code, said = command(what, path, within=within)
-                assert code == 2 and "is in use" in said, (what, path, code, said)
-        node.stop()
-        code, said = command("verify", data)
-        assert code == 0 and "t-0: good, 1 segments, 60 batches" in said, (code, said)
-        refuse_what_is_not_free(data)
+def test_damage_is_named_and_repaired_and_the_rest_is_served(node):
+    node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
+    client = wire.Client(node.bootstrap)
+    assert client.create_topic("t", PARTITIONS) == 0
+    for partition in range(PARTITIONS):
+        for i in range(BATCHES):
+            assert client.produce("t", partition, wire.record_batch([b"%d of %d" % (i, partition)]))[0] == 0
+    data = node.directory / "data"
+    for path, within in ((data, None), (data / "t-0/.", None), (".", data / "t-0")):
+        for what in ("verify", "repair"):
+            code, said = command(what, path, within=within)
+            assert code == 2 and "is in use" in said, (what, path, code, said)
+    node.stop()
+    code, said = command("verify", data)
+    assert code == 0 and "t-0: good, 1 segments, 60 batches" in said, (code, said)
+    refuse_what_is_not_free(data)
 
-        log = data / "t-1/00000000000000000000.log"
-        content = flip(log, 40)
-        flip(data / "t-2/00000000000000000000.log", 10)
-        flip(data / "t-2/00000000000000000000.log", 20)
-        code, said = command("verify", data / "t-1")
-        assert code == 1 and f"{log} at byte " in said and "(offset 40)" in said, (code, said)
-        code, said = command("verify", "--quiet", data / "t-2")
-        assert code == 1 and "(offset 10)" in said and "(offset 20)" in said, (code, said)
-        code, said = command("repair", "--batches-only", data / "t-2")
-        assert code == 0 and "offsets 20 to 20 are lost" in said, (code, said)
-        print(said, end="")
-        code, said = command("repair", "--dry-run", data)
-        assert code == 0 and said.startswith("dry run: ") and log.read_bytes() == content, (code, said)
-        code, said = command("repair", data)
-        assert code == 0 and "is kept as" in said, (code, said)
-        print(said, end="")
-        assert not (data / ".kafka_cleanshutdown").exists()
-        kept = list((data / "t-1").glob("*.damaged-at-*"))
-        assert len(kept) == 1 and kept[0].stat().st_size + log.stat().st_size == len(content), kept
-        code, said = command("verify", "--quiet", data)
-        assert code == 0, (code, said)
+    log = data / "t-1/00000000000000000000.log"
+    content = flip(log, 40)
+    flip(data / "t-2/00000000000000000000.log", 10)
+    flip(data / "t-2/00000000000000000000.log", 20)
+    code, said = command("verify", data / "t-1")
+    assert code == 1 and f"{log} at byte " in said and "(offset 40)" in said, (code, said)
+    code, said = command("verify", "--quiet", data / "t-2")
+    assert code == 1 and "(offset 10)" in said and "(offset 20)" in said, (code, said)
+    code, said = command("repair", "--batches-only", data / "t-2")
+    assert code == 0 and "offsets 20 to 20 are lost" in said, (code, said)
+    code, said = command("repair", "--dry-run", data)
+    assert code == 0 and said.startswith("dry run: ") and log.read_bytes() == content, (code, said)
+    code, said = command("repair", data)
+    assert code == 0 and "is kept as" in said, (code, said)
+    assert not (data / ".kafka_cleanshutdown").exists()
+    kept = list((data / "t-1").glob("*.damaged-at-*"))
+    assert len(kept) == 1 and kept[0].stat().st_size + log.stat().st_size == len(content), kept
+    code, said = command("verify", "--quiet", data)
+    assert code == 0, (code, said)
 
-        check_with_kafka(data)
-        node.start()
-        for partition in range(PARTITIONS):
-            wanted = {1: range(40), 2: [*range(10), *range(11, 20), *range(21, BATCHES)]}.get(partition, range(BATCHES))
-            found = read_all(node, partition)
-            assert found == [(i, b"%d of %d" % (i, partition)) for i in wanted], (partition, found[-2:])
-        node.kill()
-        node.start()
-        wait_until(lambda: left_to_recover(node) == [0.0], 20, "the end of the recovery")
-        assert len(read_all(node, 0)) == BATCHES
-        lose_a_segment(node, node.kill)
-        lose_a_segment(node, node.stop)
-        print("damage was named, cut, kept aside; the rest is served")
-
-
-if __name__ == "__main__":
-    main()
+    check_with_kafka(data)
+    node.start()
+    for partition in range(PARTITIONS):
+        wanted = {1: range(40), 2: [*range(10), *range(11, 20), *range(21, BATCHES)]}.get(partition, range(BATCHES))
+        found = read_all(node, partition)
+        assert found == [(i, b"%d of %d" % (i, partition)) for i in wanted], (partition, found[-2:])
+    node.kill()
+    node.start()
+    wait_until(lambda: left_to_recover(node) == [0.0], 20, "the end of the recovery")
+    assert len(read_all(node, 0)) == BATCHES

@@ -1,51 +1,34 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """One of several log.dirs fails in a running process: its partitions answer KAFKA_STORAGE_ERROR, the others
 and the node go on, and nothing that was acknowledged is missing once the disk is back. In a cluster the controller
 hears of it, and other replicas lead those partitions."""
 import contextlib
 import functools
-import os
-import pathlib
-import shutil
-import struct
-import sys
-import tempfile
-import time
+
+import pytest
 
 import fault_shim
-from cairn_process import BUILD, Cairn
-from waiting import wait_until
+from fault_shim import SHIM, FaultyDisk, preloaded
+from log_directories import directories
 from log_files import check_with_kafka
-from cairn_process import start_all
-from wire import CREATE_TOPICS, Client, record_batch, string
+from waiting import wait_until
+from wire import STORAGE_ERROR, Client, record_batch
 
-DESCRIBE_LOG_DIRS, STORAGE_ERROR = 35, 56
 PARTITIONS = 6
-SHIM = BUILD / "tests/libcairn_fault_shim.so"
+
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.asan, pytest.mark.seconds(15)]
 
 
-def directories(client):
-    """{path: (error, {(topic, partition)})} by DescribeLogDirs 1."""
-    answer = client.call(DESCRIBE_LOG_DIRS, 1, struct.pack(">i", -1))
-    answer.take(4)
-    found = {}
-    for _ in range(answer.number("i")):
-        code, path, held = answer.number("h"), answer.string(), set()
-        for _ in range(answer.number("i")):
-            topic = answer.string()
-            for _ in range(answer.number("i")):
-                held.add((topic, answer.number("i")))
-                answer.take(8 + 8 + 1)
-        found[path] = (code, held)
-    return found
+@pytest.fixture
+def disk(cluster):
+    return FaultyDisk(SHIM, cluster.directory / "failing")
 
 
 def produce_to_all(client, topic, value):
     return {index: client.produce(topic, index, record_batch([value]))[0] for index in range(PARTITIONS)}
 
 
-def check(node, a, b, disk):
+def check_failure(node, a, b, disk):
     client = Client(node.bootstrap)
     assert client.create_topic("spread", PARTITIONS) == 0
     wait_until(lambda: set(produce_to_all(client, "spread", b"first").values()) == {0}, 30, "produce to all")
@@ -85,29 +68,37 @@ def check_offline_at_start(node, b, in_b):
     aside.rename(b)
 
 
-def check_metadata(directory):
-    """Without its metadata log a node ends: it would go on with the metadata of that moment."""
-    disk = fault_shim.FaultyDisk(SHIM, directory / "metadata")
-    node = Cairn(directory / "other", **{"log.dirs": directory / "c", "metadata.log.dir": disk.root})
-    try:
-        node.start(environment=preloaded(disk))
-        client = Client(node.bootstrap, 3)
-        assert client.create_topic("before") == 0
-        disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
-        with contextlib.suppress(OSError, AssertionError):
-            client.create_topic("after")
-        wait_until(lambda: node.process.poll() is not None, 30, "the end of the node")
-        assert node.process.returncode == 1 and "the metadata log cannot be used" in node.log_tail(), node.log_tail()
-    finally:
-        node.kill()
-    print("a node without its metadata log ended")
+def test_a_failed_directory_takes_its_partitions_offline_and_nothing_else(node, disk):
+    a, b = node.directory / "a", disk.root
+    node.settings |= {"log.dirs": f"{a},{b}", "metadata.log.dir": a}
+    node.start(environment=preloaded(disk))
+    in_b = check_failure(node, a, b, disk)
+    disk.heal()
+    check_offline_at_start(node, b, in_b)
+    node.start()
+    client = Client(node.bootstrap)
+    for index in range(PARTITIONS):
+        values = [value for _, value in client.read_all("spread", index)]
+        # What failed may be there or not; what was acknowledged is.
+        acknowledged = [b"first"] if index in in_b else [b"first", b"second", b"third"]
+        assert [value for value in values if value in acknowledged][-len(acknowledged):] == acknowledged, values
+    client.close()
+    node.stop()
+    check_with_kafka(a, b)
 
 
-def create_replicated(client, name, replicas):
-    body = struct.pack(">i", 1) + string(name) + struct.pack(">ihiiib", PARTITIONS, replicas, 0, 0, 10000, 0)
-    answer = client.call(CREATE_TOPICS, 2, body)
-    answer.take(8), answer.string()
-    return answer.number("h")
+def test_a_node_ends_without_its_metadata_log(node, disk):
+    """It would go on with the metadata of that moment."""
+    node.settings["metadata.log.dir"] = disk.root
+    node.start(environment=preloaded(disk))
+    client = Client(node.bootstrap)
+    assert client.create_topic("before") == 0
+    node.process.expect_exit()
+    disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
+    with contextlib.suppress(OSError):
+        client.create_topic("after")
+    wait_until(lambda: node.process.poll() is not None, 30, "the end of the node")
+    assert node.process.returncode == 1 and "the metadata log cannot be used" in node.log_tail(), node.log_tail()
 
 
 def leaders(clients, topic, value):
@@ -125,86 +116,34 @@ def leaders(clients, topic, value):
     return found
 
 
-def check_cluster(directory):
-    disk = fault_shim.FaultyDisk(SHIM, directory / "failing")
-    nodes = [Cairn(directory / str(number), node_id=number) for number in (1, 2, 3)]
-    for node in nodes:
-        node.settings["controller.quorum.voters"] = ",".join(
-            f"{number}@127.0.0.1:{other.controller_port}" for number, other in enumerate(nodes, 1))
+@pytest.mark.cluster(size=3, min_insync_replicas=1)
+def test_other_replicas_lead_the_partitions_of_a_failed_directory(cluster, disk):
+    nodes = cluster.nodes
     first, b = nodes[0], disk.root
     a = first.directory / "a"
-    first.settings.update({"log.dirs": f"{a},{b}", "metadata.log.dir": a})
+    first.settings |= {"log.dirs": f"{a},{b}", "metadata.log.dir": a}
     first.start = functools.partial(first.start, environment=preloaded(disk))
-    try:
-        start_all(nodes)
-        clients = [Client(node.bootstrap, 30) for node in nodes]
-        assert create_replicated(clients[0], "spread", 3) == 0
-        before = leaders(clients, "spread", b"first")
-        held = wait_until(lambda: (found := directories(clients[0])) and
-                          sum(topic == "spread" for _, in_it in found.values() for topic, _ in in_it) == PARTITIONS and
-                          found, 30, "all replicas of the first broker")
-        in_b = {index for topic, index in held[str(b)][1] if topic == "spread"}
-        stay = {index for index, number in before.items() if number == 0 and index not in in_b}
-        assert in_b and any(before[index] == 0 for index in in_b) and stay, (before, in_b)
+    cluster.start()
+    clients = [Client(node.bootstrap, 30) for node in nodes]
+    assert clients[0].create_topic("spread", PARTITIONS, replicas=3) == 0
+    before = leaders(clients, "spread", b"first")
+    held = wait_until(lambda: (found := directories(clients[0])) and
+                      sum(topic == "spread" for _, in_it in found.values() for topic, _ in in_it) == PARTITIONS and
+                      found, 30, "all replicas of the first broker")
+    in_b = {index for topic, index in held[str(b)][1] if topic == "spread"}
+    stay = {index for index, number in before.items() if number == 0 and index not in in_b}
+    assert in_b and any(before[index] == 0 for index in in_b) and stay, (before, in_b)
 
-        disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
-        began = time.monotonic()
-        for index in in_b:
-            clients[0].produce("spread", index, record_batch([b"lost, perhaps"]))
-        after = leaders(clients, "spread", b"second")
-        print(f"all partitions led again {time.monotonic() - began:.2f} s after the failure")
-        assert not any(after[index] == 0 for index in in_b), (in_b, after)
-        assert all(after[index] == 0 for index in stay), "the broker's other leaderships are its own to keep"
-        for index, number in after.items():
-            values = [value for _, value in clients[number].read_all("spread", index) if value != b"lost, perhaps"]
-            assert values == [b"first", b"second"], values
-        assert clients[0].fetch("spread", next(iter(in_b)), 0)[0] == STORAGE_ERROR
-        for node in nodes:
-            node.stop()
-        check_with_kafka(a, *(node.directory / "data" for node in nodes[1:]))
-    except BaseException:
-        for node in nodes:
-            sys.stderr.write(f"--- the end of the log of {node.directory.name}\n{node.log_tail()}\n")
-        raise
-    finally:
-        for node in nodes:
-            node.kill()
-
-
-def preloaded(disk):
-    return {**disk.environment, "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")}
-
-
-def main():
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-"))
-    disk = fault_shim.FaultyDisk(SHIM, directory / "failing")
-    a, b = directory / "a", disk.root
-    node = Cairn(directory, **{"log.dirs": f"{a},{b}", "metadata.log.dir": a})
-    try:
-        node.start(environment=preloaded(disk))
-        in_b = check(node, a, b, disk)
-        disk.heal()
-        check_offline_at_start(node, b, in_b)
-        node.start()
-        client = Client(node.bootstrap)
-        for index in range(PARTITIONS):
-            values = [value for _, value in client.read_all("spread", index)]
-            # What failed may be there or not; what was acknowledged is.
-            acknowledged = [b"first"] if index in in_b else [b"first", b"second", b"third"]
-            assert [value for value in values if value in acknowledged][-len(acknowledged):] == acknowledged, values
-        client.close()
+    disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
+    for index in in_b:
+        clients[0].produce("spread", index, record_batch([b"lost, perhaps"]))
+    after = leaders(clients, "spread", b"second")
+    assert not any(after[index] == 0 for index in in_b), (in_b, after)
+    assert all(after[index] == 0 for index in stay), "the broker's other leaderships are its own to keep"
+    for index, number in after.items():
+        values = [value for _, value in clients[number].read_all("spread", index) if value != b"lost, perhaps"]
+        assert values == [b"first", b"second"], values
+    assert clients[0].fetch("spread", next(iter(in_b)), 0)[0] == STORAGE_ERROR
+    for node in nodes:
         node.stop()
-        print("a failed directory took its partitions offline and nothing else")
-        check_with_kafka(a, b)
-        check_metadata(directory)
-        check_cluster(directory / "cluster")
-    except BaseException:
-        sys.stderr.write(f"--- the end of cairnd's log\n{node.log_tail()}\n")
-        raise
-    finally:
-        node.kill()
-        shutil.rmtree(directory, ignore_errors=True)
-
-
-if __name__ == "__main__":
-    main()
+    check_with_kafka(a, *(node.directory / "data" for node in nodes[1:]))

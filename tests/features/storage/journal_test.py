@@ -1,19 +1,24 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The write-ahead journal of a real node. After a power loss, acknowledged records are only in the journal: a start
 with another number of shards restores them, and so does `cairn log repair`. A clean stop leaves no journal, and
-cairn.journal.max.bytes=0 switches it off."""
-import pathlib
+cairn.journal.max.bytes=0 disables it."""
 import subprocess
-import sys
-import tempfile
+
+import pytest
 
 import wire
-from cairn_process import BUILD, CAIRN, Cairn
-from fault_shim import FaultyDisk
+from cairn_process import CAIRN
+from fault_shim import SHIM, FaultyDisk, preloaded
 
 PARTITIONS, RECORDS = 6, 150
 VALUES = [b"record %d" % number for number in range(RECORDS)]
+
+pytestmark = pytest.mark.cluster(start=False, cairn_data_shards=3, log_initial_task_delay_ms=600_000)
+
+
+@pytest.fixture
+def disk(node):
+    return FaultyDisk(SHIM, node.directory)
 
 
 def journals(disk):
@@ -48,7 +53,7 @@ def segment_bytes(disk, topic):
 
 def fill_and_lose_power(node, disk, topic):
     """Returns the size of the segments before the power loss."""
-    node.start(environment=disk.environment)
+    node.start(environment=preloaded(disk))
     fill(node, topic)
     node.kill()
     written = segment_bytes(disk, topic)
@@ -56,7 +61,8 @@ def fill_and_lose_power(node, disk, topic):
     return written
 
 
-def replay_by_a_start(node, disk):
+@pytest.mark.asan
+def test_replay_by_a_start(node, disk):
     written = fill_and_lose_power(node, disk, "started")
     assert journals(disk) and segment_bytes(disk, "started") < written
     node.settings["cairn.data.shards"] = 2
@@ -66,7 +72,7 @@ def replay_by_a_start(node, disk):
     assert not journals(disk)
 
 
-def replay_by_the_tool(node, disk):
+def test_replay_by_the_tool(node, disk):
     written = fill_and_lose_power(node, disk, "repaired")
     assert "batches that are missing from their segments" in log_tool("verify", disk.root)
     log_tool("repair", "--dry-run", disk.root)
@@ -78,23 +84,7 @@ def replay_by_the_tool(node, disk):
     node.stop()
 
 
-def without_a_journal(node, disk):
+def test_without_a_journal(node, disk):
     node.settings["cairn.journal.max.bytes"] = 0
     written = fill_and_lose_power(node, disk, "direct")
     assert not journals(disk) and segment_bytes(disk, "direct") == written
-
-
-def main():
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as directory:
-        disk = FaultyDisk(BUILD / "tests/libcairn_fault_shim.so", directory)
-        node = Cairn(directory, cairn_data_shards=3, log_initial_task_delay_ms=600_000)
-        try:
-            for scenario in (replay_by_a_start, replay_by_the_tool, without_a_journal):
-                scenario(node, disk)
-                print(scenario.__name__, "passed")
-        finally:
-            node.kill()
-
-
-if __name__ == "__main__":
-    main()

@@ -1,20 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Fetches that a real node sends with sendfile: a consumer gets the stored bytes, also if they leave the page cache
 while it is slow, and never gets corrupt ones."""
 import os
 import pathlib
 import struct
-import sys
 import time
 
+import pytest
+
 import wire
-from clusters import temporary_node
-from needs import go_without
+from needs import skip
 
 BATCHES = 200
 CORRUPT_MESSAGE = 2
-EVERYTHING = 40 << 20  # more than socket buffers take
+EVERYTHING = 40 << 20  # more than socket buffers hold
+
+pytestmark = [pytest.mark.cluster(shared=True, cairn_data_shards=3), pytest.mark.asan]
 
 
 def fill(node, topic, **settings):
@@ -48,7 +49,7 @@ def flip(segment, position):
 
 
 def evict(segment):
-    """False: the file system keeps its files in memory."""
+    """Returns False if the file system keeps its files in memory."""
     with segment.open("rb") as file:
         os.fsync(file.fileno())
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
@@ -61,7 +62,7 @@ def evict(segment):
         return False
 
 
-def slow_consumer(node):
+def test_slow_consumer(node):
     segment = fill(node, "slow")
     stored = segment.read_bytes()
     client, size = begin_fetch(node, "slow")
@@ -71,39 +72,27 @@ def slow_consumer(node):
     client.close()
 
 
-def corrupt_in_flight(node):
+def test_corrupt_in_flight(node):
     segment = fill(node, "in-flight")
     client, size = begin_fetch(node, "in-flight")
     flip(segment, segment.stat().st_size - 3_000_000)
     if not evict(segment):
         client.close()
-        go_without("corruption on the disk", "the file system does not drop cached pages")
-        return
+        skip("no eviction from the page cache")
     received = 0
     while piece := client.socket.recv(1 << 20):
         received += len(piece)
     assert received < size - 3_000_000, "corrupt records were sent"
     assert "the records of a fetch response are corrupt" in node.log.read_text()
     client = wire.Client(node.bootstrap, 60)
-    sound = client.fetch("in-flight", 0, 0, EVERYTHING)[-1]
-    assert len(sound) < size - 3_000_000, "the next fetch got corrupt records"
+    intact = client.fetch("in-flight", 0, 0, EVERYTHING)[-1]
+    assert len(intact) < size - 3_000_000, "the next fetch got corrupt records"
 
 
-def corrupt_rolled_segment(node):
+def test_corrupt_rolled_segment(node):
     segment = fill(node, "rolled", segment_bytes=4 << 20)
     client = wire.Client(node.bootstrap, 60)
     assert client.fetch("rolled", 0, 0)[0] == 0
     time.sleep(0.02)  # modification times have the precision of a clock tick
     flip(segment, 5_000)
     assert client.fetch("rolled", 0, 0)[0] == CORRUPT_MESSAGE
-
-
-def main():
-    with temporary_node(**{"cairn.data.shards": 3}) as node:
-        for check in (slow_consumer, corrupt_in_flight, corrupt_rolled_segment):
-            check(node)
-            print(check.__name__, "passed")
-
-
-if __name__ == "__main__":
-    main()
