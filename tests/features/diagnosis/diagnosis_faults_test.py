@@ -31,7 +31,7 @@ MIB = 1 << 20
 # An address of the test's namespace that is not a loopback address.
 REMOTE = "192.0.2.7"
 
-pytestmark = [pytest.mark.long, pytest.mark.seconds(240), pytest.mark.cluster(size=3, start=False, **SETTINGS)]
+pytestmark = [pytest.mark.long, pytest.mark.seconds(150), pytest.mark.cluster(size=3, start=False, **SETTINGS)]
 
 
 class Scene(contextlib.ExitStack):
@@ -84,8 +84,9 @@ class Scene(contextlib.ExitStack):
 
 
 @pytest.fixture
-def scene(scene, cluster):
-    yield scene
+def scene(cluster):
+    with Scene(cluster) as scene:
+        yield scene
 
 
 def start(scene):
