@@ -69,8 +69,8 @@ class Group:
             member_id, instance, rack, epoch = text(response), text(response), text(response), response.number("i")
             client = text(response), text(response)
             topics = [text(response) for _ in range(response.uvarint() - 1)]
-            # The coordinator draws the IDs of classic members.
-            return (member_id if len(member_id) < 20 else "drawn", instance or "", rack, epoch, client, topics, text(response),
+            # The coordinator generates random IDs for classic members.
+            return (member_id if len(member_id) < 20 else "generated", instance or "", rack, epoch, client, topics, text(response),
                     assignment(), assignment(), response.number("b"))
         error, _, _ = response.number("h"), text(response), text(response)
         return error, text(response), response.number("i"), response.number("i"), text(response), sorted(items(response, member))

@@ -23,7 +23,7 @@ def encode(layout, value):
 
 
 def decode(layout, cursor):
-    """Arrays are sorted. "m" is a message for people, which is dropped."""
+    """Arrays are sorted. "m" is an error message, which is dropped."""
     if isinstance(layout, Nullable):
         return decode(layout.fields, cursor) if cursor.number("b") >= 0 else None
     if isinstance(layout, tuple):
@@ -65,7 +65,7 @@ class NewerGroup(Group):
         return self.call(77, 1, (["s"], "b"), ([self.name], 0), ([("h", "m", "s", "s", "i", "i", "s", [member], "i")],))[0][0]
 
     def share_fetch(self, member, epoch, acknowledged=(), records=500, strict=0, wait=200, partition=0):
-        """(error, partitions that have news), each (index, error, error of the acknowledgement, acquired ranges)"""
+        """(error, partitions with an error or records), each (index, error, error of the acknowledgement, acquired ranges)"""
         request = ("s", "s", "i", "i", "i", "i", "i", "i", "b", "b", ACKNOWLEDGED, [("u", ["i"])])
         values = (self.name, member, epoch, wait, 1, 1 << 20, records, 500, strict, 0, [(self.topic_id, [(partition, acknowledged)])], [])
         row = ("i", "h", "m", "h", "m", ("i", "i"), "r", [("q", "q", "h")])

@@ -10,7 +10,8 @@ from confluent_kafka import Consumer
 bootstrap, group, protocol, topic = sys.argv[1:]
 stopping = threading.Event()
 signal.signal(signal.SIGTERM, lambda *_: stopping.set())
-consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest"})
+settings = {"bootstrap.servers": bootstrap, "group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest"}
+consumer = Consumer(settings | ({"heartbeat.interval.ms": 500} if protocol == "classic" else {}))
 lost = []
 consumer.subscribe([topic], on_lost=lambda _, partitions: lost.extend(partitions))
 while not stopping.is_set():

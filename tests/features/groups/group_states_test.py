@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Each request about a consumer group (KIP-848), in each state of the group, gets the same response from Cairn as from
-Kafka, and leaves the group in the same state. Cairn runs with Kafka's timing. COMPATIBILITY.md explains the exceptions."""
+Kafka, and leaves the group in the same state. COMPATIBILITY.md explains the deliberate differences."""
 import itertools
-import pathlib
-import sys
 
-from clusters import temporary_node
-from waiting import wait_until
-from group_wire import Group
+import pytest
+
 from clusters import temporary_kafka
-from needs import need_jars
+from group_differences import differences
+from group_wire import Group
+from transcripts import assert_same_as_kafka, kafka_transcript
+from waiting import wait_until
 from wire import Client
 
 ALL, KEPT = [0, 1, 2, 3], [0, 1]
@@ -126,41 +125,68 @@ REQUESTS = {
     "classic leave": lambda g: g.leave(g.member),
     "removal of an instance": lambda g: g.leave("", "i"),
 }
-CASES = list(itertools.product(STATES, REQUESTS))
-DELIBERATE = {
-    ("released", "previous epoch"),
-    *(("downgraded", request) for request in REQUESTS if request.startswith(("join", "rejoin")) and "bad" not in request),
-    *((state, "rejoin with instance") for state in ("static", "full_group", "joined", "revoking", "upgraded")),
-}
+UNCHANGED = "unchanged"
+SETTINGS = {"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0, "group.consumer.max.size": 3,
+            "group.consumer.assignment.interval.ms": 0, "group.consumer.assignors": "range"}
 
 
 def outcomes_of(node):
+    """{(state, request): (response, the group afterwards)}, and {(state, None): the group in that state}."""
     client = Client(node.bootstrap, 60)
     assert client.create_topic("t", 4) == 0 and client.create_topic("__consumer_offsets") == 0
     first = Group(client, "first")
     wait_until(lambda: first.full("a", 0).get("assigned") == ALL, 60, "the coordinator and the topic")
     outcomes = {}
-    for state, request in CASES:
+    for state, request in itertools.product(STATES, (None, *REQUESTS)):
         group = Case(client, f"{state}: {request}")
         group.topic_id = first.topic_id
         getattr(group, state)()
-        outcomes[state, request] = (REQUESTS[request](group), group.describe(), group.listed())
+        response = request and REQUESTS[request](group)
+        after = group.describe(), group.listed()
+        outcomes[state, request] = (response, UNCHANGED if after == outcomes[state, None] else after) if request else after
     return outcomes
 
 
-def main():
-    need_jars()
-    settings = {"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0, "group.consumer.max.size": 3,
-                "group.consumer.assignment.interval.ms": 0, "group.consumer.assignors": "range"}
-    with temporary_kafka(**settings) as node:
-        expected = outcomes_of(node)
-    with temporary_node(**settings, **{"cairn.group.consumer.fast.rebalance.enable": "false"}) as node:
-        found = outcomes_of(node)
-    different = {case for case in CASES if found[case] != expected[case]}
-    assert different == DELIBERATE, "\n".join(f"{case}\n  Cairn {found[case]}\n  Kafka {expected[case]}"
-                                              for case in sorted(different ^ DELIBERATE))
-    print(f"{len(CASES)} pairs, {len(different)} deliberately different")
+def fields_of(outcomes):
+    """{(state, request, field): value}, so that a deliberate difference pins only the fields that differ."""
+    def partitions(rows):
+        return rows[0][1] if [topic for topic, _ in rows] == ["t"] else rows
+
+    found = {}
+    for (state, request), outcome in outcomes.items():
+        response, after = outcome if request else (None, outcome)
+        (error, name, epoch, assignment_epoch, assignor, members), listed = outcomes[state, None] if after == UNCHANGED else after
+        fields = dict(response) if isinstance(response, dict) else {"response": response}
+        fields |= {"group": (error, assignor), "state": name, "epochs": (epoch, assignment_epoch), "listed": listed}
+        for id_, instance, rack, epoch, client, topics, regex, owned, target, protocol in members:
+            while id_ in fields:  # several members have generated IDs
+                id_ += "'"
+            fields |= {id_: (instance, rack, client, topics, regex, protocol), f"{id_} epoch": epoch, f"{id_} owns": partitions(owned),
+                       f"{id_} target": partitions(target)}
+        found |= {(state, request, field): value for field, value in fields.items()}
+    return found
 
 
-if __name__ == "__main__":
-    main()
+@pytest.fixture(scope="module")
+def on_kafka():
+    def record():
+        with temporary_kafka(**SETTINGS) as kafka:
+            return outcomes_of(kafka)
+    return fields_of(kafka_transcript("group_states", record))
+
+
+def compare(node, on_kafka, is_fast):
+    found = fields_of(outcomes_of(node))
+    absent = dict.fromkeys(found | on_kafka)
+    assert_same_as_kafka(absent | found, absent | on_kafka, differences(on_kafka, is_fast))
+
+
+@pytest.mark.asan
+@pytest.mark.cluster(**SETTINGS)
+def test_with_the_defaults(node, on_kafka):
+    compare(node, on_kafka, is_fast=True)
+
+
+@pytest.mark.cluster(**SETTINGS, cairn_group_consumer_fast_rebalance_enable="false")
+def test_with_kafkas_timing(node, on_kafka):
+    compare(node, on_kafka, is_fast=False)

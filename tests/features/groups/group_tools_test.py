@@ -1,18 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Kafka's tools for consumer, share and streams groups print the same against Cairn as against Kafka."""
-import pathlib
+import contextlib
 import re
-import sys
 
-from clusters import temporary_node
-from waiting import wait_until
-from kafka_process import Toolbox
+import pytest
+
 from clusters import temporary_kafka
+from kafka_process import Toolbox
 from needs import need_jars
 from share_streams_wire import NewerGroup
+from transcripts import assert_same_as_kafka, kafka_transcript
+from waiting import wait_until
 from wire import Client, record_batch
 
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(15)]
 TOPOLOGY = [("0", ["t"], [], [("streams-store-changelog", 0, 0, [])], [], [], [])]
 VIEWS = ("", "--verbose", "--members", "--members --verbose", "--state", "--state --verbose")
 WITH_MEMBERS = [
@@ -29,6 +30,11 @@ WITHOUT_MEMBERS = [
         f"{kind}-groups --delete-offsets --group {kind} {topic} t",
         f"{kind}-groups --delete --group {kind}")),
     "groups --list"]
+SETTINGS = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1,
+            "group.share.assignment.interval.ms": 0, "group.streams.initial.rebalance.delay.ms": 0,
+            # The members send no heartbeats while the tools run.
+            **{f"group.{kind}.{key}.timeout.ms": 600_000
+               for kind in ("consumer", "share", "streams") for key in ("session", "max.session")}}
 
 
 def fill_groups(client):
@@ -54,29 +60,20 @@ def outputs_of(node, tools):
         return status, sorted(" ".join(line.split()) for line in re.sub(r"127.0.0.1:\d+", "ADDRESS", text).splitlines())
 
     consumer, share, streams = fill_groups(Client(node.bootstrap, 60))
-    outputs = [printed(command) for command in WITH_MEMBERS]
+    outputs = {("with members", command): printed(command) for command in WITH_MEMBERS}
     consumer.heartbeat("a", -1), share.share_heartbeat("a", -1), streams.streams_heartbeat("a", -1)
-    return outputs + [printed(command) for command in WITHOUT_MEMBERS]
+    return outputs | {("without members", command): printed(command) for command in WITHOUT_MEMBERS}
 
 
-def main():
+@pytest.mark.cluster(**SETTINGS)
+def test_kafkas_group_tools_print_the_same(node):
     need_jars()
-    settings = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1,
-                "group.share.assignment.interval.ms": 0, "group.streams.initial.rebalance.delay.ms": 0}
-    outputs = []
-    for server in (kafka, cairn):
-        with server(**settings) as node:
-            tools = Toolbox(node.directory / "tools.log")
-            try:
-                outputs.append(outputs_of(node, tools))
-            finally:
-                tools.close()
-    different = [f"{command}\n  Kafka {expected}\n  Cairn {found}"
-                 for command, expected, found in zip(WITH_MEMBERS + WITHOUT_MEMBERS, *outputs, strict=True) if found != expected]
-    assert not different, "\n".join(different)
-    assert outputs[1][0] == (0, ["GROUP TYPE PROTOCOL", "consumer Consumer consumer", "share Share share", "streams Streams streams"])
-    print(f"{len(outputs[0])} commands print the same")
-
-
-if __name__ == "__main__":
-    main()
+    with contextlib.closing(Toolbox(node.directory / "tools.log")) as tools:
+        def record():
+            with temporary_kafka(**SETTINGS) as kafka:
+                return outputs_of(kafka, tools)
+        expected = kafka_transcript("group_tools", record)
+        found = outputs_of(node, tools)
+    assert_same_as_kafka(found, expected)
+    assert found["with members", "groups --list"] == (
+        0, ["GROUP TYPE PROTOCOL", "consumer Consumer consumer", "share Share share", "streams Streams streams"])

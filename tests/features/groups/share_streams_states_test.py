@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Each request about a share group or a streams group, in each state of the group, gets the same response from Cairn as from
-Kafka, and leaves the group in the same state. Cairn runs with Kafka's timing. COMPATIBILITY.md explains the exceptions."""
+Kafka, and leaves the group in the same state. COMPATIBILITY.md explains the deliberate differences."""
 import itertools
-import pathlib
-import sys
 import time
 
-from clusters import temporary_node
-from waiting import wait_until
+import pytest
+
 from clusters import temporary_kafka
-from needs import need_jars
 from share_streams_wire import ACCEPT, REJECT, RELEASE, RENEW, NewerGroup
+from transcripts import assert_same_as_kafka, kafka_transcript
+from waiting import wait_until
 from wire import Client, record_batch
 
 
@@ -37,7 +35,7 @@ class Case(NewerGroup):
 
     def acquired(self):
         self.share()
-        assert self.share_fetch("a", 0, records=10, wait=5000) == (0, [(0, 0, 0, [(0, 9, 1)])])
+        assert self.share_fetch("a", 0, records=10, wait=30_000) == (0, [(0, 0, 0, [(0, 9, 1)])])
 
     def stable(self, **more):
         self.epoch = self.enter("a", **more)[1]
@@ -133,15 +131,18 @@ STREAMS_REQUESTS = {
     "share join": lambda g: g.share_heartbeat("z", 0, ["missing"])[:1],
 }
 REQUESTS = {"share": SHARE_REQUESTS, "session": SESSION_REQUESTS, "streams": STREAMS_REQUESTS}
-CASES = [*itertools.product(["share"], ("unknown", "offsets_only", "empty_share", "share"), SHARE_REQUESTS),
-         *itertools.product(["session"], ["acquired"], SESSION_REQUESTS),
-         *itertools.product(["streams"], ("unknown", "offsets_only", "stable", "empty_streams", "not_ready", "static", "static_left"),
-                            STREAMS_REQUESTS)]
-DELIBERATE = {*(("session", "acquired", request) for request in ("accept", "each offset", "within a fetch")),
-              ("streams", "not_ready", "endpoint")}
+STATES = {"share": ("unknown", "offsets_only", "empty_share", "share"), "session": ("acquired",),
+          "streams": ("unknown", "offsets_only", "stable", "empty_streams", "not_ready", "static", "static_left")}
+CASES = [(kind, state, request) for kind in STATES for state, request in itertools.product(STATES[kind], (None, *REQUESTS[kind]))]
+UNCHANGED = "unchanged"
+NO_OPERATIONS = -(1 << 31)  # the authorized operations were not requested
+SETTINGS = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1,
+            "group.share.assignment.interval.ms": 0, "group.streams.assignment.interval.ms": 0,
+            "group.streams.initial.rebalance.delay.ms": 0}
 
 
 def outcomes_of(node):
+    """{(kind, state, request): (response, the group afterwards)}, and {(kind, state, None): the group in that state}."""
     client = Client(node.bootstrap, 60)
     for name, partitions in (("t", 2), ("u", 3), ("log", 2), ("s", 1), ("__consumer_offsets", 1)):
         assert client.create_topic(name, partitions) == 0
@@ -155,26 +156,63 @@ def outcomes_of(node):
         group = Case(client, f"{kind}, {state}: {request}", "t" if kind == "streams" else "s")
         group.topic_id = first.topic_id
         getattr(group, state)()
-        response = REQUESTS[kind][request](group)
+        response = request and REQUESTS[kind][request](group)
         described = group.streams_describe() if kind == "streams" else (group.share_describe(), group.share_offsets())
-        outcomes[kind, state, request] = (response, described, group.listed())
+        after = described, group.listed()
+        outcomes[kind, state, request] = (response, UNCHANGED if after == outcomes[kind, state, None] else after) if request else after
     return outcomes
 
 
-def main():
-    need_jars()
-    settings = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1,
-                "group.share.assignment.interval.ms": 0, "group.streams.assignment.interval.ms": 0,
-                "group.streams.initial.rebalance.delay.ms": 0}
-    with temporary_kafka(**settings) as node:
-        expected = outcomes_of(node)
-    with temporary_node(**settings, **{"cairn.group.consumer.fast.rebalance.enable": "false", "cairn.group.share.fair.enable": "false"}) as node:
-        found = outcomes_of(node)
-    different = {case for case in CASES if found[case] != expected[case]}
-    assert different == DELIBERATE, "\n".join(f"{case}\n  Cairn {found[case]}\n  Kafka {expected[case]}"
-                                              for case in sorted(different ^ DELIBERATE))
-    print(f"{len(CASES)} pairs, {len(different)} deliberately different")
+@pytest.fixture(scope="module")
+def on_kafka():
+    def record():
+        with temporary_kafka(**SETTINGS) as kafka:
+            return outcomes_of(kafka)
+    return kafka_transcript("share_streams_states", record)
 
 
-if __name__ == "__main__":
-    main()
+def acknowledged(request, response, start, lag):
+    """DescribeShareGroupOffsets has the current start offset on Cairn, and the previous one on Kafka."""
+    member = ("a", None, 2, "wire", "/127.0.0.1", ["s"], ([("s", [0])],))
+    group = (0, f"session, acquired: {request}", "Stable", 2, 2, "simple", [member], NO_OPERATIONS)
+    return {("session", "acquired", request): tuple(
+        (response, ((group, ([("s", [(0, offset, 0, lag, 0)])], 0)), ("share", "Stable", "share"))) for offset in (start, 0))}
+
+
+def not_ready(epoch, endpoint):
+    member = ("a", epoch, None, None, "wire", "/127.0.0.1", 0, "a", endpoint, [], [], [], ([], [], []), ([], [], []), 0)
+    topology = (0, [("0", ["missing"], [], [("log", 0, [])], [])])
+    group = (0, "streams, not_ready: endpoint", "NotReady", epoch, epoch, topology, [member], NO_OPERATIONS, None, 1, "sticky")
+    return group, ("streams", "NotReady", "streams")
+
+
+def deliberate_differences():
+    """{case: (Cairn's outcome, Kafka's)}"""
+    next_record = ((0, [0]), (0, [(0, 0, 0, [(10, 10, 1)])]))
+    return {**acknowledged("accept", next_record, 10, 20),
+            **acknowledged("each offset", ((0, [0]), (0, [(0, 0, 0, [(2, 2, 2)])])), 2, 27),
+            **acknowledged("within a fetch", (0, [(0, 0, 0, [(10, 13, 1)])]), 10, 20),
+            # Cairn admits a member with an endpoint while source topics are missing. Kafka returns UNKNOWN_SERVER_ERROR.
+            ("streams", "not_ready", "endpoint"): (((0, 3, [(1,)], None, None), not_ready(3, ("h", 1))), ((-1,), not_ready(2, None)))}
+
+
+def differences_of_fairness(on_kafka):
+    """A shorter heartbeat interval, and no whole batch for a fetch of one record. The group's state is the same."""
+    heartbeats = {("unknown", "join for a missing topic"): ("b", 2, ([],)), ("empty_share", "join for a missing topic"): ("b", 2, ([],)),
+                  ("share", "join for a missing topic"): ("b", 3, ([],)), ("share", "heartbeat"): ("a", 2, None),
+                  ("share", "full heartbeat"): ("a", 2, ([([0],)],))}
+    responses = {("share", *case): [(0, member, epoch, interval, assignment) for interval in (1000, 5000)]
+                 for case, (member, epoch, assignment) in heartbeats.items()}
+    responses["session", "acquired", "of another member"] = [((0, [(0, 0, 0, [(10, last, 1)])]), (0, [121])) for last in (10, 19)]
+    return {case: tuple((response, on_kafka[case][1]) for response in both) for case, both in responses.items()}
+
+
+@pytest.mark.asan
+@pytest.mark.cluster(**SETTINGS)
+def test_with_the_defaults(node, on_kafka):
+    assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences() | differences_of_fairness(on_kafka))
+
+
+@pytest.mark.cluster(**SETTINGS, cairn_group_consumer_fast_rebalance_enable="false", cairn_group_share_fair_enable="false")
+def test_with_kafkas_timing_and_without_fairness(node, on_kafka):
+    assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences())
