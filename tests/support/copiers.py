@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Programs that copy one topic to another exactly once, until they are killed: by this project's own client, by
-librdkafka's, and by Kafka's. Their transactional ids are their names, kept when they are started again."""
+"""Programs that copy one topic to another exactly once until they are killed, with Cairn's client, librdkafka or Kafka's client.
+A copier's name is its transactional ID, which it keeps over restarts."""
 import pathlib
 import subprocess
 
@@ -12,7 +12,7 @@ JAVA_TRANSFORM = TRANSFORM.parents[1] / "kafka/Transform.java"
 
 
 def example(bootstrap, source, target, group, name):
-    """Writes capitals."""
+    """Converts the values to upper case."""
     return [BUILD / "bin/example_exactly_once", bootstrap, source, target, group, name]
 
 
@@ -25,8 +25,8 @@ def java_loop(bootstrap, source, target, group, name):
 
 
 def jvm(bootstrap, source, target, group, name):
-    """The copier of Kafka's own tests, which also aborts now and then. Its pauses say nothing of a cluster: it ends
-    whenever it has caught up, and the session of one that was killed lasts 10 s."""
+    """The copier of Kafka's own tests, which also aborts transactions at random. Its pauses do not measure the cluster:
+    it exits whenever it has caught up, and its session lasts 10 s after a kill."""
     return java("org.apache.kafka.tools.TransactionalMessageCopier", "--broker-list", bootstrap, "--input-topic", source,
                 "--input-partition", 0, "--output-topic", target, "--consumer-group", group, "--transactional-id", name,
                 "--transaction-size", 50, "--transaction-timeout", 10000, "--max-messages", 1 << 30, "--group-mode",
@@ -34,7 +34,7 @@ def jvm(bootstrap, source, target, group, name):
 
 
 def committed(bootstrap, topic, partitions, **options):
-    """What a reader of committed records sees, by partition. `options` are those of run()."""
+    """The committed values of each partition. `options` are those of run()."""
     found = [[] for _ in range(partitions)]
     for line in run(CAIRN, "--bootstrap", bootstrap, "consume", topic, "--isolation", "committed", "--exit",
                     "-f", "%p %s\\n", **options).splitlines():
@@ -49,7 +49,7 @@ def first_difference(got, expected):
 
 
 class Copier:
-    """One of them: `kind` is of the functions above. What it says is appended to a log in `directory`."""
+    """A copier process. `kind` is one of the functions above. Its output is appended to a log in `directory`."""
 
     def __init__(self, kind, directory, bootstrap, source, target, group, name):
         self.command = list(map(str, kind(bootstrap, source, target, group, name)))
@@ -62,7 +62,7 @@ class Copier:
         self.starts += 1
 
     def keep(self):
-        """Starts it again if it ended."""
+        """Restarts the process if it has exited."""
         if self.process is None or self.process.poll() is not None:
             self.start()
 

@@ -1,39 +1,37 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Transactions that a producer leaves open, by raw requests of a client before TV2: one that its coordinator knows,
-and one that none does, as brokers before KIP-890 could be left with."""
+"""Leaves transactions open, with the raw requests of a client that predates transaction.version 2. An open transaction is
+known to its coordinator. A hanging one is known to none, as could happen before KIP-890."""
 import struct
 import time
 
+from waiting import wait_until
 from wire import ADD_PARTITIONS_TO_TXN, FIND_COORDINATOR, INIT_PRODUCER_ID, PRODUCE, Client, array, record_batch, string
 
 TRANSACTIONAL = 0x10  # among a batch's attributes
-PASSES = (14, 15, 16, 51)  # coordinators that load, are made or are busy
+RETRIABLE = (14, 15, 16, 51)  # the coordinator is loading, unavailable, elsewhere or busy
 AN_HOUR_MS = 3_600_000
 
 
-def repeat(ask, seconds=30):
-    """Its answer (error code, ...) once the error is not one that passes."""
-    deadline = time.monotonic() + seconds
-    while (answer := ask())[0] in PASSES and time.monotonic() < deadline:
-        time.sleep(0.05)
-    return answer
+def repeat(request, seconds=60):
+    """The first response (error code, ...) without a retriable error."""
+    return wait_until(lambda: (response := request())[0] not in RETRIABLE and response, seconds, "a response of the coordinator")
 
 
 class Producer:
-    """On a cluster of one node, so that this one is every leader and coordinator."""
+    """For a cluster of one node, which is every leader and coordinator."""
 
     def __init__(self, bootstrap):
-        self.client = Client(bootstrap)
+        self.client = Client(bootstrap, 60)
 
     def own(self, id_, timeout_ms=60_000):
-        """The producer id and epoch of a transactional id."""
+        """Initializes a transactional ID, and returns its producer ID and epoch."""
         def find():
-            answer = self.client.call(FIND_COORDINATOR, 1, string(id_) + b"\1")
-            return answer.number("i"), answer.number("h")
+            response = self.client.call(FIND_COORDINATOR, 1, string(id_) + b"\1")
+            return response.number("i"), response.number("h")
 
         def init():
-            answer = self.client.call(INIT_PRODUCER_ID, 1, string(id_) + struct.pack(">i", timeout_ms))
-            return answer.number("i"), answer.number("h"), answer.number("q"), answer.number("h")
+            response = self.client.call(INIT_PRODUCER_ID, 1, string(id_) + struct.pack(">i", timeout_ms))
+            return response.number("i"), response.number("h"), response.number("q"), response.number("h")
 
         assert repeat(lambda: find()[1:])[0] == 0
         code, producer, epoch = repeat(lambda: init()[1:])
@@ -41,16 +39,16 @@ class Producer:
         return producer, epoch
 
     def add(self, id_, owner, topic, partition):
-        def ask():
+        def request():
             wanted = array([string(topic) + array([struct.pack(">i", partition)])])
-            answer = self.client.call(ADD_PARTITIONS_TO_TXN, 1, string(id_) + struct.pack(">qh", *owner) + wanted)
-            answer.take(8), answer.string(), answer.take(8)
-            return (answer.number("h"),)
-        code, = repeat(ask)
+            response = self.client.call(ADD_PARTITIONS_TO_TXN, 1, string(id_) + struct.pack(">qh", *owner) + wanted)
+            response.take(8), response.string(), response.take(8)
+            return (response.number("h"),)
+        code, = repeat(request)
         assert code == 0, code
 
     def write(self, id_, owner, topic, partition, values, age_ms=0):
-        """The offset of the first value, in a batch that says it is so old."""
+        """The offset of the first value. The batch's timestamp is `age_ms` in the past."""
         first = int(time.time() * 1000) - age_ms
         batch = record_batch(values, first, (*owner, 0), TRANSACTIONAL)
         body = string(id_) + self.client.produce_body(topic, partition, batch)[2:]
@@ -58,12 +56,12 @@ class Producer:
         assert code == 0, code
         return offset
 
-    def leave_open(self, id_, topic, partition=0):
-        """(producer id, epoch, offset) of a transaction that its coordinator knows."""
-        owner = self.own(id_)
+    def leave_open(self, id_, topic, partition=0, timeout_ms=60_000):
+        """(producer ID, epoch, offset) of a transaction that its coordinator knows."""
+        owner = self.own(id_, timeout_ms)
         self.add(id_, owner, topic, partition)
         return *owner, self.write(id_, owner, topic, partition, [b"open"])
 
     def leave_hanging(self, producer, topic, partition=0):
-        """The offset of a transaction of an hour ago that no coordinator knows. The broker does not verify."""
+        """The offset of an hour-old transaction that no coordinator knows. Partition verification must be disabled."""
         return self.write("forgotten", (producer, 0), topic, partition, [b"hangs"], AN_HOUR_MS)

@@ -1,37 +1,33 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""`cairn transaction` and `cairn cluster health` on transactions that were left open: who holds up consumers of committed
-records is named, and what ends it lets them go on."""
-import json
-import pathlib
-import subprocess
-import sys
+"""`cairn transaction` and `cairn cluster health` name the open transactions that block consumers of committed records, and
+aborting those transactions unblocks the consumers."""
+import pytest
 
-from cairn_process import CAIRN
-from clusters import temporary_node
-from waiting import wait_until
 from left_open import Producer
+from waiting import wait_for_records
 from wire import record_batch
 
-FORGOTTEN = 4711  # a producer id that no coordinator has given out
+pytestmark = pytest.mark.cluster(transaction_partition_verification_enable="false",
+                                 transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1)
+FORGOTTEN = 4711  # a producer ID that no coordinator has issued
 
 
-class Command:
-    def __init__(self, bootstrap):
-        self.bootstrap = bootstrap
+def output(cli, *words, code=0):
+    """Standard output, followed by standard error."""
+    done = cli.attempt(*words)
+    assert done.returncode == code, f"{words} exited with {done.returncode}:\n{done.stdout}{done.stderr}"
+    return done.stdout + done.stderr
 
-    def __call__(self, *arguments, code=0):
-        """What it prints, standard error after standard output."""
-        done = subprocess.run([CAIRN, "-b", self.bootstrap, *map(str, arguments)], text=True, capture_output=True, timeout=60)
-        said = done.stdout + done.stderr
-        assert done.returncode == code, f"{arguments} ended with {done.returncode}:\n{said}"
-        return said
 
-    def json(self, *arguments, code=0):
-        return json.loads(self(*arguments, "--json", code=code))
+def committed(cli, topic):
+    return output(cli, "consume", topic, "--isolation", "committed", "--exit").split()
 
-    def committed(self, topic):
-        return self("consume", topic, "--isolation", "committed", "--exit").split()
+
+@pytest.fixture
+def producer(node, cli):
+    for topic in ("orders", "others"):
+        cli("topic", "create", topic, "--partitions", 1)
+    return Producer(node.bootstrap)
 
 
 def has(text, *pieces):
@@ -39,85 +35,65 @@ def has(text, *pieces):
         assert str(piece) in text, f"no {piece!r} in\n{text}"
 
 
-def transaction_of_an_id(command, producer):
-    """Its coordinator knows it and would end it: health waits, and an abort by id ends it now."""
-    assert command.json("transaction", "list") == []  # and no error before anybody had a transaction
-    id_, epoch, offset = producer.leave_open("pay", "orders")
-    listed, = command.json("transaction", "list")
+def test_an_open_transaction_is_aborted_by_its_id(cli, producer):
+    """Its coordinator would end it at its timeout, so the cluster is healthy."""
+    assert cli.json("transaction", "list") == []  # no error before the first transaction
+    id_, epoch, offset = producer.leave_open("pay", "orders", timeout_ms=600_000)
+    listed, = cli.json("transaction", "list")
     assert listed == {"transactional_id": "pay", "state": "Ongoing", "producer_id": id_, "coordinator": 1}, listed
-    described, = command.json("transaction", "describe", "pay")
+    described, = cli.json("transaction", "describe", "pay")
     assert described["partitions"] == [{"topic": "orders", "partition": 0}], described
-    assert (described["producer_epoch"], described["timeout_ms"]) == (epoch, 60000), described
-    has(command("transaction", "describe", "pay"), "open since")
-    assert command.json("transaction", "list", "--open-for", 3600) == []
-    assert command.json("transaction", "list", "--match", "pa") == []
-    assert len(command.json("transaction", "list", "--match", "p.*")) == 1
-    has(command("transaction", "describe", "nobody", code=1), "TRANSACTIONAL_ID_NOT_FOUND")
-    has(command("cluster", "health"), "healthy")
-    assert command.json("transaction", "find-hanging") == []
+    assert (described["producer_epoch"], described["timeout_ms"]) == (epoch, 600_000), described
+    has(output(cli, "transaction", "describe", "pay"), "open since")
+    assert cli.json("transaction", "list", "--open-for", 3600) == []
+    assert cli.json("transaction", "list", "--match", "pa") == []
+    assert len(cli.json("transaction", "list", "--match", "p.*")) == 1
+    has(output(cli, "transaction", "describe", "nobody", code=1), "TRANSACTIONAL_ID_NOT_FOUND")
+    has(output(cli, "cluster", "health"), "healthy")
+    assert cli.json("transaction", "find-hanging") == []
     place = ("--topic", "orders", "--partition", 0, "--start-offset", offset)
-    has(command("transaction", "abort", *place, code=1), "cairn transaction abort pay")
-    has(command("transaction", "abort", "pay", "--dry-run"), "will be aborted", "orders-0", f"Producer {id_} with epoch {epoch}")
-    assert command.committed("orders") == []
-    has(command("transaction", "abort", "pay"), "will be fenced", "aborted the transaction of 'pay'")
-    has(command("transaction", "abort", "pay"), "nothing to do")
-    assert command.json("transaction", "describe", "pay")[0]["state"] == "Empty"
-    assert command.json("transaction", "list", "--open-for", 0) == []
+    has(output(cli, "transaction", "abort", *place, code=1), "cairn transaction abort pay")
+    has(output(cli, "transaction", "abort", "pay", "--dry-run"), "will be aborted", "orders-0", f"Producer {id_} with epoch {epoch}")
+    assert committed(cli, "orders") == []
+    has(output(cli, "transaction", "abort", "pay"), "will be fenced", "aborted the transaction of 'pay'")
+    has(output(cli, "transaction", "abort", "pay"), "nothing to do")
+    assert cli.json("transaction", "describe", "pay")[0]["state"] == "Empty"
+    assert cli.json("transaction", "list", "--open-for", 0) == []
 
 
-def transaction_of_nobody(command, producer):
-    """No coordinator knows it: health names it, and an abort by its place ends it."""
+def test_a_hanging_transaction_is_reported_and_aborted_by_its_offset(cli, producer):
+    producer.own("other")  # creates the coordinators
     offset = producer.leave_hanging(FORGOTTEN, "orders")
     producer.client.produce("orders", 0, record_batch([b"after"]))
-    assert "after" not in command.committed("orders")
-    said = command("cluster", "health", code=1)
-    has(said, "orders-0", f"offset {offset}", f"producer {FORGOTTEN}", "UTC",
+    assert "after" not in committed(cli, "orders")
+    printed = output(cli, "cluster", "health", code=1)
+    has(printed, "orders-0", f"offset {offset}", f"producer {FORGOTTEN}", "UTC",
         f"cairn transaction abort --topic orders --partition 0 --start-offset {offset}")
-    problem, = command.json("cluster", "health", code=1)["problems"]
+    problem, = cli.json("cluster", "health", code=1)["problems"]
     assert (problem["kind"], problem["producer_id"], problem["transactional_id"]) == ("stuck_transaction", FORGOTTEN, None)
-    found, = command.json("transaction", "find-hanging")
+    found, = cli.json("transaction", "find-hanging")
     assert (found["topic"], found["partition"], found["start_offset"], found["producer_id"]) == ("orders", 0, offset, FORGOTTEN)
-    assert command.json("transaction", "find-hanging", "--topic", "others") == []
-    has(command("transaction", "abort", "--topic", "orders", "--partition", 0, "--start-offset", offset + 1, code=1),
+    assert cli.json("transaction", "find-hanging", "--topic", "others") == []
+    has(output(cli, "transaction", "abort", "--topic", "orders", "--partition", 0, "--start-offset", offset + 1, code=1),
         f"open transactions begin at {offset}")
-    has(command("transaction", "abort", "--topic", "orders", "--partition", 0, "--start-offset", offset),
+    has(output(cli, "transaction", "abort", "--topic", "orders", "--partition", 0, "--start-offset", offset),
         f"producer {FORGOTTEN}", "will be aborted", "aborted the transaction")
-    has(command("cluster", "health"), "healthy")
-    assert command.committed("orders") == ["after"]
+    has(output(cli, "cluster", "health"), "healthy")
+    assert committed(cli, "orders") == ["after"]
 
 
-def wrong_lines(command):
-    has(command("transaction", "abort", code=2), "--start-offset")
-    has(command("transaction", "abort", "pay", "--topic", "orders", code=2), "--start-offset")
-    has(command("transaction", "abort", "--topic", "nowhere", "--partition", 0, "--start-offset", 0, code=1),
+def test_invalid_arguments_are_rejected(cli):
+    has(output(cli, "transaction", "abort", code=2), "--start-offset")
+    has(output(cli, "transaction", "abort", "pay", "--topic", "orders", code=2), "--start-offset")
+    has(output(cli, "transaction", "abort", "--topic", "nowhere", "--partition", 0, "--start-offset", 0, code=1),
         "UNKNOWN_TOPIC_OR_PARTITION")
-    has(command("transaction", "list", "--match", "(", code=1), "INVALID_REGULAR_EXPRESSION")
+    has(output(cli, "transaction", "list", "--match", "(", code=1), "INVALID_REGULAR_EXPRESSION")
 
 
-def transaction_that_has_ended(command):
-    """Its coordinator still knows when it began."""
-    command("topic", "create", "done", "--partitions", 1)
-    subprocess.run([CAIRN, "-b", command.bootstrap, "produce", "done", "--transactional-id", "ended"], input=b"one\n",
-                   check=True, timeout=60)
-    wait_until(lambda: "CompleteCommit" in command("transaction", "describe", "ended"), 20, "its markers")
-    said = command("transaction", "describe", "ended")
-    has(said, "last transaction began at")
-    assert "open since" not in said, said
-
-
-def main():
-    settings = {"transaction.partition.verification.enable": "false", "transaction.state.log.replication.factor": 1,
-                "transaction.state.log.min.isr": 1}
-    with temporary_node(**settings) as node:
-        command, producer = Command(node.bootstrap), Producer(node.bootstrap)
-        for topic in ("orders", "others"):
-            command("topic", "create", topic, "--partitions", 1)
-        transaction_of_an_id(command, producer)
-        transaction_of_nobody(command, producer)
-        transaction_that_has_ended(command)
-        wrong_lines(command)
-    print("transactions that were left open are named, and ended")
-
-
-if __name__ == "__main__":
-    main()
+def test_a_completed_transaction_shows_when_it_began(cli):
+    cli("topic", "create", "done", "--partitions", 1)
+    cli("produce", "done", "--transactional-id", "ended", stdin="one\n")
+    wait_for_records(lambda: "CompleteCommit" in output(cli, "transaction", "describe", "ended"), 60, "its markers")
+    printed = output(cli, "transaction", "describe", "ended")
+    has(printed, "last transaction began at")
+    assert "open since" not in printed, printed

@@ -1,99 +1,114 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Each request to a transaction coordinator, with the current, previous and next epoch, in each state that a client can
-observe and under both protocol versions, is answered by Cairn as by Kafka. COMPATIBILITY.md explains the exceptions."""
+observe and under both protocol versions, gets the same response from Cairn as from Kafka. COMPATIBILITY.md explains the
+deliberate differences."""
 import itertools
-import pathlib
 import struct
-import sys
-import time
 
-from clusters import temporary_node
+import pytest
+
 from clusters import temporary_kafka
-from needs import need_jars
+from group_wire import items, text
 from left_open import Producer, repeat
-from wire import ADD_PARTITIONS_TO_TXN, END_TXN, INIT_PRODUCER_ID, array, compact, string
+from transcripts import assert_same_as_kafka, kafka_transcript
+from waiting import wait_until
+from wire import (
+    ADD_OFFSETS_TO_TXN,
+    ADD_PARTITIONS_TO_TXN,
+    END_TXN,
+    INIT_PRODUCER_ID,
+    LIST_TRANSACTIONS,
+    array,
+    compact,
+    compact_array,
+    string,
+)
 
-ADD_OFFSETS_TO_TXN = 25
-STATES = ("empty", "renewed", "ongoing", "renewed and ongoing", "committed", "aborted", "timed out")
+TEN_MINUTES_MS = 600_000
+SETTLED = {"empty": "Empty", "renewed": "Empty", "ongoing": "Ongoing", "renewed and ongoing": "Ongoing",
+           "committed": "CompleteCommit", "aborted": "CompleteAbort", "timed out": "CompleteAbort"}
 REQUESTS = ("init", "add partitions", "add offsets", "commit", "abort")
 EPOCHS = {"previous": -1, "current": 0, "next": 1}
-CASES = list(itertools.product((3, 5), STATES, REQUESTS, EPOCHS))
+CASES = list(itertools.product((3, 5), SETTLED, REQUESTS, EPOCHS))
 FENCED, INVALID_STATE = (90, None), (48, None)
-DELIBERATE = {  # case: (Cairn's answer, Kafka's)
+DELIBERATE = {  # case: (Cairn's response, Kafka's)
     **{(version, "ongoing", "init", "next"): (FENCED, (0, 3)) for version in (3, 5)},
     **{(version, "renewed and ongoing", "init", "next"): (FENCED, (0, 4)) for version in (3, 5)},
     **{(5, state, "commit", "previous"): (FENCED, INVALID_STATE) for state in ("aborted", "timed out")}}
+SETTINGS = {"transaction.abort.timed.out.transaction.cleanup.interval.ms": 200, "transaction.state.log.num.partitions": 1,
+            "offsets.topic.num.partitions": 1}
 
 
 class Transaction:
-    """Answers are (error code, epoch that the client is given)."""
+    """Responses are (error code, the epoch that the client receives)."""
 
     def __init__(self, producer, case):
         self.client, self.version, state = producer.client, case[0], case[1]
         self.id = " ".join(map(str, case))
-        self.producer, self.epoch = producer.own(self.id, 60_000)
-        self.timeout = 500 if state == "timed out" else 60_000
+        self.producer, self.epoch = producer.own(self.id, TEN_MINUTES_MS)
+        self.timeout = 500 if state == "timed out" else TEN_MINUTES_MS
         self.take(self.init(self.epoch, known=False))  # so that there is a previous epoch
         if state.startswith("renewed"):
             self.take(self.init(self.epoch))
         if state not in ("empty", "renewed"):
-            self.take(self.ask("add partitions", self.epoch))
+            self.take(self.send("add partitions", self.epoch))
         if state in ("committed", "aborted"):
-            self.take(self.ask("commit" if state == "committed" else "abort", self.epoch))
+            self.take(self.send("commit" if state == "committed" else "abort", self.epoch))
         if state == "timed out":
             self.epoch += 1
 
-    def take(self, answer):
-        assert answer[0] == 0, (self.id, answer)
-        self.epoch = self.epoch if answer[1] is None else answer[1]
+    def take(self, response):
+        assert response[0] == 0, (self.id, response)
+        self.epoch = self.epoch if response[1] is None else response[1]
 
     def init(self, epoch, known=True):
         def once():
             owner = (self.producer, epoch) if known else (-1, -1)
-            answer = self.client.call(INIT_PRODUCER_ID, 4, compact(self.id) + struct.pack(">iqh", self.timeout, *owner) + b"\0")
-            _, code, _, given = (answer.number(kind) for kind in "ihqh")
+            response = self.client.call(INIT_PRODUCER_ID, 4, compact(self.id) + struct.pack(">iqh", self.timeout, *owner) + b"\0")
+            _, code, _, given = (response.number(kind) for kind in "ihqh")
             return code, given if code == 0 else None
-        return repeat(once, 5)
+        return repeat(once)
 
-    def ask(self, request, epoch):
-        return self.init(epoch) if request == "init" else repeat(lambda: self.once(request, struct.pack(">qh", self.producer, epoch)), 5)
+    def send(self, request, epoch):
+        return self.init(epoch) if request == "init" else repeat(lambda: self.once(request, struct.pack(">qh", self.producer, epoch)))
 
     def once(self, request, owner):
         if request == "add partitions":
-            answer = self.client.call(ADD_PARTITIONS_TO_TXN, 2, string(self.id) + owner + array([string("t") + array([bytes(4)])]))
-            answer.take(8), answer.string(), answer.take(8)
-            return answer.number("h"), None
+            response = self.client.call(ADD_PARTITIONS_TO_TXN, 2, string(self.id) + owner + array([string("t") + array([bytes(4)])]))
+            response.take(8), response.string(), response.take(8)
+            return response.number("h"), None
         if request == "add offsets":
-            answer = self.client.call(ADD_OFFSETS_TO_TXN, 2, string(self.id) + owner + string("group"))
+            response = self.client.call(ADD_OFFSETS_TO_TXN, 2, string(self.id) + owner + string("group"))
         else:
-            answer = self.client.call(END_TXN, self.version, compact(self.id) + owner + bytes([request == "commit", 0]))
-        _, code = answer.number("i"), answer.number("h")
+            response = self.client.call(END_TXN, self.version, compact(self.id) + owner + bytes([request == "commit", 0]))
+        _, code = response.number("i"), response.number("h")
         gives_epoch = code == 0 and request != "add offsets" and self.version == 5
-        return code, (answer.number("q"), answer.number("h"))[1] if gives_epoch else None
+        return code, (response.number("q"), response.number("h"))[1] if gives_epoch else None
 
 
-def answers_of(node):
+def has_settled(client, transactions):
+    """Whether the short timeouts have expired, and all markers are written."""
+    response = client.call(LIST_TRANSACTIONS, 0, compact_array([]) + compact_array([]) + b"\0")
+    response.take(7)
+    states = dict(items(response, lambda: (text(response), response.take(8), text(response))[::2]))
+    return all(states.get(one.id) == SETTLED[case[1]] for case, one in transactions.items())
+
+
+def responses_of(node):
     producer = Producer(node.bootstrap)
     assert producer.client.create_topic("t") == 0
     assert producer.client.create_topic("__consumer_offsets") == 0
     transactions = {case: Transaction(producer, case) for case in CASES}
-    time.sleep(3)  # timeouts pass, and markers are written
-    return {case: one.ask(case[2], one.epoch + EPOCHS[case[3]]) for case, one in transactions.items()}
+    wait_until(lambda: has_settled(producer.client, transactions), 60, "the intended state of every transaction")
+    return {case: one.send(case[2], one.epoch + EPOCHS[case[3]]) for case, one in transactions.items()}
 
 
-def main():
-    need_jars()
-    settings = {"transaction.abort.timed.out.transaction.cleanup.interval.ms": 200, "transaction.state.log.num.partitions": 1,
-                "offsets.topic.num.partitions": 1}
-    with temporary_kafka(**settings) as node:
-        expected = answers_of(node)
-    with temporary_node(**settings) as node:
-        found = answers_of(node)
-    different = {case: (found[case], expected[case]) for case in CASES if found[case] != expected[case]}
-    assert different == DELIBERATE, "\n".join(f"{case}: {answers}," for case, answers in different.items())
-    print(f"{len(CASES)} pairs, {len(different)} deliberately different")
+def record_kafka():
+    with temporary_kafka(**SETTINGS) as kafka:
+        return responses_of(kafka)
 
 
-if __name__ == "__main__":
-    main()
+@pytest.mark.asan
+@pytest.mark.cluster(**SETTINGS)
+def test_the_coordinator_responds_as_kafkas(node):
+    assert_same_as_kafka(responses_of(node), kafka_transcript("transaction_states", record_kafka), DELIBERATE)
