@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks Kafka's own StandardAuthorizer. Lines of standard input, with tabs between their words:
+// Queries Kafka's StandardAuthorizer. Each line of standard input has tab-separated fields:
 //   rule TYPE NAME PATTERN PRINCIPAL HOST OPERATION PERMISSION      ask TYPE NAME PRINCIPAL HOST OPERATION
-// Numbers are Kafka's. Prints 1 or 0 for each question; with the argument SECONDS instead the nanoseconds that one takes.
+// Numbers are Kafka's codes. Prints 1 or 0 for each query, or with the argument SECONDS the nanoseconds per query.
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.InetAddress;

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An identity provider on loopback whose tokens PyJWT signs: provider.py PORT [PEM], with TLS where a file of key and
-certificate is named.
+"""An identity provider on loopback whose tokens PyJWT signs: provider.py PORT [PEM], with TLS if PEM names a file with a
+key and a certificate.
 
     POST /token    client_credentials; the secret is SECRET, and a client named short-* gets tokens of four seconds
     GET /keys      the public keys, in chunks        GET /mint?alg=A&claims=JSON   any token
-    GET /rotate    new keys in the place of all      GET /counts                   of requests, by path
+    GET /rotate    replaces all keys                 GET /counts                   the number of requests per path
 """
 import base64
 import collections
@@ -47,7 +47,7 @@ def mint(algorithm, claims):
 class Provider(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
-    def answer(self, body, status=200):
+    def respond(self, body, status=200):
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
@@ -64,17 +64,17 @@ class Provider(http.server.BaseHTTPRequestHandler):
         counts[url.path] += 1
         serve = {"/keys": public_keys, "/rotate": rotate, "/counts": lambda: counts,
                  "/mint": lambda: mint(query["alg"], json.loads(query["claims"]))}.get(url.path)
-        self.answer(serve() if serve else {}, 200 if serve else 404)
+        self.respond(serve() if serve else {}, 200 if serve else 404)
 
     def do_POST(self):
         counts[self.path] += 1
         form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         client, secret = base64.b64decode(self.headers["Authorization"].split()[1]).decode().split(":", 1)
         if secret != SECRET or form["grant_type"] != "client_credentials":
-            return self.answer({"error": "invalid_client"}, 401)
+            return self.respond({"error": "invalid_client"}, 401)
         life = 4 if client.startswith("short-") else 600
         token = mint("RS256", {"sub": client, "exp": int(time.time()) + life})
-        return self.answer({"access_token": token, "token_type": "Bearer", "expires_in": life})
+        return self.respond({"access_token": token, "token_type": "Bearer", "expires_in": life})
 
     def log_message(self, *_):
         pass

@@ -1,19 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """confluent-kafka and kafka-python over TLS and SASL: secure_clients.py BOOTSTRAP PROTOCOL MECHANISM CA USER PASSWORD
-[TOKEN_URL], where user and password are those of a client of that identity provider. Each writes and reads; a wrong
-password is refused, and soon."""
+[TOKEN_URL], where USER and PASSWORD are the credentials of a client of that identity provider. Each library produces and
+consumes, and is rejected with a wrong password."""
 import base64
+import contextlib
+import io
 import json
+import logging
 import sys
 import time
 import urllib.request
 
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, Producer
+from confluent_kafka import KafkaError as ConfluentError
 from kafka import KafkaConsumer, KafkaProducer
-from kafka.errors import KafkaError
+from kafka.errors import KafkaTimeoutError
 from kafka.net.sasl.oauth import AbstractTokenProvider
 
-bootstrap, protocol, mechanism, authority, user, password, *token_url = sys.argv[1:]
+bootstrap, protocol, mechanism, ca, user, password, *token_url = sys.argv[1:]
 
 
 class Tokens(AbstractTokenProvider):
@@ -30,8 +34,8 @@ class Tokens(AbstractTokenProvider):
 
 def confluent(secret):
     settings = {"bootstrap.servers": bootstrap, "security.protocol": protocol}
-    if authority:
-        settings["ssl.ca.location"] = authority
+    if ca:
+        settings["ssl.ca.location"] = ca
     if token_url:
         settings |= {"sasl.mechanism": mechanism, "sasl.oauthbearer.method": "oidc", "sasl.oauthbearer.client.id": user,
                      "sasl.oauthbearer.client.secret": secret, "sasl.oauthbearer.token.endpoint.url": token_url[0]}
@@ -42,8 +46,8 @@ def confluent(secret):
 
 def python(secret):
     settings = {"bootstrap_servers": bootstrap, "security_protocol": protocol}
-    if authority:
-        settings["ssl_cafile"] = authority
+    if ca:
+        settings["ssl_cafile"] = ca
     if token_url:
         settings |= {"sasl_mechanism": mechanism, "sasl_oauth_token_provider": Tokens(secret)}
     elif mechanism:
@@ -73,20 +77,30 @@ while read != wanted and time.monotonic() < deadline:
         read.add(message.value().decode())
 reader.close()
 assert read == wanted, f"confluent-kafka read {len(read)}"
-lazy = KafkaConsumer(topic, **python(password), auto_offset_reset="earliest", consumer_timeout_ms=3000)
-read = {record.value.decode() for record in lazy}
-lazy.close()
+reader = KafkaConsumer(topic, **python(password), auto_offset_reset="earliest", consumer_timeout_ms=30000)
+read = set()
+for record in reader:
+    read.add(record.value.decode())
+    if read == wanted:
+        break
+reader.close()
 assert read == wanted, f"kafka-python read {len(read)}"
 
 if mechanism:
-    try:
-        Producer(confluent("wrong") | {"log_level": 0}).list_topics(timeout=3)
-        raise AssertionError("a wrong password let confluent-kafka in")
-    except KafkaException:
-        pass
-    try:
-        KafkaConsumer(**python("wrong"), api_version_auto_timeout_ms=3000).topics()
-        raise AssertionError("a wrong password let kafka-python in")
-    except KafkaError:
-        pass
+    errors, deadline = [], time.monotonic() + 30
+    rejected = Producer(confluent("wrong") | {"log_level": 0, "error_cb": lambda error: errors.append(error.code())})
+    rejected.produce(topic, "rejected")
+    while ConfluentError._AUTHENTICATION not in errors and time.monotonic() < deadline:
+        rejected.poll(0.1)
+    assert ConfluentError._AUTHENTICATION in errors and len(rejected), f"confluent-kafka reported {errors} for a wrong password"
+    rejected.purge()
+    # kafka-python retries until its bootstrap timeout, and reports the cause only in its log. If it reads the error
+    # response together with the end of the connection, it reports only the latter.
+    log, deadline = io.StringIO(), time.monotonic() + 30
+    logging.getLogger("kafka").addHandler(logging.StreamHandler(log))
+    while not any(cause in log.getvalue() for cause in ("SaslAuthenticationFailedError", "socket disconnected")):
+        assert time.monotonic() < deadline, f"kafka-python logged no rejection of a wrong password:\n{log.getvalue()}"
+        with contextlib.suppress(KafkaTimeoutError):
+            KafkaConsumer(**python("wrong"), bootstrap_timeout_ms=1000).topics()
+            raise AssertionError("kafka-python authenticated with a wrong password")
 print("ok", protocol, mechanism)

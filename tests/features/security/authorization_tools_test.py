@@ -1,18 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Kafka's tools as an administrator, and as somebody with few rights, against cairnd and a real Kafka: what they
-print, refusals too, must be the same."""
-import pathlib
+"""Kafka's tools, run as an administrator and as a user with few ACLs, print the same for Cairn as for Kafka, errors included."""
+import contextlib
 import re
-import sys
-import tempfile
 
-from cairn_process import Cairn
+import pytest
+
+from clusters import temporary_cluster
 from kafka_process import Kafka, Toolbox
 from needs import need_jars
-from protection import add_authorizer, client_settings, write_properties
+from plain_users import Users
+from protection import add_authorizer
+from transcripts import assert_same_as_kafka, kafka_transcript
 
-ALICE, ADMIN = "alice", "admin"
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(20)]
+
 STEPS = """
 admin topics --create --topic t --partitions 2
 admin topics --create --topic secret
@@ -67,48 +68,37 @@ admin acls --list
 NORMAL = [(re.compile(pattern), to) for pattern, to in (
     (r"127\.0\.0\.1:\d+", "ADDRESS"), (r"\[20\d\d-.*?\] ", ""), (r"(?m)^(WARN|ERROR|INFO) org.apache.kafka.clients.*\n", ""),
     (r"(?<![\w-])[A-Za-z0-9_-]{22}(?![\w-])", "ID"), (r"\t+at .*\n", ""),
-    # Kafka prints its own objects here.
-    (r"Request Request\(.*\) needs \w+ permission\.", "Cluster authorization failed."))]
+    (r"--command-config \S+", "--command-config FILE"), (r"(?m)^(null|Tools\$Ended)\n", ""),  # the Toolbox's exit, as a tool prints it
+    (r"Request Request\(.*\) needs", "Request REQUEST needs"))]
+# Kafka's controller prints its request object in this error. Cairn returns the standard message of the error code.
+KAFKAS_DENIAL, CAIRNS_DENIAL = re.compile(r"Request REQUEST needs \w+ permission\."), "Cluster authorization failed."
 
 
-def printed(tools, node, who, tool, words):
-    status, text = tools.run(tool, "--bootstrap-server", node.login, "--command-config", who, *words)
-    for pattern, to in NORMAL:
-        text = pattern.sub(to, text)
-    return [str(status), *sorted(line.strip() for line in text.split("\n"))]
+def outputs(cluster):
+    """Starts the cluster, and returns the exit status and the sorted lines of each step."""
+    address = add_authorizer(cluster.nodes[0], alice="wonder")
+    files, found = Users(cluster.directory, address, alice="wonder").files, {}
+    cluster.start()
+    with contextlib.closing(Toolbox(cluster.directory / "tools.log", "errors")) as tools:
+        for number, step in enumerate(STEPS.strip().splitlines(), 1):
+            user, tool, *words = step.split()
+            status, text = tools.run(tool, "--bootstrap-server", address, "--command-config", files[user], *words)
+            for pattern, to in NORMAL:
+                text = pattern.sub(to, text)
+            found[f"{number} {step}"] = status, sorted(line.strip() for line in text.split("\n"))
+    return found
 
 
-def main():
+def outputs_of_kafka():
+    with temporary_cluster(1, start=False, implementation=Kafka) as kafka:
+        return outputs(kafka)
+
+
+@pytest.mark.cluster(start=False)
+def test_the_tools_print_the_same_as_for_kafka(cluster, node):
     need_jars()
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as name:
-        folder = pathlib.Path(name)
-        (folder / "theirs").mkdir()
-        ours, theirs = Cairn(folder / "ours"), Kafka(folder / "theirs", kraft_version=1)
-        for node in (ours, theirs):
-            node.login = add_authorizer(node, alice="wonder")
-        people = {ALICE: write_properties(folder / "alice", client_settings("SASL_PLAINTEXT", "PLAIN", None, ALICE, "wonder")),
-                  ADMIN: write_properties(folder / "admin", client_settings("SASL_PLAINTEXT", "PLAIN"))}
-        boxes = [Toolbox(folder / f"tools{i}.log", "errors") for i in range(2)]
-        differences = 0
-        try:
-            ours.start()
-            theirs.format()
-            theirs.start()
-            steps = [line.split() for line in STEPS.strip().splitlines()]
-            for who, tool, *words in steps:
-                said = [printed(box, node, people[who], tool, words) for box, node in zip(boxes, (ours, theirs))]
-                if said[0] != said[1]:
-                    differences += 1
-                    print(f"DIFFERS: {who} {tool} {' '.join(words)}\n--- Cairn", *said[0], "--- Kafka", *said[1], sep="\n")
-            print(f"{len(steps)} steps, {differences} differ")
-            ours.stop()
-        finally:
-            for box in boxes:
-                box.close()
-            ours.kill()
-            theirs.stop()
-    sys.exit(1 if differences else 0)
-
-
-if __name__ == "__main__":
-    main()
+    kafka = kafka_transcript("authorization_tools", outputs_of_kafka)
+    deliberate = {step: ((status, sorted(KAFKAS_DENIAL.sub(CAIRNS_DENIAL, line) for line in lines)), (status, lines))
+                  for step, (status, lines) in kafka.items() if any(map(KAFKAS_DENIAL.search, lines))}
+    assert_same_as_kafka(outputs(cluster), kafka, deliberate)
+    node.stop()

@@ -1,30 +1,31 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The nodes' login in a cluster that stays up: its rotation by the steps of docs/SECURITY.md, and the upgrade of clusters
 that were set up by the examples in that page of release 5b542d8."""
-import pathlib
-import sys
+import pytest
 
 from cairn_process import CACHE, CAIRND
-from clusters import Cluster
-from needs import go_without
-from checks import run_checks
-from protection import (ADMIN, MODULES, PASSWORD, cairn_as, client_settings, issue, jaas, running,
-                        secure_everywhere, write_properties)
+from needs import skip
+from protection import ADMIN, MODULES, PASSWORD, cairn_as, client_settings, issue, jaas, secure_everywhere, write_properties
 
 RELEASED = CACHE / "cairn-5b542d8/bin/cairnd"
 SCRAM = "SCRAM-SHA-512"
 LISTENERS = ("sasl_ssl", "controller")
-AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+pytestmark = [pytest.mark.cluster(size=3, start=False, authorizer_class_name=AUTHORIZER), pytest.mark.seconds(20)]
 
 
-class SecuredCluster(Cluster):
-    """Three nodes with TLS and ACLs. Topic t needs all three replicas, so each write shows that the nodes accept one another."""
+def released_program():
+    return RELEASED if RELEASED.exists() else skip("no released programs: scripts/fetch-clients --releases builds them")
 
-    def __init__(self, folder, program):
-        super().__init__(folder, **AUTHORIZER)
-        folder.mkdir()
-        self.tls = issue(folder, "node", "127.0.0.1")
+
+class Operator:
+    """Administers a cluster with TLS and ACLs. Topic t needs all three replicas, so each write shows that the nodes accept
+    each other."""
+
+    def __init__(self, cluster, program):
+        self.nodes, self.directory, self.bootstrap = cluster.nodes, cluster.directory, cluster.bootstrap
+        self.tls = issue(self.directory, "node", "127.0.0.1")
         self.trust = {key: self.tls[key] for key in ("ssl.truststore.type", "ssl.truststore.location")}
         self.written = []
         for node in self.nodes:
@@ -40,7 +41,7 @@ class SecuredCluster(Cluster):
         assert code == 0, (words, out, errors)
         return out
 
-    def refuses(self, client):
+    def is_rejected(self, client):
         code, _, errors = cairn_as(client, self.bootstrap, "topic", "list")
         return code != 0 and "Authentication failed" in errors
 
@@ -62,7 +63,7 @@ class SecuredCluster(Cluster):
             self.call(writer or admin, "produce", "t", stdin=self.written[-1] + "\n")
         assert sorted(self.call(admin, "consume", "t", "--exit").split(), key=int) == self.written
 
-    def refused_logins(self):
+    def rejected_logins(self):
         return [line for node in self.nodes for line in node.audit.read_text().splitlines() if "login_refused" in line]
 
 
@@ -75,72 +76,62 @@ def users_line(users):
     return f"{MODULES[SCRAM]} required {options};"
 
 
-def the_login_is_rotated_while_the_cluster_serves(folder):
+def test_the_login_is_rotated_while_the_cluster_serves(cluster):
     old, new = ("cairn-node", "old-secret"), ("cairn-node-2", "new-secret")
-    cluster = SecuredCluster(folder / "rotation", CAIRND)
+    operator = Operator(cluster, CAIRND)
     for node in cluster.nodes:
-        secure_everywhere(node, cluster.tls, SCRAM, jaas(SCRAM, *old))
-    cluster.configure({"super.users": "User:admin;User:cairn-node", "cairn.scram.initial.users": users_line({ADMIN: PASSWORD})})
+        secure_everywhere(node, operator.tls, SCRAM, jaas(SCRAM, *old))
+    operator.configure({"super.users": "User:admin;User:cairn-node", "cairn.scram.initial.users": users_line({ADMIN: PASSWORD})})
     steps = [{"super.users": "User:admin;User:cairn-node;User:cairn-node-2",
               **on_both_listeners("cairn.scram.node.logins", users_line(dict([old, new])))},
              on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, *new)),
              {"super.users": "User:admin;User:cairn-node-2", **on_both_listeners("cairn.scram.node.logins", None)}]
-    with running(*cluster.nodes, start=cluster.start):
-        admin = cluster.login(ADMIN, PASSWORD)
-        cluster.create_topic(admin)
-        assert cluster.refuses(cluster.login(*new))
-        before = cluster.refused_logins()
-        for step in steps:
-            cluster.configure(step)
-            cluster.restart_one_by_one(admin)
-        assert before and cluster.refused_logins() == before, cluster.refused_logins()
-        assert cluster.refuses(cluster.login(*old))
-        assert "cairn-node-2" in cluster.call(admin, "user", "list")
-        # With all nodes stopped, the password changes in one step.
-        cluster.kill()
-        cluster.configure(on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, new[0], "third-secret")))
-        cluster.start()
-        cluster.call(admin, "cluster", "health", "--wait", 45)
-        assert cluster.refuses(cluster.login(*new))
+    cluster.start()
+    admin = operator.login(ADMIN, PASSWORD)
+    operator.create_topic(admin)
+    assert operator.is_rejected(operator.login(*new))
+    before = operator.rejected_logins()
+    for step in steps:
+        operator.configure(step)
+        operator.restart_one_by_one(admin)
+    assert before and operator.rejected_logins() == before, operator.rejected_logins()
+    assert operator.is_rejected(operator.login(*old))
+    assert "cairn-node-2" in operator.call(admin, "user", "list")
+    # With all nodes stopped, the password changes in one step.
+    cluster.kill()
+    operator.configure(on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, new[0], "third-secret")))
+    cluster.start()
+    operator.call(admin, "cluster", "health", "--wait", 45)
+    assert operator.is_rejected(operator.login(*new))
 
 
-def a_released_cluster_with_scram_is_upgraded(folder):
-    """The nodes log in as admin, who is not in the metadata."""
-    cluster = SecuredCluster(folder / "scram", RELEASED)
+@pytest.mark.long
+def test_a_released_cluster_with_scram_is_upgraded(cluster):
+    """The nodes log in as admin, a user that is not in the metadata."""
+    operator = Operator(cluster, released_program())
     for node in cluster.nodes:
-        secure_everywhere(node, cluster.tls)
-    cluster.configure({"super.users": "User:admin"})
-    with running(*cluster.nodes, start=cluster.start):
-        admin = cluster.login(ADMIN, PASSWORD)
-        cluster.create_topic(admin)
-        cluster.call(admin, "user", "set", "alice", stdin="wonder\n")
-        cluster.call(admin, "acl", "allow", "--principal", "alice", "--operation", "Write", "--topic", "t")
-        alice = cluster.login("alice", "wonder")
-        cluster.restart_one_by_one(admin, alice)
-        assert cairn_as(alice, cluster.bootstrap, "topic", "create", "other")[0] != 0
-        assert cluster.refuses(cluster.login("alice", "wrong"))
+        secure_everywhere(node, operator.tls)
+    operator.configure({"super.users": "User:admin"})
+    cluster.start()
+    admin = operator.login(ADMIN, PASSWORD)
+    operator.create_topic(admin)
+    operator.call(admin, "user", "set", "alice", stdin="wonder\n")
+    operator.call(admin, "acl", "allow", "--principal", "alice", "--operation", "Write", "--topic", "t")
+    alice = operator.login("alice", "wonder")
+    operator.restart_one_by_one(admin, alice)
+    assert cairn_as(alice, cluster.bootstrap, "topic", "create", "other")[0] != 0
+    assert operator.is_rejected(operator.login("alice", "wrong"))
 
 
-def a_released_cluster_with_certificates_is_upgraded(folder):
-    cluster = SecuredCluster(folder / "certificates", RELEASED)
+@pytest.mark.long
+def test_a_released_cluster_with_certificates_is_upgraded(cluster):
+    operator = Operator(cluster, released_program())
     for node in cluster.nodes:
         node.settings["listeners"] = f"SSL://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{node.controller_port}"
-    cluster.configure(cluster.tls | {
+    operator.configure(operator.tls | {
         "listener.security.protocol.map": "SSL:SSL,CONTROLLER:SSL", "inter.broker.listener.name": "SSL",
         "ssl.client.auth": "required", "ssl.principal.mapping.rules": "RULE:^CN=([^,]*).*$/$1/", "super.users": "User:node;User:admin"})
-    with running(*cluster.nodes, start=cluster.start):
-        admin = write_properties(cluster.directory / "admin", client_settings("SSL", ssl=issue(cluster.directory, ADMIN)))
-        cluster.create_topic(admin)
-        cluster.restart_one_by_one(admin)
-
-
-def main():
-    upgrades = [a_released_cluster_with_scram_is_upgraded, a_released_cluster_with_certificates_is_upgraded]
-    if not RELEASED.exists():
-        go_without("the upgrades", "release 5b542d8 is not built: scripts/fetch-clients")
-        upgrades = []
-    run_checks(the_login_is_rotated_while_the_cluster_serves, *upgrades)
-
-
-if __name__ == "__main__":
-    main()
+    cluster.start()
+    admin = write_properties(cluster.directory / "admin", client_settings("SSL", ssl=issue(cluster.directory, ADMIN)))
+    operator.create_topic(admin)
+    operator.restart_one_by_one(admin)

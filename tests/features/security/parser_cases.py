@@ -102,7 +102,7 @@ PROPERTIES = [
     r"a=C:\users", r"a=\\u00fc", "a=\"b\" 'c'", "a=${b}", "a\vb=c", "\\\n# a\\\nb=c",
     'sasl.jaas.config=a.Module required \\\n  username="a" \\\n  password="b\\\\"c";\n']
 
-# Both read these in the same way, or both refuse them.
+# Both read these in the same way, or both reject them.
 SAME = [
     line("a='b'"), line("a='say \"b\"'"), ("ssl", "RULE:(.*?)/<$1>/", "CN=ü"), *map(line, JAAS_OPTIONS), *map(section, JAAS_OPTIONS),
     *(("line", text) for text in JAAS_ENTRIES), *(file(f"KafkaServer {{ {text} }};") for text in JAAS_ENTRIES), *map(file, JAAS_FILES),
@@ -110,14 +110,14 @@ SAME = [
     *(pattern(text, subject) for text, subjects in PATTERNS.items() for subject in subjects),
     *itertools.product(["kerberos"], KERBEROS_RULES, PRINCIPALS), *(("properties", text) for text in PROPERTIES)]
 
-# Java reads these, and Cairn refuses the setting or the client.
-REFUSED = [
+# Java reads these, and Cairn rejects the setting or the client.
+REJECTED = [
     *(kind(options) for kind in (line, section) for options in ("a=b/c\n", '/a="b" c="d"\n', '/ a\n b="c"', 'a="b\n')),
     *itertools.starmap(pattern, UNSUPPORTED_PATTERNS.items()), ("ssl", "RULE:(.+)/$1/U", "\ufb01"),
     ("ssl", "RULE:a/b/\nDEFAULT", "a"), ("kerberos", "RULE:[3:$1],DEFAULT", "a@HOME"), ("kerberos", "DEFAULT", "a"),
     ("kerberos", "DEFAULT", "@HOME"), ("kerberos", "DEFAULT", "a\\b@HOME"), ("kerberos", "RULE:[1:$1]s/.*//", "a@HOME")]
 
-# Java refuses these. Released versions of Cairn accept them, with this result.
+# Java rejects these. Released versions of Cairn accept them, with this result.
 EXTENSIONS = {
     **{kind(option): ["a.Module", option] for kind in (line, section)
        for option in ("a=123", "a=/b/c", "a=b/c", "a=https://b/c", "user_a@b=c!")},

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Protection that is requested is applied: logins are scoped and revocable, stores are read as Java reads them, and a bad
 certificate or setting never replaces a good one. Stores come from keytool and OpenSSL."""
@@ -11,22 +10,22 @@ import shutil
 import ssl
 import struct
 import subprocess
-import sys
 
-from cairn_process import CAIRN, Cairn, run
-from needs import skip
-from waiting import wait_until
-from checks import run_checks
+import pytest
+
+from cairn_process import CAIRN, run
+from needs import go_without, lacks_client, need_clients
 from protection import MODULES, add_all_kinds, add_authorizer, cairn_as, client_settings, issue, jaas, running, write_properties
+from waiting import wait_until
 from wire import METADATA, Client, array, compact, compact_array, crc32c
 
 SCRAM = "SCRAM-SHA-256"
 CLUSTER_AUTHORIZATION_FAILED = 31
 
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(20)]
 
-def node_of_all_kinds(folder, name, **settings):
-    node = Cairn(folder / name)
-    node.directory.mkdir()
+
+def with_all_listeners(node, **settings):
     node.addresses, node.trust = add_all_kinds(node, node.directory)
     node.settings.update(settings)
     return node
@@ -42,7 +41,7 @@ def logs_in(node, mechanism, user, password):
 
 
 def is_served(node, version=None, certificate=None):
-    """Whether the SSL listener answers a request."""
+    """Whether the SSL listener responds to a request."""
     context = ssl.create_default_context(cafile=node.trust["ssl.truststore.location"])
     if version:
         context.minimum_version = context.maximum_version = version
@@ -57,15 +56,16 @@ def is_served(node, version=None, certificate=None):
     return True
 
 
-def refusal(node):
+def start_error(node):
     done = subprocess.run(node.command(), capture_output=True, text=True, timeout=30, check=False)
     assert done.returncode == 1, done.stderr
     return done.stderr
 
 
-def only_users_of_the_metadata_log_in_with_scram(folder):
+@pytest.mark.asan
+def test_only_users_of_the_metadata_log_in_with_scram(node):
     sample = {"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": jaas(SCRAM, "root", "sample", gone="x")}
-    with running(node_of_all_kinds(folder, "scram", **sample)) as node:
+    with running(with_all_listeners(node, **sample)):
         assert logs_in(node, SCRAM, "admin", "admin-secret")
         assert not logs_in(node, SCRAM, "root", "sample") and not logs_in(node, SCRAM, "gone", "x")
         assert 'user="root"' in node.log.read_text() and "grants no access" in node.log.read_text()
@@ -77,8 +77,9 @@ def only_users_of_the_metadata_log_in_with_scram(folder):
         assert len(salt_of("unknown")) == len(salt_of("admin")) and salt_of("unknown") == salt_of("unknown")
 
 
-def users_are_listed_and_their_removal_is_final(folder):
-    with running(node_of_all_kinds(folder, "removal")) as node:
+@pytest.mark.asan
+def test_users_are_listed_and_their_removal_is_final(node):
+    with running(with_all_listeners(node)):
         listed = {(user["user"], user["mechanism"]) for user in json.loads(cairn(node, "user", "list", "--json").stdout)}
         assert listed == {("admin", SCRAM), ("admin", "SCRAM-SHA-512"), ("alice", "PLAIN")}, listed
         assert cairn(node, "user", "set", "User:admin", stdin="changed\r\n".encode("utf-16")).returncode == 0
@@ -96,8 +97,9 @@ def users_are_listed_and_their_removal_is_final(folder):
         assert left.returncode == 1 and b"sasl.jaas.config" in left.stderr, left
 
 
-def dynamic_settings_are_checked_and_hold_from_the_first_connection(folder):
-    with running(node_of_all_kinds(folder, "dynamic")) as node:
+@pytest.mark.asan
+def test_dynamic_settings_are_validated_and_apply_from_the_first_connection(node):
+    with running(with_all_listeners(node)):
         def change(setting):
             return cairn(node, "config", "set", "broker", 1, setting)
         missing = change("listener.name.ssl.ssl.keystore.location=/does/not/exist")
@@ -111,8 +113,10 @@ def dynamic_settings_are_checked_and_hold_from_the_first_connection(folder):
         assert not is_served(node) and is_served(node, certificate=node.settings["ssl.keystore.location"])
 
 
-def an_expired_certificate_does_not_replace_a_valid_one(folder):
-    with running(node_of_all_kinds(folder, "expired")) as node:
+@pytest.mark.with_clients
+def test_an_expired_certificate_does_not_replace_a_valid_one(node):
+    need_clients("keytool", "openssl")
+    with running(with_all_listeners(node)):
         store = node.directory / "expired.p12"
         run("keytool", "-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost", "-startdate", "-9d", "-validity", 1,
             "-keystore", store, "-storepass", "secret")
@@ -122,20 +126,23 @@ def an_expired_certificate_does_not_replace_a_valid_one(folder):
         assert is_served(node)
 
 
-def a_tls_version_without_a_listed_suite_is_off(folder):
-    for name, suite, version, other in (
-            ("new", "TLS_AES_256_GCM_SHA384", ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2),
-            ("old", "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)):
-        with running(node_of_all_kinds(folder, name, **{"ssl.cipher.suites": suite})) as node:
-            assert is_served(node, version) and is_served(node) and not is_served(node, other), suite
+@pytest.mark.parametrize("suite, version, other", [
+    pytest.param("TLS_AES_256_GCM_SHA384", ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2, id="TLSv1.3"),
+    pytest.param("TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3, id="TLSv1.2")])
+def test_a_tls_version_without_a_listed_suite_is_disabled(node, suite, version, other):
+    with running(with_all_listeners(node, **{"ssl.cipher.suites": suite})):
+        assert is_served(node, version) and is_served(node) and not is_served(node, other)
 
 
-def stores_are_read_as_java_reads_them(folder):
-    node = node_of_all_kinds(folder, "stores")
-    pem, authority = node.settings["ssl.keystore.location"], node.trust["ssl.truststore.location"]
+@pytest.mark.with_clients
+@pytest.mark.asan
+def test_stores_are_read_as_java_reads_them(node):
+    need_clients("keytool", "openssl")
+    with_all_listeners(node)
+    pem, ca = node.settings["ssl.keystore.location"], node.trust["ssl.truststore.location"]
     bare, source = node.directory / "bare.p12", node.directory / "source.p12"
     run("openssl", "pkcs12", "-export", "-in", pem, "-out", bare, "-passout", "pass:", "-nomac", "-keypbe", "NONE", "-certpbe", "NONE")
-    run("openssl", "pkcs12", "-export", "-in", pem, "-certfile", authority, "-name", "key", "-out", source, "-passout", "pass:secret")
+    run("openssl", "pkcs12", "-export", "-in", pem, "-certfile", ca, "-name", "key", "-out", source, "-passout", "pass:secret")
     stores = [(bare, "")]
     for kind, password in (("JKS", "grün123"), ("JCEKS", "secret2")):
         stores.append((node.directory / kind, password))
@@ -146,29 +153,31 @@ def stores_are_read_as_java_reads_them(folder):
         node.settings.update({"ssl.keystore.location": store, "ssl.keystore.password": password})
         with running(node):
             assert is_served(node), store
-    whole = pathlib.Path(authority).read_text()
+    whole = pathlib.Path(ca).read_text()
     (node.directory / "bundle.pem").write_text(whole + whole[:80] + whole[120:] + whole)
     node.settings["ssl.truststore.location"] = node.directory / "bundle.pem"
-    said, line = refusal(node), whole.count("\n") + 1
-    assert "ssl.truststore" in said and f"certificate 2, at line {line}, is corrupt" in said, said
+    errors, line = start_error(node), whole.count("\n") + 1
+    assert "ssl.truststore" in errors and f"certificate 2, at line {line}, is corrupt" in errors, errors
 
 
-def the_key_of_a_pkcs12_store_may_have_its_own_password(folder):
+@pytest.mark.with_clients
+def test_the_key_of_a_pkcs12_store_may_have_its_own_password(node):
     """Neither keytool nor OpenSSL writes such a store, but Java's KeyStore does."""
-    node = node_of_all_kinds(folder, "key-password")
+    need_clients("java", "openssl")
+    with_all_listeners(node)
     store = node.directory / "store.p12"
     run("openssl", "pkcs12", "-export", "-in", node.settings["ssl.keystore.location"], "-name", "key", "-out", store,
         "-passout", "pass:of-store")
     run("java", pathlib.Path(__file__).with_name("ChangeKeyPassword.java"), store, "of-store", "key", "of-key")
     node.settings.update({"ssl.keystore.type": "PKCS12", "ssl.keystore.location": store, "ssl.keystore.password": "of-store"})
-    assert "ssl.key.password" in refusal(node)
+    assert "ssl.key.password" in start_error(node)
     node.settings["ssl.key.password"] = "of-key"
     with running(node):
         assert is_served(node)
 
 
-def client_properties_are_read_as_java_reads_them(folder):
-    with running(node_of_all_kinds(folder, "client")) as node:
+def test_client_properties_are_read_as_java_reads_them(node):
+    with running(with_all_listeners(node)):
         secrets = write_properties(node.directory / "secrets", {"password": "wonder"})
 
         def listing(password, first_lines=""):
@@ -179,14 +188,13 @@ def client_properties_are_read_as_java_reads_them(folder):
             return cairn_as(file, node.addresses["SASL_PLAINTEXT"], "topic", "list")
         assert listing(f"${{file:{secrets}:password}}")[0] == 0
         for path, key, named in ((secrets, "absent", "absent"), (node.directory / "missing", "password", "missing")):
-            code, _, said = listing(f"${{file:{path}:{key}}}")
-            assert code != 0 and named in said, said
+            code, _, errors = listing(f"${{file:{path}:{key}}}")
+            assert code != 0 and named in errors, errors
         assert 'user="alice"' not in node.log.read_text(), "a placeholder was sent as the password"
         assert listing("wonder", "security.protocol=PLAINTEXT\n")[0] == 0, "the last line of a repeated key counts"
 
 
-def names_that_match_no_client_are_corrected_or_reported(folder):
-    node = Cairn(folder / "names")
+def test_names_that_match_no_client_are_corrected_or_reported(node):
     address = add_authorizer(node, dora="explorer")
     node.settings["super.users"] += ";User:a,User:b"
     with running(node):
@@ -203,10 +211,12 @@ def names_that_match_no_client_are_corrected_or_reported(folder):
         assert "by-name" not in cairn_as(dora, address, "topic", "list")[1]
 
 
-def the_chain_of_a_key_entry_is_not_trusted(folder):
-    node = node_of_all_kinds(folder, "chain", **{"listener.name.ssl.ssl.client.auth": "required"})
+@pytest.mark.with_clients
+def test_the_chain_of_a_key_entry_is_not_trusted(node):
+    need_clients("keytool", "openssl")
+    with_all_listeners(node, **{"listener.name.ssl.ssl.client.auth": "required"})
     (node.directory / "other").mkdir()
-    other, store = issue(node.directory / "other", "stranger", "localhost"), node.directory / "trust.p12"
+    other, store = issue(node.directory / "other", "foreign", "localhost"), node.directory / "trust.p12"
     run("openssl", "pkcs12", "-export", "-in", other["ssl.keystore.location"], "-certfile", other["ssl.truststore.location"],
         "-out", store, "-passout", "pass:secret")
     run("keytool", "-importcert", "-noprompt", "-file", node.trust["ssl.truststore.location"], "-keystore", store, "-storepass", "secret")
@@ -216,8 +226,9 @@ def the_chain_of_a_key_entry_is_not_trusted(folder):
         assert not is_served(node, certificate=issue(node.directory / "other", "sibling", "localhost")["ssl.keystore.location"])
 
 
-def a_close_notify_behind_a_request_closes_the_connection(folder):
-    with running(node_of_all_kinds(folder, "notify")) as node:
+@pytest.mark.asan
+def test_a_close_notify_after_a_request_closes_the_connection(node):
+    with running(with_all_listeners(node)):
         incoming, outgoing, peer = ssl.MemoryBIO(), ssl.MemoryBIO(), Client(node.addresses["SSL"]).socket
         context = ssl.create_default_context(cafile=node.trust["ssl.truststore.location"])
         session = context.wrap_bio(incoming, outgoing, server_hostname="localhost")
@@ -235,8 +246,7 @@ def a_close_notify_behind_a_request_closes_the_connection(folder):
             pass
 
 
-def a_refused_reassignment_names_its_partitions(folder):
-    node = Cairn(folder / "reassign")
+def test_a_denied_reassignment_names_its_partitions(node):
     address = add_authorizer(node, alice="wonder")
     with running(node):
         client = Client(address).log_in("alice", "wonder")
@@ -246,8 +256,8 @@ def a_refused_reassignment_names_its_partitions(folder):
         assert b"moved\2" + struct.pack(">ih", 7, CLUSTER_AUTHORIZATION_FAILED) in client.receive()[1].data
 
 
-def jaas_files_are_read_as_java_reads_them(folder):
-    node = node_of_all_kinds(folder, "jaas", **{"sasl.enabled.mechanisms": "PLAIN", "listener.name.absent.ssl.client.auth": "none"})
+def test_jaas_files_are_read_as_java_reads_them(node):
+    with_all_listeners(node, **{"sasl.enabled.mechanisms": "PLAIN", "listener.name.absent.ssl.client.auth": "none"})
     del node.settings["listener.name.sasl_plaintext.plain.sasl.jaas.config"]
     module, file = MODULES["PLAIN"], node.directory / "jaas.conf"
     file.write_text(f'KafkaServer {{ {module} REQUIRED user_a="${{a.password}}"; {module} optional user_b="two"; }};\n'
@@ -257,30 +267,37 @@ def jaas_files_are_read_as_java_reads_them(folder):
         assert logs_in(node, "PLAIN", "a", "one") and not logs_in(node, "PLAIN", "a", "${a.password}")
         client = write_properties(node.directory / "client", {"security.protocol": "sasl_plaintext ", "sasl.mechanism": "PLAIN"})
         run(CAIRN, "--command-config", client, "-b", node.addresses["SASL_PLAINTEXT"], "topic", "list", env={**os.environ, **options})
-        code, _, said = cairn_as(write_properties(client, client_settings("SASL_PLAINTEXT", "PLAIN")), node.addresses["SASL_SSL"],
+        code, _, errors = cairn_as(write_properties(client, client_settings("SASL_PLAINTEXT", "PLAIN")), node.addresses["SASL_SSL"],
                                  "topic", "list")
-        assert code != 0 and "security.protocol" in said, said
+        assert code != 0 and "security.protocol" in errors, errors
 
 
-def a_local_cluster_starts_after_the_administrator_changed_the_password(folder):
+def test_a_local_cluster_starts_after_the_administrator_changed_the_password(folder):
     where = ("--directory", folder / "local")
+
+    def stop_both_nodes():
+        stopped = run(CAIRN, "local", "stop", *where)
+        assert stopped.count("stopped node") == 2, stopped
     try:
         run(CAIRN, "local", "start", "--secure", "--brokers", 2, "--port", 0, *where)
         properties = folder / "local/client.properties"
         bootstrap = properties.read_text().split("bootstrap.servers=")[1].split()[0]
         assert cairn_as(properties, bootstrap, "user", "set", "admin", stdin="another\n")[0] == 0
-        run(CAIRN, "local", "stop", *where)
+        stop_both_nodes()
         run(CAIRN, "local", "start", *where)
         assert cairn_as(properties, bootstrap, "topic", "list")[0] != 0, "the old password works"
         if shutil.which("kcat"):
             run("kcat", "-F", folder / "local/librdkafka.properties", "-X", "sasl.password=another", "-L")
+        else:
+            go_without("the login of kcat", lacks_client("kcat"))
+        stop_both_nodes()
     finally:
         run(CAIRN, "local", "stop", *where, check=False)
 
 
-def a_directory_with_a_tiered_topic_is_refused_unchanged(folder):
-    """Kafka's controller stores this record for a tiered topic; Cairn's refuses to, so the stored batch is rewritten."""
-    with running(Cairn(folder / "tiered")) as node:
+def test_a_directory_with_a_tiered_topic_is_rejected_unchanged(node):
+    """Kafka's controller stores this record for a tiered topic; Cairn's rejects it, so the stored batch is rewritten."""
+    with running(node):
         assert cairn(node, "topic", "create", "archive", "-c", "remote.storage.enable=false").returncode == 0
         assert cairn(node, "produce", "archive", stdin=b"record\n").returncode == 0
     segment = next((node.directory / "data/__cluster_metadata-0").glob("*.log"))
@@ -297,17 +314,5 @@ def a_directory_with_a_tiered_topic_is_refused_unchanged(folder):
     def files():
         return {path: path.read_bytes() for path in (node.directory / "data").rglob("*") if path.is_file()}
     before = files()
-    said = refusal(node)
-    assert "archive" in said and "Start Kafka" in said and files() == before, said
-
-
-if __name__ == "__main__":
-    if not shutil.which("keytool") or not shutil.which("openssl"):
-        skip("needs keytool and openssl (scripts/test --with-clients installs them)")
-    run_checks(only_users_of_the_metadata_log_in_with_scram, users_are_listed_and_their_removal_is_final,
-               dynamic_settings_are_checked_and_hold_from_the_first_connection, an_expired_certificate_does_not_replace_a_valid_one,
-               a_tls_version_without_a_listed_suite_is_off, stores_are_read_as_java_reads_them, jaas_files_are_read_as_java_reads_them,
-               the_chain_of_a_key_entry_is_not_trusted, a_close_notify_behind_a_request_closes_the_connection,
-               a_refused_reassignment_names_its_partitions, the_key_of_a_pkcs12_store_may_have_its_own_password,
-               client_properties_are_read_as_java_reads_them, names_that_match_no_client_are_corrected_or_reported,
-               a_local_cluster_starts_after_the_administrator_changed_the_password, a_directory_with_a_tiered_topic_is_refused_unchanged)
+    errors = start_error(node)
+    assert "archive" in errors and "Start Kafka" in errors and files() == before, errors

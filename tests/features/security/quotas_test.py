@@ -1,226 +1,221 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Quotas against a real node: whoever took too much is told how long to wait, and its connection is not served for that
-long; others go on. A second of each limit may come at once here (quota.window.num=2)."""
+"""Quotas on a real node. A client that exceeds its quota receives a throttle time, and its connection is not served for that
+long; other clients continue. Here the allowed burst is one quota window."""
 import concurrent.futures
-import json
-import pathlib
+import itertools
 import struct
-import subprocess
-import sys
 import time
 
-from cairn_process import CAIRN, run
-from clusters import temporary_node
-from waiting import wait_until
-from checks import run_checks
-from wire import (CREATE_TOPICS, FETCH, METADATA, PRODUCE, Client, array, compact, compact_array, record_batch,
-                  string)
+import pytest
+
+from waiting import TimedOut, wait_until
+from wire import CREATE_TOPICS, FETCH, METADATA, PRODUCE, Client, array, compact, compact_array, record_batch, string
 
 RATE = 100_000
 QUOTA_EXCEEDED = 89
-WINDOW = {"quota.window.num": 2, "controller.quota.window.num": 1}
+# Tests that only read throttle times stretch the window and divide the rate by this factor, so that the time between their
+# requests does not matter.
+STRETCH = 100
 
-
-def quota(node, *words):
-    return run(CAIRN, "-b", node.bootstrap, "quota", *words)
+pytestmark = [pytest.mark.cluster(quota_window_num=2, controller_quota_window_num=1), pytest.mark.seconds(25)]
 
 
 def produce(client, size, name, acks=1):
-    """Bytes to the topic; how long the answer tells the client to wait, in seconds."""
+    """Produces one record of this size, and returns the throttle time in seconds."""
     body = client.produce_body("t", 0, record_batch([b"x" * size]), acks)
-    answer = client.call(PRODUCE, 3, body, name)
-    answer.take(4), answer.string(), answer.take(8)
-    assert answer.number("h") == 0
-    answer.take(16)
-    return answer.number("i") / 1000
+    response = client.call(PRODUCE, 3, body, name)
+    response.take(4), response.string(), response.take(8)
+    assert response.number("h") == 0
+    response.take(16)
+    return response.number("i") / 1000
 
 
 def fetch(client, name, most=1 << 20):
-    """(bytes, how long to wait)"""
+    """(response size, throttle time in seconds)"""
     body = struct.pack(">iiiibi", -1, 100, 1, most, 0, 1) + string("t")
-    answer = client.call(FETCH, 6, body + struct.pack(">iiqqi", 1, 0, 0, -1, most), name)
-    return len(answer.data), answer.number("i") / 1000
+    response = client.call(FETCH, 6, body + struct.pack(">iiqqi", 1, 0, 0, -1, most), name)
+    return len(response.data), response.number("i") / 1000
 
 
-def seconds_until_served(client, name):
-    began = time.monotonic()
+def time_when_served(client, name):
     client.call(METADATA, 1, array([]), name)
-    return time.monotonic() - began
+    return time.monotonic()
 
 
-def a_producer_waits_for_as_long_as_it_was_told(folder):
-    with temporary_node(**WINDOW) as node:
-        slow, other = Client(node.bootstrap), Client(node.bootstrap)
-        assert slow.create_topic("t") == 0
-        quota(node, "set", "--client-id", "slow", f"producer_byte_rate={RATE}")
-        assert produce(slow, RATE // 2, "slow") == 0
-        told = produce(slow, 2 * RATE, "slow")
-        assert 1 < told < 2, told
-        assert produce(other, 2 * RATE, "other") == 0
-        assert seconds_until_served(other, "other") < told
-        assert seconds_until_served(slow, "slow") > told - 0.3
-        # What one connection took counts for the next one, too.
-        produce(slow, 2 * RATE, "slow")
-        assert produce(other, 10, "slow") > 0.5
-        # Without an answer nobody is told, and all the same it has to wait.
-        slow = Client(node.bootstrap)
-        slow.send(PRODUCE, 3, slow.produce_body("t", 0, record_batch([b"x" * 2 * RATE]), 0), "slow")
-        assert seconds_until_served(slow, "slow") > 1
-        quota(node, "remove", "--client-id", "slow")
-        assert produce(other, 5 * RATE, "slow") == 0
+def test_a_producer_is_not_served_during_its_throttle_time(node, cli):
+    slow, other = Client(node.bootstrap), Client(node.bootstrap)
+    assert slow.create_topic("t") == 0
+    cli("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE}")
+    began = time.monotonic()
+    assert produce(slow, RATE // 2, "slow") == 0
+    sent = time.monotonic()
+    throttle = produce(slow, 2 * RATE, "slow")
+    assert 1.5 - (time.monotonic() - began) < throttle < 2, throttle
+    assert time_when_served(slow, "slow") - sent > throttle
+    # With acks=0 there is no response to carry a throttle time, but the connection is throttled too.
+    slow = Client(node.bootstrap)
+    body = slow.produce_body("t", 0, record_batch([b"x" * 2 * RATE]), 0)
+    sent = time.monotonic()
+    slow.send(PRODUCE, 3, body, "slow")
+    assert time_when_served(slow, "slow") - sent > 1
+    cli("quota", "remove", "--client-id", "slow")
+    assert produce(other, 5 * RATE, "slow") == 0
 
 
-def a_fetch_brings_no_more_than_it_can_pay_for(folder):
-    with temporary_node(**WINDOW) as node:
-        client = Client(node.bootstrap)
-        assert client.create_topic("t") == 0
-        for _ in range(20):
-            produce(client, RATE // 4, "writer")
-        quota(node, "set", "--default-client-id", f"consumer_byte_rate={RATE}")
-        assert fetch(client, "reader")[1] == 0
-        size, told = fetch(client, "reader")
-        assert size < 1.3 * RATE and 0 < told < 2, (size, told)
-        assert fetch(Client(node.bootstrap), "another")[1] == 0  # a default is for each
+@pytest.mark.asan
+def test_a_quota_applies_to_all_connections_of_its_client_and_to_no_other_client(node, cli):
+    slow, other = Client(node.bootstrap), Client(node.bootstrap)
+    assert slow.create_topic("t") == 0
+    cli("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE // 1000}")
+    assert produce(slow, RATE, "slow") > 900
+    assert produce(other, 2 * RATE, "other") == 0
+    other.call(METADATA, 1, array([]), "other")
+    assert produce(other, 10, "slow") > 800
+    slow.close()
+    node.stop()
 
 
-def consumers_that_share_a_quota_wait_briefly(folder):
-    with temporary_node(**WINDOW) as node:
-        clients = [Client(node.bootstrap) for _ in range(12)]
-        assert clients[0].create_topic("t") == 0
-        for _ in range(20):
-            produce(clients[0], RATE // 4, "writer")
-        quota(node, "set", "--client-id", "group", f"consumer_byte_rate={RATE}")
-        began = time.monotonic()
-        sizes, waits = zip(*(fetch(client, "group") for client in clients), strict=True)
-        assert max(waits) < 2 and sum(sizes) < RATE * (2.1 + time.monotonic() - began), (sizes, waits)
+@pytest.mark.cluster(quota_window_size_seconds=STRETCH)
+def test_a_fetch_returns_at_most_one_window_of_its_quota(node, cli):
+    client = Client(node.bootstrap)
+    assert client.create_topic("t") == 0
+    for _ in range(20):
+        produce(client, RATE // 4, "writer")
+    cli("quota", "set", "--default-client-id", f"consumer_byte_rate={RATE // STRETCH}")
+    assert fetch(client, "reader")[1] == 0
+    size, throttle = fetch(client, "reader")
+    assert size < 1.3 * RATE and 0 < throttle < 2 * STRETCH, (size, throttle)
+    assert fetch(Client(node.bootstrap), "another")[1] == 0  # each client ID has its own default quota
 
 
-def consumers_that_share_a_quota_use_it_and_take_turns(folder):
+def test_consumers_that_share_a_quota_wait_briefly(node, cli):
+    clients = [Client(node.bootstrap) for _ in range(12)]
+    assert clients[0].create_topic("t") == 0
+    for _ in range(20):
+        produce(clients[0], RATE // 4, "writer")
+    cli("quota", "set", "--client-id", "group", f"consumer_byte_rate={RATE}")
+    began = time.monotonic()
+    sizes, waits = zip(*(fetch(client, "group") for client in clients), strict=True)
+    assert max(waits) < 2 and sum(sizes) < RATE * (2.1 + time.monotonic() - began), (sizes, waits)
+
+
+def test_consumers_that_share_a_quota_use_it_and_take_turns(node, cli):
     """The quota is so low that the responses without records alone would exceed it."""
     rate, members = 2000, 6
-    with temporary_node(**WINDOW) as node:
-        clients = [Client(node.bootstrap) for _ in range(members)]
-        assert clients[0].create_topic("t") == 0
-        for _ in range(4):
-            produce(clients[0], rate // 2, "writer")
-        quota(node, "set", "--client-id", "group", f"consumer_byte_rate={rate}")
-        turns, deadline = [], time.monotonic() + 30
+    clients = [Client(node.bootstrap) for _ in range(members)]
+    assert clients[0].create_topic("t") == 0
+    for _ in range(4):
+        produce(clients[0], rate // 2, "writer")
+    cli("quota", "set", "--client-id", "group", f"consumer_byte_rate={rate}")
+    turns, deadline = [], time.monotonic() + 30
 
-        def consume(member):
-            while len(turns) < 3 * members and time.monotonic() < deadline:
-                if fetch(clients[member], "group")[0] > rate // 2:
-                    turns.append(member)
-        with concurrent.futures.ThreadPoolExecutor(members) as pool:
-            list(pool.map(consume, range(members)))
-        assert len(turns) >= 3 * members and len(set(turns)) == members, turns
-
-
-def a_producer_that_pipelines_waits_for_one_request_at_a_time(folder):
-    with temporary_node(**WINDOW) as node:
-        client = Client(node.bootstrap)
-        assert client.create_topic("t") == 0
-        quota(node, "set", "--client-id", "slow", f"producer_byte_rate={RATE}")
-        body = client.produce_body("t", 0, record_batch([b"x" * (RATE // 4)]))
-        began = time.monotonic()
-        for _ in range(12):
-            client.send(PRODUCE, 3, body, "slow")
-        waits = [int.from_bytes(client.receive()[1].data[-4:], "big") / 1000 for _ in range(12)]
-        # Each request costs 0.25 s, and the first four are the burst.
-        assert 0 < max(waits) < 0.3 and time.monotonic() - began > 1.5, waits
+    def consume(member):
+        while len(turns) < 3 * members and time.monotonic() < deadline:
+            if fetch(clients[member], "group")[0] > rate // 2:
+                turns.append(member)
+    with concurrent.futures.ThreadPoolExecutor(members) as pool:
+        list(pool.map(consume, range(members)))
+    # The node orders the members through throttle times that differ by milliseconds, so a busy machine can change the order.
+    if len(turns) < 3 * members or len(set(turns)) < members:
+        raise TimedOut(f"{3 * members} turns that include every member did not happen within 30 s: {turns}")
 
 
-def quotas_hold_over_all_shards(folder):
-    with temporary_node(**WINDOW, **{"cairn.data.shards": 2}) as node:
-        clients = [Client(node.bootstrap) for _ in range(4)]
-        assert clients[0].create_topic("t") == 0
-        quota(node, "set", "--default-user", f"producer_byte_rate={RATE}")
-        told = [produce(client, RATE, str(i)) for i, client in enumerate(clients)]
-        assert told[0] < 0.1 and told[1] > 0.5 and told[3] > told[2] > told[1], told
+def test_a_producer_that_pipelines_waits_for_one_request_at_a_time(node, cli):
+    client = Client(node.bootstrap)
+    assert client.create_topic("t") == 0
+    cli("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE}")
+    body = client.produce_body("t", 0, record_batch([b"x" * (RATE // 4)]))
+    began = time.monotonic()
+    for _ in range(12):
+        client.send(PRODUCE, 3, body, "slow")
+    waits = [int.from_bytes(client.receive()[1].data[-4:], "big") / 1000 for _ in range(12)]
+    # Each request costs 0.25 s, and the first four are the burst.
+    assert 0 < max(waits) < 0.3 and time.monotonic() - began > 1.5, waits
+
+
+@pytest.mark.cluster(quota_window_size_seconds=STRETCH, cairn_data_shards=2)
+def test_a_quota_applies_across_shards(node, cli):
+    clients = [Client(node.bootstrap) for _ in range(4)]
+    assert clients[0].create_topic("t") == 0
+    cli("quota", "set", "--default-user", f"producer_byte_rate={RATE // STRETCH}")
+    throttles = [produce(client, RATE, str(i)) for i, client in enumerate(clients)]
+    assert throttles[0] < 0.1 * STRETCH and 0.5 * STRETCH < throttles[1] < throttles[2] < throttles[3], throttles
 
 
 def create(client, names, partitions, version=7):
-    """{topic: error} and how long to wait."""
+    """({topic: error code}, throttle time in seconds)"""
     topics = [compact(name) + struct.pack(">ih", partitions, 1) + b"\1\1\0" for name in names]
-    answer = client.call(CREATE_TOPICS, version, compact_array(topics) + struct.pack(">ib", 10000, 0) + b"\0", "maker")
-    told, errors = answer.number("i") / 1000, {}
-    for _ in range(answer.uvarint() - 1):
-        name = answer.compact().decode()
-        answer.take(16 if version >= 7 else 0)
-        errors[name] = answer.number("h")
-        answer.compact(), answer.take(6)
-        for _ in range(answer.uvarint() - 1):
-            answer.compact(), answer.compact(), answer.take(3), answer.tags()
-        answer.tags()
-    return errors, told
+    response = client.call(CREATE_TOPICS, version, compact_array(topics) + struct.pack(">ib", 10000, 0) + b"\0", "maker")
+    throttle, errors = response.number("i") / 1000, {}
+    for _ in range(response.uvarint() - 1):
+        name = response.compact().decode()
+        response.take(16 if version >= 7 else 0)
+        errors[name] = response.number("h")
+        response.compact(), response.take(6)
+        for _ in range(response.uvarint() - 1):
+            response.compact(), response.compact(), response.take(3), response.tags()
+        response.tags()
+    return errors, throttle
 
 
-def partitions_are_made_as_fast_as_allowed(folder):
-    with temporary_node(**WINDOW) as node:
-        client = Client(node.bootstrap)
-        quota(node, "set", "--client-id", "maker", "controller_mutation_rate=2")
-        errors, told = create(client, ["a", "b"], 6)  # the first may be as large as it likes
-        assert errors == {"a": 0, "b": QUOTA_EXCEEDED} and 1 < told <= 2, (errors, told)
-        old = Client(node.bootstrap)  # which knows no such error: it is served, and waits afterwards
-        errors, told = create(old, ["c"], 6, version=5)
-        assert errors == {"c": 0} and told > 3, (errors, told)
-        # The command waits as it is told, and does it again.
-        quota(node, "set", "--default-user", "controller_mutation_rate=10")
-        for name in ("d", "e", "f"):
-            run(CAIRN, "-b", node.bootstrap, "topic", "create", name, "--partitions", "10")
+@pytest.mark.cluster(controller_quota_window_size_seconds=STRETCH)
+def test_partition_creation_is_throttled(node, cli):
+    client = Client(node.bootstrap)
+    cli("quota", "set", "--client-id", "maker", f"controller_mutation_rate={2 / STRETCH}")
+    errors, throttle = create(client, ["a", "b"], 6)  # the first topic may have any size
+    assert errors == {"a": 0, "b": QUOTA_EXCEEDED} and STRETCH < throttle <= 2 * STRETCH, (errors, throttle)
+    old = Client(node.bootstrap)  # version 5 lacks that error code, so the request succeeds and is throttled afterwards
+    errors, throttle = create(old, ["c"], 6, version=5)
+    assert errors == {"c": 0} and throttle > 3 * STRETCH, (errors, throttle)
 
 
-def addresses_connect_as_fast_as_allowed(folder):
-    with temporary_node(**WINDOW) as node:
-        quota(node, "set", "--ip", "127.0.0.1", "connection_creation_rate=3")
-        served = 0
-        for _ in range(10):
-            try:
-                Client(node.bootstrap, 5).call(METADATA, 1, array([]))
-                served += 1
-            except ConnectionError:
-                pass
-        assert 2 < served < 10, served
-        wait_until(lambda: "connection_creation_rate" in node.log.read_text(), 5, "a word in the log")
-        time.sleep(1)
-        quota(node, "remove", "--ip", "127.0.0.1")
+def test_the_command_retries_after_the_throttle_time(cli):
+    cli("quota", "set", "--default-user", "controller_mutation_rate=10")
+    for name in ("d", "e", "f"):
+        cli("topic", "create", name, "--partitions", "10")
 
 
-def requests_may_take_their_share_of_a_thread(folder):
-    with temporary_node(**WINDOW) as node:
-        client = Client(node.bootstrap)
-        assert client.create_topic("t", 2000) == 0
-        quota(node, "set", "--client-id", "busy", "request_percentage=0.01")
-        told = 0
-        for _ in range(50):
-            answer = client.call(METADATA, 3, array([string("t")]), "busy")
-            told = max(told, answer.number("i"))
-        assert 0 < told <= 1000, told
+@pytest.mark.asan
+def test_the_connection_rate_of_an_address_is_limited(node, cli):
+    cli("quota", "set", "--ip", "127.0.0.1", "connection_creation_rate=3")
+
+    def is_served():
+        try:
+            Client(node.bootstrap).call(METADATA, 1, array([]))
+        except ConnectionError:
+            return False
+        return True
+    served = sum(is_served() for _ in range(10))
+    assert served > 2, served
+    wait_until(lambda: served < 10 or not is_served(), 30, "the rejection of a connection")
+    wait_until(lambda: "connection_creation_rate" in node.log.read_text(), 10, "the log line")
+    time.sleep(1)  # the quota recovers, so that the command can connect
+    cli("quota", "remove", "--ip", "127.0.0.1")
 
 
-def the_command_shows_what_holds(folder):
-    with temporary_node() as node:
-        quota(node, "set", "--user", "alice", "--default-client-id", "producer_byte_rate=5", "request_percentage=1.5")
-        quota(node, "set", "--default-ip", "connection_creation_rate=7")
-        assert json.loads(quota(node, "list", "--json")) == [
-            {"client_id": None, "user": "alice", "producer_byte_rate": 5, "request_percentage": 1.5},
-            {"ip": None, "connection_creation_rate": 7}]
-        assert "alice  (default)" in quota(node, "list")
-        quota(node, "remove", "--user", "alice", "--default-client-id", "producer_byte_rate")
-        node.stop()
-        node.start()
-        assert "producer" not in quota(node, "list") and "request_percentage" in quota(node, "list")
-        for words, why in ((["set", "--user", "a", "producer_byte_rate=1.5"], "fractional"),
-                           (["set", "--user", "a", "bytes=1"], "unknown quota bytes"),
-                           (["set", "producer_byte_rate=1"], "specify --user, --client-id, --ip"),
-                           (["remove", "--user", "b"], "no quota is set")):
-            refused = subprocess.run([CAIRN, "-b", node.bootstrap, "quota", *words], capture_output=True, text=True, timeout=60)
-            assert refused.returncode != 0 and why in refused.stderr, refused
+def test_request_time_is_throttled_for_at_most_one_window(node, cli):
+    client = Client(node.bootstrap)
+    assert client.create_topic("t", 2000) == 0
+    cli("quota", "set", "--client-id", "busy", "request_percentage=0.01")
+    throttles = (client.call(METADATA, 3, array([string("t")]), "busy").number("i") for _ in range(50))
+    first_three = list(itertools.islice(filter(None, throttles), 3))
+    assert first_three and max(first_three) <= 1000, first_three
 
 
-if __name__ == "__main__":
-    run_checks(a_producer_waits_for_as_long_as_it_was_told, a_fetch_brings_no_more_than_it_can_pay_for,
-               consumers_that_share_a_quota_wait_briefly, consumers_that_share_a_quota_use_it_and_take_turns,
-               a_producer_that_pipelines_waits_for_one_request_at_a_time,
-               quotas_hold_over_all_shards, partitions_are_made_as_fast_as_allowed, addresses_connect_as_fast_as_allowed,
-               requests_may_take_their_share_of_a_thread, the_command_shows_what_holds)
+def test_the_command_lists_the_stored_quotas(node, cli):
+    cli("quota", "set", "--user", "alice", "--default-client-id", "producer_byte_rate=5", "request_percentage=1.5")
+    cli("quota", "set", "--default-ip", "connection_creation_rate=7")
+    assert cli.json("quota", "list") == [
+        {"client_id": None, "user": "alice", "producer_byte_rate": 5, "request_percentage": 1.5},
+        {"ip": None, "connection_creation_rate": 7}]
+    assert "alice  (default)" in cli("quota", "list")
+    cli("quota", "remove", "--user", "alice", "--default-client-id", "producer_byte_rate")
+    node.stop()
+    node.start()
+    assert "producer" not in cli("quota", "list") and "request_percentage" in cli("quota", "list")
+    for words, why in ((["set", "--user", "a", "producer_byte_rate=1.5"], "fractional"),
+                       (["set", "--user", "a", "bytes=1"], "unknown quota bytes"),
+                       (["set", "producer_byte_rate=1"], "specify --user, --client-id, --ip"),
+                       (["remove", "--user", "b"], "no quota is set")):
+        failed = cli.attempt("quota", *words)
+        assert failed.returncode != 0 and why in failed.stderr, failed

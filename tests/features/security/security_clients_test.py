@@ -1,82 +1,91 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that others wrote, over TLS and each SASL mechanism: kcat, confluent-kafka, kafka-python, franz-go, and Kafka's own
-tools, which make the users of SCRAM and bring key stores in Java's formats. `cairn` enters a real Kafka, too."""
+"""Foreign clients over TLS and each SASL mechanism: kcat, confluent-kafka, kafka-python, franz-go, and Kafka's tools, which
+create SCRAM users and use key stores in Java's formats. Also `cairn` against Kafka."""
 import contextlib
-import pathlib
-import sys
+import importlib.util
 
-HERE = pathlib.Path(__file__).resolve().parent
-from cairn_process import CACHE, PYTHON, Cairn, run
-from needs import need_clients
-from checks import run_checks
-from kafka_process import TOOLS, java, tool
-from clusters import temporary_kafka
-from needs import need_jars
+import pytest
+
+from cairn_process import CACHE, PYTHON, ROOT, run
+from kafka_process import Toolbox
+from needs import lacks_client, need_clients, need_jars, skip
 from protection import ADMIN, PASSWORD, add_all_kinds, cairn_as, client_settings, secure_cluster, write_properties
 
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")
 STORE_PASSWORD = "store-secret"
+SECURE_CLIENTS = ROOT / "tests/clients/python/secure_clients.py"
+
+pytestmark = [pytest.mark.with_clients, pytest.mark.cluster(start=False), pytest.mark.seconds(70)]
+
+
+@pytest.fixture(scope="module")
+def tool(tmp_path_factory):
+    need_jars()
+    with contextlib.closing(Toolbox(tmp_path_factory.mktemp("tools") / "tools.log")) as toolbox:
+        yield toolbox
+
+
+def need_kcat_and_kafka_python():
+    need_clients("kcat")
+    if not importlib.util.find_spec("kafka"):
+        skip(lacks_client("kafka-python"))
 
 
 @contextlib.contextmanager
-def protected_node(folder):
-    folder.mkdir()
-    node = Cairn(folder)
-    node.addresses, node.trust = add_all_kinds(node, folder)
+def all_listeners(node):
+    node.addresses, node.trust = add_all_kinds(node, node.directory)
     node.start()
-    try:
-        yield node
-        node.stop()
-    except BaseException:
-        sys.stderr.write(node.log_tail())
-        raise
-    finally:
-        node.kill()
+    yield
+    node.stop()
 
 
-def python_clients_and_kcat_get_in(folder):
-    with protected_node(folder / "python") as node:
-        authority = node.trust["ssl.truststore.location"]
-        for protocol, mechanism in [("SSL", ""), *[("SASL_SSL", each) for each in MECHANISMS], ("SASL_PLAINTEXT", "PLAIN")]:
-            at, ca = node.addresses[protocol], "" if protocol == "SASL_PLAINTEXT" else authority
-            print(run(PYTHON, HERE / "python/secure_clients.py", at, protocol, mechanism, ca, ADMIN, PASSWORD).strip())
-            settings = {"security.protocol": protocol, "ssl.ca.location": authority}
-            if mechanism:
-                settings |= {"sasl.mechanisms": mechanism, "sasl.username": ADMIN, "sasl.password": PASSWORD}
-            words = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
-            assert "broker 1 at" in run("kcat", "-b", at, *words, "-L"), (protocol, mechanism)
+@pytest.mark.parametrize("protocol, mechanism", [("SSL", ""), *[("SASL_SSL", each) for each in MECHANISMS], ("SASL_PLAINTEXT", "PLAIN")])
+def test_python_clients_and_kcat_authenticate(node, protocol, mechanism):
+    need_kcat_and_kafka_python()
+    with all_listeners(node):
+        trusted = node.trust["ssl.truststore.location"]
+        at, ca = node.addresses[protocol], "" if protocol == "SASL_PLAINTEXT" else trusted
+        print(run(PYTHON, SECURE_CLIENTS, at, protocol, mechanism, ca, ADMIN, PASSWORD).strip())
+        settings = {"security.protocol": protocol, "ssl.ca.location": trusted}
+        if mechanism:
+            settings |= {"sasl.mechanisms": mechanism, "sasl.username": ADMIN, "sasl.password": PASSWORD}
+        words = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
+        assert "broker 1 at" in run("kcat", "-b", at, *words, "-L"), (protocol, mechanism)
 
 
-def they_go_on_while_a_node_of_three_is_killed(folder):
-    for number, mechanism in enumerate(MECHANISMS):
-        with secure_cluster(folder / f"three-{mechanism}", mechanism) as cluster:
-            authority = cluster.trust["ssl.truststore.location"]
-            settings = {"security.protocol": "SASL_SSL", "ssl.ca.location": authority, "sasl.mechanisms": mechanism,
-                        "sasl.username": ADMIN, "sasl.password": PASSWORD}
-            kcat = ["kcat", "-b", cluster.bootstrap, "-t", "t", *[word for one in settings.items() for word in ("-X", "=".join(one))]]
-            run(*kcat, "-P", stdin="before\n")
-            run(*kcat, "-G", "makes-the-offsets-topic", "-e", "-q", "t")
-            cluster.nodes[number].kill()
-            run(*kcat, "-P", stdin="after\n")
-            cluster.nodes[number].start()
-            run(PYTHON, HERE / "python/secure_clients.py", cluster.bootstrap, "SASL_SSL", mechanism, authority, ADMIN, PASSWORD)
-            assert run(*kcat, "-C", "-e", "-q").split() == ["before", "after"]
+# In CI, security_test.py kills a node with the other two mechanisms.
+@pytest.mark.parametrize("victim, mechanism", [pytest.param(0, "PLAIN", marks=pytest.mark.long), (1, "SCRAM-SHA-256"),
+                                               pytest.param(2, "SCRAM-SHA-512", marks=pytest.mark.long)])
+def test_clients_continue_while_one_of_three_nodes_is_killed(folder, victim, mechanism):
+    need_kcat_and_kafka_python()
+    with secure_cluster(folder / f"three-{mechanism}", mechanism) as cluster:
+        trusted = cluster.trust["ssl.truststore.location"]
+        settings = {"security.protocol": "SASL_SSL", "ssl.ca.location": trusted, "sasl.mechanisms": mechanism,
+                    "sasl.username": ADMIN, "sasl.password": PASSWORD}
+        kcat = ["kcat", "-b", cluster.bootstrap, "-t", "t", *[word for one in settings.items() for word in ("-X", "=".join(one))]]
+        run(*kcat, "-P", stdin="before\n")
+        run(*kcat, "-G", "creates-the-offsets-topic", "-e", "-q", "t")
+        cluster.nodes[victim].kill()
+        run(*kcat, "-P", stdin="after\n")
+        cluster.nodes[victim].start()
+        run(PYTHON, SECURE_CLIENTS, cluster.bootstrap, "SASL_SSL", mechanism, trusted, ADMIN, PASSWORD)
+        assert run(*kcat, "-C", "-e", "-q").split() == ["before", "after"]
 
 
-def the_tests_of_franz_go_pass_with_scram_and_over_tls(folder):
-    with protected_node(folder / "franz-go") as node:
+def test_the_tests_of_franz_go_pass_with_scram_and_over_tls(node):
+    need_clients(CACHE / "kgo.test")
+    with all_listeners(node):
         for bits, chosen in ((256, "TestSCRAM|TestTxnEtl/sticky"), (512, "TestSCRAM")):
             environment = {"KGO_SEEDS": node.addresses["SSL"], "KGO_TEST_TLS": f"ca:{node.trust['ssl.truststore.location']}",
                            "KGO_TEST_SCRAM_SEEDS": node.addresses["SASL_PLAINTEXT"], "KGO_TEST_SCRAM": f"{ADMIN}:{PASSWORD}:{bits}",
                            "KGO_TEST_RF": "1", "KGO_TEST_RECORDS": "2000", "KGO_LOG_LEVEL": "none"}
-            said = run(CACHE / "kgo.test", "-test.v", f"-test.run={chosen}", env=environment, seconds=240)
+            output = run(CACHE / "kgo.test", "-test.v", f"-test.run={chosen}", env=environment, seconds=240)
             for name in ("TestSCRAMAuth", "TestSCRAMAuthBadCredentials", *["TestTxnEtl/"] * (bits == 256)):
-                assert f"--- PASS: {name}" in said, said[-2000:]
+                assert f"--- PASS: {name}" in output, output[-2000:]
 
 
-def kafkas_tools_make_users_that_log_in(folder):
-    with protected_node(folder / "tools") as node:
+def test_kafkas_tools_create_users_that_can_log_in(tool, node, folder):
+    with all_listeners(node):
         at = node.addresses["SASL_SSL"]
         admin = write_properties(folder / "admin.properties", client_settings("SASL_SSL", "SCRAM-SHA-256", node.trust))
         alice = client_settings("SASL_SSL", "SCRAM-SHA-512", node.trust, "alice", "in wonderland=,")
@@ -85,14 +94,13 @@ def kafkas_tools_make_users_that_log_in(folder):
         def configs(*words):
             return tool("configs", "--bootstrap-server", at, "--command-config", admin, "--entity-type", "users", *words)
         assert cairn_as(alice, at, "topic", "list")[0] != 0
-        made = configs("--entity-name", "alice", "--alter", "--add-config", "SCRAM-SHA-512=[password=in wonderland=,]")
-        assert "Completed updating config for user alice" in made, made
+        output = configs("--entity-name", "alice", "--alter", "--add-config", "SCRAM-SHA-512=[password=in wonderland=,]")
+        assert "Completed updating config for user alice" in output, output
         assert "SCRAM-SHA-512=iterations=4096" in configs("--describe"), configs("--describe")
         assert cairn_as(alice, at, "topic", "create", "t")[0] == 0
         node.stop()
         node.start()
-        producer = java(TOOLS["console-producer"], "--bootstrap-server", at, "--topic", "t", "--command-config", alice)
-        run(*producer, stdin="from java\n")
+        tool("console-producer", "--bootstrap-server", at, "--topic", "t", "--command-config", alice, stdin="from java\n")
         read = tool("console-consumer", "--bootstrap-server", at, "--topic", "t", "--from-beginning", "--max-messages", "1",
                     "--command-config", alice)
         assert "from java" in read, read
@@ -104,70 +112,44 @@ def keytool(*words):
     run("keytool", *words, "-storepass", STORE_PASSWORD, "-noprompt")
 
 
-def stores_of_java_work_on_both_sides(folder):
-    """Made by keytool, with the key in a JKS and in a PKCS#12 file; ssl.keystore.type is left out, as often."""
-    for kind, key_password in (("JKS", "key-secret"), ("PKCS12", STORE_PASSWORD)):
-        place = folder / kind
-        place.mkdir()
-        identity, trusted, certificate = place / "identity.store", place / "trusted.store", place / "broker.pem"
-        keytool("-genkeypair", "-alias", "broker", "-keyalg", "RSA", "-keysize", "2048", "-storetype", kind, "-keystore", identity,
-                "-dname", "CN=broker,OU=Tests,O=Cairn,C=DE", "-ext", "SAN=dns:localhost,ip:127.0.0.1", "-keypass", key_password)
-        keytool("-exportcert", "-alias", "broker", "-rfc", "-file", certificate, "-keystore", identity)
-        keytool("-importcert", "-alias", "broker", "-file", certificate, "-storetype", kind, "-keystore", trusted)
-        node = Cairn(place / "node")
-        node.settings.update({
-            "listeners": node.settings["listeners"].replace("PLAINTEXT://", "SSL://"), "security.inter.broker.protocol": "SSL",
-            "ssl.keystore.location": identity, "ssl.keystore.password": STORE_PASSWORD, "ssl.key.password": key_password,
-            "ssl.truststore.location": trusted, "ssl.truststore.password": STORE_PASSWORD, "ssl.client.auth": "required"})
-        node.start()
-        try:
-            keys = ("ssl.keystore.location", "ssl.keystore.password", "ssl.key.password", "ssl.truststore.location",
-                    "ssl.truststore.password")
-            own = write_properties(place / "client.properties",
-                                   {"security.protocol": "SSL", **{key: node.settings[key] for key in keys}})
-            code, _, errors = cairn_as(own, node.bootstrap, "topic", "create", "t")
-            assert code == 0, errors
-            listed = tool("topics", "--bootstrap-server", node.bootstrap, "--command-config", own, "--list")
-            assert listed.strip() == "t", listed
-            node.stop()
-        finally:
-            node.kill()
+@pytest.mark.parametrize("kind, key_password", [("JKS", "key-secret"), ("PKCS12", STORE_PASSWORD)])
+def test_java_key_stores_work_in_nodes_and_clients(tool, node, folder, kind, key_password):
+    """keytool creates the stores. ssl.keystore.type is not set, as in many deployments."""
+    identity, trusted, certificate = folder / "identity.store", folder / "trusted.store", folder / "broker.pem"
+    keytool("-genkeypair", "-alias", "broker", "-keyalg", "RSA", "-keysize", "2048", "-storetype", kind, "-keystore", identity,
+            "-dname", "CN=broker,OU=Tests,O=Cairn,C=DE", "-ext", "SAN=dns:localhost,ip:127.0.0.1", "-keypass", key_password)
+    keytool("-exportcert", "-alias", "broker", "-rfc", "-file", certificate, "-keystore", identity)
+    keytool("-importcert", "-alias", "broker", "-file", certificate, "-storetype", kind, "-keystore", trusted)
+    node.settings.update({
+        "listeners": node.settings["listeners"].replace("PLAINTEXT://", "SSL://"), "security.inter.broker.protocol": "SSL",
+        "ssl.keystore.location": identity, "ssl.keystore.password": STORE_PASSWORD, "ssl.key.password": key_password,
+        "ssl.truststore.location": trusted, "ssl.truststore.password": STORE_PASSWORD, "ssl.client.auth": "required"})
+    node.start()
+    keys = ("ssl.keystore.location", "ssl.keystore.password", "ssl.key.password", "ssl.truststore.location",
+            "ssl.truststore.password")
+    own = write_properties(folder / "client.properties",
+                           {"security.protocol": "SSL", **{key: node.settings[key] for key in keys}})
+    code, _, errors = cairn_as(own, node.bootstrap, "topic", "create", "t")
+    assert code == 0, errors
+    listed = tool("topics", "--bootstrap-server", node.bootstrap, "--command-config", own, "--list")
+    assert listed.strip() == "t", listed
+    node.stop()
 
 
-def cairn_enters_a_real_kafka(folder):
-    place = folder / "theirs"
-    place.mkdir()
-    holder = type("Settings", (), {"settings": {"listeners": ""}})()
-    addresses, trust = add_all_kinds(holder, place)
-    with temporary_kafka() as theirs:
-        theirs.stop()
-        listeners = theirs.settings["listeners"] + holder.settings.pop("listeners")
-        served = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
-        theirs.settings.update(holder.settings | {
-            "listeners": listeners,
-            "listener.security.protocol.map": ",".join(["CONTROLLER:PLAINTEXT", *(f"{name}:{name}" for name in served)])})
-        theirs.start()
-        tool("configs", "--bootstrap-server", theirs.bootstrap, "--entity-type", "users", "--entity-name", ADMIN, "--alter",
-             "--add-config", f"SCRAM-SHA-256=[password={PASSWORD}]")
-        tool("configs", "--bootstrap-server", theirs.bootstrap, "--entity-type", "users", "--entity-name", ADMIN, "--alter",
-             "--add-config", f"SCRAM-SHA-512=[password={PASSWORD}]")
-        for protocol, mechanism in [("SSL", None), *[("SASL_SSL", each) for each in MECHANISMS]]:
-            properties = write_properties(folder / "theirs.properties", client_settings(protocol, mechanism, trust))
-            topic = f"t-{mechanism}"
-            for words, given in ((("topic", "create", topic), None), (("produce", topic), "one\n")):
-                code, _, errors = cairn_as(properties, addresses[protocol], *words, stdin=given)
-                assert code == 0, (protocol, mechanism, words, errors)
-            _, read, errors = cairn_as(properties, addresses[protocol], "consume", topic, "--from-beginning", "--exit")
-            assert read == "one\n", (protocol, mechanism, errors)
-
-
-def main():
-    need_clients(PYTHON, CACHE / "kgo.test")
-    need_jars()
-    run_checks(python_clients_and_kcat_get_in, they_go_on_while_a_node_of_three_is_killed,
-               the_tests_of_franz_go_pass_with_scram_and_over_tls, kafkas_tools_make_users_that_log_in, stores_of_java_work_on_both_sides,
-               cairn_enters_a_real_kafka)
-
-
-if __name__ == "__main__":
-    main()
+@pytest.mark.kafka(start=False)
+def test_cairn_authenticates_to_kafka(tool, kafka, folder):
+    node, = kafka.nodes
+    addresses, trust = add_all_kinds(node, folder)
+    served = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
+    node.settings["listener.security.protocol.map"] = ",".join(["CONTROLLER:PLAINTEXT", *(f"{name}:{name}" for name in served)])
+    node.tools = tool
+    node.format(*(word for mechanism in MECHANISMS[1:] for word in ("--add-scram", f"{mechanism}=[name={ADMIN},password={PASSWORD}]")))
+    node.start()
+    for protocol, mechanism in [("SSL", None), *[("SASL_SSL", each) for each in MECHANISMS]]:
+        properties = write_properties(folder / "theirs.properties", client_settings(protocol, mechanism, trust))
+        topic = f"t-{mechanism}"
+        for words, given in ((("topic", "create", topic), None), (("produce", topic), "one\n")):
+            code, _, errors = cairn_as(properties, addresses[protocol], *words, stdin=given)
+            assert code == 0, (protocol, mechanism, words, errors)
+        _, read, errors = cairn_as(properties, addresses[protocol], "consume", topic, "--from-beginning", "--exit")
+        assert read == "one\n", (protocol, mechanism, errors)
