@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The image of docker/Dockerfile without its compilation: the last stage, with programs that are built."""
+"""The image of docker/Dockerfile without the build stage: its last stage, with the programs of this build."""
 import contextlib
 import pathlib
 import re
@@ -10,7 +10,7 @@ import tempfile
 from cairn_process import CAIRN, CAIRND, ROOT, run
 from needs import skip
 
-# In containers the sanitizers cannot look for leaks: the process must not trace itself there.
+# LeakSanitizer needs ptrace, which containers do not allow.
 NO_LEAKS = {"ASAN_OPTIONS": "detect_leaks=0"}
 
 
@@ -22,31 +22,29 @@ def succeeds(*command, seconds=20):
 
 
 def bases():
-    """What the Dockerfile begins with."""
+    """The base images of the Dockerfile."""
     return sorted(set(re.findall(r"^FROM (\S+)", (ROOT / "docker/Dockerfile").read_text(), re.M)))
 
 
 def need_engine():
-    """Skips the test where there is no engine, or no base image."""
-    if not shutil.which("docker"):
-        skip("no docker command")
+    """Skips the test if there is no engine or no base image. docker_engine.py provides both."""
     if not succeeds("docker", "version"):
-        skip("no docker engine that answers; tests/support/docker_engine.py starts one")
+        skip("no Docker engine")
     for base in bases():
         if not succeeds("docker", "image", "inspect", base) and not succeeds("docker", "pull", base, seconds=120):
-            skip(f"no base image {base}, and no registry to pull it from")
+            skip("no base image")
 
 
 def find_compose():
-    """The command, in the form that is there."""
+    """The Compose command, in whichever form is installed."""
     if succeeds("docker", "compose", "version"):
         return ["docker", "compose"]
-    return ["docker-compose"] if shutil.which("docker-compose") else skip("neither docker compose nor docker-compose")
+    return ["docker-compose"] if shutil.which("docker-compose") else skip("no Docker Compose")
 
 
 @contextlib.contextmanager
 def built_image(name, source=ROOT, programs=CAIRND.parent):
-    """The image under this name, gone afterwards. `source` holds the folder docker, `programs` cairnd and cairn."""
+    """Builds the image, and removes it at the end. `source` holds the folder docker, and `programs` holds cairnd and cairn."""
     with tempfile.TemporaryDirectory(prefix="cairn-image-") as folder:
         context = pathlib.Path(folder)
         last_stage = (source / "docker/Dockerfile").read_text().rpartition("\nFROM ")[2]

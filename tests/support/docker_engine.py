@@ -4,7 +4,7 @@
 with all that it held, and with the base image of docker/Dockerfile in it. For machines where no engine
 runs and no registry is reached: it takes root, and Debian's packages docker.io and debootstrap.
 
-    python3 tests/support/docker_engine.py python3 tests/features/deployment/docker_test.py
+    CAIRN_LONG_TESTS=1 python3 tests/support/docker_engine.py scripts/pytest tests/features/deployment
 """
 import contextlib
 import os
@@ -16,8 +16,8 @@ import sys
 import tempfile
 
 from cairn_process import ROOT, run
-from waiting import wait_until
 from debian_root import RELEASES, archive_of
+from waiting import wait_until
 
 NOWHERE = "http://127.0.0.1:9"  # what is missing is refused at once, and no registry is asked for it
 

@@ -1,81 +1,39 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Compositions that were written for Kafka's images (compositions/), with ours in their place, and our own with closed
-doors. Each is brought up, and its service `app`, which waits for the others, must end well. Needs an engine, compose in either form, and
-the base image; the image is made of the programs that are built (tests/support/docker_engine.py gives it an
-engine where only Debian's packages are).
-"""
+"""Compose files that were written for Kafka's images (compositions/), run with Cairn's image, and Cairn's own files with and without
+security. The service `app` waits for the others, and must exit with 0. Needs a Docker engine, Compose and the base image;
+tests/support/docker_engine.py provides an engine from Debian's packages."""
 import json
-import os
-import pathlib
 import re
-import shutil
 import ssl
 import subprocess
-import sys
-import time
 
-from cairn_process import CAIRN, ROOT, free_port, run
-from waiting import wait_until
+import pytest
+
+from cairn_process import CAIRN, run
+from compose_project import PASSWORD, TIMEOUT_SECONDS, Composition, inspect
 from console_client import Console
-from waiting import eventually
-from container_image import built_image, find_compose, need_engine
+from container_image import built_image
+from waiting import eventually, wait_until
 
-FOLDER = pathlib.Path(__file__).resolve().parent / "compositions"
-IMAGE = "cairn-compositions-test"
-PATIENCE = 90
-OWN = [ROOT / "docker/compose.yaml", ROOT / "docker/secure.yaml"]
-PASSWORD = "not-a-secret"
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(200)]
 
 
-class Composition:
-    def __init__(self, compose, name, image=IMAGE):
-        self.port = free_port()
-        own_ports = {f"CAIRN_{kind}PORT_{node}": str(free_port()) for kind in ("", "HTTP_", "CONSOLE_") for node in (1, 2, 3)}
-        self.environment = {**os.environ, **own_ports, "CAIRN_IMAGE": image, "HOST_PORT": str(self.port),
-                            "CAIRN_ADMIN_PASSWORD": PASSWORD}
-        files = {"own_plain": OWN[:1], "own_secure": OWN}.get(name, [FOLDER / f"{name}.yaml"])
-        project = f"cairn{os.getpid()}{name}".replace("_", "")
-        self.command = [*compose, *(word for file in files for word in ("--file", file)), "--project-name", project]
-
-    def __call__(self, *arguments, check=True):
-        return run(*self.command, *arguments, seconds=PATIENCE + 60, env=self.environment, check=check)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, kind, error, trace):
-        if error:
-            sys.stderr.write(self("logs", "--tail", "40", check=False) + "\n")
-        self.down("--volumes")
-
-    def up(self):
-        """Returns when `app` has done its work."""
-        self("up", "--detach", "--no-build")
-        app = self.container("app")
-        ended = wait_until(lambda: (state := inspect(app)["State"])["Status"] == "exited" and state or time.sleep(0.2), PATIENCE,
-                           "the end of app")
-        assert ended["ExitCode"] == 0, "app failed"
-
-    def down(self, *options):
-        self("down", "--timeout", "10", *options, check=False)
-
-    def container(self, service):
-        return self("ps", "--all", "--quiet", service).strip()
-
-    def inside(self, service, *command):
-        return run("docker", "exec", self.container(service), *command)
-
-    def topics(self, service):
-        return {topic["topic"] for topic in json.loads(self.inside(service, "cairn", "topic", "list", "--json"))}
+@pytest.fixture(scope="module")
+def image(compose):
+    with built_image("cairn-compositions-test") as name:
+        yield name
 
 
-def inspect(container):
-    return json.loads(run("docker", "inspect", container))[0]
+@pytest.fixture
+def composition(request, compose, image):
+    """The composition that the test's parameter names, or else the one with the test's name."""
+    with Composition(compose, getattr(request, "param", request.node.name.removeprefix("test_")), image) as project:
+        yield project
+        print(project("logs", "--tail", "40", check=False))  # pytest shows it if the test has failed
 
 
 def check_one_cluster(composition, services):
-    """All of them, and not one each."""
+    """The services form one cluster."""
     clusters = [json.loads(composition.inside(service, "cairn", "cluster", "info", "--json")) for service in services]
     assert len({cluster["cluster_id"] for cluster in clusters}) == 1, clusters
     assert len(clusters[0]["brokers"]) == len(services), clusters[0]
@@ -90,36 +48,36 @@ def keeps_its_topics(composition, service, *topics):
     assert composition.topics(service) == before
 
 
-def bitnami_cluster(composition):
+def test_bitnami_cluster(composition):
     composition.up()
     check_one_cluster(composition, ["kafka-0", "kafka-1", "kafka-2"])
     keeps_its_topics(composition, "kafka-1", "orders")
 
 
-def soldevelo_cluster(composition):
+def test_soldevelo_cluster(composition):
     composition.up()
     check_one_cluster(composition, ["kafka-0", "kafka-1", "kafka-2"])
 
 
-def confluent_volumes(composition):
+def test_confluent_volumes(composition):
     composition.up()
     keeps_its_topics(composition, "kafka", "events")
 
 
-def bitnami_provisioning(composition):
+def test_bitnami_provisioning(composition):
     composition.up()
     keeps_its_topics(composition, "kafka", "payments", "refunds")
     run(CAIRN, "--bootstrap", f"127.0.0.1:{composition.port}", "produce", "payments", stdin="from the host\n")
 
 
-def apache_single(composition):
+def test_apache_single(composition):
     composition.up()
     read = run(CAIRN, "--bootstrap", f"127.0.0.1:{composition.port}", "consume", "greetings", "--exit")
     assert read == "hello\n", read
 
 
-def bitnami_sasl(composition):
-    """Users and passwords as that image has them."""
+def test_bitnami_sasl(composition):
+    """Users and passwords are set through the variables of Bitnami's image."""
     composition("up", "--detach", "--no-build")
     kafka = composition.container("kafka")
     words = ["docker", "exec", "--env", "CAIRN_COMMAND_CONFIG=/tmp/client.properties", kafka, "cairn", "topic", "create", "t"]
@@ -128,14 +86,15 @@ def bitnami_sasl(composition):
         settings = f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={login.format(password)}\n"
         subprocess.run(["docker", "exec", "-i", kafka, "tee", "/tmp/client.properties"], input=settings, text=True,
                        stdout=subprocess.DEVNULL, check=True)
-        wait_until(lambda outcome=outcome: subprocess.run(words, capture_output=True).returncode == outcome, PATIENCE,
-                   "a login" if outcome == 0 else "a refusal")
+        wait_until(lambda outcome=outcome: subprocess.run(words, capture_output=True).returncode == outcome, TIMEOUT_SECONDS,
+                   "a login" if outcome == 0 else "a rejection")
 
 
-def own_plain(composition):
+def test_own_plain(composition):
     """The console is published on the host, shows all nodes, and changes nothing."""
     composition("up", "--detach", "--no-build")
-    wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t || true"), PATIENCE, "a cluster")
+    wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t || true"),
+               TIMEOUT_SECONDS, "a cluster")
     console = Console(int(composition.environment["CAIRN_HTTP_PORT_2"]))
     assert_shows_three_brokers(console)
     assert console.rejection("POST", "/topic/delete", {"name": "t"}).code == "CHANGES_DISABLED"
@@ -147,61 +106,37 @@ def assert_shows_three_brokers(console):
     eventually(check)
 
 
-def own_secure(composition):
-    """Three nodes that log in to one another; a client comes from outside by what lies with the certificates."""
+def test_own_secure(composition, folder):
+    """Three nodes authenticate to each other. A client on the host uses the client.properties from the certificates folder."""
     composition("up", "--detach", "--no-build")
     wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t --partitions 6 || true"),
-               PATIENCE, "a cluster")
-    folder = pathlib.Path(run("mktemp", "--directory").strip())
-    try:
-        run("docker", "cp", f"{composition.container('broker-1')}:/etc/cairn/certificates/.", folder)
-        properties = (folder / "client.properties").read_text().replace("/etc/cairn/certificates", str(folder))
-        (folder / "client.properties").write_text(properties)
-        at = f"127.0.0.1:{composition.environment['CAIRN_PORT_3']}"
-        client = [CAIRN, "--bootstrap", at, "--command-config", folder / "client.properties"]
-        run(*client, "produce", "t", stdin="hello\n")
-        assert run(*client, "consume", "t", "--exit") == "hello\n"
-        assert subprocess.run([CAIRN, "--bootstrap", at, "topic", "list"], capture_output=True).returncode != 0
-        trust = ssl.create_default_context(cafile=re.search(r"^ssl.truststore.location=(.*)", properties, re.M)[1])
-        console = Console(int(composition.environment["CAIRN_CONSOLE_PORT_3"]), trust)
-        assert console.rejection("GET", "/brokers").status == 401
-        assert_shows_three_brokers(console.log_in("admin", PASSWORD))
-    finally:
-        shutil.rmtree(folder)
+               TIMEOUT_SECONDS, "a cluster")
+    run("docker", "cp", f"{composition.container('broker-1')}:/etc/cairn/certificates/.", folder)
+    properties = (folder / "client.properties").read_text().replace("/etc/cairn/certificates", str(folder))
+    (folder / "client.properties").write_text(properties)
+    at = f"127.0.0.1:{composition.environment['CAIRN_PORT_3']}"
+    client = [CAIRN, "--bootstrap", at, "--command-config", folder / "client.properties"]
+    run(*client, "produce", "t", stdin="hello\n")
+    assert run(*client, "consume", "t", "--exit") == "hello\n"
+    assert subprocess.run([CAIRN, "--bootstrap", at, "topic", "list"], capture_output=True).returncode != 0
+    trust = ssl.create_default_context(cafile=re.search(r"^ssl.truststore.location=(.*)", properties, re.M)[1])
+    console = Console(int(composition.environment["CAIRN_CONSOLE_PORT_3"]), trust)
+    assert console.rejection("GET", "/brokers").status == 401
+    assert_shows_three_brokers(console.log_in("admin", PASSWORD))
 
 
-def refused(reason):
-    """The node ends, with one line that says what to remove."""
-    def check(composition):
-        composition("up", "--detach", "--no-build")
-        kafka = composition.container("kafka")
-        wait_until(lambda: inspect(kafka)["State"]["Status"] == "exited", PATIENCE, "the end of the node")
-        assert inspect(kafka)["State"]["ExitCode"] != 0
-        log = subprocess.run(["docker", "logs", kafka], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
-        assert re.search(reason, log), log
-        print(f"   {log.strip().splitlines()[-1]}")
-    return check
+def test_zookeeper(composition):
+    """The node exits, with one line that says what to remove."""
+    composition.expects_failure = True
+    composition("up", "--detach", "--no-build")
+    kafka = composition.container("kafka")
+    wait_until(lambda: inspect(kafka)["State"]["Status"] == "exited", TIMEOUT_SECONDS, "the exit of the node")
+    assert inspect(kafka)["State"]["ExitCode"] != 0
+    log = subprocess.run(["docker", "logs", kafka], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+    assert re.search("ZooKeeper.*remove the key", log), log
 
 
-CHECKS = {"apache_single": apache_single, "apache_isolated": Composition.up, "apache_mounted_file": Composition.up,
-          "apache_tools": Composition.up,
-          "bitnami_cluster": bitnami_cluster, "bitnami_provisioning": bitnami_provisioning,
-          "bitnami_sasl": bitnami_sasl, "confluent_volumes": confluent_volumes, "own_plain": own_plain, "own_secure": own_secure,
-          "confluent_init": Composition.up, "confluent_patched_scripts": Composition.up,
-          "soldevelo_cluster": soldevelo_cluster, "zookeeper": refused("ZooKeeper.*remove the key")}
-
-
-def main():
-    need_engine()
-    compose = find_compose()
-    names = sys.argv[1:] or sorted(CHECKS)
-    with built_image(IMAGE):
-        for name in names:
-            began = time.monotonic()
-            with Composition(compose, name) as composition:
-                CHECKS[name](composition)
-            print(f"ok {name} ({time.monotonic() - began:.1f} s)", flush=True)
-
-
-if __name__ == "__main__":
-    main()
+@pytest.mark.parametrize("composition", ["apache_isolated", "apache_mounted_file", "apache_tools", "confluent_init",
+                                         "confluent_patched_scripts"], indirect=True)
+def test_the_app_succeeds(composition):
+    composition.up()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """docker/Dockerfile and docker/compose.yaml with a real engine: the image is built, three containers
 become a cluster, this machine and containers of the network produce and consume, one of the three is
@@ -6,22 +5,24 @@ killed under load and comes back, all are restarted in turns under load, and tak
 their volumes. Then one container with the variables of Apache's image. Needs an engine that runs, compose
 in either form, and the base image; it installs and starts none of them (tests/support/docker_engine.py
 gives it an engine where only Debian's packages are).
+
+The cases that take `composition` are steps of one scenario, and depend on their order in this file.
 """
 import datetime
 import json
 import os
-import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import threading
 import time
 import urllib.request
 
+import pytest
+
 from cairn_process import CAIRN, ROOT, free_port, run
-from waiting import wait_until
-from container_image import find_compose, need_engine, succeeds
+from container_image import succeeds
+from waiting import TimedOut, wait_until
 
 IMAGE = "cairn-docker-test"
 IMAGE_BYTES = 120e6  # at most; Debian, OpenSSL, Kerberos and libcurl are 95 MB of it
@@ -30,6 +31,8 @@ PROJECT = f"cairntest{os.getpid()}"
 RATE = 200  # records a second, at most
 PATIENCE = 120
 HEALTH = "/usr/local/lib/cairn/health"
+
+pytestmark = [pytest.mark.long, pytest.mark.seconds(1200)]
 
 
 def wait_for(condition, what):
@@ -54,13 +57,14 @@ def check_stopped(container):
                          text=True, timeout=60).stdout
     told = re.findall(r"^(\S{26})\S* .*stopping: signal 15", log, re.M)[-1]
     took = datetime.datetime.fromisoformat(state["FinishedAt"][:26].rstrip("Z")) - datetime.datetime.fromisoformat(told)
-    assert took.total_seconds() < STOP_SECONDS, f"{container} took {took} to stop"
+    if took.total_seconds() >= STOP_SECONDS:
+        raise TimedOut(f"{container} took {took} to stop")
     return took.total_seconds()
 
 
 def stop(container):
-    """As docker does it, with SIGTERM."""
-    docker("stop", container)
+    """As docker does it, with SIGTERM. The longer timeout lets check_stopped() tell a slow stop from a failed one."""
+    docker("stop", "-t", PATIENCE, container, seconds=2 * PATIENCE)
     return check_stopped(container)
 
 
@@ -115,19 +119,19 @@ class Composition:
 class Producing:
     """Somebody on this machine who produces numbers until told to end, and loses none."""
 
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.process = subprocess.Popen([CAIRN, "--bootstrap", cluster.bootstrap, "produce", "orders", "--report"],
+    def __init__(self, composition):
+        self.composition = composition
+        self.process = subprocess.Popen([CAIRN, "--bootstrap", composition.bootstrap, "produce", "orders", "--report"],
                                         stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.enough = threading.Event()
-        self.feeder = threading.Thread(target=self.feed)
+        self.feeder = threading.Thread(target=self.feed, daemon=True)
         self.feeder.start()
 
     def feed(self):
         with self.process.stdin as stdin:
             while not self.enough.wait(1 / RATE) and self.process.poll() is None:
-                print(self.cluster.records, file=stdin, flush=True)
-                self.cluster.records += 1
+                print(self.composition.records, file=stdin, flush=True)
+                self.composition.records += 1
 
     def end(self):
         """What it says of its pauses."""
@@ -138,105 +142,124 @@ class Producing:
         return report.strip().splitlines()[-1]
 
 
-def build():
-    began = time.monotonic()
+@pytest.fixture(scope="module")
+def image(compose):
     # From the host's network: where a container's own leads nowhere, packages are found all the same.
     run("docker", "build", "--network", "host", "--tag", IMAGE, "--file", ROOT / "docker/Dockerfile", ROOT, seconds=1500)
-    size = int(docker("image", "inspect", "--format", "{{.Size}}", IMAGE))
-    print(f"built in {time.monotonic() - began:.0f} s, {size / 1e6:.0f} MB", flush=True)
-    assert size < IMAGE_BYTES, f"{size} bytes"
+    yield IMAGE
+    succeeds("docker", "image", "rm", IMAGE)
 
 
-def one_service_alone_builds_the_image(cluster):
+@pytest.fixture(scope="module")
+def shared_composition(compose, image):
+    project = Composition(compose)
+    yield project
+    project("down", "--volumes", check=False)
+
+
+@pytest.fixture
+def composition(shared_composition):
+    """The engine restarts a node that fails, so a failure appears as a restart."""
+    yield shared_composition
+    print(shared_composition("logs", "--tail", "40", check=False))  # pytest shows it if the test has failed
+    for container in shared_composition("ps", "--all", "--quiet").split():
+        assert docker("inspect", "--format", "{{.RestartCount}}", container) == "0", f"{container} has failed"
+
+
+def test_the_image_is_small(image):
+    assert int(docker("image", "inspect", "--format", "{{.Size}}", image)) < IMAGE_BYTES
+
+
+def test_one_service_alone_builds_the_image(composition):
     """Of several that build it at once all but the first fail to name it."""
-    assert cluster("config").count("build:") == 1
+    assert composition("config").count("build:") == 1
 
 
-def one_of_three_is_not_healthy(cluster):
+def test_one_of_three_is_not_healthy(composition):
     """And says why: it has no quorum yet."""
-    cluster("up", "--detach", "--no-build", "broker-1")
-    container = cluster("ps", "--quiet", "broker-1").strip()
+    composition("up", "--detach", "--no-build", "broker-1")
+    container = composition("ps", "--quiet", "broker-1").strip()
     asked = wait_for(lambda: (done := subprocess.run(["docker", "exec", container, HEALTH], capture_output=True,
                                                        text=True)).stdout.strip() and done, "an answer")
     assert asked.returncode != 0 and not is_healthy(container), asked
     print(f"   it says: {asked.stdout.strip()}")
 
 
-def three_containers_become_a_cluster(cluster):
+def test_three_containers_become_a_cluster(composition):
     began = time.monotonic()
-    cluster.start()
-    cluster.wait_until_healthy()
+    composition.start()
+    composition.wait_until_healthy()
     print(f"   three healthy {time.monotonic() - began:.1f} s after the start")
-    for port in cluster.http:
+    for port in composition.http:
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/health/ready", timeout=10) as answer:
             assert answer.status == 200
-    for container in cluster.containers:
+    for container in composition.containers:
         assert docker("exec", container, "id", "-u") == "1000", "it runs as root"
         # One by one, by their names inside: every container reaches every other.
         for number in (1, 2, 3):
             docker("exec", container, "cairn", "--bootstrap", f"broker-{number}:19092", "cluster", "info")
 
 
-def the_host_and_the_network_reach_it(cluster):
-    cluster.cairn("topic", "create", "orders", "--partitions", "3")
-    assert all(len(p["replicas"]) == 3 for p in cluster.partitions("orders"))
-    cluster.cairn("produce", "orders", stdin="".join(f"{n}\n" for n in range(50)))
-    cluster.inside("produce", "orders", stdin="".join(f"{n}\n" for n in range(50, 100)))
-    for read in (cluster.cairn("consume", "orders", "--exit"), cluster.inside("consume", "orders", "--exit")):
+def test_the_host_and_the_network_reach_it(composition):
+    composition.cairn("topic", "create", "orders", "--partitions", "3")
+    assert all(len(p["replicas"]) == 3 for p in composition.partitions("orders"))
+    composition.cairn("produce", "orders", stdin="".join(f"{n}\n" for n in range(50)))
+    composition.inside("produce", "orders", stdin="".join(f"{n}\n" for n in range(50, 100)))
+    for read in (composition.cairn("consume", "orders", "--exit"), composition.inside("consume", "orders", "--exit")):
         assert sorted(map(int, read.split())) == list(range(100)), read
-    cluster.records = 100
+    composition.records = 100
     if shutil.which("kcat"):  # somebody else's client, from one port alone
-        read = run("kcat", "-b", f"127.0.0.1:{cluster.ports[2]}", "-C", "-t", "orders", "-e", "-q")
+        read = run("kcat", "-b", f"127.0.0.1:{composition.ports[2]}", "-C", "-t", "orders", "-e", "-q")
         assert sorted(map(int, read.split())) == list(range(100)), read
 
 
-def all_are_there(cluster):
-    read = cluster.cairn("consume", "orders", "--exit").split()
-    assert sorted(map(int, read)) == list(range(cluster.records)), f"{len(read)} of {cluster.records} records"
+def all_are_there(composition):
+    read = composition.cairn("consume", "orders", "--exit").split()
+    assert sorted(map(int, read)) == list(range(composition.records)), f"{len(read)} of {composition.records} records"
 
 
-def a_killed_container_costs_nothing_and_comes_back(cluster):
-    leader = cluster.partitions("orders")[0]["leader"]
-    victim = cluster.containers[leader - 1]
-    producing = Producing(cluster)
+def test_a_killed_container_costs_nothing_and_comes_back(composition):
+    leader = composition.partitions("orders")[0]["leader"]
+    victim = composition.containers[leader - 1]
+    producing = Producing(composition)
     time.sleep(5)
     docker("kill", "--signal", "KILL", victim)
     killed = time.monotonic()
-    wait_for(lambda: all(p["leader"] not in (leader, -1) for p in cluster.partitions("orders")), "new leaders")
+    wait_for(lambda: all(p["leader"] not in (leader, -1) for p in composition.partitions("orders")), "new leaders")
     print(f"   other leaders {time.monotonic() - killed:.1f} s after the kill (asked by a new command each time)")
     time.sleep(5)
     print(f"   {producing.end()}")
-    assert all(len(p["isr"]) == 2 for p in cluster.partitions("orders"))
-    all_are_there(cluster)
+    assert all(len(p["isr"]) == 2 for p in composition.partitions("orders"))
+    all_are_there(composition)
     docker("start", victim)
     began = time.monotonic()
-    cluster.wait_until_in_sync("orders")
-    print(f"   {cluster.records} records, none lost; all in sync {time.monotonic() - began:.1f} s after the start")
-    cluster.wait_until_healthy()
+    composition.wait_until_in_sync("orders")
+    print(f"   {composition.records} records, none lost; all in sync {time.monotonic() - began:.1f} s after the start")
+    composition.wait_until_healthy()
 
 
-def a_rolling_restart_costs_nothing(cluster):
-    producing = Producing(cluster)
+def test_a_rolling_restart_costs_nothing(composition):
+    producing = Producing(composition)
     stopped = []
-    for container in cluster.containers:
+    for container in composition.containers:
         stopped.append(stop(container))
         docker("start", container)
-        cluster.wait_until_healthy(container)
-        cluster.wait_until_in_sync("orders")
+        composition.wait_until_healthy(container)
+        composition.wait_until_in_sync("orders")
     print(f"   stopped in {', '.join(f'{took:.1f} s' for took in stopped)}; {producing.end()}")
-    all_are_there(cluster)
+    all_are_there(composition)
 
 
-def volumes_outlive_the_containers(cluster):
-    identity = json.loads(cluster.cairn("cluster", "info", "--json"))["cluster_id"]
-    cluster("stop")  # all at once: before long there is no quorum that anything could be agreed with
-    print(f"   all stopped in {', '.join(f'{check_stopped(container):.1f} s' for container in cluster.containers)}")
-    cluster("down")
-    cluster.start()
-    cluster.wait_until_healthy()
-    assert json.loads(cluster.cairn("cluster", "info", "--json"))["cluster_id"] == identity
-    all_are_there(cluster)
-    cluster.wait_until_in_sync("orders")
+def test_volumes_outlive_the_containers(composition):
+    identity = json.loads(composition.cairn("cluster", "info", "--json"))["cluster_id"]
+    composition("stop", "--timeout", PATIENCE)  # all at once: before long there is no quorum that anything could be agreed with
+    print(f"   all stopped in {', '.join(f'{check_stopped(container):.1f} s' for container in composition.containers)}")
+    composition("down")
+    composition.start()
+    composition.wait_until_healthy()
+    assert json.loads(composition.cairn("cluster", "info", "--json"))["cluster_id"] == identity
+    all_are_there(composition)
+    composition.wait_until_in_sync("orders")
 
 
 APACHE = {
@@ -259,7 +282,7 @@ def run_alone(environment, ports, *options):
     return docker("run", "--detach", "--name", f"{PROJECT}-alone", *settings, *published, *options, IMAGE)
 
 
-def the_variables_of_apaches_image_work(_):
+def test_the_variables_of_apaches_image_work(image):
     port = free_port()
     advertised = f"PLAINTEXT://localhost:19092,PLAINTEXT_HOST://127.0.0.1:{port}"
     container = run_alone({**APACHE, "KAFKA_ADVERTISED_LISTENERS": advertised}, {port: 9092})
@@ -272,7 +295,7 @@ def the_variables_of_apaches_image_work(_):
         docker("rm", "--force", container)
 
 
-def a_volume_keeps_its_cluster_id(_):
+def test_a_volume_keeps_its_cluster_id(image):
     volume = f"{PROJECT}-alone"
     mounted = ("--volume", f"{volume}:/var/lib/cairn")
     container = run_alone({"CLUSTER_ID": APACHE["CLUSTER_ID"]}, {}, *mounted)
@@ -290,39 +313,10 @@ def a_volume_keeps_its_cluster_id(_):
         succeeds("docker", "volume", "rm", volume)
 
 
-def without_variables_it_is_one_node_at_localhost(_):
+def test_without_variables_it_is_one_node_at_localhost(image):
     container = run_alone({}, {free_port(): 9092})
     try:
         wait_for(lambda: is_healthy(container), "healthy")
         docker("exec", container, "cairn", "topic", "create", "inside")  # advertised is localhost:9092
     finally:
         docker("rm", "--force", container)
-
-
-CHECKS = [one_service_alone_builds_the_image, one_of_three_is_not_healthy, three_containers_become_a_cluster,
-          the_host_and_the_network_reach_it,
-          a_killed_container_costs_nothing_and_comes_back, a_rolling_restart_costs_nothing,
-          volumes_outlive_the_containers, the_variables_of_apaches_image_work, a_volume_keeps_its_cluster_id,
-          without_variables_it_is_one_node_at_localhost]
-
-
-def main():
-    need_engine()
-    compose = find_compose()
-    build()
-    cluster = Composition(compose)
-    try:
-        for check in CHECKS:
-            began = time.monotonic()
-            check(cluster)
-            print(f"ok {check.__name__} ({time.monotonic() - began:.1f} s)", flush=True)
-    except BaseException:
-        sys.stderr.write(cluster("logs", "--tail", "40", check=False) + "\n")
-        raise
-    finally:
-        cluster("down", "--volumes", check=False)
-        succeeds("docker", "image", "rm", IMAGE)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,21 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The scripts of the image without an engine: this machine's files with docker/layout over them, in namespaces of
-their own, where `start` finds the variables, volumes and commands that compositions for Kafka's images bring.
-Needs root."""
+"""The image's scripts without a Docker engine. They run in new namespaces, on an overlay of this machine's files with docker/layout
+applied. `start` receives the variables, volumes and commands that Compose files for Kafka's images use. Needs root."""
 import os
-import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 
-from cairn_process import CAIRN, CAIRND, ROOT
-from needs import skip
-from container_image import NO_LEAKS
+import pytest
 
-# $0 is an empty directory, $1 the user, $2 the programs' folder, $3 the sources; then volumes (PATH as the engine
-# makes them, PATH:USER where they are somebody's), --, and a command.
+from cairn_process import CAIRN, CAIRND, ROOT
+from container_image import NO_LEAKS
+from needs import skip
+from waiting import TimedOut
+
+pytestmark = pytest.mark.seconds(30)
+
+# $0 is an empty directory, $1 the user, $2 the programs' folder, $3 the sources; then volumes (PATH with the engine's
+# default owner, or PATH:USER), --, and a command.
 CONTAINER = r"""
 set -e
 user=$1 programs=$2 source=$3; shift 3
@@ -41,20 +42,41 @@ ip link set lo up
 # Docker does not give root the capability to look into the processes of other users.
 exec setpriv --bounding-set -sys_ptrace chroot --userspec "$user:0" --groups '' "$PWD" /usr/local/lib/cairn/start "$@"
 """
+NEVER_HEALTHY = 124
+# Both fail if the process $node has exited by itself.
+AWAIT_HEALTH = f"""until /usr/local/lib/cairn/health; do
+  kill -0 $node || exit 7; ((SECONDS < 60)) || exit {NEVER_HEALTHY}; sleep 0.1
+done"""
+STOP = "kill $node && wait $node || exit 6"
 
 
 def container(*command, volumes=(), user=1000, **variables):
-    """The exit status, and what was printed."""
+    """Returns the exit status and the output."""
     with tempfile.TemporaryDirectory(prefix="cairn-image-") as folder:
-        done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "bash", "-c", CONTAINER, folder, str(user),
+        done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "bash", "-c", CONTAINER, folder, str(user),
                                CAIRND.parent, ROOT, *volumes, "--", *command],
                               env={"PATH": os.environ["PATH"], "XDG_DATA_HOME": "/var/lib", **NO_LEAKS, **variables},
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60)
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180)
+    if done.returncode == NEVER_HEALTHY:
+        raise TimedOut(f"the node did not become healthy within 60 s\n{done.stdout}")
     return done.returncode, done.stdout
 
 
+@pytest.fixture(scope="module", autouse=True)
+def namespaces():
+    if os.geteuid() != 0:
+        skip("needs root")
+    if not shutil.which("ip"):
+        skip("no iproute2")
+    assert CAIRN.exists(), f"{CAIRN} is not built"
+    status, text = container("true")
+    if status != 0:
+        print(text)
+        skip("no namespaces or overlays")
+
+
 def expect(settings, **options):
-    """What --print-config says of these keys."""
+    """Checks the values that --print-config shows for these keys."""
     status, text = container("--print-config", **options)
     assert status == 0, text
     for key, value in settings.items():
@@ -62,16 +84,16 @@ def expect(settings, **options):
         assert line.startswith(f"{key} = {value}  # "), f"{options}: {line}, not {value}"
 
 
-def refused(*words, **options):
+def expect_error(*words, **options):
     status, text = container("--print-config", **options)
     assert status == 1 and all(word in text.splitlines()[-1] for word in words), text
 
 
-def it_is_one_node_that_the_host_reaches():
+def test_the_default_is_one_node_that_the_host_can_reach():
     expect({"advertised.listeners": "PLAINTEXT://localhost:9092", "log.dirs": "/var/lib/cairn"})
 
 
-def the_keys_of_other_images_are_kafkas():
+def test_variables_of_other_images_map_to_kafkas_keys():
     listeners = "PLAINTEXT://:9092,CONTROLLER://:9093"
     expect({"node.id": "2", "cairn.cluster.id": "abc", "message.max.bytes": "5000", "listeners": listeners,
             "controller.quorum.voters": "1@a:9093,2@b:9093"},
@@ -84,11 +106,11 @@ def the_keys_of_other_images_are_kafkas():
            KAFKA_INITIAL_CONTROLLERS="0@a:9093:bcdefghijklmnopqrstuvw,1@b:9093:cdefghijklmnopqrstuvwx")
 
 
-def an_id_may_come_from_a_command():
+def test_an_id_may_come_from_a_command():
     expect({"node.id": "103"}, KAFKA_NODE_ID_COMMAND="name=kafka-3; echo $((100 + ${name##*-}))")
 
 
-def who_is_only_advertised_listens_there():
+def test_listeners_default_to_the_advertised_ports():
     advertised = "PLAINTEXT://kafka:9092,OUTSIDE://[::1]:9094"
     protocols = "PLAINTEXT:PLAINTEXT,OUTSIDE:PLAINTEXT"
     expect({"listeners": "PLAINTEXT://:9092,OUTSIDE://:9094", "advertised.listeners": advertised},
@@ -102,7 +124,7 @@ echo node.id=8 >/tmp/own.properties
 /etc/kafka/docker/run --log-level debug --print-config {}"""
 
 
-def a_mounted_file_is_the_configuration():
+def test_a_mounted_file_is_the_configuration():
     for folder in ("/mnt/shared/config", "/opt/kafka/config", "/etc/kafka", "/bitnami/kafka/config", "/opt/bitnami/kafka/config"):
         status, text = container("bash", "-c", MOUNTED.format(folder, ""), KAFKA_NUM_PARTITIONS="6")
         assert status == 0 and "\nnode.id = 7 " in text and "\nnum.partitions = 6 " in text, text
@@ -111,16 +133,16 @@ def a_mounted_file_is_the_configuration():
         assert status == 0 and "\nnode.id = 8 " in text and "\nnum.partitions = 1 " in text, text
 
 
-def logins_and_certificates_come_as_other_images_have_them():
+def test_logins_and_certificates_are_configured_as_in_other_images():
     hidden = {"listener.name.client.plain.sasl.jaas.config": "[hidden]", "sasl.enabled.mechanisms": "PLAIN"}
     expect(hidden, KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS='c"d,e', KAFKA_CFG_SASL_ENABLED_MECHANISMS="PLAIN",
            KAFKA_CFG_LISTENERS="CLIENT://:9092,CONTROLLER://:9093", KAFKA_CFG_INTER_BROKER_LISTENER_NAME="CLIENT",
            KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP="CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
     expect({"ssl.client.auth": "required"}, KAFKA_TLS_CLIENT_AUTH="required")
     expect({"cairn.http.listener": "127.0.0.1:9404"}, CAIRN_ADMIN_PASSWORD="a")
-    refused("KAFKA_TLS_UNKNOWN", KAFKA_TLS_UNKNOWN="required")
-    refused("same number of entries", KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS="c")
-    refused("/etc/kafka/jaas.conf", KAFKA_OPTS="-Djava.security.auth.login.config=/etc/kafka/jaas.conf")
+    expect_error("KAFKA_TLS_UNKNOWN", KAFKA_TLS_UNKNOWN="required")
+    expect_error("same number of entries", KAFKA_CLIENT_USERS="a,b", KAFKA_CLIENT_PASSWORDS="c")
+    expect_error("/etc/kafka/jaas.conf", KAFKA_OPTS="-Djava.security.auth.login.config=/etc/kafka/jaas.conf")
     status, text = container("bash", "-c", SECRETS, KAFKA_SSL_KEYSTORE_FILENAME="a.jks", KAFKA_SSL_KEYSTORE_CREDENTIALS="word",
                              KAFKA_OPTS="-Xmx1g -Djava.security.auth.login.config=/tmp/jaas.conf")
     assert status == 0 and "\nssl.keystore.location = /etc/kafka/secrets/a.jks " in text, text
@@ -132,21 +154,22 @@ echo 'KafkaServer { a.PlainLoginModule required username="a" password="b" user_a
 exec /etc/kafka/docker/run --print-config"""
 
 
-CLOSED = """run="/usr/local/lib/cairn/run"; $run & node=$!
-for try in {1..100}; do /usr/local/lib/cairn/health && break; sleep 0.1; done
+SECURED = f"""run="/usr/local/lib/cairn/run"; $run & node=$!
+{AWAIT_HEALTH}
 export CAIRN_BOOTSTRAP=localhost:9092
 cairn topic create open && exit 9
 CAIRN_COMMAND_CONFIG=/etc/cairn/certificates/client.properties cairn topic create closed || exit 8
-kill $node; wait $node; $run --print-config | grep 'super.users'"""
+{STOP}
+$run --print-config | grep 'super.users'"""
 
 
-def one_variable_closes_all_doors():
+def test_the_admin_password_enables_security():
     for user in (1000, 0):
-        status, text = container("bash", "-c", CLOSED, user=user, CAIRN_ADMIN_PASSWORD='of "admin",\\ and')
+        status, text = container("bash", "-c", SECURED, user=user, CAIRN_ADMIN_PASSWORD='of "admin",\\ and')
         assert status == 0 and "created topic closed" in text and "User:admin" in text, (status, text)
 
 
-def data_goes_where_a_volume_is():
+def test_data_is_stored_in_the_mounted_volume():
     places = {"/var/lib/kafka/data": "/var/lib/kafka/data", "/var/lib/kafka": "/var/lib/kafka/data",
               "/bitnami/kafka": "/bitnami/kafka/data", "/bitnami": "/bitnami/kafka/data", "/tmp/kafka-logs": "/tmp/kafka-logs",
               "/tmp/kraft-combined-logs": "/tmp/kraft-combined-logs", "/srv": "/var/lib/cairn",
@@ -156,13 +179,13 @@ def data_goes_where_a_volume_is():
     expect({"log.dirs": "/srv/a"}, volumes=["/bitnami"], KAFKA_CFG_LOG_DIRS="/srv/a")
 
 
-def whose_the_data_is_comes_with_a_remedy():
-    refused("is owned by user 0", "chown -R 12345", volumes=["/var/lib/kafka/data:0"], user=12345)
-    refused("is owned by user 1001", 'user: "1001"', volumes=["/bitnami/kafka/data:1001"])
+def test_an_ownership_error_names_its_remedy():
+    expect_error("is owned by user 0", "chown -R 12345", volumes=["/var/lib/kafka/data:0"], user=12345)
+    expect_error("is owned by user 1001", 'user: "1001"', volumes=["/bitnami/kafka/data:1001"])
     expect({"log.dirs": "/bitnami/kafka/data"}, volumes=["/bitnami/kafka/data:1001"], user=1001)
 
 
-def commands_run_and_may_end_in_the_start_script():
+def test_commands_run_and_may_end_in_the_start_script():
     status, text = container("bash", "-c", "id -u; kafka-topics.sh --version; exec /etc/confluent/docker/run --print-config")
     assert status == 0 and text.startswith("1000\n") and "\nlisteners = " in text, text
     status, text = container("/opt/bitnami/scripts/kafka/run.sh", "--version")
@@ -171,47 +194,19 @@ def commands_run_and_may_end_in_the_start_script():
     assert status == 0 and text.startswith("cairn "), text
 
 
-WAIT = """{} & node=$!
-for try in {{1..100}}; do /usr/local/lib/cairn/health && healthy=1 && break; sleep 0.1; done
-kill $node; wait $node
-[ "$healthy" ]"""
+def start_and_stop(command):
+    return f"{command} & node=$!\n{AWAIT_HEALTH}\n{STOP}"
 
 
-def health_is_found_wherever_it_is():
+def test_the_health_check_works_with_any_http_listener():
     for user, more in ((1000, ""), (12345, "--override cairn.http.listener=127.0.0.1:9999"),
                        (1000, "--override cairn.http.listener="), (1000, "--override cairn.http.listener=[::1]:9404")):
-        status, text = container("bash", "-c", WAIT.format("/etc/kafka/docker/run " + more), user=user)
+        status, text = container("bash", "-c", start_and_stop("/etc/kafka/docker/run " + more), user=user)
         assert status == 0, f"{user} {more}\n{text}"
         assert "Transitioning from RECOVERY to RUNNING" in text, text
 
 
-def root_becomes_the_owner_of_the_data():
-    command = WAIT.format("/etc/kafka/docker/run") + " && stat --format 'owner %u' /bitnami/kafka/data/meta.properties"
+def test_root_switches_to_the_owner_of_the_data():
+    command = start_and_stop("/etc/kafka/docker/run") + "\nstat --format 'owner %u' /bitnami/kafka/data/meta.properties"
     status, text = container("bash", "-c", command, user=0, volumes=["/bitnami/kafka/data:1001"])
     assert status == 0 and "owner 1001" in text, text
-
-
-CHECKS = [it_is_one_node_that_the_host_reaches, the_keys_of_other_images_are_kafkas,
-          an_id_may_come_from_a_command, who_is_only_advertised_listens_there,
-          a_mounted_file_is_the_configuration, logins_and_certificates_come_as_other_images_have_them,
-          one_variable_closes_all_doors, data_goes_where_a_volume_is,
-          whose_the_data_is_comes_with_a_remedy, root_becomes_the_owner_of_the_data,
-          commands_run_and_may_end_in_the_start_script, health_is_found_wherever_it_is]
-
-
-def main():
-    if os.geteuid() != 0 or not shutil.which("ip"):
-        skip("needs root and iproute2")
-    assert CAIRN.exists(), f"{CAIRN} is not built"
-    status, text = container("true")
-    if status != 0:
-        skip(f"no namespaces or overlays here: {text.strip()}")
-    for check in CHECKS:
-        if sys.argv[1:] and check.__name__ not in sys.argv[1:]:
-            continue
-        check()
-        print(f"ok {check.__name__}", flush=True)
-
-
-if __name__ == "__main__":
-    main()

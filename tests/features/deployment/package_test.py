@@ -1,18 +1,40 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Installs the packages of scripts/package into fresh Debian roots, and uses them as docs/INSTALL.md describes."""
-import pathlib
 import platform
 import re
 import shutil
-import sys
+
+import pytest
 
 from cairn_process import ROOT, free_port, run
+from debian_root import RELEASES, debian
 from needs import skip
-from debian_root import RELEASES, debian, need_debootstrap
 
 PACKAGES = ROOT / "build/packages"
 APT = "apt-get -y -qq --no-install-recommends"
+
+pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(300)]
+
+
+@pytest.fixture
+def packages():
+    if not (PACKAGES / "SHA256SUMS").exists():
+        skip("the packages are not built")
+    return PACKAGES
+
+
+@pytest.fixture(params=RELEASES)
+def root(request, debootstrap, packages):
+    """A fresh Debian with the packages in /tmp/packages."""
+    if request.param < int(platform.freedesktop_os_release()["VERSION_ID"]):
+        skip("the packages were built on a newer Debian")
+    with debian(request.param) as fresh:
+        shutil.copytree(packages, fresh.path / "tmp/packages")
+        yield fresh
+
+
+def test_the_checksums_match(packages):
+    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=packages).splitlines()) == 3
 
 
 def cluster_produces_and_consumes(root, programs):
@@ -25,6 +47,7 @@ def cluster_produces_and_consumes(root, programs):
         cairn cluster health --wait 30
         cairn local stop --directory /tmp/cluster
         cairnd --version""")
+    assert output.count("stopped node") == 3, output
     assert "brokers 3" in output and re.search(r"^cairnd \d+\.\d+\.\d+ .*commit [0-9a-f]{7}", output, re.M), output
 
 
@@ -41,7 +64,7 @@ def documents_are_complete(prefix):
         assert (prefix / name).stat().st_size > 0, name
 
 
-def archive_runs(root):
+def test_archive_runs(root):
     root.shell(f"""
         apt-get update -qq && {APT} install libssl3
         mkdir /opt/cairn && tar -C /opt/cairn --strip-components=1 -xf /tmp/packages/*.tar.gz""")
@@ -57,10 +80,11 @@ def with_service(root, port, commands):
         export CAIRN_BOOTSTRAP=127.0.0.1:{port}
         cairn cluster health --wait 30
         {commands}
-        kill $! && wait $!""")
+        kill $!
+        wait $!""")
 
 
-def deb_keeps_data_and_configuration(root):
+def test_deb_keeps_data_and_configuration(root):
     root.shell(f"apt-get update -qq && {APT} install /tmp/packages/*.deb")
     documents_are_complete(root.path / "usr")
     cluster_produces_and_consumes(root, "/usr/bin")
@@ -90,21 +114,3 @@ def deb_keeps_data_and_configuration(root):
     root.shell(f"{APT} install /tmp/packages/*.deb")
     configuration.write_text(edited)
     with_service(root, port, is_kept)
-
-
-def main():
-    need_debootstrap()
-    if not (PACKAGES / "SHA256SUMS").exists():
-        skip("the packages are not built: scripts/package")
-    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=PACKAGES).splitlines()) == 3
-    built_on = int(platform.freedesktop_os_release()["VERSION_ID"])
-    for release in (one for one in RELEASES if one >= built_on):
-        for check in (archive_runs, deb_keeps_data_and_configuration):
-            with debian(release) as root:
-                shutil.copytree(PACKAGES, root.path / "tmp/packages")
-                check(root)
-            print(f"ok {check.__name__} on Debian {release}", flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,26 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The image's security in real containers: Bitnami's variables and files, CAIRN_ADMIN_PASSWORD and its upgrade from release
 5b542d8, an identity provider over HTTPS, and Kerberos. Needs an engine and compose (tests/support/docker_engine.py)."""
 import contextlib
-import importlib
-import os
-import pathlib
 import shutil
 import subprocess
 import sys
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parent / "compatibility")]
-from cairn_process import CACHE, PYTHON, free_port, run
-from needs import go_without
-from waiting import wait_until
-from checks import run_checks
-from compositions_test import OWN, PASSWORD, PATIENCE, Composition, inspect
-from container_image import built_image, find_compose, need_engine, succeeds
-from oauth_test import EXPECTED, MODULE, Provider
+import pytest
+
+from cairn_process import CACHE, free_port, run
+from compose_project import OWN, PASSWORD, TIMEOUT_SECONDS, Composition, inspect
+from container_image import built_image, succeeds
+from identity_provider import EXPECTED, MODULE, Provider
+from kerberos_realm import LOCALHOST_SERVICE, kerberos_login, running_realm
+from needs import skip
 from protection import MODULES, cairn_as, client_settings, issue
+from waiting import wait_until
 
 IMAGE = "cairn-secure-image-test"
 RELEASED = CACHE / "cairn-5b542d8"
@@ -29,6 +25,14 @@ OWN_CERTIFICATES = "/etc/cairn/certificates"
 BROKERS = ("broker-1", "broker-2", "broker-3")
 BITNAMI_BROKERS = ("kafka-0", "kafka-1", "kafka-2")
 SCRAM = "SCRAM-SHA-512"
+
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(200)]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def image(compose):
+    with built_image(IMAGE):
+        yield
 
 
 def log_of(container):
@@ -40,14 +44,14 @@ def wait_until_healthy(*containers):
         assert inspect(container)["State"]["Status"] == "running", log_of(container)
         return succeeds("docker", "exec", container, "/usr/local/lib/cairn/health") or time.sleep(0.3)
     for container in containers:
-        wait_until(lambda container=container: is_healthy(container), PATIENCE, "a healthy container")
+        wait_until(lambda container=container: is_healthy(container), TIMEOUT_SECONDS, "a healthy container")
 
 
 def attempt(container, settings, *words, stdin=""):
     """Runs `cairn` in the container, with these client properties."""
     properties = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
     return subprocess.run(["docker", "exec", "--interactive", container, "cairn", *properties, *map(str, words)],
-                          input=stdin, capture_output=True, text=True, timeout=PATIENCE, check=False)
+                          input=stdin, capture_output=True, text=True, timeout=TIMEOUT_SECONDS, check=False)
 
 
 def call(container, settings, *words, stdin=""):
@@ -57,7 +61,7 @@ def call(container, settings, *words, stdin=""):
 
 
 def logs_in(container, address, settings):
-    """False only if the login is refused; any other failure fails the check."""
+    """False only if the login is rejected; any other failure fails the test."""
     done = attempt(container, settings, "-b", address, "feature", "list")
     is_accepted = done.returncode == 0 or "is a controller; brokers are at" in done.stderr
     assert is_accepted or "Authentication failed" in done.stderr, done
@@ -72,6 +76,7 @@ def single_node(variables, *options, command=()):
     try:
         wait_until_healthy(container)
         yield container
+        assert inspect(container)["State"]["Running"], "the node has exited"
     except BaseException:
         sys.stderr.write(log_of(container)[-4000:])
         raise
@@ -98,8 +103,8 @@ CERTIFICATE = TRUST | {"ssl.keystore.type": "PEM", "ssl.keystore.location": f"{B
 
 def check_certificate_is_required(container, address):
     call(container, client_settings("SSL", ssl=CERTIFICATE), "-b", address, "topic", "list")
-    refused = attempt(container, client_settings("SSL", ssl=TRUST), "-b", address, "--timeout", 5, "topic", "list")
-    assert refused.returncode != 0 and "certificate" in refused.stderr, refused
+    rejected = attempt(container, client_settings("SSL", ssl=TRUST), "-b", address, "--timeout", 5, "topic", "list")
+    assert rejected.returncode != 0 and "certificate" in rejected.stderr, rejected
 
 
 def bitnami_login(user, mechanism, protocol="SASL_SSL"):
@@ -116,9 +121,9 @@ def check_each_listener_has_its_own_users(container):
         assert accepting == [own], (user, accepting)
 
 
-def a_bitnami_cluster_applies_its_variables(folder):
+def test_a_bitnami_cluster_applies_its_variables(compose, folder):
     app = bitnami_login("app", SCRAM)
-    with Composition(find_compose(), "bitnami_secure_cluster", IMAGE) as composition:
+    with Composition(compose, "bitnami_secure_cluster", IMAGE) as composition:
         composition.environment["CERTIFICATES"] = str(bitnami_stores(folder / "cluster", *BITNAMI_BROKERS))
         containers = start_brokers(composition, *BITNAMI_BROKERS)
 
@@ -133,7 +138,7 @@ def a_bitnami_cluster_applies_its_variables(folder):
         check_each_listener_has_its_own_users(containers[0])
         assert all(logins_of_leaver()) and "leaver" in cairn("user", "list")
         cairn("user", "remove", "leaver")
-        wait_until(lambda: not any(logins_of_leaver()), PATIENCE, "the refusal of a removed user")
+        wait_until(lambda: not any(logins_of_leaver()), TIMEOUT_SECONDS, "the rejection of a removed user")
         composition("restart")
         wait_until_healthy(*containers)
         assert not any(logins_of_leaver()) and "leaver" not in cairn("user", "list")
@@ -147,7 +152,7 @@ def bitnami_node(protocol):
             "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP": f"CLIENT:{protocol},CONTROLLER:PLAINTEXT"}
 
 
-def bitnami_requires_client_certificates_unless_told_otherwise(folder):
+def test_bitnami_requires_client_certificates_by_default(folder):
     mounted = ("--volume", f"{bitnami_stores(folder / 'single', 'localhost')}:{BITNAMI_CERTIFICATES}:ro")
     for variables in ({}, {"KAFKA_TLS_CLIENT_AUTH": "none", "KAFKA_TLS_CLIENT_CLIENT_AUTH": "required"}):
         with single_node(bitnami_node("SSL") | variables, *mounted) as container:
@@ -156,7 +161,7 @@ def bitnami_requires_client_certificates_unless_told_otherwise(folder):
         call(container, client_settings("SSL", ssl=TRUST), "-b", "localhost:9092", "topic", "list")
 
 
-def bitnami_reads_a_mounted_jaas_file(folder):
+def test_bitnami_reads_a_mounted_jaas_file(folder):
     file = folder / "kafka_jaas.conf"
     file.write_text(f'KafkaServer {{\n  {MODULES["PLAIN"]} required username="broker" password="broker-secret"\n'
                     '    user_broker="broker-secret" user_app="app-secret";\n};\n')
@@ -174,13 +179,13 @@ def serves_metrics_to_its_network(container):
     return succeeds(*fetch, f"http://{network['IPAddress']}:9404/metrics")
 
 
-def the_admin_password_keeps_metrics_on_loopback(_):
+def test_the_admin_password_keeps_metrics_on_loopback(compose):
     secured = {"CAIRN_ADMIN_PASSWORD": PASSWORD}
     for variables, is_open in ((secured, False), (secured | {"KAFKA_CAIRN_HTTP_LISTENER": "0.0.0.0:9404"}, True)):
         with single_node(variables) as container:
             assert serves_metrics_to_its_network(container) == is_open, variables
             call(container, {}, "--command-config", f"{OWN_CERTIFICATES}/client.properties", "topic", "create", "t")
-    with Composition(find_compose(), "own_secure", IMAGE) as composition:
+    with Composition(compose, "own_secure", IMAGE) as composition:
         containers = start_brokers(composition, *BROKERS)
         assert not any(map(serves_metrics_to_its_network, containers))
         assert "nodes-log-in-as-admin" not in run("docker", "exec", containers[0], "ls", OWN_CERTIFICATES)
@@ -195,12 +200,15 @@ def start_brokers(composition, *services):
 
 
 def released_image():
+    if not (RELEASED / "bin/cairnd").exists():
+        skip("no released programs: scripts/fetch-clients --releases builds them")
     return built_image(f"{IMAGE}-released", RELEASED, RELEASED / "bin")
 
 
-def a_released_cluster_is_upgraded_and_gets_its_node_login(_):
+@pytest.mark.long
+def test_a_released_cluster_is_upgraded_and_gets_its_node_login(compose):
     alice = client_settings("SASL_SSL", SCRAM, user="alice", password="wonder")
-    with released_image() as old, Composition(find_compose(), "own_secure", old) as composition:
+    with released_image() as old, Composition(compose, "own_secure", old) as composition:
         todays_command = composition.command
         composition.command = [RELEASED / "docker" / word.name if word in OWN else word for word in todays_command]
         containers = start_brokers(composition, *BROKERS)
@@ -235,10 +243,11 @@ def a_released_cluster_is_upgraded_and_gets_its_node_login(_):
         assert not logs_in(containers[0], "broker-1:19092", {})
 
 
-def a_released_bitnami_cluster_is_upgraded(_):
+@pytest.mark.long
+def test_a_released_bitnami_cluster_is_upgraded(compose):
     """By the steps in CHANGELOG.md."""
     app = bitnami_login("app", SCRAM, "SASL_PLAINTEXT")
-    with released_image() as old, Composition(find_compose(), "bitnami_sasl_cluster", old) as composition:
+    with released_image() as old, Composition(compose, "bitnami_sasl_cluster", old) as composition:
         container, *_ = start_brokers(composition, *BITNAMI_BROKERS)
         call(container, app, "topic", "create", "t", "--replicas", 3, "-c", "min.insync.replicas=3")
         for upgrading in ("true", "false"):
@@ -261,10 +270,7 @@ def on_loopback(port, mechanism):
             "KAFKA_CAIRN_HTTP_LISTENER": f"127.0.0.1:{free_port()}", "KAFKA_SASL_ENABLED_MECHANISMS": mechanism}
 
 
-def an_https_provider_is_trusted_by_the_system_store(folder):
-    if not PYTHON.exists():
-        go_without("the identity provider", "PyJWT is not there: scripts/fetch-clients")
-        return
+def test_an_https_provider_is_trusted_by_the_system_store(folder):
     roots = run("docker", "run", "--rm", IMAGE, "grep", "-c", "BEGIN CERTIFICATE", "/etc/ssl/certs/ca-certificates.crt")
     assert int(roots) > 50, roots
     port = free_port()
@@ -275,45 +281,21 @@ def an_https_provider_is_trusted_by_the_system_store(folder):
             **{"KAFKA_" + key.upper().replace(".", "_"): value for key, value in EXPECTED.items()}}
         with single_node(variables, "--network", "host") as container:
             assert "certificate problem" in log_of(container)
-        authority = f"{provider.tls['ssl.truststore.location']}:/usr/local/share/ca-certificates/test.crt:ro"
-        with single_node(variables, "--network", "host", "--user", "0", "--volume", authority,
+        ca = f"{provider.tls['ssl.truststore.location']}:/usr/local/share/ca-certificates/test.crt:ro"
+        with single_node(variables, "--network", "host", "--user", "0", "--volume", ca,
                          command=("bash", "-c", "update-ca-certificates && exec /etc/kafka/docker/run")) as container:
             call(container, provider.login(), "-b", f"localhost:{port}", "topic", "create", "t")
 
 
-def kerberos_works_on_a_read_only_root(folder):
-    os.environ["PATH"] += ":/usr/sbin"
-    if not all(map(shutil.which, ("krb5kdc", "kadmin.local"))):
-        go_without("Kerberos", "MIT's KDC is not installed: scripts/test --with-clients")
-        return
-    realm = importlib.import_module("kerberos_test")  # its import creates the realm's folder
-    with contextlib.ExitStack() as cleanup:
-        cleanup.callback(shutil.rmtree, realm.HOME)
-        cleanup.callback(realm.start_kdc().kill)
-        run("chown", "1000", realm.HOME, realm.HOME / "service.keytab")
+def test_kerberos_works_on_a_read_only_root(folder):
+    with running_realm() as realm:
+        run("chown", "1000", realm.home, realm.home / "service.keytab")
         port = free_port()
         variables = on_loopback(port, "GSSAPI") | {
-            "KAFKA_LISTENER_NAME_CLIENT_GSSAPI_SASL_JAAS_CONFIG": realm.module("service", realm.PRINCIPALS["service"][1]),
-            "KAFKA_SASL_KERBEROS_SERVICE_NAME": "kafka", "KAFKA_OPTS": f"-Djava.security.krb5.conf={realm.HOME}/krb5.conf"}
+            "KAFKA_LISTENER_NAME_CLIENT_GSSAPI_SASL_JAAS_CONFIG": realm.module("service", LOCALHOST_SERVICE),
+            "KAFKA_SASL_KERBEROS_SERVICE_NAME": "kafka", "KAFKA_OPTS": realm.java_option}
         with single_node(variables, "--network", "host", "--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL",
-                         "--volume", f"{realm.HOME}:{realm.HOME}:ro") as container:
+                         "--volume", f"{realm.home}:{realm.home}:ro") as container:
             assert not succeeds("docker", "exec", container, "touch", "/var/tmp/file")
-            done = cairn_as(realm.login(folder, realm.module("alice")), f"localhost:{port}", "topic", "create", "t")
+            done = cairn_as(kerberos_login(folder, realm.module("alice")), f"localhost:{port}", "topic", "create", "t")
             assert done[0] == 0, done
-
-
-def main():
-    need_engine()
-    find_compose()
-    upgrades = [a_released_cluster_is_upgraded_and_gets_its_node_login, a_released_bitnami_cluster_is_upgraded]
-    if not (RELEASED / "bin/cairnd").exists():
-        go_without("the upgrades", "release 5b542d8 is not built: scripts/fetch-clients")
-        upgrades = []
-    with built_image(IMAGE):
-        run_checks(a_bitnami_cluster_applies_its_variables, bitnami_requires_client_certificates_unless_told_otherwise,
-                   bitnami_reads_a_mounted_jaas_file, the_admin_password_keeps_metrics_on_loopback,
-                   an_https_provider_is_trusted_by_the_system_store, kerberos_works_on_a_read_only_root, *upgrades)
-
-
-if __name__ == "__main__":
-    main()
