@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/assert.hpp>
 #include <cairn/base/version.hpp>
@@ -198,7 +200,7 @@ void take_one_value_each(CLI::App& app) {
 
 namespace {
 
-/// Omits command aliases from the help.
+/// Omits command aliases from the help, and lists related options in a fixed order.
 class HelpFormatter : public CLI::Formatter {
  public:
   HelpFormatter() { label("Positionals", "Arguments"); }
@@ -207,6 +209,25 @@ class HelpFormatter : public CLI::Formatter {
     CLI::detail::format_help(out, command->get_name(), command->get_description(),
                              get_column_width());
     return out.str();
+  }
+  std::string make_option_opts(const CLI::Option* option) const override {
+    std::string text = CLI::Formatter::make_option_opts(option);
+    sort_options(text, "Needs", option->get_needs());
+    sort_options(text, "Excludes", option->get_excludes());
+    return text;
+  }
+
+ private:
+  /// CLI11 orders the options after `label` by their addresses, which differ between runs.
+  void sort_options(std::string& text, const std::string& label,
+                    const std::set<CLI::Option*>& options) const {
+    const std::string heading = fmt::format(" {}:", get_label(label));
+    const std::size_t position = text.rfind(heading);
+    if (options.empty() || position == std::string::npos) return;
+    std::set<std::string> names;
+    for (const CLI::Option* option : options) names.insert(option->get_name());
+    const std::string sorted = fmt::format(" {}", fmt::join(names, " "));
+    text.replace(position + heading.size(), sorted.size(), sorted);
   }
 };
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cairn/runtime/asio.hpp>
@@ -205,6 +206,13 @@ TEST(CommandLine, has_help_as_a_command_too) {
     EXPECT_EQ(outcome.runs, 0);
     EXPECT_EQ(outcome.out, run_line(behind).out);
   }
+}
+
+TEST(CommandLine, lists_excluded_options_in_alphabetical_order) {
+  EXPECT_THAT(
+      run_line({"consume", "--help"}).out,
+      ::testing::HasSubstr("Excludes: --assignor --commit --exit --group --group-protocol "
+                           "--instance-id --isolation --partition --regex --session-timeout"));
 }
 
 void expect_examples(CLI::App& app, const std::string& path) {
