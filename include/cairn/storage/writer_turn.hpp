@@ -41,7 +41,7 @@ class WriterTurn {
 
   static constexpr std::uint8_t try_again_after = 31;  // appends
 
-  void pass_to_next();
+  void hand_on();
 
   bool taken_ = false;
   std::uint8_t until_gathering_ = try_again_after;

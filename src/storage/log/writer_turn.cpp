@@ -19,7 +19,7 @@ runtime::Task<> WriterTurn::wait_as_append(runtime::Waiter& waiter) {
 }
 
 /// The turn stays taken, and passes to the waiter that is woken.
-void WriterTurn::pass_to_next() {
+void WriterTurn::hand_on() {
   Waiters& next = changes_.empty() ? appends_ : changes_;
   if (next.empty()) {
     taken_ = false;
