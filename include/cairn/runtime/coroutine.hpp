@@ -88,7 +88,40 @@ struct Promise<void> : CalledFrame {
   void return_void() const noexcept {}
 };
 
+/// The awaiting coroutine without its type, so that await_suspend is compiled once per awaiter.
+struct Caller {
+  template <class CallerPromise>
+  Caller(std::coroutine_handle<CallerPromise> caller) noexcept  // NOLINT(*-explicit-constructor)
+      : frame(caller), state(caller.promise().state) {}
+
+  std::coroutine_handle<> frame;
+  TaskState* state;
+};
+
 }  // namespace detail
+
+/// Awaits a Task of any type, and leaves its result or exception in it for take_result(). With
+/// this, one coroutine can serve many result types. A default TaskEnd is ready at once.
+class TaskEnd {
+ public:
+  TaskEnd() = default;
+  TaskEnd(std::coroutine_handle<> frame, detail::CalledFrame& promise) noexcept
+      : frame_(frame), promise_(&promise) {}
+
+  bool await_ready() const noexcept { return !frame_; }
+  bool await_suspend(detail::Caller caller) const noexcept {
+    promise_->state = caller.state;
+    frame_.resume();
+    if (frame_.done()) return false;
+    promise_->caller = caller.frame;
+    return true;
+  }
+  void await_resume() const noexcept {}
+
+ private:
+  std::coroutine_handle<> frame_;
+  detail::CalledFrame* promise_ = nullptr;
+};
 
 template <class T>
 class [[nodiscard]] Task {
@@ -126,15 +159,13 @@ class [[nodiscard]] Task {
   bool valid() const noexcept { return static_cast<bool>(frame_); }
 
   bool await_ready() const noexcept { return false; }
-  template <class Promise>
-  bool await_suspend(std::coroutine_handle<Promise> caller) noexcept {
-    frame_.promise().state = caller.promise().state;
-    frame_.resume();
-    if (frame_.done()) return false;
-    frame_.promise().caller = caller;
-    return true;
-  }
-  T await_resume() {
+  bool await_suspend(detail::Caller caller) noexcept { return end().await_suspend(caller); }
+  T await_resume() { return take_result(); }
+
+  /// The Task must outlive the wait.
+  TaskEnd end() noexcept { return {frame_, frame_.promise()}; }
+  /// REQUIRES: end() was awaited, by the coroutine that calls this.
+  T take_result() {
     const Task ended = std::move(*this);
     promise_type& promise = ended.frame_.promise();
     if (promise.failed) detail::rethrow_from(*promise.state);

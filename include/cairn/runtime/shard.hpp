@@ -71,37 +71,60 @@ using Outcomes = std::conditional_t<std::is_void_v<T>, void, std::vector<T>>;
 
 struct NoValue {};
 
-/// What the two sides of a crossing share. `canceller` is used on the called side alone, `waiter`
-/// on the calling side alone.
-template <class T>
+/// A call on another shard without the types of its function and its result, so that the crossing
+/// is compiled once. Both shards share it. The virtual functions and `canceller` are used only on
+/// the called shard; `finished` and `waiter` only on the calling shard.
 struct Crossing {
-  std::optional<std::conditional_t<std::is_void_v<T>, NoValue, T>> value;
+  virtual ~Crossing() = default;
+  /// Calls the function.
+  virtual TaskEnd start() = 0;
+  /// Stores the result, once the TaskEnd was awaited.
+  virtual void finish() = 0;
+  /// Destroys the function and its task, also if the task has not ended.
+  virtual void discard() = 0;
+
   Canceller canceller;
-  bool finished = false;  // calling side
+  bool finished = false;
   Waiter* waiter = nullptr;
 };
 
-template <class T, class F>
-Task<> serve_crossing(std::shared_ptr<Crossing<T>> crossing, Context& caller, F f) {
-  constexpr bool is_awaited = OutcomeOf<F>::is_awaited;
-  if constexpr (!std::is_void_v<T> && is_awaited) {
-    crossing->value.emplace(co_await f());
-  } else if constexpr (!std::is_void_v<T>) {
-    crossing->value.emplace(f());
-  } else {
+template <class F>
+struct CrossingOf final : Crossing {
+  using T = typename OutcomeOf<F>::type;
+  static constexpr bool is_awaited = OutcomeOf<F>::is_awaited;
+
+  explicit CrossingOf(F&& f) : function(std::move(f)) {}
+
+  TaskEnd start() override {
     if constexpr (is_awaited) {
-      co_await f();
-    } else {
-      f();
+      task = (*function)();
+      return task.end();
     }
-    crossing->value.emplace();
+    return {};
   }
-  crossing->canceller.release();
-  caller.run_later([crossing = std::move(crossing)] {
-    crossing->finished = true;
-    crossing->waiter->wake(Wake::woken);
-  });
-}
+  void finish() override {
+    if constexpr (std::is_void_v<T> && is_awaited) {
+      task.take_result();
+    } else if constexpr (std::is_void_v<T>) {
+      (*function)();
+    } else if constexpr (is_awaited) {
+      value.emplace(task.take_result());
+    } else {
+      value.emplace((*function)());
+    }
+  }
+  void discard() override {
+    task = {};
+    function.reset();
+  }
+
+  std::optional<F> function;
+  std::conditional_t<is_awaited, Task<T>, NoValue> task;
+  std::optional<std::conditional_t<std::is_void_v<T>, NoValue, T>> value;
+};
+
+/// Returns once the call has ended on `to`. The caller keeps its own reference to `crossing`.
+Task<> cross(Shard& from, Shard& to, const std::shared_ptr<Crossing>& crossing);
 
 }  // namespace detail
 
@@ -118,23 +141,10 @@ Task<typename detail::OutcomeOf<F>::type> call_on(Shard& from, Shard& to, F f) {
       co_return f();
     }
   }
-  auto crossing = std::make_shared<detail::Crossing<T>>();
-  Waiter waiter;
-  crossing->waiter = &waiter;
-  // The pointer is moved there and back, so that its count changes on this thread alone.
-  post(to, [crossing, &to, &from, f = std::move(f)]() mutable {
-    Canceller& canceller = crossing->canceller;
-    to.tasks().start(
-        detail::serve_crossing<T, F>(std::move(crossing), from.context(), std::move(f)), canceller);
-  });
-  co_await waiter.suspend();
-  if (!crossing->finished) {  // cancelled: tell the other side, then wait for it all the same
-    post(to, [crossing] { crossing->canceller.cancel(); });
-    Waiter last;
-    crossing->waiter = &last;
-    co_await last.suspend(Cancellation::ignored);
-  }
-  if constexpr (!std::is_void_v<T>) co_return std::move(*crossing->value);
+  auto* const call = new detail::CrossingOf<F>(std::move(f));
+  const std::shared_ptr<detail::Crossing> crossing(static_cast<detail::Crossing*>(call));
+  co_await detail::cross(from, to, crossing);
+  if constexpr (!std::is_void_v<T>) co_return std::move(*call->value);
 }
 
 namespace detail {

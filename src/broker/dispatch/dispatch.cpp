@@ -6,15 +6,6 @@
 
 namespace cairn::broker {
 
-bool detail::failed(const protocol::ProduceResponse& response) {
-  for (const auto& topic : response.responses) {
-    for (const auto& partition : topic.partition_responses) {
-      if (partition.error_code != ErrorCode::none) return true;
-    }
-  }
-  return false;
-}
-
 std::span<const Route> routes() {
   static const std::vector<Route> all = [] {
     std::vector<Route> found;

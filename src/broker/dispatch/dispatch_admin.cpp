@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "exchange.hpp"
 #include "handlers/admin/admin.hpp"
 #include "handlers/by_controller.hpp"
 #include "handlers/security/delegation_tokens.hpp"
-#include "route.hpp"
 
 namespace cairn::broker {
 

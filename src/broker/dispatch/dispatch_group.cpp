@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "exchange.hpp"
 #include "handlers/group/group.hpp"
 #include "handlers/transaction/transactions.hpp"
-#include "route.hpp"
 
 namespace cairn::broker {
 

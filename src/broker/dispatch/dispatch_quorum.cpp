@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "exchange.hpp"
 #include "handlers/by_controller.hpp"
 #include "handlers/envelope.hpp"
-#include "route.hpp"
 
 namespace cairn::broker {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "exchange.hpp"
 #include "handlers/session.hpp"
-#include "route.hpp"
 
 namespace cairn::broker {
 

@@ -4,7 +4,8 @@
 // advertised, if and only if it has a Route. Each dispatch_*.cpp lists one slice of the table.
 #pragma once
 
-#include <array>
+#include <memory>
+#include <optional>
 #include <span>
 
 #include <cairn/base/log.hpp>
@@ -37,13 +38,43 @@ struct Served {
   Duration pause{};                                // the client's throttle time
 };
 
-struct Route {
-  using Serve = runtime::Task<Result<Served>> (*)(Broker&, RequestContext&, ClientSoftware&,
-                                                  BytesView body);
+/// One request and its response without their types, so that serve_route() is compiled once for all
+/// APIs. exchange.hpp implements it. The functions are called in this order.
+class Exchange {
+ public:
+  struct Traits {
+    bool expects_response = true;  // false: a Produce with acks=0
+    bool from_follower = false;
+  };
 
-  protocol::ApiKey key;
-  Serve serve;
+  virtual ~Exchange() = default;
+
+  virtual Result<Traits> decode(BytesView body, std::int16_t version, ClientSoftware& software) = 0;
+  /// Limits a fetch to the client's quota.
+  virtual void bound(RequestResources& resources, Instant now) = 0;
+  /// Nothing if the API is not administrative.
+  virtual std::optional<AuditActions> actions(const Broker& broker, const Caller& caller) const = 0;
+  /// Authorizes the request and starts its handler.
+  virtual runtime::TaskEnd start(Broker& broker, const RequestContext& context) = 0;
+  /// Takes the handler's response, once the TaskEnd was awaited.
+  virtual void finish() = 0;
+  /// Drops fetched records that exceed the client's quota.
+  virtual void withhold(RequestResources& resources, Instant now) = 0;
+  /// Whether a Produce failed.
+  virtual bool has_failed() const = 0;
+  virtual Served encode(const RequestContext& context) const = 0;
+  /// Null if the response has no such field.
+  virtual std::int32_t* throttle_time_ms() = 0;
 };
+
+struct Route {
+  protocol::ApiKey key;
+  std::unique_ptr<Exchange> (*create_exchange)();
+};
+
+runtime::Task<Result<Served>> serve_route(const Route& route, Broker& broker,
+                                          RequestContext& context, ClientSoftware& software,
+                                          BytesView body);
 
 /// Whether an API that has a Route is served on such a listener.
 inline bool is_served(const protocol::ApiEntry& api, bool controller_listener) {
@@ -64,161 +95,19 @@ std::span<const Route> quorum_routes();
 
 namespace detail {
 
-inline void remember(ClientSoftware& software, const protocol::ApiVersionsRequest& request) {
-  software = {request.client_software_name, request.client_software_version};
-}
-template <class Request>
-void remember(ClientSoftware&, const Request&) {}
-
-/// A Produce with acks=0 has no response. A failure is reported by closing the connection.
-template <class Request>
-bool expects_response(const Request&) {
-  return true;
-}
-inline bool expects_response(const protocol::ProduceRequest& request) { return request.acks != 0; }
-
-template <class Response>
-bool failed(const Response&) {
-  return false;
-}
-bool failed(const protocol::ProduceResponse& response);
-
-template <class Request>
-bool is_from_follower(const Request&) {
-  return false;
-}
-inline bool is_from_follower(const protocol::FetchRequest& request) {
-  return request.replica_id >= 0 || request.replica_state.replica_id >= 0;
-}
-
-/// Whether the request counts against the client's quotas. Inter-broker requests do not. Without an
-/// authorizer, only the listener distinguishes a follower from a client that claims to be one.
-inline bool counts(const Broker& broker, const RequestContext& context, bool from_follower) {
-  if (context.resources.charge == nullptr || !broker.has_quotas()) return false;
-  if (protocol::api_entry(context.api_key).cluster_action) return false;
-  return !from_follower || !(broker.config.authorizer.enabled ||
-                             context.caller.listener == broker.config.inter_broker_listener_name);
-}
+/// Returns the position of the frame's length.
+std::size_t begin_response(protocol::Writer& writer, protocol::ApiKey key, std::int16_t version,
+                           std::int32_t correlation_id);
+Served end_response(protocol::Writer&& writer, std::size_t length, std::int16_t version);
 
 template <class Response>
 Served encode(const Response& response, std::int16_t version, std::int32_t correlation_id) {
   protocol::Writer writer;
-  const std::size_t length = writer.reserve_length();
-  protocol::write_response_header(writer, Response::api_key, version, correlation_id);
+  const std::size_t length = begin_response(writer, Response::api_key, version, correlation_id);
   write(writer, response, version);
-  // A field that this version cannot encode is omitted: a partial response is better than none.
-  if (!writer.ok()) {
-    logging::warn("response omits a field that this version cannot encode version={} field={}",
-                  version, writer.refusal());
-  }
-  writer.set_length(length);
-  Served served{.errors = writer.take_errors()};
-  served.frame = std::move(writer).finish();
-  return served;
-}
-
-/// Trailing bytes are ignored, as in Kafka: librdkafka 2.16 sends some after Metadata v13.
-template <class Request>
-Result<Request> decode_request(BytesView body, std::int16_t version) {
-  protocol::Reader reader(body, protocol::request_memory(body.size()));
-  Request request;
-  read(reader, request, version);
-  if (!reader.ok()) return fail(ErrorCode::invalid_request, reader.why());
-  return request;
+  return end_response(std::move(writer), length, version);
 }
 
 }  // namespace detail
-
-template <class Request>
-runtime::Task<typename Request::Response> answer_permitted(Broker& broker, Access access,
-                                                           const RequestContext& context,
-                                                           Request request) {
-  auto permitted = authorize(access, request, context.version);
-  if (permitted.refusal) co_return *std::move(permitted.refusal);
-  auto response = co_await answer(broker, context, std::move(request));
-  if (permitted.amend) permitted.amend(response);
-  co_return response;
-}
-
-template <class Request>
-runtime::Task<typename Request::Response> answer_caller(Broker& broker,
-                                                        const RequestContext& context,
-                                                        Request request) {
-  if constexpr (PermittedByBroker<Request>) {
-    if (broker.config.authorizer.enabled) {
-      Access access(broker.config, broker.image(), context, DecidedBy::broker);
-      access.count_denials_in(broker.refusals, broker.now());
-      access.record_denials_on(broker.shard);
-      if (access.is_limited()) {
-        return answer_permitted(broker, std::move(access), context, std::move(request));
-      }
-    }
-  }
-  return answer(broker, context, std::move(request));
-}
-
-/// Sets the throttle time to the longer of the client's and the controller's. The response's size
-/// counts against the quota, so the response is encoded again if the throttle time rises.
-template <class Response>
-void apply_throttle(Broker& broker, const RequestContext& context, bool counts, Response& response,
-                    Served& served) {
-  using std::chrono::milliseconds;
-  if constexpr (requires { response.throttle_time_ms; }) {
-    served.pause = milliseconds(response.throttle_time_ms);
-  }
-  if (!counts) return;
-  const std::size_t bytes = served.frame ? served.frame->size() : 0;
-  const Duration wait = context.resources.charge->close(broker, context.api_key, bytes);
-  if (wait <= served.pause) return;
-  served.pause = wait;
-  if constexpr (requires { response.throttle_time_ms; }) {
-    response.throttle_time_ms =
-        static_cast<std::int32_t>(std::chrono::ceil<milliseconds>(wait).count());
-    if (!served.frame) return;
-    Served again = detail::encode(response, context.version, context.correlation_id);
-    served.frame = std::move(again.frame);
-  }
-}
-
-template <class Request>
-runtime::Task<Result<Served>> serve(Broker& broker, RequestContext& context,
-                                    ClientSoftware& software, BytesView body) {
-  CO_TRY(Request request, detail::decode_request<Request>(body, context.version));
-  detail::remember(software, request);
-  const bool wanted = detail::expects_response(request);
-  const bool from_follower = detail::is_from_follower(request);
-  const bool counts = detail::counts(broker, context, from_follower);
-  if (counts) {
-    ClientQuotas& account = context.resources.charge->account;
-    if (!account.is_current(broker, context.caller)) {
-      co_await account.look_up(broker, context.caller);
-    }
-    detail::bound(request, context.resources, broker.now());
-    context.resources.charge->open(broker, context.api_key);
-  }
-  AuditActions actions;
-  if constexpr (Administrative<Request>) {
-    if (is_audited(broker.config, context.caller)) actions = actions_to_audit(request);
-  }
-  typename Request::Response response = co_await answer_caller(broker, context, std::move(request));
-  if (counts) detail::withhold(response, context.resources, broker.now());
-  Served served;
-  if (wanted || detail::failed(response)) {
-    served = detail::encode(response, context.version, context.correlation_id);
-  }
-  if constexpr (Administrative<Request>) audit_actions(context, std::move(actions), served.errors);
-  served.from_follower = from_follower;
-  apply_throttle(broker, context, counts, response, served);
-  if (!wanted && served.frame) {
-    served.frame.reset();
-    served.close = true;
-  }
-  co_return served;
-}
-
-template <class... Requests>
-constexpr std::array<Route, sizeof...(Requests)> routes_of() {
-  return {Route{Requests::api_key, &serve<Requests>}...};
-}
 
 }  // namespace cairn::broker

@@ -91,7 +91,7 @@ runtime::Task<protocol::EnvelopeResponse> handle(Broker& broker, const RequestCo
   inner.resources.charge = nullptr;  // the broker that forwards has its client's account
   inner.caller.forwarded = true;
   ClientSoftware software;
-  Result<Served> served = co_await route->serve(broker, inner, software, reader.rest());
+  Result<Served> served = co_await serve_route(*route, broker, inner, software, reader.rest());
   if (!served || !served->frame) co_return refuse(ErrorCode::invalid_request);
   if (std::ranges::find(served->errors, ErrorCode::not_controller) != served->errors.end()) {
     co_return refuse(ErrorCode::not_controller);

@@ -102,8 +102,9 @@ runtime::Task<typename Request::Response> decide(const config::ServerConfig& con
 template <class Method, class Request>
 runtime::Task<typename Request::Response> decide_or_forward(const config::ServerConfig& config,
                                                             controller::Controller& controller,
-                                                            Method method, RequestContext context,
-                                                            Request request, Duration limit) {
+                                                            Method method,
+                                                            const RequestContext& context,
+                                                            Request& request, Duration limit) {
   using Response = typename Request::Response;
   runtime::Clock& clock = controller.shard().clock();
   const Instant deadline = clock.now() + limit;
@@ -136,10 +137,9 @@ runtime::Task<typename Request::Response> on_active_controller(Broker& broker, M
                                                                Duration limit = forwarding_limit) {
   const Instant began = broker.now();
   Duration* const waited = std::exchange(context.resources, {}).waited;
-  auto call = [&config = broker.config, &controller = broker.controller, method,
-               context = std::move(context), request = std::move(request), limit]() mutable {
-    return detail::decide_or_forward(config, controller, method, std::move(context),
-                                     std::move(request), limit);
+  auto call = [&config = broker.config, &controller = broker.controller, method, &context, &request,
+               limit] {
+    return detail::decide_or_forward(config, controller, method, context, request, limit);
   };
   auto task = on_controller(broker, std::move(call));
   auto answer = co_await std::move(task);

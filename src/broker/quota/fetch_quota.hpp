@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How consumer_byte_rate applies to Fetch and ShareFetch: bound() limits a request before its
 // handler runs, and withhold() drops the response's records if the quota is exceeded. Both do
-// nothing for other APIs. Used by dispatch/route.hpp.
+// nothing for other APIs. Used by dispatch/exchange.hpp.
 #pragma once
 
 #include "authorization/permits.hpp"

@@ -205,7 +205,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
     if (!charge.holds_next_back()) next_may_start.set();
   };
   Result<Served> served =
-      co_await route->serve(service_->broker(), context, software_, reader.rest());
+      co_await serve_route(*route, service_->broker(), context, software_, reader.rest());
   if (!served) co_return refuse(&*header, served.error().why);
   const std::size_t response_bytes = served->frame ? served->frame->size() : 0;
   answered_ = service_->broker().now();

@@ -2,7 +2,7 @@
 // Sends the parts of a request to the data shards that own them, and merges the responses. Each
 // remote part costs one cross-shard call. The connection's resources stay on its shard: a part
 // posts a message there when the next request may start, and when the request's memory can be
-// released. Used by route.hpp.
+// released. Used by dispatch/exchange.hpp.
 #pragma once
 
 #include <functional>
@@ -80,12 +80,18 @@ runtime::Task<> submit_to(Broker& here, SentPart<Request> part, Serve serve) {
   return runtime::call_on(here.shard, part.there.shard, [part, serve] { return serve(part); });
 }
 
+/// Only Produce is frequent enough to justify the compile time of a small_vector.
+template <class Response>
+using PartResponses =
+    std::conditional_t<std::same_as<Response, protocol::ProduceResponse>,
+                       boost::container::small_vector<Response, 2>, std::vector<Response>>;
+
 /// `send(part)` returns the task that serves a SentPart on its shard. All parts have been sent when
 /// the calling task first suspends.
 template <class Request, class Send>
 runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<Request>& parts,
                                                    Send send) {
-  boost::container::small_vector<typename Request::Response, 2> answers(parts.size());
+  PartResponses<typename Request::Response> answers(parts.size());
   const auto crossing = [&](std::size_t i) {
     const int shard = parts[i].shard;
     return send(SentPart<Request>{.there = *whole.here().shards[static_cast<std::size_t>(shard)],
