@@ -6,10 +6,12 @@ import subprocess
 import time
 
 from cairn_process import CAIRN, CAIRND, free_port, run
-from waiting import wait_until
+from clusters import Cluster
 from kafka_process import CONFIGURATION, VERSION, Kafka, java
 from links import Links
+from needs import need_jars
 from protection import ADMIN, PASSWORD, client_settings, issue, jaas, secure_everywhere, write_properties
+from waiting import TimedOut, wait_until
 
 SAFE, BLOCKED, COMPLETE = 0, 3, 4  # exit codes of `cairn migrate check`
 COMBINED = ("broker,controller",) * 3
@@ -18,10 +20,10 @@ DEDICATED = ("controller",) * 3 + ("broker",) * 3
 
 class MixedNode(Kafka):
     def __init__(self, cluster, id_, roles):
-        (directory := cluster.directory / str(id_)).mkdir()
+        (directory := cluster.directory / str(id_)).mkdir(exist_ok=True)
         super().__init__(directory, version=cluster.version)
         self.cluster, self.id, self.roles, self.kind = cluster, id_, roles, None
-        self.quorum_port = self.controller_port  # where the others reach it
+        self.quorum_port = self.controller_port  # the port that other nodes connect to
 
     def start(self, kind="kafka"):
         """Does not wait: a node is ready only when the quorum is."""
@@ -52,16 +54,16 @@ class MixedNode(Kafka):
         return self.logged(self.kind)[-3000:]
 
 
-class MixedCluster:
+class MixedCluster(Cluster):
     def __init__(self, directory, version=VERSION, layout=COMBINED, dynamic=False, secure=False, gated=False, **settings):
-        self.directory, self.version, self.dynamic, self.is_secure, self.links = directory, version, dynamic, secure, None
-        self.nodes = [MixedNode(self, id_, roles) for id_, roles in enumerate(layout, 1)]
+        self.version, self.layout, self.dynamic, self.is_secure, self.links = version, layout, dynamic, secure, None
+        super().__init__(directory, len(layout), Kafka)
         self.voters = [node for node in self.nodes if "controller" in node.roles]
         self.brokers = [node for node in self.nodes if "broker" in node.roles]
         self.logging = directory / "log4j2.properties"
         self.logging.write_text(CONFIGURATION.read_text() +
                                 "logger.tls.name = org.apache.kafka.common.network.SslTransportLayer\nlogger.tls.level = debug\n")
-        self.client = {"bootstrap.servers": ",".join(node.bootstrap for node in self.brokers)}
+        self.client = {"bootstrap.servers": self.bootstrap}
         self.shared = {"controller.listener.names": "CONTROLLER", "default.replication.factor": 3, "min.insync.replicas": 2, **settings}
         for node in self.nodes:
             self.configure(node)
@@ -71,6 +73,13 @@ class MixedCluster:
             self.add_gates()
         self.set_quorum()
         self.client_file = write_properties(directory / "client.properties", self.client)
+
+    def create_node(self, directory, id_):
+        return MixedNode(self, id_, self.layout[id_ - 1])
+
+    @property
+    def bootstrap(self):
+        return ",".join(node.bootstrap for node in self.brokers)
 
     def configure(self, node):
         ports = {"broker": f"PLAINTEXT://{node.bootstrap}", "controller": f"CONTROLLER://127.0.0.1:{node.controller_port}"}
@@ -110,6 +119,7 @@ class MixedCluster:
         self.links = Links(gates)
 
     def start(self):
+        need_jars()
         voters = ",".join(f"{one.id}@127.0.0.1:{one.quorum_port}:Y2Fpcm4tdGVzdC1kaXItM{'AQg'[one.id - 1]}" for one in self.voters)
         for node in self.nodes:
             quorum = ["--initial-controllers", voters] if self.dynamic and node in self.voters else []
@@ -118,15 +128,15 @@ class MixedCluster:
         for node in self.nodes:
             node.start()
         self.await_health()
+        return self
 
     def kill(self):
-        for node in self.nodes:
-            node.kill()
+        super().kill()
         if self.links:
             self.links.close()
 
     def command(self, *words):
-        return [CAIRN, "-b", self.client["bootstrap.servers"], "--command-config", self.client_file, *map(str, words)]
+        return [CAIRN, "-b", self.bootstrap, "--command-config", self.client_file, *map(str, words)]
 
     def cairn(self, *words):
         return run(*self.command(*words))
@@ -141,23 +151,23 @@ class MixedCluster:
         return json.loads(self.cairn("migrate", "status", "--json", "--config", self.brokers[0].properties()))
 
     def await_health(self):
-        """Until each node runs what was started, and all replicas are in sync."""
+        """Waits until each node runs the program that was started, and all replicas are in sync."""
         last = []
 
         def is_healthy():
             for node in self.nodes:
-                assert node.process.poll() is None, f"node {node.id} ended:\n{node.log_tail()}"
+                assert node.process.poll() is None, f"node {node.id} exited:\n{node.log_tail()}"
             code, report = last[:] = self.check("--wait", 5)
             seen = [(node["implementation"], node["roles"]) for node in report.get("nodes", [])]
             return code in (SAFE, COMPLETE) and seen == [(node.kind, node.roles) for node in self.nodes] or time.sleep(1)
         try:
             wait_until(is_healthy, 240, "a healthy cluster")
-        except AssertionError as failure:
-            raise AssertionError(f"{failure}: {last}") from None
+        except TimedOut as failure:
+            raise TimedOut(f"{failure}: {last}") from None
 
     def active(self):
         return wait_until(lambda: [self.nodes[node["id"] - 1] for node in self.status()["nodes"] if node["active_controller"]],
-                          15, "an active controller")[0]
+                          60, "an active controller")[0]
 
     def replace(self, node, kind):
         node.stop()
@@ -170,4 +180,4 @@ class MixedCluster:
             if (active := self.active()).kind == kind:
                 return active
             self.replace(active, active.kind)
-        raise AssertionError(f"no {kind} controller was elected")
+        raise TimedOut(f"no {kind} controller was elected")

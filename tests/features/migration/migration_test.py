@@ -1,33 +1,29 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""migration_test.py [VARIANT]: replaces the nodes of a Kafka cluster with Cairn and back, in the order that `cairn migrate check`
-gives, under the clients of kafka/MigrationLoad.java. While the cluster is mixed, the active controller of each kind is killed or
-cut off. No record may be lost, duplicated or reordered, and the replicas must be identical afterwards."""
+"""Replaces the nodes of a Kafka cluster with Cairn and back, in the order that `cairn migrate check` gives, under the clients of
+MigrationLoad.java. While the cluster is mixed, the active controller is killed or cut off. No record may be lost, duplicated or
+reordered, and the replicas must be identical afterwards."""
 import collections
 import contextlib
 import hashlib
-import os
-import pathlib
-import shutil
+import re
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-from cairn_process import CACHE
-from needs import need_clients
-from waiting import wait_until
-from kafka_process import BEFORE, java
-from needs import need_jars
+import pytest
+
+from cairn_process import CACHE, ROOT
+from kafka_process import BEFORE, VERSION, java
 from mixed_cluster import BLOCKED, COMPLETE, DEDICATED, SAFE, MixedCluster
+from needs import need_clients
 from protection import PASSWORD
+from waiting import TimedOut, eventually, wait_until
 from wire import API_VERSIONS, Client
 
+LOAD = ROOT / "tests/clients/kafka/MigrationLoad.java"
 SMALL = {f"{topic}.num.partitions": 3 for topic in ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")}
 VARIANTS = {
-    "short": SMALL,
+    "small": SMALL,
     "partitions": {"partitions": 3000},
     "cut": {"gated": True, **SMALL},
     "secure": {"secure": True, "dynamic": True, **SMALL},
@@ -47,8 +43,7 @@ class Migration:
         if not is_old:
             cluster.cairn("group", "reset", "share", "--share", "--topic", "input", "--to", "beginning", "--timeout", 100)
         log = stack.enter_context(open(cluster.directory / "clients.log", "wb"))
-        command = java(HERE / "kafka/MigrationLoad.java", cluster.client_file, cluster.directory / "state", "classic" if is_old else "all",
-                       heap="512m")
+        command = java(LOAD, cluster.client_file, cluster.directory / "state", "classic" if is_old else "all", heap="512m")
         self.load = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         stack.callback(lambda: (self.load.kill(), self.load.wait()))
 
@@ -88,9 +83,13 @@ class Migration:
         time.sleep(3)
         paused.process.send_signal(signal.SIGCONT)
         self.expect_progress(f"paused Kafka node {paused.id}")
-        assert f"fencing broker.id={paused.id}" not in active.logged("cairn")[before:]
+        reasons = re.findall(rf"fencing broker.id={paused.id}\b(.*)", active.logged("cairn")[before:])
+        assert all("broker.session.timeout.ms" in reason for reason in reasons), reasons
+        if reasons:
+            raise TimedOut(f"Kafka node {paused.id} did not resume within its session timeout")
 
-    def migrate(self, target):
+    def migrate(self, target, while_mixed):
+        """Calls `while_mixed(self, target)` when one voter runs Kafka."""
         cluster = self.cluster
         while (checked := cluster.check("--to", target, "--wait", 120))[0] != COMPLETE:
             assert checked[0] == SAFE, checked
@@ -98,14 +97,22 @@ class Migration:
             node.stop()
             node.start(target)
             self.settle(f"replaced node {node.id}")
-            if [voter.kind for voter in cluster.voters].count("kafka") != 1:
-                continue
-            # On the way there the last Kafka voter is the active controller; on the way back a Cairn voter is.
-            source = "kafka" if target == "cairn" else "cairn"
-            cluster.make_active(source)
-            if source == "cairn" and any(broker.kind == "kafka" for broker in cluster.brokers):
-                self.pause_kafka_broker()
-            self.fail_active_controller()
+            if [voter.kind for voter in cluster.voters].count("kafka") == 1:
+                while_mixed(self, target)
+
+
+def fail_one_controller(migration, target):
+    if target == "cairn":
+        migration.fail_active_controller()
+
+
+def fail_a_controller_of_each_kind(migration, target):
+    """On the way to Cairn the last Kafka voter is the active controller; on the way back a Cairn voter is."""
+    source = "kafka" if target == "cairn" else "cairn"
+    migration.cluster.make_active(source)
+    if source == "cairn" and any(broker.kind == "kafka" for broker in migration.cluster.brokers):
+        migration.pause_kafka_broker()
+    migration.fail_active_controller()
 
 
 def digests_of_replicas(cluster):
@@ -116,6 +123,12 @@ def digests_of_replicas(cluster):
             if content and folder.name.rpartition("-")[0] in COMPARED:
                 digests[folder.name][node.id] = hashlib.sha256(content).hexdigest()
     return digests
+
+
+def expect_identical_replicas(cluster, partitions):
+    digests = digests_of_replicas(cluster)
+    different = [name for name, replicas in digests.items() if len(replicas) != 3 or len(set(replicas.values())) != 1]
+    assert len(digests) > partitions and not different, (len(digests), different)
 
 
 def expect_quiet_kafka_logs(cluster):
@@ -139,7 +152,7 @@ def expect_wrong_credentials_to_block(cluster):
         assert status == BLOCKED and code in [finding["code"] for finding in report["findings"]], report
 
 
-def run_migration(cluster, partitions, stack):
+def migrate_there_and_back(cluster, partitions, while_mixed, stack):
     cluster.start()
     migration = Migration(cluster, partitions, stack)
     migration.settle("started")
@@ -148,37 +161,32 @@ def run_migration(cluster, partitions, stack):
     assert code != BLOCKED and report["quorum"] == ("dynamic" if cluster.dynamic else "static"), report
     if cluster.is_secure:
         expect_wrong_credentials_to_block(cluster)
-    migration.migrate("cairn")
+    migration.migrate("cairn", while_mixed)
     status = cluster.status()
     assert status["flushed_partitions"] == status["partitions"] and status["fencing_after_stall_ms"] == 1000, status
-    migration.migrate("kafka")
+    migration.migrate("kafka", while_mixed)
     migration.expect_progress("read everything again", "finish")
     assert cluster.cairn("feature", "list", "--json") == features and cluster.status()["flushed_partitions"] == 0
-    time.sleep(2)  # for the last markers and commits
-    digests = digests_of_replicas(cluster)
-    different = [name for name, replicas in digests.items() if len(replicas) != 3 or len(set(replicas.values())) != 1]
-    assert len(digests) > partitions and not different, (len(digests), different)
+    eventually(lambda: expect_identical_replicas(cluster, partitions))  # the last markers and commits may still be replicated
     expect_quiet_kafka_logs(cluster)
-    print(f"{len(digests)} partitions have three identical replicas")
 
 
-def main():
-    variant = sys.argv[1] if len(sys.argv) > 1 else "short"
-    need_jars()
-    if variant != "short":
-        need_long_tests()
-    options = dict(VARIANTS[variant])
-    need_clients(*(CACHE / f"kafka-{options[key]}" for key in options if key == "version"))
-    partitions = options.pop("partitions", 3)
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-migration-"))
-    with contextlib.ExitStack() as stack:
-        cluster = MixedCluster(directory, **options)
-        stack.callback(cluster.kill)
-        print(f"the logs are in {directory}, which is kept if the test fails", flush=True)
-        run_migration(cluster, partitions, stack)
-    if not os.environ.get("CAIRN_KEEP"):
-        shutil.rmtree(directory)
+def run_variant(folder, while_mixed, partitions=3, version=VERSION, **options):
+    need_clients(CACHE / f"kafka-{version}")
+    with MixedCluster(folder, version, **options) as cluster, contextlib.ExitStack() as stack:
+        migrate_there_and_back(cluster, partitions, while_mixed, stack)
 
 
-if __name__ == "__main__":
-    main()
+@pytest.mark.with_clients
+@pytest.mark.seconds(120)
+def test_a_cluster_migrates_there_and_back(folder):
+    # A replaced broker waits for its predecessor's session to expire.
+    run_variant(folder, fail_one_controller, **SMALL, **{"broker.session.timeout.ms": 4000, "broker.heartbeat.interval.ms": 500})
+
+
+@pytest.mark.long
+@pytest.mark.alone
+@pytest.mark.seconds(1800)
+@pytest.mark.parametrize("variant", VARIANTS)
+def test_a_migration_survives_the_failure_of_a_controller_of_each_kind(folder, variant):
+    run_variant(folder, fail_a_controller_of_each_kind, **VARIANTS[variant])

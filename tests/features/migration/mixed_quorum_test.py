@@ -1,34 +1,32 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a mixed cluster needs beside the replacement of nodes: new nodes, voter updates, Kafka's dynamic keys, and a clear
-refusal that leaves Kafka's directory as it was."""
+"""What a mixed cluster needs besides the replacement of nodes: new nodes, voter updates, Kafka's dynamic keys, and a failed
+start that names its cause and leaves Kafka's directory unchanged."""
 import json
-import os
-import pathlib
 import subprocess
-import sys
 import time
 
+import pytest
+
 from cairn_process import CAIRN, CAIRND, free_port, run
-from waiting import wait_until
-from checks import run_checks
+from command_line import Cli
 from kafka_process import Kafka, tool
-from needs import need_jars
 from mixed_cluster import BLOCKED, MixedCluster, MixedNode
+from needs import need_jars
+from protection import running
+from waiting import wait_until
 
 
-def a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing(folder):
+@pytest.mark.with_clients
+@pytest.mark.seconds(15)
+def test_a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing(folder):
+    need_jars()
     node = Kafka(folder)
     node.format()
-    node.start()
-    try:
+    with running(node):
         tool("configs", "--bootstrap-server", node.bootstrap, "--alter", "--broker", 1, "--add-config",
              "listener.name.plaintext.ssl.provider=Other")
-        done = subprocess.run([CAIRN, "-b", node.bootstrap, "migrate", "check", "--json", "--accept-downtime"],
-                              capture_output=True, check=False)
-        blockers = [one for one in json.loads(done.stdout)["findings"] if one["severity"] == "blocker"]
-        assert done.returncode == BLOCKED and [one["code"] for one in blockers] == ["config-rejected"], done.stdout
-    finally:
+        report = Cli(node.bootstrap).json("migrate", "check", "--accept-downtime", code=BLOCKED)
+        assert [one["code"] for one in report["findings"] if one["severity"] == "blocker"] == ["config-rejected"], report
         node.stop()
 
     def files():
@@ -46,7 +44,7 @@ def move_controller(cluster, node):
     node.controller_port = free_port()
     node.settings["listeners"] = f"PLAINTEXT://{node.bootstrap},CONTROLLER://127.0.0.1:{node.controller_port}"
     node.start(node.kind)
-    words = ("kafka-metadata-quorum", "--bootstrap-server", cluster.client["bootstrap.servers"], "describe", "--status")
+    words = ("kafka-metadata-quorum", "--bootstrap-server", cluster.bootstrap, "describe", "--status")
     wait_until(lambda: f":{node.controller_port}" in run(CAIRN, *words, check=False) or time.sleep(1), 90, "the voter update")
     cluster.await_health()
 
@@ -74,9 +72,10 @@ def add_and_remove_controller(cluster, active):
     tool("cluster", "unregister-controller", "--bootstrap-server", cluster.brokers[0].bootstrap, "--id", node.id)
 
 
-def voters_of_both_kinds_report_to_a_leader_of_the_other_kind(folder):
-    cluster = MixedCluster(folder)
-    try:
+@pytest.mark.long
+@pytest.mark.seconds(300)
+def test_voters_of_both_kinds_report_to_a_leader_of_the_other_kind(folder):
+    with MixedCluster(folder) as cluster:
         cluster.start()
         follower = next(node for node in cluster.nodes if node is not cluster.active())
         cluster.replace(follower, "cairn")
@@ -103,11 +102,3 @@ def voters_of_both_kinds_report_to_a_leader_of_the_other_kind(folder):
         tool("configs", "--bootstrap-server", active.bootstrap, "--alter", "--broker", active.id, "--add-config", "plugin.key=2")
         assert "plugin.key" in tool("configs", "--bootstrap-server", active.bootstrap, "--describe", "--broker", active.id)
         cluster.await_health()
-    finally:
-        cluster.kill()
-
-
-if __name__ == "__main__":
-    need_jars()
-    checks = [a_node_that_cannot_join_is_found_by_the_check_and_changes_nothing]
-    run_checks(*checks, *([voters_of_both_kinds_report_to_a_leader_of_the_other_kind] if os.environ.get("CAIRN_LONG_TESTS") else []))

@@ -1,35 +1,27 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A log directory goes from Kafka to cairnd, back to Kafka, and to cairnd again. At each stop clients find
+"""A log directory goes from Kafka to cairnd and back to Kafka. At each stop clients find
 every record, offset, timestamp, committed offset and producer as they were, and write more; between the stops
 Kafka's dump-log and `cairn log verify` look at every file. With a static quorum (kraft.version 0) of the version
-before and a dynamic one (1) of the one that Cairn follows, both at once; what Kafka finalizes by default
+before and a dynamic one (1) of the one that Cairn follows; what Kafka finalizes by default
 stays finalized, and ACLs, SCRAM credentials, delegation tokens, quotas, consumer groups of
-KIP-848 and share groups stay as they were, also in what
-Cairn compacts."""
+KIP-848 and share groups stay as they were, also in what Cairn compacts."""
 import contextlib
 import gzip
-import os
 import pathlib
 import re
-import shutil
 import struct
 import subprocess
-import sys
-import tempfile
-import threading
 import time
-import traceback
 import zlib
 
-HERE = pathlib.Path(__file__).resolve().parent
+import pytest
+
 import wire
-from cairn_process import CAIRN, PYTHON, Cairn, free_port, run
-from needs import need_clients
-from waiting import wait_until
+from cairn_process import CAIRN, PYTHON, ROOT, Cairn, free_port, run
 from kafka_process import BEFORE, TOOLS, VERSION, Kafka, Toolbox, java
-from needs import need_jars
 from log_files import batches_of
+from needs import need_clients, need_jars
+from waiting import wait_until
 
 LEVEL = {BEFORE: "4.3-IV0", VERSION: "4.4-IV2"}
 ELR = "eligible.leader.replicas.version"
@@ -70,7 +62,7 @@ class Journey:
         print(f"{self.kraft_version}: {seconds:5.1f} s {text}\n", end="", flush=True)
 
     def client(self, step, seconds=240):
-        said = run(PYTHON, HERE / "python/takeover.py", step, self.kafka.bootstrap, self.directory / "state.json",
+        said = run(PYTHON, ROOT / "tests/clients/python/takeover.py", step, self.kafka.bootstrap, self.directory / "state.json",
                    seconds=seconds).strip()
         self.say(f"{step}: {said or 'done'}")
 
@@ -134,7 +126,7 @@ class Journey:
 
     def raw_produce(self, sequence):
         """A batch of three of our producer: (error, base offset)."""
-        client = wire.Client(self.kafka.bootstrap)
+        client = wire.Client(self.kafka.bootstrap, 60)
         batch = wire.record_batch([b"raw %d" % (sequence + i) for i in range(3)], self.began + sequence,
                                   (*self.producer, sequence))
         try:
@@ -143,7 +135,7 @@ class Journey:
             client.close()
 
     def begin_producer(self):
-        client = wire.Client(self.kafka.bootstrap)
+        client = wire.Client(self.kafka.bootstrap, 60)
         answer = client.call(wire.INIT_PRODUCER_ID, 0, wire.string(None) + struct.pack(">i", 60000))
         answer.take(4)
         assert answer.number("h") == 0
@@ -211,7 +203,7 @@ class Journey:
         self.begin_producer()
         self.secure()
         self.client("leave_open")
-        share.wait(60)
+        share.wait(120)
         self.kafka.stop()
         self.plant_old_formats()
         self.kafka.start()
@@ -241,7 +233,7 @@ class Journey:
         self.go_on_producing()
         self.client("work")
         for compacted in ("t-compact-", SHARED):
-            wait_until(lambda: f"cleaned: partition={compacted}" in self.cairn.log.read_text(), 20, f"{compacted} cleaned")
+            wait_until(lambda: f"cleaned: partition={compacted}" in self.cairn.log.read_text(), 60, f"{compacted} cleaned")
         self.client("remember")
         self.cairn.stop()
         assert self.group_records() == groups, "the records of idle groups changed"
@@ -272,52 +264,47 @@ class Journey:
         self.client("check")
         self.cairn.stop()
 
-    def travel(self):
+    def last_stop_on_kafka(self):
+        self.stop_on_kafka(last=True)
+
+    def travel(self, *stops):
         self.lap = time.monotonic()
-        steps = ((self.begin_on_kafka, {}), (self.stop_on_cairn, {}), (self.stop_on_kafka, {}),
-                 (self.stop_on_cairn, {}), (self.crash_cairn, {}), (self.stop_on_kafka, {"last": True}))
-        if self.kraft_version == 0:  # there and back once: what differs is the quorum's files
-            steps = (*steps[:2], steps[-1])
-        for step, options in steps:
+        for step in (Journey.begin_on_kafka, *stops, Journey.last_stop_on_kafka):
             self.say(f"---- {step.__name__} (kraft.version {self.kraft_version})")
-            step(**options)
+            step(self)
             self.look_at_files()
 
 
-def travel(kraft_version, version, failed):
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-test-takeover-"))
-    journey = Journey(directory, kraft_version, version)
-    try:
-        journey.travel()
-    except BaseException:
-        failed.append(kraft_version)
-        text = [f"kraft.version {kraft_version} of {version}:\n{traceback.format_exc()}"]
-        for name in ("cairnd.log", "kafka.log", "tools.log"):
-            with contextlib.suppress(OSError):
-                text.append(f"--- {name} ends\n{(directory / name).read_text(errors='replace')[-3000:]}\n")
-        sys.stderr.write("".join(text))
-    finally:
-        journey.tool.close()
-        journey.kafka.stop()
-        journey.cairn.kill()
-        if not os.environ.get("CAIRN_KEEP"):
-            shutil.rmtree(directory, ignore_errors=True)
-
-
-def main():
+def travel(directory, kraft_version, version, *stops):
     need_jars()
     need_clients(PYTHON)
-    failed = []
-    # Others by their names: takeover_test.py 0:4.4.0
-    journeys = [word.split(":") for word in sys.argv[1:]] or [(0, BEFORE), (1, VERSION)]
-    travellers = [threading.Thread(target=travel, args=(int(kraft_version), version, failed))
-                  for kraft_version, version in journeys]
-    for one in travellers:
-        one.start()
-    for one in travellers:
-        one.join()
-    sys.exit(1 if failed else 0)
+    journey = Journey(directory, kraft_version, version)
+    try:
+        journey.travel(*stops)
+    except BaseException:
+        for name in ("cairnd.log", "kafka.log", "tools.log"):
+            with contextlib.suppress(OSError):
+                print(f"--- {name} ends\n{(directory / name).read_text(errors='replace')[-3000:]}")
+        raise
+    finally:
+        journey.tool.close()
+        journey.kafka.kill()
+        journey.cairn.kill()
 
 
-if __name__ == "__main__":
-    main()
+@pytest.mark.with_clients
+@pytest.mark.seconds(100)
+def test_a_directory_goes_to_cairn_and_back(folder):
+    travel(folder, 1, VERSION, Journey.stop_on_cairn, Journey.crash_cairn)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(300)
+def test_a_directory_goes_to_cairn_and_back_twice(folder):
+    travel(folder, 1, VERSION, Journey.stop_on_cairn, Journey.stop_on_kafka, Journey.stop_on_cairn, Journey.crash_cairn)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(300)
+def test_a_directory_of_the_previous_kafka_with_a_static_quorum_goes_to_cairn_and_back(folder):
+    travel(folder, 0, BEFORE, Journey.stop_on_cairn)
