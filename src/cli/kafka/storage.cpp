@@ -41,7 +41,8 @@ Result<protocol::UserScramCredentialRecord> read_scram_user(const std::string& t
                                                             const Bytes& salt) {
   const auto equals = text.find("=[");
   const auto mechanism = security::mechanism_named(text.substr(0, equals));
-  const bool is_scram = mechanism && *mechanism != security::Mechanism::plain;
+  const bool is_scram = mechanism == security::Mechanism::scram_sha_256 ||
+                        mechanism == security::Mechanism::scram_sha_512;
   if (equals == text.npos || !is_scram || !text.ends_with(']')) {
     return invalid("write SCRAM-SHA-512=[name=NAME,password=PASSWORD]");
   }

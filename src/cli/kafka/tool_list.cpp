@@ -28,7 +28,7 @@ constexpr Tool missing_tools[] = {
     missing("kafka-client-metrics", "says what clients shall measure",
             "Clients are not asked for their metrics; `cairn config` has the other settings."),
     missing("kafka-console-share-consumer", "prints records as a member of a share group",
-            "The nearest is `cairn consume TOPIC --group GROUP`."),
+            "The nearest is `cairn consume TOPIC --share GROUP`."),
     missing("kafka-delegation-tokens", "manages delegation tokens",
             "The nearest is `cairn token`."),
     missing("kafka-dump-log", "prints the files of a partition",

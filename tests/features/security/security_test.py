@@ -179,6 +179,14 @@ def test_one_option_secures_a_local_cluster(folder):
     assert stopped.returncode == 0 and "stopped node 1" in stopped.stdout, stopped
 
 
+@pytest.mark.parametrize("mechanism", ["PLAIN", "GSSAPI", "OAUTHBEARER"])
+def test_formatting_rejects_a_first_user_of_another_mechanism_than_scram(node, mechanism):
+    done = subprocess.run([CAIRN, "kafka-storage", "format", "-t", "Y2Fpcm4tdGVzdC1rYWZrYQ", "-c", node.command()[-1], "--add-scram",
+                           f"{mechanism}=[name=first,password=wonder]"], capture_output=True, text=True, timeout=20)
+    assert done.returncode > 0 and "write SCRAM-SHA-512=" in done.stdout + done.stderr, done
+    assert not (node.directory / "data/meta.properties").exists()
+
+
 def test_formatting_a_directory_creates_the_first_user(node, folder):
     address, _ = add_all_kinds(node, folder)
     properties = node.command()[-1]
