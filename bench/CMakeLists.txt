@@ -8,12 +8,11 @@ function(cairn_bench_program name folder)
   target_include_directories(${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
     ${CMAKE_CURRENT_SOURCE_DIR}/${folder} ${PROJECT_SOURCE_DIR}/src)
   target_link_libraries(${name} PRIVATE ${ARGN} fmt::fmt CLI11::CLI11 Threads::Threads)
-  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 4
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-  if(CAIRN_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Dev")
-    target_compile_options(${name} PRIVATE -O0 -fno-sanitize=all)  # only to see that they compile
-  else()
-    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # who only runs a server need not wait for them
+  set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # who only runs a server need not wait for them
+  if(CMAKE_BUILD_TYPE STREQUAL "Test")
+    target_compile_options(${name} PRIVATE -O0)  # only to see that they compile
   endif()
 endfunction()
 

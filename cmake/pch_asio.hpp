@@ -11,3 +11,11 @@
 #include <boost/asio/post.hpp>
 
 #include "pch_pure.hpp"
+
+#ifndef CAIRN_PCH_LIBRARIES_ONLY
+#  include <cairn/runtime/disk.hpp>
+#  include <cairn/runtime/event.hpp>
+#  include <cairn/runtime/network.hpp>
+#  include <cairn/runtime/shard.hpp>
+#  include <cairn/runtime/until.hpp>
+#endif

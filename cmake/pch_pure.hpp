@@ -3,6 +3,7 @@
 #pragma once
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <expected>
@@ -10,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <span>
 #include <string>
@@ -20,3 +22,13 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#ifndef CAIRN_PCH_LIBRARIES_ONLY
+#  include <cairn/base/ids.hpp>
+#  include <cairn/base/log.hpp>
+#  include <cairn/base/metrics.hpp>
+#  include <cairn/base/persistent_map.hpp>
+#  include <cairn/base/result.hpp>
+#  include <cairn/base/time.hpp>
+#endif

@@ -22,8 +22,8 @@ bool holds(const auto& range, std::string_view value) {
   return std::ranges::find(range, value) != std::ranges::end(range);
 }
 
-std::unexpected<ConfigError> invalid(const Option& option, std::string_view value,
-                                     std::string_view why) {
+std::unexpected<ConfigError> invalid_value(const Option& option, std::string_view value,
+                                           std::string_view why) {
   const std::string_view shown = option.sensitive() ? "[hidden]" : value;
   return std::unexpected(ConfigError{
       ErrorCode::invalid_config,
@@ -38,10 +38,11 @@ std::string bound(double value) {
 
 Checked check_range(const Option& option, std::string_view shown, double value) {
   if (option.check.minimum && value < *option.check.minimum) {
-    return invalid(option, shown, "Value must be at least " + bound(*option.check.minimum));
+    return invalid_value(option, shown, "Value must be at least " + bound(*option.check.minimum));
   }
   if (option.check.maximum && value > *option.check.maximum) {
-    return invalid(option, shown, "Value must be no more than " + bound(*option.check.maximum));
+    return invalid_value(option, shown,
+                         "Value must be no more than " + bound(*option.check.maximum));
   }
   return {};
 }
@@ -50,10 +51,12 @@ Checked check_integer(const Option& option, std::string_view value, std::int64_t
                       std::int64_t most) {
   const auto number = text::parse_integer(value);
   if (!number || *number < least || *number > most) {
-    return invalid(option, value, fmt::format("Not a number of type {}", to_string(option.type)));
+    return invalid_value(option, value,
+                         fmt::format("Not a number of type {}", to_string(option.type)));
   }
   if (option.check.rule == Rule::gzip_level && *number != -1 && (*number < 1 || *number > 9)) {
-    return invalid(option, std::to_string(*number), "Value must be between 1 and 9 or equal to -1");
+    return invalid_value(option, std::to_string(*number),
+                         "Value must be between 1 and 9 or equal to -1");
   }
   if (option.check.rule != Rule::range) return {};
   return check_range(option, std::to_string(*number), static_cast<double>(*number));
@@ -89,10 +92,11 @@ bool is_replica_pair(std::string_view pair) {
 Checked check_throttled_replicas(const Option& option, const std::vector<std::string>& elements) {
   if (elements.empty() || (elements.size() == 1 && elements[0] == "*")) return {};
   if (std::ranges::all_of(elements, is_replica_pair)) return {};
-  return invalid(option, fmt::format("[{}]", fmt::join(elements, ", ")),
-                 fmt::format("{} must be the literal '*' or a list of replicas in the following "
-                             "format: [partitionId]:[brokerId],[partitionId]:[brokerId],...",
-                             option.name));
+  return invalid_value(
+      option, fmt::format("[{}]", fmt::join(elements, ", ")),
+      fmt::format("{} must be the literal '*' or a list of replicas in the following "
+                  "format: [partitionId]:[brokerId],[partitionId]:[brokerId],...",
+                  option.name));
 }
 
 bool is_client_match(std::string_view element) {
@@ -128,14 +132,14 @@ Checked check_list(const Option& option, std::string_view value) {
     return {};
   }
   if (elements.empty() && (check.list_flags & list_not_empty) != 0) {
-    return invalid(option, value, "Configuration must not be empty");
+    return invalid_value(option, value, "Configuration must not be empty");
   }
   for (const auto& element : elements) {
     if (!check.words.empty() && !is_word_of(check, element)) {
-      return invalid(option, element, "String must be one of: " + words_of(check));
+      return invalid_value(option, element, "String must be one of: " + words_of(check));
     }
     if (element.empty() && (check.list_flags & list_no_duplicates) != 0) {
-      return invalid(option, value, "Configuration values must not be empty");
+      return invalid_value(option, value, "Configuration values must not be empty");
     }
   }
   return {};
@@ -155,11 +159,12 @@ Checked check_offset_reset(const Option& option, std::string_view value) {
   constexpr std::string_view by_duration = "by_duration:";
   if (value == "earliest" || value == "latest") return {};
   if (value.starts_with(by_duration) && is_duration(value.substr(by_duration.size()))) return {};
-  return invalid(option, value,
-                 fmt::format("Invalid value `{}` for configuration {}. The value must be either "
-                             "'earliest', 'latest' or of the format "
-                             "'by_duration:<PnDTnHnMn.nS>'.",
-                             value, option.name));
+  return invalid_value(
+      option, value,
+      fmt::format("Invalid value `{}` for configuration {}. The value must be either "
+                  "'earliest', 'latest' or of the format "
+                  "'by_duration:<PnDTnHnMn.nS>'.",
+                  value, option.name));
 }
 
 Checked check_string(const Option& option, std::string_view value) {
@@ -167,13 +172,14 @@ Checked check_string(const Option& option, std::string_view value) {
   switch (check.rule) {
     case Rule::one_of:
       if (is_word_of(check, value)) return {};
-      return invalid(option, value, "String must be one of: " + words_of(check));
+      return invalid_value(option, value, "String must be one of: " + words_of(check));
     case Rule::one_of_any_case:
       if (is_word_of(check, text::upper(value))) return {};
-      return invalid(option, value, "String must be one of (case insensitive): " + words_of(check));
+      return invalid_value(option, value,
+                           "String must be one of (case insensitive): " + words_of(check));
     case Rule::non_empty:
       if (!value.empty()) return {};
-      return invalid(option, value, "String must be non-empty");
+      return invalid_value(option, value, "String must be non-empty");
     case Rule::share_offset_reset:
       return check_offset_reset(option, value);
     default:
@@ -196,7 +202,7 @@ Checked check_value(const Option& option, std::string_view raw) {
   switch (option.type) {
     case Type::boolean:
       if (text::parse_boolean(value)) return {};
-      return invalid(option, value, "Expected value to be either true or false");
+      return invalid_value(option, value, "Expected value to be either true or false");
     case Type::int16:
       return check_integer<std::int16_t>(option, value);
     case Type::int32:
@@ -205,7 +211,7 @@ Checked check_value(const Option& option, std::string_view raw) {
       return check_integer<std::int64_t>(option, value);
     case Type::float64: {
       const auto number = text::parse_double(value);
-      if (!number) return invalid(option, value, "Not a number of type DOUBLE");
+      if (!number) return invalid_value(option, value, "Not a number of type DOUBLE");
       return check_range(option, text::java_double(*number), *number);
     }
     case Type::list:

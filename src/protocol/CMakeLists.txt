@@ -3,7 +3,7 @@
 # JSON, for tools; cairn_protocol_fill makes random ones, for tests.
 set(schema ${CMAKE_CURRENT_SOURCE_DIR}/schema)
 set(generated ${PROJECT_BINARY_DIR}/generated)
-set(codec_count 8)
+set(codec_count 4)
 math(EXPR half_count "${codec_count} / 2")
 
 # What the generator writes follows from the names of the schema files.
@@ -49,6 +49,7 @@ add_custom_target(cairn_protocol_sources DEPENDS ${headers} ${generated}/PROTOCO
 cairn_module(protocol LINK cairn_base)
 # The hot codecs share a unity source with Reader and Writer, whose functions they inline.
 target_sources(cairn_protocol PRIVATE ${hot_codecs} ${codecs})
+set_source_files_properties(${hot_codecs} PROPERTIES UNITY_GROUP main)
 set_source_files_properties(${codecs} PROPERTIES COMPILE_OPTIONS "${CAIRN_LOW_THRESHOLD}")
 target_include_directories(cairn_protocol PUBLIC $<BUILD_INTERFACE:${generated}>)
 add_dependencies(cairn_protocol cairn_protocol_sources)

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::int16_t last_fetch_with_names = 12;
 constexpr std::int16_t first_fetch_with_epochs = 12;
-constexpr Duration usual_wait = milliseconds(500);  // beyond what the broker may take
+constexpr Duration usual_fetch_wait = milliseconds(500);  // beyond what the broker may take
 
 std::int32_t wait_ms(Duration duration) {
   return static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(duration).count());
@@ -129,8 +129,9 @@ runtime::Task<Result<Fetcher::Answer>> Fetcher::exchange(BrokerId broker, const 
       return progress && source_of(want.first, *progress, cluster_.now()) == broker;
     });
   };
-  const AwaitedAnswer awaited(
-      cluster_, broker, cluster_.now() + options_.fetch_max_wait + usual_wait, still_has_them);
+  const AwaitedAnswer awaited(cluster_, broker,
+                              cluster_.now() + options_.fetch_max_wait + usual_fetch_wait,
+                              still_has_them);
   co_return co_await peer->ask(std::move(request), version, deadline);
 }
 

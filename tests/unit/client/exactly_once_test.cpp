@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Processor that copies partition 0 to partition 1 exactly once.
-// tests/integration/exactly_once_test.py covers real groups and killed processes.
+// tests/features/transactions/exactly_once_test.py covers real groups and killed processes.
 #include <cairn/client/processor.hpp>
 
 #include "consuming.hpp"

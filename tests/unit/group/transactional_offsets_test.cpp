@@ -9,7 +9,7 @@ using machine::Outcome, machine::Producer;
 
 constexpr Producer producer{ProducerId(7), ProducerEpoch(0)};
 constexpr Producer other{ProducerId(8), ProducerEpoch(3)};
-constexpr auto sweep = 10min;
+constexpr auto sweep_interval = 10min;
 
 ErrorCode stable_fetch(const World& world, const std::string& topic = "t") {
   return world.fetch("g", topic, 0, {}, behind_all, Stability::stable).error_code;
@@ -118,7 +118,7 @@ TEST(TransactionalOffsets, hold_off_the_expiry_of_what_they_replace_O6) {
   world.advance(2h);
   EXPECT_EQ(world.offset("g"), 1);
   world.end_transaction(producer, Outcome::abort);
-  world.advance(sweep);
+  world.advance(sweep_interval);
   EXPECT_EQ(world.offset("g"), -1);
 }
 

@@ -11,10 +11,10 @@ namespace {
 using testing::Cluster;
 
 const TopicId orders{5, 5};
-const DirectoryId disk{8, 8};
+const DirectoryId own_disk{8, 8};
 
 PartitionOnDisk on_disk(const std::string& topic, int index, TopicId id, int epoch = 3) {
-  return {{topic, PartitionIndex(index)}, id, disk, Epoch(epoch)};
+  return {{topic, PartitionIndex(index)}, id, own_disk, Epoch(epoch)};
 }
 
 std::string setting(const Image& image, const std::string& topic, const std::string& key) {
@@ -34,7 +34,7 @@ TEST(Rebuild, makes_topics_from_nothing_but_their_directories) {
   const Partition& last = *topic->partition(PartitionIndex(2));
   EXPECT_EQ(last.replicas, std::vector{BrokerId(4)});
   EXPECT_EQ(last.isr, std::vector{BrokerId(4)});
-  EXPECT_EQ(last.directories, std::vector{disk});
+  EXPECT_EQ(last.directories, std::vector{own_disk});
   EXPECT_GT(last.leader_epoch, Epoch(7)) << "a leader's epoch is above those of its log";
 }
 

@@ -11,7 +11,7 @@ using storage::ReadBound;
 using storage::testing::make_batch;
 using storage::testing::Stage;
 
-const BrokerId self(1);
+const BrokerId this_broker(1);
 
 /// A partition that leads on a Stage.
 class PartitionTest : public ::testing::Test {
@@ -28,8 +28,10 @@ class PartitionTest : public ::testing::Test {
     lead(Epoch(1));
   }
   void lead(Epoch epoch) {
-    ASSERT_TRUE(stage.run(
-        partition->lead({.self = self, .leader_epoch = epoch, .replicas = {self}, .isr = {self}})));
+    ASSERT_TRUE(stage.run(partition->lead({.self = this_broker,
+                                           .leader_epoch = epoch,
+                                           .replicas = {this_broker},
+                                           .isr = {this_broker}})));
   }
   static runtime::Task<Result<PartitionAppended>> append_owned(std::shared_ptr<Partition> to,
                                                                Bytes batch, RequiredAcks acks) {
@@ -234,8 +236,10 @@ TEST_F(PartitionTest, deletes_records_up_to_the_high_watermark) {
 }
 
 TEST_F(PartitionTest, refuses_acks_all_below_the_minimum_isr_and_appends_nothing) {
-  ASSERT_TRUE(stage.run(partition->lead(
-      {.self = self, .leader_epoch = Epoch(2), .replicas = {self, BrokerId(2)}, .isr = {self}})));
+  ASSERT_TRUE(stage.run(partition->lead({.self = this_broker,
+                                         .leader_epoch = Epoch(2),
+                                         .replicas = {this_broker, BrokerId(2)},
+                                         .isr = {this_broker}})));
   partition->configure(stage.options, 2);
   EXPECT_EQ(code_of(append()), ErrorCode::not_enough_replicas);
   EXPECT_EQ(stage.log()->log_end(), Offset(0));
@@ -243,8 +247,10 @@ TEST_F(PartitionTest, refuses_acks_all_below_the_minimum_isr_and_appends_nothing
 }
 
 TEST_F(PartitionTest, tells_whose_records_have_too_few_copies_since_they_were_appended) {
-  ASSERT_TRUE(stage.run(partition->lead(
-      {.self = self, .leader_epoch = Epoch(2), .replicas = {self, BrokerId(2)}, .isr = {self}})));
+  ASSERT_TRUE(stage.run(partition->lead({.self = this_broker,
+                                         .leader_epoch = Epoch(2),
+                                         .replicas = {this_broker, BrokerId(2)},
+                                         .isr = {this_broker}})));
   const auto appended = append();
   ASSERT_TRUE(appended);
   stage.world().run_for(1s);

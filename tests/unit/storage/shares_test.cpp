@@ -9,7 +9,7 @@ namespace {
 constexpr std::int32_t partition_count = 6;
 
 TopicPartition id_of(std::int32_t index) { return {"topic", PartitionIndex(index)}; }
-LogKey key_of(std::int32_t index) { return {key.topic, PartitionIndex(index)}; }
+LogKey shared_key_of(std::int32_t index) { return {key.topic, PartitionIndex(index)}; }
 
 /// A node with several data shards, here all on one thread.
 class SharedDirectories {
@@ -56,7 +56,7 @@ class SharedDirectories {
   std::vector<std::int64_t> ends() {
     std::vector<std::int64_t> ends;
     for (std::int32_t i = 0; i < partition_count; ++i) {
-      const auto log = owner(i).find(key_of(i));
+      const auto log = owner(i).find(shared_key_of(i));
       ends.push_back(log ? log->log_end().value() : -1);
     }
     return ends;
@@ -68,7 +68,7 @@ class SharedDirectories {
   }
   void append_to_each() {
     for (std::int32_t i = 0; i < partition_count; ++i) {
-      const auto log = owner(i).create(key_of(i), id_of(i), {});
+      const auto log = owner(i).create(shared_key_of(i), id_of(i), {});
       ASSERT_TRUE(log);
       EXPECT_TRUE(
           stage_.run(Stage::append_owned(*log, make_batch({}), Epoch(0), record::Origin::client)));
@@ -138,7 +138,7 @@ TEST(SharedLogDirectories, go_offline_together) {
   SharedDirectories node(stage);
   node.start(2);
   node.append_to_each();
-  const auto log = node.owner(0).find(key_of(0));
+  const auto log = node.owner(0).find(shared_key_of(0));
   const_cast<DirectoryHealth&>(log->health()).fail({ErrorCode::kafka_storage_error, "test"}, "it");
   stage.world().run_for(std::chrono::seconds(1));
   EXPECT_EQ(node.owner(0).online_count(), 1u);
