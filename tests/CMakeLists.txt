@@ -30,7 +30,7 @@ function(cairn_test_program name)
     target_compile_options(${name} PRIVATE -O0)
     target_precompile_headers(${name} REUSE_FROM cairn_pch_tests)
   endif()
-  cairn_unite(${name} 4)
+  cairn_unite(${name} 0)
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS unit)
 endfunction()
@@ -52,15 +52,37 @@ foreach(module ${modules})
 endforeach()
 target_compile_definitions(cairn_diagnosis_tests PRIVATE CAIRN_DIAGNOSIS_MANUAL="${PROJECT_SOURCE_DIR}/docs/DIAGNOSIS.md")
 
-if(CAIRN_MUTANTS)
-  add_test(NAME guards_test
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/guards_test.py ${CMAKE_CURRENT_BINARY_DIR})
-  set_tests_properties(guards_test PROPERTIES TIMEOUT 120 LABELS unit)
-endif()
+# A disk that fails: preloaded, and never instrumented (ASan's interceptors call it, not it them).
+add_library(cairn_fault_shim MODULE support/fault_shim.cpp)
+target_compile_options(cairn_fault_shim PRIVATE -fno-sanitize=all)
+target_link_options(cairn_fault_shim PRIVATE -fno-sanitize=all)
+add_executable(cairn_parse features/security/parse.cpp)
+target_link_libraries(cairn_parse PRIVATE cairn_security)
+cairn_precompile(cairn_parse OFF)
+set_target_properties(cairn_parse PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-foreach(part protocol released_api simulation integration compatibility library packages tidy)
+# scripts/run-tests writes one CTest test for each Python file in features/ to process_tests.cmake.
+file(CONFIGURE OUTPUT include_process_tests.cmake CONTENT "include(\"${PROJECT_BINARY_DIR}/process_tests.cmake\" OPTIONAL)\n")
+set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/include_process_tests.cmake)
+
+foreach(part protocol released_api simulation tidy)
   add_subdirectory(${part})
 endforeach()
 if(CAIRN_FUZZERS)
   add_subdirectory(fuzz)
+elseif(CMAKE_BUILD_TYPE STREQUAL "Dev")
+  add_custom_target(cairn_fuzzers)  # only Clang has libFuzzer
+endif()
+
+# The C++ tests that scripts/test --with-clients also runs with sanitizers, from the build of the preset `dev`.
+function(cairn_sanitized_tests label)
+  add_test(NAME ${label}.asan COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${PROJECT_SOURCE_DIR}/build/dev
+    --output-on-failure --no-tests=error -L ^${label}$ -LE ^all$ ${ARGN})
+  set_tests_properties(${label}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300)
+endfunction()
+if(CMAKE_BUILD_TYPE STREQUAL "Test")
+  cairn_sanitized_tests(simulation -E mutants)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    cairn_sanitized_tests(fuzz)
+  endif()
 endif()

@@ -4,15 +4,18 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
 permissions:
   contents: read
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 120
     container:
       image: debian:12
       # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.
@@ -25,7 +28,7 @@ jobs:
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0  # the upgrade tests build earlier releases
+          fetch-depth: 0  # the lint and the tests of earlier releases need the history
       - uses: actions/cache@v4
         with:
           path: /var/cache/cairn
@@ -35,3 +38,31 @@ jobs:
         run: |
           git config --global --add safe.directory '*'
           .ci/run
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    container:
+      image: debian:12
+      # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.
+      options: --privileged --init
+    env:
+      CCACHE_DIR: /var/cache/cairn/ccache
+      CAIRN_TEST_CACHE: /var/cache/cairn/tests
+    steps:
+      - name: Install what the checkout and the cache need
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the lint and the tests of earlier releases need the history
+      - uses: actions/cache@v4
+        with:
+          path: /var/cache/cairn
+          key: nightly-${{ github.sha }}
+          restore-keys: nightly-
+      - name: Run all tests with fresh seeds
+        run: |
+          git config --global --add safe.directory '*'
+          seed=$(date +%s)
+          echo "CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed"
+          CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed scripts/test --all

@@ -42,7 +42,8 @@ def ctest_entries(items):
             suffix, expression = LEVELS[label]
             yield ctest_entry(path.stem + (suffix if index else ""), chosen, expression, ("process", label))
         for marker, (label, environment) in SANITIZED.items():
-            if chosen := [item for item in cases if item.get_closest_marker(marker) and level_of(item) != "all"]:
+            chosen = [item for item in cases if item.get_closest_marker(marker) and level_of(item) != "all"]
+            if chosen and (marker, BUILD.name) != ("asan", "dev"):  # every test of that build has ASan
                 yield ctest_entry(f"{path.stem}.{marker}", chosen, f"{marker} and not long", (marker, label), environment)
 
 

@@ -5,7 +5,7 @@
     tidy.py ROOT     checks the tree below ROOT; prints each finding as file:line: what, and what to do.
 
 Headers that do not compile alone are found by the build (tests/tidy/CMakeLists.txt) and by includes.py. Each
-rule is one function that yields findings; self_test.py shows each of them firing.
+rule is one function that yields findings; tidy_self_test.py shows each of them firing.
 """
 import pathlib
 import re
@@ -234,7 +234,7 @@ def scripts(root, files):
 
 def known_bugs(root, files):
     tests = {f"{suite}.{name}" for file in files for suite, name in re.findall(r"TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", file.text)}
-    for path in root.glob("tests/*/*_test.py"):
+    for path in root.glob("tests/**/*_test.py"):
         tests.update(f"{path.stem}.{name}" for name in re.findall(r"^def (\w+)\(", path.read_text(), re.MULTILINE))
     for path in sorted(root.glob("tests/known_bugs/*.txt")):
         for number, line in enumerate(path.read_text().splitlines(), 1):

@@ -2,10 +2,8 @@
 """How bench/ selects rows and writes the benchmark page, with invented results and no server."""
 import argparse
 import dataclasses
-import pathlib
-import sys
-import tempfile
-import unittest
+
+import pytest
 
 import page
 import run
@@ -20,43 +18,49 @@ def invented(row, kafka=(1, 2, 4), cairn=(3, 4, 4)):
     return Result("2000-01-01", 2, len(cairn), samples)
 
 
-class BenchmarkPage(unittest.TestCase):
-    def setUp(self):
-        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.page = directory / "page.md"
-        self.results = Results(directory / "results.json")
-        self.results.rows = {row.key: invented(row) for section in SECTIONS.values() for row in section.rows()}
-
-    def test_row_keys_are_unique(self):
-        self.assertEqual(len(self.results.rows), sum(len(section.rows()) for section in SECTIONS.values()))
-
-    def test_every_section_has_its_region(self):
-        for section in SECTIONS.values():
-            run.publish(section, self.results, self.page)
-        self.assertEqual(self.page.read_text().count("Measured on 2000-01-01"), len(SECTIONS))
-
-    def test_ratio_is_the_median_of_the_pairs(self):
-        row = SECTIONS["tls"].rows()[0]
-        self.assertIn("| 2.00 | 4.00 | **2.00** (1.00–3.00) |", page.table("", [row], self.results.rows))
-
-    def test_section_with_a_missing_row_keeps_its_figures(self):
-        run.publish(SECTIONS["tls"], self.results, self.page)
-        before = self.page.read_text()
-        del self.results.rows["tls-fetch"]
-        self.assertEqual(run.publish(SECTIONS["tls"], self.results, self.page), ["tls-fetch"])
-        self.assertEqual(self.page.read_text(), before)
-
-    def test_saved_results_give_the_same_page(self):
-        run.publish(SECTIONS["tls"], self.results, self.page)
-        before = self.page.read_text()
-        self.results.save()
-        run.publish(SECTIONS["tls"], Results(self.results.path), self.page)
-        self.assertEqual(self.page.read_text(), before)
-
-    def test_a_whole_key_selects_one_row(self):
-        selected = run.select(argparse.Namespace(section=None, three=False, only=["produce-one-1"]))
-        self.assertEqual([row.key for _, row in selected], ["produce-one-1"])
+@pytest.fixture
+def results(folder):
+    results = Results(folder / "results.json")
+    results.rows = {row.key: invented(row) for section in SECTIONS.values() for row in section.rows()}
+    return results
 
 
-if __name__ == "__main__":
-    unittest.main()
+@pytest.fixture
+def markdown(folder):
+    return folder / "page.md"
+
+
+def test_row_keys_are_unique(results):
+    assert len(results.rows) == sum(len(section.rows()) for section in SECTIONS.values())
+
+
+def test_every_section_has_its_region(results, markdown):
+    for section in SECTIONS.values():
+        run.publish(section, results, markdown)
+    assert markdown.read_text().count("Measured on 2000-01-01") == len(SECTIONS)
+
+
+def test_ratio_is_the_median_of_the_pairs(results):
+    row = SECTIONS["tls"].rows()[0]
+    assert "| 2.00 | 4.00 | **2.00** (1.00–3.00) |" in page.table("", [row], results.rows)
+
+
+def test_section_with_a_missing_row_keeps_its_figures(results, markdown):
+    run.publish(SECTIONS["tls"], results, markdown)
+    before = markdown.read_text()
+    del results.rows["tls-fetch"]
+    assert run.publish(SECTIONS["tls"], results, markdown) == ["tls-fetch"]
+    assert markdown.read_text() == before
+
+
+def test_saved_results_give_the_same_page(results, markdown):
+    run.publish(SECTIONS["tls"], results, markdown)
+    before = markdown.read_text()
+    results.save()
+    run.publish(SECTIONS["tls"], Results(results.path), markdown)
+    assert markdown.read_text() == before
+
+
+def test_a_whole_key_selects_one_row():
+    selected = run.select(argparse.Namespace(section=None, three=False, only=["produce-one-1"]))
+    assert [row.key for _, row in selected] == ["produce-one-1"]

@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The manual matches the programs: docs/CLI.md is up to date, the man pages are complete, and all links resolve."""
 import collections
 import difflib
 import functools
-import pathlib
 import re
 import shutil
 import subprocess
 import sys
-import tempfile
-import unittest
 import urllib.parse
+
+import pytest
 
 from cairn_process import CAIRN, ROOT, run
 
@@ -79,64 +77,65 @@ def broken_links(page):
             yield text.count("\n", 0, match.start()) + 1, link
 
 
-class Manual(unittest.TestCase):
-    maxDiff = None
-
-    @classmethod
-    def setUpClass(cls):
-        cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="cairn-test-")))
-        run(sys.executable, REFERENCE, CAIRN.parent, "--markdown", cls.directory / "CLI.md", "--man", cls.directory)
-
-    def test_cli_reference_is_up_to_date(self):
-        committed, generated = ((folder / "CLI.md").read_text().splitlines(keepends=True) for folder in (ROOT / "docs", self.directory))
-        if difference := list(difflib.unified_diff(committed, generated, "docs/CLI.md", "generated", n=0)):
-            self.fail(f"docs/CLI.md differs from the help texts. Regenerate it with\n"
-                      f"  scripts/reference {CAIRN.parent} --markdown docs/CLI.md\n{''.join(difference[:40])}")
-
-    def test_man_pages_name_every_command(self):
-        _, *subcommands = commands()
-        self.assertIn("cairn topic create", subcommands)
-        page = (self.directory / "cairn.1").read_text().replace(r"\-", "-")
-        self.assertEqual(re.findall(r'^\.SS "(.*)"$', page, re.MULTILINE), subcommands)
-        for program in ("cairn", "cairnd"):
-            page = (self.directory / f"{program}.1").read_text().replace(r"\-", "-")
-            self.assertIn(f".SH NAME\n{program} - ", page)
-            for option in re.findall(r"^  (?:-\w,)?(--[\w-]+)", run(CAIRN.parent / program, "--help"), re.MULTILINE):
-                self.assertIn(option, page)
-
-    @unittest.skipUnless(shutil.which("groff"), "groff is not installed")
-    def test_man_pages_format_without_warnings(self):
-        for name in ("cairn.1", "cairnd.1"):
-            done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", self.directory / name], capture_output=True, text=True)
-            self.assertEqual((done.returncode, done.stderr), (0, ""))
-
-    def test_both_cli11_layouts_give_the_same_reference(self):
-        for version in (0, 1):
-            folder = self.directory / f"layout-{version}"
-            folder.mkdir()
-            options = ""
-            for *signatures, description, _ in LAYOUTS:
-                left = f"  {signatures[version]}"
-                options += (left.ljust(30) if len(left) < 30 else left + "\n" + " " * 30) + description + "\n"
-            for name in ("cairn", "cairnd"):
-                (folder / name).write_text(f"#!/bin/sh\nprintf %s 'A program\nUsage: {name} [OPTIONS]\n\nOptions:\n{options}'\n")
-                (folder / name).chmod(0o755)
-            run(sys.executable, REFERENCE, folder, "--markdown", folder / "CLI.md")
-            rows = [line for line in (folder / "CLI.md").read_text().splitlines() if line.startswith("| `")]
-            self.assertEqual(rows, [row for *_, row in LAYOUTS] * 2)
-
-    def test_links_resolve(self):
-        broken = [f"{page.relative_to(ROOT)}: the page is missing" for page in PAGES if not page.exists()]
-        broken += [f"{page.relative_to(ROOT)}:{line}: {link}" for page in PAGES if page.exists() for line, link in broken_links(page)]
-        if broken:
-            self.fail("broken links:\n" + "\n".join(broken))
-
-    def test_broken_links_are_detected(self):
-        page = self.directory / "page.md"
-        page.write_text("# The node's `login`\n## Twice\n## Twice\n[a](#the-nodes-login) [b](page.md#twice-1) `[c](code.md)`\n"
-                        "```\n# Comment\n[d](fenced.md)\n```\n[e](#comment) ![f](missing.svg)\n\n[g]: page.md#twice-2\n")
-        self.assertEqual(list(broken_links(page)), [(9, "#comment"), (9, "missing.svg"), (11, "page.md#twice-2")])
+@pytest.fixture(scope="module")
+def directory(tmp_path_factory):
+    """Contains the generated reference and man pages."""
+    folder = tmp_path_factory.mktemp("manual")
+    run(sys.executable, REFERENCE, CAIRN.parent, "--markdown", folder / "CLI.md", "--man", folder)
+    return folder
 
 
-if __name__ == "__main__":
-    unittest.main()
+def test_cli_reference_is_up_to_date(directory):
+    committed, generated = ((folder / "CLI.md").read_text().splitlines(keepends=True) for folder in (ROOT / "docs", directory))
+    if difference := list(difflib.unified_diff(committed, generated, "docs/CLI.md", "generated", n=0)):
+        pytest.fail(f"docs/CLI.md differs from the help texts. Regenerate it with\n"
+                  f"  scripts/reference {CAIRN.parent} --markdown docs/CLI.md\n{''.join(difference[:40])}")
+
+
+def test_man_pages_name_every_command(directory):
+    _, *subcommands = commands()
+    assert "cairn topic create" in subcommands
+    page = (directory / "cairn.1").read_text().replace(r"\-", "-")
+    assert re.findall(r'^\.SS "(.*)"$', page, re.MULTILINE) == subcommands
+    for program in ("cairn", "cairnd"):
+        page = (directory / f"{program}.1").read_text().replace(r"\-", "-")
+        assert f".SH NAME\n{program} - " in page
+        for option in re.findall(r"^  (?:-\w,)?(--[\w-]+)", run(CAIRN.parent / program, "--help"), re.MULTILINE):
+            assert option in page
+
+
+@pytest.mark.skipif(not shutil.which("groff"), reason="no groff")
+def test_man_pages_format_without_warnings(directory):
+    for name in ("cairn.1", "cairnd.1"):
+        done = subprocess.run(["groff", "-man", "-Tutf8", "-ww", "-z", directory / name], capture_output=True, text=True)
+        assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_both_cli11_layouts_give_the_same_reference(directory):
+    for version in (0, 1):
+        folder = directory / f"layout-{version}"
+        folder.mkdir()
+        options = ""
+        for *signatures, description, _ in LAYOUTS:
+            left = f"  {signatures[version]}"
+            options += (left.ljust(30) if len(left) < 30 else left + "\n" + " " * 30) + description + "\n"
+        for name in ("cairn", "cairnd"):
+            (folder / name).write_text(f"#!/bin/sh\nprintf %s 'A program\nUsage: {name} [OPTIONS]\n\nOptions:\n{options}'\n")
+            (folder / name).chmod(0o755)
+        run(sys.executable, REFERENCE, folder, "--markdown", folder / "CLI.md")
+        rows = [line for line in (folder / "CLI.md").read_text().splitlines() if line.startswith("| `")]
+        assert rows == [row for *_, row in LAYOUTS] * 2
+
+
+def test_links_resolve():
+    broken = [f"{page.relative_to(ROOT)}: the page is missing" for page in PAGES if not page.exists()]
+    broken += [f"{page.relative_to(ROOT)}:{line}: {link}" for page in PAGES if page.exists() for line, link in broken_links(page)]
+    if broken:
+        pytest.fail("broken links:\n" + "\n".join(broken))
+
+
+def test_broken_links_are_detected(directory):
+    page = directory / "page.md"
+    page.write_text("# The node's `login`\n## Twice\n## Twice\n[a](#the-nodes-login) [b](page.md#twice-1) `[c](code.md)`\n"
+                    "```\n# Comment\n[d](fenced.md)\n```\n[e](#comment) ![f](missing.svg)\n\n[g]: page.md#twice-2\n")
+    assert list(broken_links(page)) == [(9, "#comment"), (9, "missing.svg"), (11, "page.md#twice-2")]

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Follows docs/TUTORIAL.md in a temporary directory: saves its programs, runs its `sh` blocks in order, compares their
 output with the `text` blocks that follow them, and checks the cluster's state after each section.
@@ -15,14 +14,15 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
-import tempfile
+
+import pytest
 
 from cairn_process import CAIRN, PYTHON, ROOT, run
-from needs import need_clients
-from waiting import wait_until
 from kafka_process import JARS
-from needs import need_jars
+from needs import need_clients, need_jars
+from waiting import wait_until
+
+pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(20)]
 
 PAGE = ROOT / "docs/TUTORIAL.md"
 PAGE_BOOTSTRAP = "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094"
@@ -174,7 +174,7 @@ def leader_has_changed(terminal):
 def broker_has_rejoined(terminal):
     terminal.note_pids()
     assert terminal.running_brokers() == BROKERS
-    wait_until(lambda: set(terminal.partition()["isr"]) == BROKERS, 10, "the broker's return to the ISR")
+    wait_until(lambda: set(terminal.partition()["isr"]) == BROKERS, 60, "the broker's return to the ISR")
     topic_has(5)(terminal)
 
 
@@ -194,27 +194,21 @@ CHECKS = {
 }
 
 
-def main():
+def test_the_tutorial_works_as_written(folder):
     need_clients(PYTHON)
     need_jars()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # so that the cluster is stopped
     sections = read_sections()
     assert list(sections) == list(CHECKS), f"the sections with commands are {list(sections)}: update CHECKS"
-    with tempfile.TemporaryDirectory(prefix="cairn-test-") as directory:
-        terminal = Terminal(pathlib.Path(directory))
-        try:
-            for heading, steps in sections.items():
-                for step in steps:
-                    terminal.follow(step)
-                CHECKS[heading](terminal)
-                print(f"ok {heading}", flush=True)
-        except BaseException:
-            for log in sorted(terminal.cluster_directory.glob("node-*/cairnd.log")):
-                print(f"--- {log.parent.name}", *log.read_text(errors="replace").splitlines()[-20:], sep="\n", file=sys.stderr)
-            raise
-        finally:
-            terminal.stop_cluster()
-
-
-if __name__ == "__main__":
-    main()
+    terminal = Terminal(folder)
+    try:
+        for heading, steps in sections.items():
+            for step in steps:
+                terminal.follow(step)
+            CHECKS[heading](terminal)
+            print(f"ok {heading}", flush=True)
+    except BaseException:
+        for log in sorted(terminal.cluster_directory.glob("node-*/cairnd.log")):
+            print(f"--- {log.parent.name}", *log.read_text(errors="replace").splitlines()[-20:], sep="\n")
+        raise
+    finally:
+        terminal.stop_cluster()

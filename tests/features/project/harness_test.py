@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The harness itself: each case runs a small test in another pytest process, and checks what it reports to scripts/run-tests."""
+import json
+import os
+import subprocess
+import sys
+import textwrap
+
+import pytest
+
+import transcripts
+from cairn_process import ROOT
+
+IMPORTS = "import os, pathlib, signal, subprocess, threading, needs\nfrom waiting import *\nfrom cairn_process import CAIRN\n"
+AWAIT_EXIT = "wait_until(lambda: node.process.poll() is not None, 60, 'the exit')"
+TIME_OUT = "wait_until(lambda: False, 0, 'a leader')"
+FINAL = {
+    "an assertion": "assert False",
+    "records that do not arrive": "wait_for_records(lambda: False, 0, 'the last record')",
+    "a node that is killed by another process": f"os.kill(node.process.pid, signal.SIGKILL)\n{AWAIT_EXIT}",
+    "a node that exits with 0": f"os.kill(node.process.pid, signal.SIGTERM)\n{AWAIT_EXIT}",
+    "a dead node that the test then kills": f"os.kill(node.process.pid, signal.SIGKILL)\n{AWAIT_EXIT}\n"
+                                            "node.process.kill()\nnode.process.wait()",
+    "a crash that the test waits for": "os.kill(node.process.pid, signal.SIGABRT)\nnode.process.wait()",
+    "a crash of the command": "command = subprocess.Popen([CAIRN, '-b', node.bootstrap, 'produce', 't'], stdin=subprocess.PIPE)\n"
+                              "command.send_signal(signal.SIGABRT)\ncommand.wait()",
+    "a timeout after a crash": f"os.kill(node.process.pid, signal.SIGABRT)\n{AWAIT_EXIT}\n{TIME_OUT}",
+    "a timeout while cleaning up after a failure": f"try:\n    assert False\nfinally:\n    {TIME_OUT}",
+    "a sanitizer report": "pathlib.Path(os.environ['TSAN_OPTIONS'].rpartition('log_path=')[2] + '.1').write_text('data race')",
+    "a failure in a thread": "thread = threading.Thread(target=lambda: 1 / 0)\nthread.start()\nthread.join()",
+}
+
+
+def outcome(folder, body, marker="", **variables):
+    """Whether the test passed, and its report."""
+    test = folder / "sample_test.py"
+    test.write_text(f"{IMPORTS}import pytest\n{marker}\ndef test_sample(node):\n{textwrap.indent(body, '    ')}\n")
+    environment = {name: value for name, value in os.environ.items() if name != "CAIRN_NEED_CLIENTS"}
+    environment |= {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support", **variables}
+    done = subprocess.run([sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "-p", "conftest", f"--results={folder}/report", test],
+                          cwd=folder, env=environment, timeout=300, check=False)
+    return done.returncode == 0, json.loads((folder / "report").read_text())
+
+
+def test_a_test_may_stop_and_kill_its_nodes(folder):
+    assert outcome(folder, "node.stop()\nnode.start()\nnode.kill()\nnode.start()") == (
+        True, {"timeouts": [], "failures": [], "skips": [], "cases": 1})
+
+
+def test_a_wait_that_timed_out_may_be_retried(folder):
+    passed, report = outcome(folder, TIME_OUT)
+    assert not passed and report["timeouts"] and not report["failures"]
+
+
+@pytest.mark.parametrize("fault", FINAL)
+def test_a_fault_is_final(folder, fault):
+    passed, report = outcome(folder, FINAL[fault])
+    assert not passed and report["failures"]
+
+
+def test_the_crash_of_a_shared_node_is_final_after_a_timeout(folder):
+    passed, report = outcome(folder, FINAL["a timeout after a crash"], "@pytest.mark.cluster(shared=True)")
+    assert not passed and report["failures"]
+
+
+def test_a_missing_client_fails_only_where_clients_are_required(folder):
+    passed, report = outcome(folder, "needs.need_clients('no-such-client')")
+    assert passed and report["skips"] == ["no foreign clients"]
+    passed, report = outcome(folder, "needs.need_clients('no-such-client')", CAIRN_NEED_CLIENTS="1")
+    assert not passed and report["failures"]
+
+
+def test_a_deliberate_difference_pins_both_responses():
+    transcripts.assert_same_as_kafka({"a": 1, "b": 2}, {"a": 1, "b": 3}, {"b": (2, 3)})
+    for cairn, kafka in (({"b": 4}, {"b": 3}), ({"b": 2}, {"b": 4}), ({"b": 3}, {"b": 3}), ({"b": 2, "c": 1}, {"b": 3})):
+        with pytest.raises(AssertionError):
+            transcripts.assert_same_as_kafka(cairn, kafka, {"b": (2, 3)})
+
+
+def test_a_refresh_that_changes_a_transcript_fails_once(folder, monkeypatch):
+    monkeypatch.setattr(transcripts, "FOLDER", folder)
+    monkeypatch.setenv("CAIRN_REFRESH_TRANSCRIPTS", "1")
+    responses = {("case", 1): ({2, 1}, b"x", [None])}
+    transcripts.kafka_transcript("sample", lambda: {"case": 0})
+    with pytest.raises(pytest.fail.Exception):
+        transcripts.kafka_transcript("sample", lambda: responses)
+    monkeypatch.delenv("CAIRN_REFRESH_TRANSCRIPTS")
+    assert transcripts.kafka_transcript("sample", lambda: {}) == responses
