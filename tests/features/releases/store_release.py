@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Writes the archives of stored_data_test.py with the programs of a release. Run it once for each release:
+
+    echo COMMIT >> tests/features/releases/releases.txt
+    scripts/fetch-clients --releases
+    scripts/pytest tests/features/releases/store_release.py
+
+It runs only if it is named, and never replaces an archive: released data does not change.
+"""
+import json
+import os
+
+import pytest
+
+from archives import pack
+from command_line import Cli
+from left_open import Producer
+from log_files import batches_of
+from released import COMMANDS, JOURNALED, RELEASES, SECURED, fill, outputs_of, programs_of, read, read_topic
+from share_streams_wire import ACCEPT, REJECT, RELEASE
+from stored_data import PASSWORD, RECORDS, STOPS, USER, archive_of, configure, describe_groups, newer_groups, portable
+from transaction_wire import Owner
+from waiting import wait_for_records, wait_until
+from wire import Client, record_batch
+
+LARGEST_INT = (1 << 31) - 1
+SETTINGS = {
+    "process.roles": "broker,controller", "node.id": 1, "controller.listener.names": "CONTROLLER",
+    "listeners": "PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller_port}",
+    "controller.quorum.voters": "1@127.0.0.1:{controller_port}", "log.dirs": "{directory}/data", "cairn.data.shards": 3,
+    "offsets.topic.replication.factor": 1, "group.initial.rebalance.delay.ms": 0,
+    # No record and no offset expires with the date.
+    "log.retention.ms": -1, "offsets.retention.minutes": LARGEST_INT}
+SECURED_SETTINGS = {
+    "listeners": SETTINGS["listeners"] + ",SASL_PLAINTEXT://127.0.0.1:{sasl_port}",
+    "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
+    "sasl.enabled.mechanisms": "SCRAM-SHA-512",
+    "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
+    # Only the stored state of the coordinator may end the open transaction, and no transactional ID expires during a test.
+    "cairn.hanging.transactions.end": "false", "transaction.remove.expired.transaction.cleanup.interval.ms": LARGEST_INT}
+JOURNALED_SETTINGS = {
+    "log.flush.offset.checkpoint.interval.ms": LARGEST_INT,  # a checkpoint would release the journal
+    "group.streams.initial.rebalance.delay.ms": 0,
+    # The members send no heartbeats. Their sessions begin again when the node starts.
+    **{f"group.{kind}.{key}.timeout.ms": 600_000 for kind in ("consumer", "share", "streams") for key in ("session", "max.session")}}
+
+
+def add_security(cli):
+    cli("topic", "create", "allowed")
+    cli("user", "set", USER, stdin=PASSWORD + "\n")
+    cli("acl", "allow", "--principal", USER, "--operation", "Write", "--topic", "allowed")
+    cli("quota", "set", "--user", USER, "producer_byte_rate=654321")  # 5b542d8 prints only six digits
+
+
+def add_transactions(node, cli):
+    """A committed, an aborted and an open transaction. Returns the producer ID of the open one."""
+    cli("topic", "create", "transactions")
+    cli("produce", "transactions", "--transactional-id", "done", stdin="committed\n")
+    owner = Owner(node.bootstrap, "aborted")
+    assert owner.write("transactions", b"aborted")[0] == 0 and owner.end(False) == 0
+    return Producer(node.bootstrap).leave_open("open", "transactions", timeout_ms=900_000)[0]
+
+
+def add_groups(node, cli):
+    """A consumer group within a rebalance, a share group with records in each state, and a stable streams group."""
+    for topic in ("jobs", "streams-changelog"):
+        cli("topic", "create", topic, "--partitions", 2)
+    cli("produce", "jobs", "--partition", 0, stdin="".join(f"{number}\n" for number in range(6)))
+    cli("group", "reset", "share", "--share", "--topic", "jobs", "--to", "beginning")
+    consumer, share, streams = groups = newer_groups(node)
+    epoch = wait_until(lambda: consumer.full("a", 0, timeout=3_600_000).get("epoch"), 60, "the coordinator")
+    assert consumer.commit("a", epoch, 0) == 0 and consumer.full("b", 0, instance="i", rack="r")["error"] == 0
+    wait_until(lambda: len(consumer.heartbeat("a", epoch)["assigned"] or ()) == 1, 60, "the revocation")
+    assert share.share_heartbeat("a", 0, ["jobs"])[0] == 0
+    assert share.share_fetch("a", 0, wait=30_000) == (0, [(0, 0, 0, [(0, 5, 1)])])
+    assert share.share_acknowledge("a", 1, [(0, 5, [ACCEPT, RELEASE, REJECT, ACCEPT, RELEASE, RELEASE])]) == (0, [0])
+    epoch = streams.streams_heartbeat("a", 0, [], [("0", ["jobs"], [], [("streams-changelog", 0, 0, [])], [], [], [])], process="p")[1]
+    assert streams.streams_heartbeat("a", epoch, [0, 1])[0] == 0 and streams.commit("a", epoch, 0) == 0
+    return describe_groups(*groups)
+
+
+def add_journaled_records(node):
+    """Appends until the last ten batches are in a journal. Returns the size of the segment before those."""
+    client, values = Client(node.bootstrap, 60), []
+
+    def append():
+        values.append(b"journaled %04d" % len(values))
+        assert client.produce("journaled", 0, record_batch(values[-1:]))[0] == 0
+        journals = b"".join(file.read_bytes() for file in node.directory.glob("data/cairn-journal-*"))
+        return len(values) > 10 and all(value in journals for value in values[-10:])
+    wait_until(lambda: client.latest_offset("journaled") == 0, 60, "the leader")
+    wait_for_records(append, 60, "appends to the journal")
+    return sum(map(len, list(batches_of(node.directory / "data/journaled-0").values())[:len(values) - 10]))
+
+
+@pytest.mark.cluster(start=False)
+@pytest.mark.parametrize("stop", STOPS)
+@pytest.mark.parametrize("commit", RELEASES)
+def test_store_release(node, commit, stop):
+    if archive_of(commit, stop).exists():
+        pytest.skip("already stored")
+    node.program, cairn = programs_of(commit)
+    settings = SETTINGS | (SECURED_SETTINGS if commit in SECURED else {}) | (JOURNALED_SETTINGS if commit in JOURNALED else {})
+    configure(node, settings)
+    node.start(seconds=60)
+    cli, commands = Cli(node.bootstrap, program=cairn), COMMANDS
+    fill(cli, RECORDS)
+    expected = {"settings": settings, "records": read(cli, RECORDS)}
+    if commit in SECURED:
+        add_security(cli)
+        expected["open_producer"] = add_transactions(node, cli)
+        commands += ("user list", "acl list", "quota list", "transaction describe done")
+    if commit in JOURNALED:
+        expected["groups"] = add_groups(node, cli)
+        cli("topic", "create", "journaled")
+    wait_until(lambda: "cleaned: partition=compacted" in node.log.read_text(), 60, "a compaction")
+    expected["outputs"] = portable(node, outputs_of(cli, commands))
+    if commit in JOURNALED:
+        flushed_size = add_journaled_records(node)
+        expected["journaled"] = read_topic(cli, "journaled")
+    node.stop(60) if stop == "clean" else node.kill()
+    if stop == "killed" and commit in JOURNALED:
+        # SIGKILL keeps the page cache. A power loss would drop these batches, which only the journal has flushed.
+        os.truncate(node.directory / f"data/journaled-0/{0:020}.log", flushed_size)
+        verified = cli.attempt("log", "verify", node.directory / "data").stdout
+        assert "the journal has 10 batches that are missing" in verified, f"a checkpoint intervened; run this again:\n{verified}"
+    (node.directory / "expected.json").write_text(json.dumps(expected, indent=1))
+    pack(archive_of(commit, stop), node.directory, "expected.json", "data")
