@@ -142,6 +142,9 @@ def outcomes_of(node):
         group.topic_id = first.topic_id
         getattr(group, state)()
         response = request and REQUESTS[request](group)
+        if request and request.startswith("classic"):
+            # Kafka can respond before its records are committed, and describes the committed state. This waits for them.
+            assert Group(client, "barrier").commit("", -1, 0) == 0
         after = group.describe(), group.listed()
         outcomes[state, request] = (response, UNCHANGED if after == outcomes[state, None] else after) if request else after
     return outcomes

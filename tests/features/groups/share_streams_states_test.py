@@ -157,6 +157,9 @@ def outcomes_of(node):
         group.topic_id = first.topic_id
         getattr(group, state)()
         response = request and REQUESTS[kind][request](group)
+        if request and request.startswith("classic"):
+            # Kafka can respond before its records are committed, and describes the committed state. This waits for them.
+            assert NewerGroup(client, "barrier").commit("", -1, 0) == 0
         described = group.streams_describe() if kind == "streams" else (group.share_describe(), group.share_offsets())
         after = described, group.listed()
         outcomes[kind, state, request] = (response, UNCHANGED if after == outcomes[kind, state, None] else after) if request else after
