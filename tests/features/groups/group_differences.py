@@ -3,7 +3,7 @@
 COMPATIBILITY.md explains them."""
 
 ALL, LOW, HIGH = [0, 1, 2, 3], [0, 1], [2, 3]
-UNRELEASED_INSTANCE_ID, STALE_MEMBER_EPOCH = 111, 113
+GROUP_ID_NOT_FOUND, UNRELEASED_INSTANCE_ID, STALE_MEMBER_EPOCH = 69, 111, 113
 LEAVES = ("leave", "classic leave")
 
 
@@ -29,6 +29,9 @@ ALWAYS = {
     **pin(["static"], ["rejoin with instance"], {"error": (0, UNRELEASED_INSTANCE_ID), "epoch": (2, None), "assigned": (ALL, None)}),
     **pin(["full_group"], ["rejoin with instance"],
           {"error": (0, UNRELEASED_INSTANCE_ID), "epoch": (4, None), "assigned": (LOW, None), "a epoch": (4, 2), "a owns": (LOW, ALL)}),
+    # Both reject a JoinGroup with an unknown member ID, but Kafka also removes the empty consumer group.
+    **pin(["empty"], ["classic rejoin"], {"group": ((0, "range"), (GROUP_ID_NOT_FOUND, "")), "state": ("Empty", ""),
+                                          "epochs": ((3, 3), (0, 0)), "listed": (("consumer", "Empty", "consumer"), None)}),
     # A conversion to a classic group stores the partitions that the members hold, and a conversion back raises the epoch.
     **pin(["downgraded"], ["rejoin", "rejoin with instance"],
           {"epoch": (4, 3), "assigned": (ALL, HIGH), "epochs": ((4, 4), (3, 3)), "generated epoch": (4, 3),
