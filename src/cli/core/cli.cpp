@@ -219,8 +219,7 @@ class HelpFormatter : public CLI::Formatter {
 
  private:
   /// CLI11 orders the options after `label` by their addresses, which differ between runs.
-  void sort_options(std::string& text, const std::string& label,
-                    const std::set<CLI::Option*>& options) const {
+  void sort_options(std::string& text, const std::string& label, const auto& options) const {
     const std::string heading = fmt::format(" {}:", get_label(label));
     const std::size_t position = text.rfind(heading);
     if (options.empty() || position == std::string::npos) return;
