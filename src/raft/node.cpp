@@ -193,7 +193,7 @@ void Node::become_follower(Epoch epoch, BrokerId leader, Instant now) {
   stop_leading({leader, epoch, {}});
   const auto vote = epoch == epoch_ ? voted() : std::nullopt;
   pending_.clear();  // nothing that hangs may keep it from its first fetch
-  rivalries_ = 0;
+  campaigns_ = {};
   epoch_ = epoch;
   role_ = Follower{leader, vote, now + settings_.fetch_timeout, false, std::nullopt, 0, no_offset};
   retry_at_ = now;
@@ -212,8 +212,11 @@ void Node::become_prospective(Instant now) {
   count_votes(now);
 }
 
+/// A candidacy that only timed out continues in its epoch. The votes for it may be durable by now,
+/// and a new epoch would wait for the same slow writes again.
 void Node::become_candidate(Instant now) {
-  ++epoch_;
+  if (campaigns_.undecided_epoch != epoch_) ++epoch_;
+  campaigns_.undecided_epoch = epoch_;
   pending_.clear();
   Candidate candidate{election_deadline(now), {}, {}};
   for (const Voter& voter : voters().voters()) candidate.votes[voter.key.id] = std::nullopt;

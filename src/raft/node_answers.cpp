@@ -18,6 +18,17 @@ static_assert(std::is_same_v<std::variant_alternative_t<index_of_fetch, Request>
 static_assert(std::is_same_v<std::variant_alternative_t<index_of_fetch_snapshot, Request>,
                              FetchSnapshotRequest>);
 
+/// 1: the election is won. -1: it is lost. 0: the missing votes decide.
+int tally(const std::map<BrokerId, std::optional<bool>>& votes, std::size_t majority) {
+  std::size_t granted = 0, open = 0;
+  for (const auto& [id, vote] : votes) {
+    granted += vote == true ? 1 : 0;
+    open += vote.has_value() ? 0 : 1;
+  }
+  if (granted >= majority) return 1;
+  return granted + open < majority ? -1 : 0;
+}
+
 }  // namespace
 
 void Node::send(BrokerId to, Request request, Instant now) {
@@ -30,6 +41,10 @@ void Node::send(BrokerId to, Request request, Instant now) {
 }
 
 void Node::carried_out(Duration late) {
+  // The candidate can win only after the vote is durable, so the voter's timeout starts then.
+  if (auto* voter = std::get_if<Unattached>(&role_); voter != nullptr && voter->voted) {
+    voter->election_deadline += late;
+  }
   const auto first = pending_.lower_bound(std::exchange(first_unsent_, next_number_));
   if (first == pending_.end()) return;
   bool votes = false, fetches = false;
@@ -76,18 +91,21 @@ void Node::ask_votes(bool pre_vote, Instant now) {
   }
 }
 
+/// A request that times out closes its connection, which also fails the newer requests on it. One
+/// retry covers that, without polling a voter that is down.
+void Node::retry_vote(const Pending& failed, Instant now) {
+  const Voter* voter = voters().find(failed.to);
+  if (failed.is_retry || voter == nullptr) return;
+  send(failed.to,
+       VoteRequest{settings_.cluster_id, voter->key, settings_.self, epoch_, last(),
+                   failed.pre_vote},
+       now);
+  pending_.rbegin()->second.is_retry = true;
+}
+
 void Node::count_votes(Instant now) {
-  const auto decide = [&](const auto& votes) {
-    std::size_t granted = 0, open = 0;
-    for (const auto& [id, vote] : votes) {
-      granted += vote == true ? 1 : 0;
-      open += vote.has_value() ? 0 : 1;
-    }
-    if (granted >= voters().majority()) return 1;
-    return granted + open < voters().majority() ? -1 : 0;
-  };
   if (auto* prospective = std::get_if<Prospective>(&role_)) {
-    const int outcome = decide(prospective->votes);
+    const int outcome = tally(prospective->votes, voters().majority());
     if (outcome > 0) return become_candidate(now);
     if (outcome < 0) {
       const auto known = prospective->leader;
@@ -97,7 +115,7 @@ void Node::count_votes(Instant now) {
       become_unattached(epoch_, known, prospective->voted, now);
     }
   } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
-    if (decide(candidate->votes) <= 0) return yield_to_rival(*candidate, now);
+    if (tally(candidate->votes, voters().majority()) <= 0) return yield_to_rival(*candidate, now);
     std::vector<BrokerId> granting;
     for (const auto& [id, vote] : candidate->votes) {
       if (vote == true) granting.push_back(id);
@@ -113,8 +131,10 @@ void Node::yield_to_rival(Candidate& candidate, Instant now) {
   const bool refused =
       std::ranges::any_of(candidate.votes, [](const auto& vote) { return vote.second == false; });
   if (!refused || std::exchange(candidate.refused, true)) return;
+  campaigns_.undecided_epoch.reset();
   const Duration least = settings_.election_timeout / 20;
-  const auto spread = static_cast<std::uint64_t>((2 * least).count() << std::min(rivalries_++, 4));
+  const auto spread =
+      static_cast<std::uint64_t>((2 * least).count() << std::min(campaigns_.rivalries++, 4));
   const Instant again =
       now + least + Duration(static_cast<std::int64_t>(random_.below(spread + 1)));
   candidate.election_deadline = std::min(candidate.election_deadline, again);
@@ -148,6 +168,8 @@ Output Node::request_failed(std::uint64_t number, Instant now) {
   if (at->second.kind == index_of_fetch || at->second.kind == index_of_fetch_snapshot) {
     retry_at_ = std::max(retry_at_, now + settings_.retry_backoff);
     ask_another_ = at->second.to == leader();
+  } else if (at->second.kind == index_of_vote) {
+    retry_vote(at->second, now);
   }
   pending_.erase(at);
   poll(now);

@@ -18,7 +18,7 @@ void Node::become_leader(std::vector<BrokerId> granting, Instant now) {
   }
   leader.check_quorum_deadline = now + settings_.fetch_timeout * 3 / 2;
   pending_.clear();
-  rivalries_ = 0;
+  campaigns_ = {};
   role_ = std::move(leader);
   high_watermark_ = std::max(high_watermark_, no_offset);
   persist();

@@ -411,16 +411,18 @@ TEST(Quorum, finds_a_leader_over_slow_links) {
 /// Votes and epochs are flushed before anybody hears of them; that is nobody's silence.
 TEST(Quorum, finds_a_leader_on_slow_disks) {
   for (const auto slowest : {300ms, 500ms, 800ms, 1000ms}) {
-    for (std::uint64_t seed = 30; seed < 34; ++seed) {
+    // An election waits for at most four writes in a row: the append in progress, the candidate's
+    // vote, and the voter's new epoch and its vote. Each takes up to two disk operations. The rest
+    // is for noticing the failure and for the pause after a split vote.
+    const Duration limit = 4 * 2 * slowest + 250ms;
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
       Scene scene(seed);
       scene.cluster.start_all();
       ASSERT_TRUE(scene.all_ready());
       for (int id = 1; id <= 3; ++id) {
         scene.cluster.node(id).machine().slowest_operation() = slowest;
       }
-      // With operations of up to a second, one seed in twenty needs more than 10 s.
-      expect_new_leader(scene, slowest < 1s ? 10s : 30s,
-                        fmt::format("seed {} slowest {}", seed, slowest.count()));
+      expect_new_leader(scene, limit, fmt::format("seed {} slowest {}", seed, slowest.count()));
     }
   }
 }

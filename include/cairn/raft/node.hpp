@@ -6,7 +6,7 @@
 // actor's.
 //
 //   Unattached | Follower --timeout--> Prospective
-//   Prospective --majority of pre-votes--> Candidate
+//   Prospective --majority of pre-votes--> Candidate (epoch + 1, unless its last one is undecided)
 //   Prospective --refused, timeout--> Follower | Unattached
 //   Candidate --majority of votes--> Leader
 //   Candidate --timeout--> Prospective
@@ -96,6 +96,12 @@ class Node {
     Epoch epoch;           // ours when it was sent
     Instant deadline;
     bool pre_vote = false;
+    bool is_retry = false;
+  };
+  /// This node's campaigns since it last knew a leader.
+  struct Campaigns {
+    int rivalries = 0;                     // those that met another
+    std::optional<Epoch> undecided_epoch;  // of the last one, unless a voter has rejected it
   };
 
   // Roles: each writes what must be durable into the output.
@@ -148,6 +154,7 @@ class Node {
   bool is_asking(BrokerId to, std::size_t kind) const;
   bool is_fetching() const;
   void ask_votes(bool pre_vote, Instant now);
+  void retry_vote(const Pending& failed, Instant now);
   void ask_leader_or_bootstrap(Instant now);
   void send_fetch(BrokerId to, Instant now);
   void send_snapshot_fetch(Instant now);
@@ -180,7 +187,7 @@ class Node {
   // A node that has just started waits only briefly before it asks for pre-votes: who knows a
   // living leader refuses, and nothing is disturbed.
   int early_deadlines_ = 2;
-  int rivalries_ = 0;         // campaigns that met another, since there was a leader
+  Campaigns campaigns_;
   bool ask_another_ = false;  // the leader did not answer: somebody else may know a newer one
   std::size_t next_bootstrap_ = 0;
   BrokerId lost_ = no_broker;  // a leader that gave no sign of life, not asked until then

@@ -77,6 +77,69 @@ TEST(SlowDisk, a_candidate_does_give_up) {
   EXPECT_FALSE(std::holds_alternative<Candidate>(node.role()));
 }
 
+/// The output in which a candidate whose election timed out at `now` requests votes again.
+Output campaign_again(Node& node, Instant now) {
+  const Output pre_votes = node.tick(now);
+  EXPECT_TRUE(std::holds_alternative<Prospective>(node.role()));
+  return grant(node, pre_votes, 2, now);
+}
+
+TEST(SlowDisk, a_candidate_that_timed_out_collects_the_votes_of_the_same_epoch) {
+  Node node = node_of_three(std::nullopt);
+  become_candidate(node, start_time + 10s);
+  const Output votes = campaign_again(node, start_time + 12s);
+  EXPECT_FALSE(votes.election) << "its own vote is durable already";
+  grant(node, votes, 2, start_time + 12s);
+  EXPECT_TRUE(node.is_leader());
+  EXPECT_EQ(node.epoch(), Epoch(6));
+}
+
+TEST(SlowDisk, a_candidate_that_was_rejected_campaigns_in_a_new_epoch) {
+  Node node = node_of_three(std::nullopt);
+  const Output votes = become_candidate(node, start_time + 10s);
+  VoteResponse rejection;
+  rejection.leader = {no_broker, node.epoch(), {}};
+  node.answered(sent_to(votes, 2).number, rejection, start_time + 10s);
+  EXPECT_TRUE(campaign_again(node, start_time + 12s).election);
+  EXPECT_EQ(node.epoch(), Epoch(7));
+}
+
+TEST(SlowDisk, a_candidate_that_followed_a_leader_of_its_epoch_campaigns_in_a_new_one) {
+  Node node = node_of_three(std::nullopt);
+  become_candidate(node, start_time + 10s);
+  node.step(1, BeginQuorumEpochRequest{"cluster", key_of(1), BrokerId(3), Epoch(6), {}},
+            start_time + 10s);
+  ASSERT_TRUE(std::holds_alternative<Follower>(node.role()));
+  campaign_again(node, start_time + 12s);
+  EXPECT_EQ(node.epoch(), Epoch(7));
+}
+
+TEST(SlowDisk, a_vote_request_that_fails_is_retried_once) {
+  Node node = node_of_three(std::nullopt);
+  const Instant now = start_time + 10s;
+  const Output votes = become_candidate(node, now);
+  const Output retry_of_2 = node.request_failed(sent_to(votes, 2).number, now);
+  ASSERT_EQ(retry_of_2.sends.size(), 1u);
+  EXPECT_TRUE(node.request_failed(sent_to(retry_of_2, 2).number, now).sends.empty());
+  const Output retry_of_3 = node.request_failed(sent_to(votes, 3).number, now);
+  ASSERT_EQ(retry_of_3.sends.size(), 1u);
+  grant(node, retry_of_3, 3, now);
+  EXPECT_TRUE(node.is_leader());
+}
+
+TEST(SlowDisk, a_voter_starts_its_election_timeout_when_its_vote_is_durable) {
+  Node node = node_of_three(std::nullopt);
+  node.start(start_time);
+  const VoteRequest request{"cluster", key_of(1), key_of(2), Epoch(6), {Epoch(5), Offset(1)},
+                            false};
+  ASSERT_TRUE(node.step(1, request, start_time).election);
+  node.carried_out(5s);
+  node.tick(start_time + 5s + 900ms);
+  EXPECT_TRUE(std::holds_alternative<Unattached>(node.role()));
+  node.tick(start_time + 5s + 2s);
+  EXPECT_TRUE(std::holds_alternative<Prospective>(node.role()));
+}
+
 /// Nobody can have fetched before anybody was told.
 TEST(SlowDisk, a_leader_looks_for_its_majority_from_when_it_told_them) {
   Node node = node_of_three(std::nullopt);
