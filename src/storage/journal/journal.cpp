@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
@@ -26,6 +27,11 @@ Journal::Journal(Environment& environment, runtime::Context& context, DirectoryH
       options_(options),
       sync_all_(std::move(sync_all)),
       tasks_(context) {}
+
+void Journal::Progress::check() const {
+  ASSERT(released <= durable && durable <= last, "a record is added, then durable, then released");
+  ASSERT(released <= checkpointed && checkpointed <= last, "only a checkpoint releases records");
+}
 
 // ---- records ----
 
@@ -74,10 +80,13 @@ bool Journal::begin_record(std::size_t first_entry) {
 /// The record that gathers takes no more appends.
 void Journal::end_record() {
   if (!std::exchange(place_.is_taken, false)) return;
+  ASSERT(!pending_.empty() && pending_.back().sequence == progress_.last,
+         "the record that gathers is the last one");
   Record& record = pending_.back();
   log::seal_journal_record(record.buffer.bytes(), file_->salt(), record.sequence);
   const std::size_t block = options_.block_bytes;
   record.buffer.extend_with_zeros((block - record.buffer.size() % block) % block);
+  ASSERT(record.buffer.size() <= place_.room, "a record ends within its extent");
   place_.offset += record.buffer.size();
   place_.room -= record.buffer.size();
 }
@@ -94,6 +103,7 @@ runtime::Task<> Journal::write_records() {
     environment_.note_flush(began);
     if (written || MUTANT("J2")) {
       progress_.durable = std::max(progress_.durable, record.sequence);
+      progress_.check();
     } else if (file == file_) {
       note_write_failure(written.error());
     }
@@ -246,11 +256,14 @@ runtime::Task<Result<>> Journal::checkpoint() {
     if (!runtime::is_no_space(done.error())) health_.fail(done.error(), "journal");
     co_return done;
   }
+  ASSERT(last >= progress_.released, "checkpoints run one at a time");
   progress_.released = last;
+  progress_.check();
   for (; !used_.empty() && used_.front().first_record <= last; used_.pop_front()) {
     free_.push_back(used_.front().offset);
   }
   if (removes) {
+    ASSERT(last == progress_.last && used_.empty(), "a removed journal has no live record");
     state_ = State::absent;
     file_.reset();
     free_.clear();

@@ -75,6 +75,9 @@ class Journal {
     std::uint64_t checkpointed = 0;  // the latest checkpoint began with it
     std::uint64_t released = 0;
     std::uint64_t at_last_tidy = 0;
+
+    /// Asserts released <= durable <= last, and released <= checkpointed <= last.
+    void check() const;
   };
 
   bool begin_record(std::size_t first_entry);
