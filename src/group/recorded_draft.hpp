@@ -4,6 +4,7 @@
 // that decides.
 #pragma once
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/group/rebalance_reason.hpp>
 #include <cairn/group/recorded_group.hpp>
@@ -32,6 +33,10 @@ class RecordedDraft {
 
   template <class Value>
   void write(Value value, const std::string& member = "") {
+    if constexpr (std::same_as<Value, typename G::Target> ||
+                  std::same_as<Value, typename G::Assignment>) {
+      ASSERT(group_.members().contains(member), "only a member has a target or an assignment");
+    }
     add(Stored<Value>{member, std::move(value)});
   }
   void remove_member(const std::string& member) {
@@ -62,6 +67,8 @@ class RecordedDraft {
   }
   /// `targets` are in the order of the members. A `timestamp` of 0 allows the next ones at once.
   void set_targets(std::vector<typename G::Target> targets, std::int64_t timestamp) {
+    ASSERT(targets.size() == group_.members().size(), "the assignor returns a target per member");
+    ASSERT(group_.needs_targets(), "the target epoch only rises");
     const G before = group_;
     std::size_t bytes = 0;
     auto next = targets.begin();

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <limits>
 
+#include <cairn/base/assert.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/share/delivery_window.hpp>
 
 namespace cairn::share {
@@ -12,6 +14,11 @@ constexpr std::int64_t span_per_lock = 10, longest_span = 40'000;
 
 bool is_finished(DeliveryState state) {
   return state == DeliveryState::acknowledged || state == DeliveryState::archived;
+}
+
+DeliveryState state_after_load(DeliveryState stored) {
+  if (stored == DeliveryState::archiving) return MUTANT("Q3") ? DeliveryState::archived : stored;
+  return is_finished(stored) && !MUTANT("Q4") ? stored : DeliveryState::available;
 }
 
 std::int64_t size_of(const auto& entry) { return entry.second.last - entry.first + 1; }
@@ -34,10 +41,9 @@ DeliveryWindow::DeliveryWindow(const ShareState& stored, Offset initial_start, D
   if (stored.start == no_offset) ++version_;
   for (const StateBatch& batch : merge_batches(stored.batches, start_)) {
     if (end_ < batch.first) ranges_.emplace(end_, Range{.last = batch.first - 1});
-    const bool is_kept = is_finished(batch.state) || batch.state == DeliveryState::archiving;
     ranges_.emplace(batch.first,
                     Range{.last = batch.last,
-                          .state = is_kept ? batch.state : DeliveryState::available,
+                          .state = state_after_load(batch.state),
                           .delivery_count = batch.delivery_count,
                           .was_rejected = batch.delivery_count < rules.delivery_count_limit});
     end_ = batch.last + 1;
@@ -72,8 +78,9 @@ void DeliveryWindow::change(Range& range, DeliveryState to) {
 void DeliveryWindow::release(Range& range) {
   using enum DeliveryState;
   range.was_rejected = false;
-  const DeliveryState given_up = rules_.has_dead_letters ? archiving : archived;
-  change(range, range.delivery_count < rules_.delivery_count_limit ? available : given_up);
+  const DeliveryState given_up = rules_.has_dead_letters && !MUTANT("Q2") ? archiving : archived;
+  const bool may_retry = range.delivery_count < rules_.delivery_count_limit || MUTANT("Q1");
+  change(range, may_retry ? available : given_up);
 }
 
 /// Moves the start offset over finished records, and joins ranges that no longer differ.
@@ -82,9 +89,14 @@ void DeliveryWindow::normalize() {
     start_ = ranges_.begin()->second.last + 1;
     ranges_.erase(ranges_.begin());
   }
+  ASSERT(start_ == (ranges_.empty() ? end_ : ranges_.begin()->first),
+         "the ranges begin at the start offset");
   for (auto next = ranges_.begin(); next != ranges_.end();) {
     const auto following = std::next(next);
     Range& range = next->second;
+    ASSERT(next->first <= range.last, "no range is empty");
+    ASSERT(range.last + 1 == (following == ranges_.end() ? end_ : following->first),
+           "the ranges reach the end offset without gaps or overlaps");
     if (following == ranges_.end() || !is_finished(range.state) ||
         range.state != following->second.state ||
         range.delivery_count != following->second.delivery_count) {
@@ -164,8 +176,8 @@ std::vector<AcquiredRange> DeliveryWindow::acquire(std::string_view member, Offs
   return std::move(taken.ranges);
 }
 
-/// REQUIRES: first <= end_.
 void DeliveryWindow::skip(Offset first, Offset last) {
+  ASSERT(first <= end_, "only offsets that were read or deleted are skipped");
   if (first > last) return;
   if (last >= end_) ranges_.emplace(std::exchange(end_, last + 1), Range{.last = last});
   for_each_in(first, last, [this](Range& range) {
@@ -203,6 +215,7 @@ void DeliveryWindow::extend(Acquisition& taken, Offset last) {
 }
 
 void DeliveryWindow::lock(Acquisition& taken, Offset first, Range& range) const {
+  ASSERT(range.state == DeliveryState::available, "a record has one owner, and none once finished");
   range.state = DeliveryState::acquired;
   range.member = taken.member;
   range.locked_until = taken.locked_until;

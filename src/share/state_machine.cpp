@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/machine/prefixed.hpp>
 #include <cairn/protocol/records/share/share_snapshot_key.hpp>
 #include <cairn/protocol/records/share/share_snapshot_value.hpp>
@@ -112,7 +114,8 @@ Result<> ShareStateMachine::check(const StateRequest& request, const Stored* sto
     return fail(ErrorCode::invalid_request,
                 "The share partition is not initialized. Join the share group first.");
   }
-  if (has_leader_epoch && given.leader_epoch < stored->state.leader_epoch) {
+  if (has_leader_epoch && given.leader_epoch < stored->state.leader_epoch &&
+      !(operation == write && MUTANT("Q5"))) {
     return fail(ErrorCode::fenced_leader_epoch, "The partition has a newer leader.");
   }
   if (has_state_epoch && stored != nullptr && given.state_epoch < stored->state.state_epoch) {
@@ -137,6 +140,8 @@ ShareStateMachine::Decision ShareStateMachine::decide(machine::RequestId id,
   const ShareState& given = request.state;
   ShareState reply;
   if (request.operation == initialize) {
+    ASSERT(stored == nullptr || given.state_epoch >= stored->state.state_epoch,
+           "the state epoch never falls");
     // A request that was delayed must not discard the progress made since its retry.
     const bool is_repeated = stored != nullptr && given.start == no_offset &&
                              given.state_epoch == stored->state.state_epoch;
@@ -167,6 +172,8 @@ ShareStateMachine::Decision ShareStateMachine::decide(machine::RequestId id,
 
 void ShareStateMachine::update(Decision& out, const ShareKey& key, const Stored& stored,
                                ShareState change, std::int64_t timestamp) const {
+  ASSERT(change.leader_epoch >= stored.state.leader_epoch,
+         "an update never lowers the leader epoch");
   change.start = std::max(change.start, stored.state.start);
   if (stored.updates < config_.updates_per_snapshot) {
     change.batches = merge_batches(change.batches, change.start);
@@ -232,6 +239,8 @@ ShareStateMachine::Decision ShareStateMachine::refused(const Decision&, ErrorCod
 
 std::optional<Offset> ShareStateMachine::committed(Offset end, machine::Now) {
   if (!pruning_ || pruning_->once_committed >= end) return std::nullopt;
+  ASSERT(pruned_below_ < pruning_->below && pruning_->below <= end,
+         "pruning advances, and only over committed records");
   pruned_below_ = std::exchange(pruning_, std::nullopt)->below;
   return pruned_below_;
 }

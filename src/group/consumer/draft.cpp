@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/group/consumer/server_assignor.hpp>
 
@@ -73,6 +74,10 @@ Draft::Draft(std::string id, ConsumerGroup group, const ConsumerConfig& config,
       now_(now) {}
 
 void Draft::write(ConsumerEntry entry) {
+  if (const auto* assignment = std::get_if<AssignmentEntry>(&entry)) {
+    ASSERT(!assignment->value || group_.members().contains(assignment->key),
+           "only a member has an assignment");
+  }
   records_.push_back(consumer_record(id_, entry));
   group_.apply(std::move(entry));
 }
@@ -194,6 +199,7 @@ void Draft::assign_if_due() {
   const AssignorInput input = assignor_input(before, *cluster_);
   std::vector<PartitionSet> targets =
       preferred_assignor(before, *config_) == "range" ? assign_range(input) : assign_uniform(input);
+  ASSERT(targets.size() == before.members().size(), "the assignor returns a target per member");
   std::size_t bytes = 0;
   auto next = targets.begin();
   for (const auto& [member_id, unused] : before.members()) {

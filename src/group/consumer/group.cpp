@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/base/assert.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/group/consumer/group.hpp>
 
 namespace cairn::group {
@@ -7,6 +9,7 @@ namespace {
 template <class Key>
 void add_count(PersistentMap<Key, std::size_t>& counts, const Key& key, int by) {
   std::size_t* const count = counts.own(key);
+  ASSERT(count != nullptr || by > 0, "only what was counted is subtracted");
   if (count == nullptr) return counts.set(key, 1);
   *count += static_cast<std::size_t>(by);
   if (*count == 0) counts.erase(key);
@@ -75,6 +78,7 @@ void ConsumerGroup::count(const MemberProfile& member, int by) {
   if (!member.regex.empty()) add_count(regexes_, member.regex, by);
   if (member.assignor) add_count(assignors_, *member.assignor, by);
   if (!member.classic) return;
+  ASSERT(classic_members_ > 0 || by > 0, "only a counted member is subtracted");
   classic_members_ += static_cast<std::size_t>(by);
   std::set<std::string> names;
   for (const auto& supported : member.classic->protocols) names.insert(supported.name);
@@ -181,6 +185,7 @@ bool ConsumerGroup::is_subscribed(std::string_view topic) const {
 
 Result<> ConsumerGroup::may_commit(const Committer& who) const {
   if (who.generation < 0 && is_empty()) return {};
+  if (MUTANT("G4") && !members_.contains(who.member_id)) return {};
   TRY(const MemberProfile* member, validate(who.member_id, std::nullopt));
   if (!who.in_transaction && !member->classic && who.version < first_commit_with_member_epoch) {
     return fail(ErrorCode::unsupported_version, "a consumer group requires OffsetCommit 9");

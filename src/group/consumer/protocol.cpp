@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/group/consumer/protocol.hpp>
 
 #include "draft.hpp"
@@ -34,6 +36,20 @@ RebalanceReason removal_reason(DeadlineKind kind) {
 /// A classic member has the join deadline instead.
 bool must_release(const ConsumerGroup& group, std::string_view member_id) {
   return !group.assignment(member_id).revoking.empty() && !group.members().find(member_id)->classic;
+}
+
+/// Checks only what the step changes, because the member's stored state may come from Kafka.
+void assert_valid_step(const ConsumerGroup& group, std::string_view member_id,
+                       const MemberAssignment& next) {
+  const MemberAssignment& current = group.assignment(member_id);
+  ASSERT(next.epoch == current.epoch ||
+             (next.epoch == group.target_epoch().epoch && next.revoking.empty()),
+         "a member moves only to the target epoch, and only after it has released its partitions");
+  for (const auto& [partition, since] : next.assigned) {
+    ASSERT(current.assigned.contains(partition) || current.revoking.contains(partition) ||
+               !group.is_held(partition),
+           "a member receives no partition that another member holds");
+  }
 }
 
 protocol::ConsumerGroupDescribeResponse::Assignment described_partitions(
@@ -145,8 +161,11 @@ Result<> ConsumerProtocol::advance_member(Draft& draft, const std::string& membe
     checks_.erase(draft.id());  // the draft is discarded
     return std::unexpected(next.error());
   }
-  arm_session(draft, member_id);
+  if (!MUTANT("G2") || !deadlines_.armed({draft.id(), DeadlineKind::session, member_id})) {
+    arm_session(draft, member_id);
+  }
   if (!*next) return {};
+  assert_valid_step(draft.group(), member_id, **next);
   draft.write(AssignmentEntry{member_id, std::move(*next)});
   // Only a change of the member's own assignment restarts the timeout, not a new target.
   if (must_release(draft.group(), member_id)) {
@@ -186,7 +205,7 @@ void ConsumerProtocol::arm_assignment(const Draft& draft) {
 
 void ConsumerProtocol::start_timers(const Draft& draft) {
   for (const auto& [member_id, member] : draft.group().members()) {
-    arm_session(draft, member_id);
+    if (!MUTANT("G3")) arm_session(draft, member_id);
     if (must_release(draft.group(), member_id)) {
       arm(draft, DeadlineKind::revocation, member_id, member.rebalance_timeout);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "reconcile.hpp"
 
+#include <cairn/base/mutant.hpp>
+
 namespace cairn::group {
 namespace {
 
@@ -62,7 +64,7 @@ class Reconciliation {
       next.revoking.insert(held);
       return true;
     });
-    if (may_own(next.revoking)) {
+    if (may_own(next.revoking) && !MUTANT("G1")) {
       next.state = MemberState::unrevoked;
     } else {
       next.revoking.clear();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The membership of share groups: heartbeats, assignments, session timeouts and descriptions.
+#include <cairn/base/assert.hpp>
 #include <cairn/group/share/assignor.hpp>
 #include <cairn/group/share/protocol.hpp>
 
@@ -108,6 +109,8 @@ Result<ShareHeartbeat> ShareProtocol::heartbeat(ShareDraft& draft, const Caller&
                  draft.now().instant + settings.membership.session_timeout);
 
   const ShareGroup::Assignment& current = draft.group().assignment(member_id);
+  ASSERT(current.member_epoch == draft.group().target_epoch().assignment_epoch,
+         "a share member has nothing to release, so it takes the target epoch at once");
   const bool waits = checks.awaits_state || draft.group().needs_targets();
   auto& response = reply.response;
   response.member_epoch = current.member_epoch;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/base/assert.hpp>
 #include <cairn/group/streams/group.hpp>
 
 namespace cairn::group {
@@ -59,9 +60,10 @@ void StreamsGroup::index_tasks(const std::string& member, const Assignment& next
   const Tasks before = held_tasks(assignment(member)), after = held_tasks(next);
   for (const auto& [task, use] : before) {
     if (after.contains(task)) continue;
-    Holders& holders = *holders_.own(task);
-    holders.erase(member);
-    if (holders.empty()) holders_.erase(task);
+    Holders* const holders = holders_.own(task);
+    ASSERT(holders != nullptr && holders->contains(member), "the index has every held task");
+    holders->erase(member);
+    if (holders->empty()) holders_.erase(task);
   }
   for (const auto& [task, use] : after) {
     if (const auto old = before.find(task); old != before.end() && old->second == use) continue;

@@ -4,6 +4,8 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/base/assert.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/group/streams/protocol.hpp>
 
 #include "recorded_draft.hpp"
@@ -172,6 +174,21 @@ Result<> check_owned(const Tasks& owned, const ConfiguredTopology& configured) {
   return {};
 }
 
+/// Checks only what the step changes, because the member's stored state may come from Kafka.
+void assert_valid_step(const StreamsGroup& group, const std::string& member_id,
+                       const StreamsGroup::Assignment& next) {
+  const StreamsGroup::Assignment& current = group.assignment(member_id);
+  ASSERT(next.member_epoch == current.member_epoch ||
+             (next.member_epoch == group.target_epoch().assignment_epoch &&
+              revoking_tasks(next).empty()),
+         "a member moves only to the target epoch, and only after it has released its tasks");
+  const Tasks before = tasks_in(current);
+  for (const auto& task : tasks_in(next)) {
+    ASSERT(has_task(before, task) || !group.is_blocked(task.first, task.second.role, member_id),
+           "a member receives no task that is active elsewhere or that its process holds");
+  }
+}
+
 /// The group's record as it should be, without a new epoch.
 StreamsGroup::Metadata current_metadata(const StreamsGroup& group,
                                         const ConfiguredTopology& configured,
@@ -337,6 +354,7 @@ Result<> StreamsProtocol::advance_member(Heartbeat& beat) {
   deadlines_.arm({draft.id(), DeadlineKind::session, member_id},
                  draft.now().instant + beat.settings.membership.session_timeout);
   if (!next) return {};
+  assert_valid_step(draft.group(), member_id, *next);
   draft.write(*std::move(next), member_id);
   arm_revocation(draft.id(), draft.group(), member_id, draft.now());
   return {};
@@ -364,7 +382,7 @@ StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
   // A client reports its tasks again after a lost response, which may have had new ones.
   const bool is_behind = request.member_epoch != old.member_epoch ||
                          (beat.owned && !changed && !reports_all(*beat.owned, tasks_in(next)));
-  if (request.member_epoch == joining_epoch || changed || is_behind) {
+  if (request.member_epoch == joining_epoch || changed || (is_behind && !MUTANT("G6"))) {
     set_tasks<StreamsResponse::TaskIds>(response, tasks_in(next));
   }
   const StreamsGroup::Profile* const old_profile = beat.before.members().find(request.member_id);

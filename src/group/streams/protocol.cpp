@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The assignments, deadlines and descriptions of streams groups.
+#include <cairn/base/mutant.hpp>
 #include <cairn/group/streams/assignor.hpp>
 #include <cairn/group/streams/protocol.hpp>
 
@@ -158,6 +159,7 @@ void StreamsProtocol::arm_revocation(const std::string& id, const StreamsGroup& 
 void StreamsProtocol::start_timers(const std::string& id, const StreamsGroup& group, Now now) {
   const Milliseconds session_timeout = cluster_->streams_settings(id).membership.session_timeout;
   for (const auto& [member_id, profile] : group.members()) {
+    if (MUTANT("G7")) break;
     deadlines_.arm({id, DeadlineKind::session, member_id}, now.instant + session_timeout);
     arm_revocation(id, group, member_id, now);
     // The epoch is not stored, and must differ from the one that members have from before.

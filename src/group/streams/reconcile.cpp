@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "streams/reconcile.hpp"
 
+#include <cairn/base/mutant.hpp>
+
 namespace cairn::group {
 
 bool has_task(const Tasks& tasks, const Tasks::value_type& task) {
@@ -36,7 +38,7 @@ Result<std::optional<StreamsGroup::Assignment>> reconcile_tasks(const StreamsGro
   StreamsGroup::Assignment next{.member_epoch = current.member_epoch,
                                 .previous_member_epoch = current.previous_member_epoch};
   TaskState next_state = TaskState::unrevoked;
-  if (may_own(revoking)) {
+  if (may_own(revoking) && !MUTANT("G5")) {
     next.active_tasks_pending_revocation = to_task_rows<Row>(revoking, TaskRole::active);
     next.standby_tasks_pending_revocation = to_task_rows<Row>(revoking, TaskRole::standby);
     next.warmup_tasks_pending_revocation = to_task_rows<Row>(revoking, TaskRole::warmup);

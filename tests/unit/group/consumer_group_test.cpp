@@ -188,6 +188,24 @@ TEST(ConsumerGroup, removes_a_member_after_the_session_timeout_even_if_the_first
   EXPECT_EQ(world.described().group_state, "Empty");
 }
 
+TEST(ConsumerGroup, keeps_a_member_as_long_as_it_sends_heartbeats) {
+  ConsumerWorld world;
+  Client a{"a"};
+  for (int beat = 0; beat < 4; ++beat, world.advance(44s)) ASSERT_EQ(world.beat(a), none);
+}
+
+TEST(ConsumerGroup, removes_a_dead_member_after_a_failover_and_rejects_its_commits) {
+  ConsumerWorld world;
+  Client a{"a"}, b{"b"};
+  world.settle({&a, &b});
+  world.crash();
+  world.advance(44s);
+  world.beat(b);
+  world.advance(2s);
+  EXPECT_EQ(world.described().members.size(), 1u);
+  EXPECT_EQ(world.commit_as(a, a.epoch, 0), unknown_member_id);
+}
+
 TEST(ConsumerGroup, is_unchanged_by_a_heartbeat_whose_write_fails) {
   ConsumerWorld world;
   Client a{"a"}, b{"b"};

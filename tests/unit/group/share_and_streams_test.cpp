@@ -175,6 +175,38 @@ TEST_F(NewerGroups,
   EXPECT_EQ(world.offset("g"), 7);
 }
 
+TEST_F(NewerGroups, streams_task_moves_only_after_its_owner_has_reported_the_release) {
+  Thread a, b;
+  for (int round = 0; round < 3; ++round, world.advance(1s)) streams("a", a);
+  ASSERT_EQ(a.tasks.size(), 4u);
+  streams("b", b);
+  streams("a", a);
+  ASSERT_EQ(a.tasks.size(), 2u);
+  streams("b", b);
+  EXPECT_EQ(b.tasks.size(), 0u);
+  streams("a", a);
+  streams("b", b);
+  EXPECT_EQ(b.tasks.size(), 2u);
+}
+
+TEST_F(NewerGroups, streams_member_gets_its_tasks_again_after_a_lost_response) {
+  Thread a, b;
+  for (int round = 0; round < 3; ++round, world.advance(1s)) streams("a", a);
+  streams("b", b);
+  Thread lost = a;
+  streams("a", lost);
+  streams("a", a);
+  EXPECT_EQ(a.tasks.size(), 2u);
+}
+
+TEST_F(NewerGroups, streams_member_that_is_dead_is_removed_after_a_failover) {
+  Thread thread;
+  streams("a", thread);
+  world.crash();
+  world.advance(46s);
+  EXPECT_EQ(world.machine.list({"empty"}, {"streams"}).size(), 1u);
+}
+
 TEST_F(NewerGroups, streams_member_learns_of_missing_tags_only_in_version_1_T2) {
   topics->streams.rack_aware_tags = {"zone"};
   topics->set("log", 4);

@@ -109,6 +109,17 @@ TEST(DeliveryWindow, keeps_a_dead_letter_until_it_is_archived_also_after_a_load_
   EXPECT_EQ(loaded.start(), Offset(2));
 }
 
+TEST(DeliveryWindow, makes_a_dead_letter_of_a_record_at_the_delivery_count_limit) {
+  Queue queue(1, 1, {.delivery_count_limit = 2, .has_dead_letters = true});
+  queue.fetch("a");
+  queue.acknowledge("a", 0, 0, release);
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(0, 0, 2)});
+  queue.window.expire_locks(queue.now + 30s);
+  EXPECT_EQ(queue.fetch("a"), Ranges{});
+  ASSERT_TRUE(queue.window.next_dead_letters());
+  EXPECT_FALSE(queue.window.next_dead_letters()->was_rejected);
+}
+
 TEST(DeliveryWindow, follows_the_log_start_without_taking_locks_away_S13) {
   Queue queue(30, 10);
   queue.fetch("a", 10);
