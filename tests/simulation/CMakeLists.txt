@@ -15,7 +15,9 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   mutants.cpp quorum_cluster.cpp quorum_run.cpp cluster_run.cpp cluster_plan.cpp cluster_nemesis.cpp
   cluster_moves.cpp silence_run.cpp replica_probe.cpp replica_run.cpp replica_cluster.cpp replica_node.cpp
   transaction_run.cpp transaction_client.cpp transaction_workload.cpp transaction_checkers.cpp
-  ../unit/storage/cleaning_model.cpp journal_check.cpp)
+  ../unit/storage/cleaning_model.cpp journal_check.cpp kinds.cpp tapped_network.cpp
+  group_run.cpp consumer_group_run.cpp share_group_run.cpp streams_group_run.cpp ownership_checker.cpp
+  share_checkers.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -34,13 +36,20 @@ set(simulate $<TARGET_FILE:cairn_simulate>)
 foreach(kind cluster transactions quorum replicas silence node)
   cairn_simulation(${kind} ${simulate} --kind ${kind} --seeds 12 --seconds 15 --twice 12)
 endforeach()
+set(group_kinds consumer-groups share-groups streams-groups)
+foreach(kind ${group_kinds})
+  cairn_simulation(${kind} ${simulate} --kind ${kind} --seeds 20 --seconds 15 --twice 20)
+endforeach()
 cairn_simulation(storage ${simulate} --kind storage --seeds 60)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_simulation(storage_races ${simulate} --kind storage --first 4461 --seeds 8)
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
 cairn_simulation(mutants ${simulate} --most 100 --mutants J1,J6,J7,J10,L27,L28,L29,L32)
+cairn_simulation(group_mutants ${simulate} --most 100 --mutants G1,G3,G4,G5,G7,Q1,Q2,Q3,Q4)
+cairn_simulation(arguments ${CMAKE_CURRENT_SOURCE_DIR}/arguments_test.py ${simulate})
 
 # Many seeds at full speed, in a build of their own (preset simulation). Each call may build it, so one runs at a time.
+# CAIRN_FIRST_SEED in the environment chooses the first seed, except in the search for mutants.
 function(cairn_long_simulation name)
   cairn_simulation(${name}_long ${PROJECT_SOURCE_DIR}/scripts/simulate ${ARGN})
   set_tests_properties(simulation_${name}_long PROPERTIES LABELS "simulation;all" RESOURCE_LOCK simulation COST 1000)
@@ -51,16 +60,20 @@ cairn_long_simulation(transactions 200 --kind transactions --seconds 15 --twice 
 foreach(kind quorum replicas silence)
   cairn_long_simulation(${kind} 300 --kind ${kind} --seconds 15 --twice 50)
 endforeach()
+foreach(kind ${group_kinds})
+  cairn_long_simulation(${kind} 500 --kind ${kind} --seconds 15 --twice 50)
+endforeach()
 cairn_long_simulation(node 100 --twice 20)
 cairn_long_simulation(storage 1000 --kind storage)
 cairn_long_simulation(mutants --most 100 --mutants
-  J3,J5,J9,L10,L27-end,L28-rename,L31,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
+  G2,G6,J3,J5,J9,L10,L27-end,L28-rename,L31,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
 
 # Chosen scenarios of whole quorums, each with what must come of it.
 cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.cpp quorum_identity_test.cpp
                    quorum_membership_test.cpp silence_test.cpp forwarding_test.cpp transaction_test.cpp
                    trimming_test.cpp ended_client_test.cpp deposed_test.cpp transaction_client.cpp quorum_cluster.cpp
-                   consumer_group_test.cpp share_group_test.cpp streams_group_test.cpp node.cpp
+                   node.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp
-                   transaction_checkers_test.cpp transaction_checkers.cpp LINK cairn_runtime_asio)
+                   transaction_checkers_test.cpp transaction_checkers.cpp group_checkers_test.cpp
+                   ownership_checker.cpp share_checkers.cpp LINK cairn_runtime_asio)

@@ -281,6 +281,23 @@ void ClusterNemesis::forget_connections(int victim) {
   world_.fabric().forget_between(QuorumCluster::host(victim), some_peer(victim));
 }
 
+// ---- clients ----
+
+void ClusterNemesis::stall_client(const std::string& host, Duration longest) {
+  ++count_;
+  const bool pauses = world_.random().chance(0.5);
+  logging::debug("nemesis: {} at {}", pauses ? "pause" : "cut", host);
+  if (pauses) {
+    world_.pause(host);
+    return last_up_to(longest, [this, host] { world_.resume(host); });
+  }
+  for (int id = 1; id <= cluster_.size(); ++id) world_.fabric().cut(host, QuorumCluster::host(id));
+  last_up_to(longest, [this, host] {
+    for (int id = 1; id <= cluster_.size(); ++id)
+      world_.fabric().heal(host, QuorumCluster::host(id));
+  });
+}
+
 // ---- machines ----
 
 void ClusterNemesis::slow(int victim) {

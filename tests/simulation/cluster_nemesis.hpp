@@ -22,6 +22,8 @@ class ClusterNemesis {
   void misbehave();
   /// Ends this node's process, or its power, within the next steps.
   void end(int victim);
+  /// Pauses a client, or cuts it off from all nodes, for at most `longest`.
+  void stall_client(const std::string& host, Duration longest);
   /// Asks for a cluster without eligible leader replicas, as older ones are.
   void give_up_elr();
   void heal();

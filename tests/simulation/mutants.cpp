@@ -11,13 +11,6 @@
 #include <cairn/base/mutant.hpp>
 
 #include "../unit/storage/cleaning_model.hpp"
-#include "cluster_run.hpp"
-#include "quorum_run.hpp"
-#include "replica_run.hpp"
-#include "run.hpp"
-#include "silence_run.hpp"
-#include "storage_run.hpp"
-#include "transaction_run.hpp"
 
 namespace cairn::simulation {
 namespace {
@@ -26,6 +19,14 @@ constexpr int cleaning_steps = 60;
 constexpr Duration short_run = std::chrono::seconds(15);
 
 constexpr std::array all_mutants{
+    Mutant{"G1", RunKind::consumer_groups, "a partition moves only after its owner released it"},
+    Mutant{"G2", RunKind::consumer_groups, "each heartbeat renews a consumer's session"},
+    Mutant{"G3", RunKind::consumer_groups, "a new coordinator expires the consumers it loaded"},
+    Mutant{"G4", RunKind::consumer_groups, "a removed consumer cannot commit offsets"},
+    Mutant{"G5", RunKind::streams_groups, "a task moves only after its owner released it"},
+    Mutant{"G6", RunKind::streams_groups, "tasks are sent again after a lost response"},
+    Mutant{"G7", RunKind::streams_groups,
+           "a new coordinator expires the streams members it loaded"},
     Mutant{"I6-duplicate", RunKind::node, "a batch that was sent again is recognised"},
     Mutant{"I6-recall", RunKind::node, "a start looks for earlier batches in the log's tail"},
     Mutant{"I6-refused", RunKind::other, "what follows a refused batch is refused with it"},
@@ -110,6 +111,11 @@ constexpr std::array all_mutants{
     Mutant{"L42", RunKind::other, "all of the ISR confirm a leader that answers from memory"},
     Mutant{"L42-eligible", RunKind::other,
            "below the minimal ISR the controller confirms a leader"},
+    Mutant{"Q1", RunKind::share_groups, "a record is not delivered beyond the delivery limit"},
+    Mutant{"Q2", RunKind::share_groups, "a record at the delivery limit becomes a dead letter"},
+    Mutant{"Q3", RunKind::share_groups, "a new leader writes the pending dead letters"},
+    Mutant{"Q4", RunKind::share_groups, "a new leader does not deliver finished records"},
+    Mutant{"Q5", RunKind::other, "a replaced leader cannot store acknowledgements"},
     Mutant{"S1", RunKind::cluster, "a checkpoint says what all data shards have"},
     Mutant{"S2", RunKind::cluster, "a request goes to the data shard that owns what it names"},
     Mutant{"S3", RunKind::other, "a session keeps an unknown topic ID on every shard"},
@@ -145,37 +151,13 @@ std::string first_line(const RunResult& result) {
 }
 
 std::string break_once(RunKind kind, std::uint64_t seed) {
-  switch (kind) {
-    case RunKind::node:
-      return first_line(simulate({.seed = seed}));
-    case RunKind::storage:
-      return first_line(simulate_storage({.seed = seed}));
-    case RunKind::quorum:
-      return first_line(simulate_quorum({.seed = seed, .faulty = short_run}));
-    case RunKind::cluster:
-      return first_line(simulate_cluster({.seed = seed, .faulty = short_run}));
-    case RunKind::transactions:
-      return first_line(simulate_transactions({.seed = seed, .faulty = short_run}));
-    case RunKind::replicas:
-      return first_line(simulate_replicas({.seed = seed, .faulty = short_run}));
-    case RunKind::silence:
-      return first_line(simulate_silence({.seed = seed, .faulty = short_run}));
-    case RunKind::cleaning:
-      return clean_once(seed);
-    case RunKind::other:
-      break;
-  }
-  return "";
+  if (kind == RunKind::cleaning) return clean_once(seed);
+  RunOptions options{.seed = seed};
+  if (kind != RunKind::node) options.faulty = short_run;
+  return first_line(std::ranges::find(simulated_kinds(), kind, &SimulatedKind::kind)->run(options));
 }
 
 }  // namespace
-
-std::string_view name_of(RunKind kind) {
-  static constexpr std::string_view names[] = {"node",    "storage",      "quorum",
-                                               "cluster", "transactions", "replicas",
-                                               "silence", "cleaning",     "unit test"};
-  return names[static_cast<std::size_t>(kind)];
-}
 
 std::span<const Mutant> mutants() { return all_mutants; }
 

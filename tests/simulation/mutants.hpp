@@ -9,22 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "checkers.hpp"
+#include "kinds.hpp"
 
 namespace cairn::simulation {
-
-enum class RunKind : std::uint8_t {
-  node,          // run.hpp: a whole node and clients
-  storage,       // storage_run.hpp: logs in their directories
-  quorum,        // quorum_run.hpp: nodes that form a cluster
-  cluster,       // cluster_run.hpp: a whole cluster and its clients
-  transactions,  // transaction_run.hpp: the same with transactions
-  replicas,      // replica_run.hpp: brokers that replicate
-  silence,       // silence_run.hpp: nodes that fall silent, and slow ones
-  cleaning,      // the cleaner's model (tests/unit/storage/cleaning_model.hpp)
-  other,         // unit tests alone, as the reason says
-};
-std::string_view name_of(RunKind kind);
 
 struct Mutant {
   std::string_view id;

@@ -16,6 +16,7 @@ namespace cairn::simulation {
 struct RunOptions {
   std::uint64_t seed = 1;
   Duration faulty = std::chrono::seconds(60);  // virtual time under faults
+  int rounds = 400;                            // of a storage run, which ignores `faulty`
 };
 
 struct RunResult {

@@ -1,67 +1,152 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn_simulate [--kind node|storage|quorum|cluster|transactions|replicas|silence]
-// [--first SEED] [--seeds N] [--twice EVERY] [--seconds VIRTUAL] [--rounds N] [--mutant ID]
-// [--until-found] [--log]: runs seeds one after another, prints what broke and how
-// to replay it. Every EVERYth seed runs twice and must leave the same trace.
-// cairn_simulate --mutants all|ID,ID [--most SEEDS]: a table of the
-// guards that can be removed and the seed that finds it; fails if one is not found.
+// cairn_simulate: runs seeds of one kind, or searches for the seeds that fail without a guard. See
+// `usage` below and docs/SIMULATION.md.
 #include <atomic>
+#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <expected>
 #include <map>
+#include <ranges>
 #include <string>
 #include <string_view>
+
+#include <fmt/ranges.h>
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
-#include "cluster_run.hpp"
+#include "kinds.hpp"
 #include "mutants.hpp"
-#include "quorum_run.hpp"
-#include "replica_run.hpp"
-#include "run.hpp"
-#include "silence_run.hpp"
-#include "storage_run.hpp"
-#include "transaction_run.hpp"
 #include "world/world.hpp"
 
 namespace {
 
 using cairn::simulation::RunResult;
+using cairn::simulation::SimulatedKind;
+
+constexpr std::string_view usage = R"(Usage: cairn_simulate [OPTION]...
+  --kind KIND      the kind of run (default: node)
+  --list-kinds     print the kinds, one per line
+  --first SEED     the first seed (default: 1)
+  --seeds N        the number of seeds (default: 20)
+  --seconds N      virtual seconds of faults (default: 60)
+  --rounds N       rounds of a storage run (default: 400)
+  --twice N        run every Nth seed twice and compare the traces (default: 10; 0: none)
+  --until-found    stop at the first seed that fails
+  --log            print the logs of the nodes and clients
+  --mutant ID      disable this guard (docs/GUARDS.md)
+  --mutants IDS    for each guard (all, or ID,ID), search for a seed that fails without it
+  --most N         the number of seeds in each such search (default: 1000)
+  --help           print this text
+)";
+
+enum class OptionValue { none, number, text };
+
+const std::map<std::string_view, OptionValue> known_options{
+    {"--kind", OptionValue::text},      {"--list-kinds", OptionValue::none},
+    {"--first", OptionValue::number},   {"--seeds", OptionValue::number},
+    {"--seconds", OptionValue::number}, {"--rounds", OptionValue::number},
+    {"--twice", OptionValue::number},   {"--until-found", OptionValue::none},
+    {"--log", OptionValue::none},       {"--mutant", OptionValue::text},
+    {"--mutants", OptionValue::text},   {"--most", OptionValue::number},
+    {"--help", OptionValue::none}};
+
+std::optional<std::uint64_t> to_number(std::string_view text) {
+  std::uint64_t number = 0;
+  const char* const end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data(), end, number);
+  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(number) : std::nullopt;
+}
 
 struct Arguments {
   std::map<std::string, std::string, std::less<>> given;
 
   std::uint64_t number(std::string_view name, std::uint64_t otherwise) const {
     const auto found = given.find(name);
-    return found == given.end() ? otherwise : std::strtoull(found->second.c_str(), nullptr, 10);
+    return found == given.end() ? otherwise : *to_number(found->second);
   }
   std::string text(std::string_view name, std::string_view otherwise) const {
     const auto found = given.find(name);
     return found == given.end() ? std::string(otherwise) : found->second;
   }
+  /// Null if --kind names none.
+  const SimulatedKind* kind() const {
+    const auto kinds = cairn::simulation::simulated_kinds();
+    const auto found = std::ranges::find(kinds, text("--kind", "node"), &SimulatedKind::name);
+    return found != kinds.end() ? &*found : nullptr;
+  }
 };
+
+auto kind_names() {
+  return std::views::transform(cairn::simulation::simulated_kinds(), &SimulatedKind::name);
+}
+
+/// Empty if the guard can be disabled.
+std::string why_no_mutant(std::string_view id) {
+  const auto all = cairn::simulation::mutants();
+  if (std::ranges::find(all, id, &cairn::simulation::Mutant::id) == all.end()) {
+    return fmt::format("unknown mutant \"{}\"; docs/GUARDS.md lists the IDs", id);
+  }
+  return "";
+}
+
+/// Empty if the kind and the mutants exist.
+std::string why_invalid(const Arguments& arguments) {
+  if (arguments.kind() == nullptr) {
+    return fmt::format("unknown kind \"{}\"; the kinds are {}", arguments.text("--kind", ""),
+                       fmt::join(kind_names(), ", "));
+  }
+  const bool has_one = arguments.given.contains("--mutant");
+  if (!has_one && !arguments.given.contains("--mutants")) return "";
+#ifndef CAIRN_MUTANTS
+  return "this build cannot disable guards; configure it with -DCAIRN_MUTANTS=ON";
+#else
+  if (has_one && arguments.given.contains("--mutants")) {
+    return "--mutant and --mutants cannot be combined";
+  }
+  if (has_one) return why_no_mutant(arguments.text("--mutant", ""));
+  const std::string list = arguments.text("--mutants", "");
+  if (list == "all") return "";
+  if (list.empty()) return why_no_mutant(list);
+  for (const auto id : std::views::split(list, ',')) {
+    if (std::string why = why_no_mutant(std::string_view(id)); !why.empty()) return why;
+  }
+  return "";
+#endif
+}
+
+std::expected<Arguments, std::string> parse_arguments(std::span<char*> words) {
+  Arguments arguments;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string name = words[i];
+    const auto option = known_options.find(name);
+    if (option == known_options.end()) {
+      return std::unexpected(fmt::format("unknown option \"{}\"; --help lists the options", name));
+    }
+    std::string& value = arguments.given[name];
+    if (option->second == OptionValue::none) continue;
+    if (++i == words.size()) return std::unexpected(fmt::format("{} requires a value", name));
+    value = words[i];
+    if (option->second == OptionValue::number && !to_number(value)) {
+      return std::unexpected(
+          fmt::format("{} requires a non-negative integer, not \"{}\"", name, value));
+    }
+  }
+  if (std::string why = why_invalid(arguments); !why.empty()) return std::unexpected(why);
+  return arguments;
+}
 
 void print_line(void*, cairn::logging::Level, std::string_view line) {
   fmt::print(stderr, "{} {}\n", cairn::world::World::moment(), line);
 }
 
 RunResult run_once(const Arguments& arguments, std::uint64_t seed) {
-  if (arguments.text("--kind", "node") == "storage") {
-    const auto rounds = static_cast<int>(arguments.number("--rounds", 400));
-    return cairn::simulation::simulate_storage({.seed = seed, .rounds = rounds});
-  }
-  const cairn::simulation::RunOptions options{
-      .seed = seed, .faulty = std::chrono::seconds(arguments.number("--seconds", 60))};
-  const std::string kind = arguments.text("--kind", "node");
-  if (kind == "quorum") return cairn::simulation::simulate_quorum(options);
-  if (kind == "replicas") return cairn::simulation::simulate_replicas(options);
-  if (kind == "cluster") return cairn::simulation::simulate_cluster(options);
-  if (kind == "transactions") return cairn::simulation::simulate_transactions(options);
-  if (kind == "silence") return cairn::simulation::simulate_silence(options);
-  return cairn::simulation::simulate(options);
+  return arguments.kind()->run({.seed = seed,
+                                .faulty = std::chrono::seconds(arguments.number("--seconds", 60)),
+                                .rounds = static_cast<int>(arguments.number("--rounds", 400))});
 }
 
 std::atomic<std::uint64_t> seed_now{0};
@@ -80,7 +165,7 @@ bool report(const Arguments& arguments, std::uint64_t seed, const RunResult& res
     fmt::print("  {}: {}\n", result.violations[i].invariant, result.violations[i].what);
   }
   std::string replay = fmt::format("scripts/simulate 1 --first {} --log", seed);
-  for (const char* const key : {"--kind", "--seconds", "--rounds"}) {
+  for (const char* const key : {"--kind", "--seconds", "--rounds", "--mutant"}) {
     if (arguments.given.contains(key))
       replay += fmt::format(" {} {}", key, arguments.text(key, ""));
   }
@@ -156,23 +241,26 @@ int run_mutants(const Arguments& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  Arguments arguments;
-  bool log = false;
-  for (int i = 1; i < argc; ++i) {
-    const std::string_view name = argv[i];
-    if (name == "--log") {
-      log = true;
-    } else if (name == "--until-found") {
-      arguments.given[std::string(name)] = "yes";
-    } else if (i + 1 < argc) {
-      arguments.given[std::string(name)] = argv[++i];
-    }
+  const auto arguments =
+      parse_arguments(std::span(argv, static_cast<std::size_t>(argc)).subspan(1));
+  if (!arguments) {
+    fmt::print(stderr, "cairn_simulate: {}\n", arguments.error());
+    return 2;
   }
-  if (log) cairn::logging::set_sink(print_line, nullptr, cairn::logging::Level::trace);
-  if (arguments.given.contains("--mutants")) return run_mutants(arguments);
+  const auto has = [&arguments](std::string_view name) { return arguments->given.contains(name); };
+  if (has("--help")) {
+    fmt::print("{}", usage);
+    return 0;
+  }
+  if (has("--list-kinds")) {
+    fmt::print("{}\n", fmt::join(kind_names(), "\n"));
+    return 0;
+  }
+  if (has("--log")) cairn::logging::set_sink(print_line, nullptr, cairn::logging::Level::trace);
+  if (has("--mutants")) return run_mutants(*arguments);
   std::signal(SIGABRT, tell_seed);
 #ifdef CAIRN_MUTANTS
-  if (arguments.given.contains("--mutant")) cairn::choose_mutant(arguments.given["--mutant"]);
+  if (has("--mutant")) cairn::choose_mutant(arguments->text("--mutant", ""));
 #endif
-  return run_seeds(arguments);
+  return run_seeds(*arguments);
 }
