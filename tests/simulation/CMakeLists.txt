@@ -72,7 +72,7 @@ cairn_long_simulation(mutants --most 100 --mutants
 cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.cpp quorum_identity_test.cpp
                    quorum_membership_test.cpp silence_test.cpp forwarding_test.cpp transaction_test.cpp
                    trimming_test.cpp ended_client_test.cpp deposed_test.cpp transaction_client.cpp quorum_cluster.cpp
-                   node.cpp
+                   node.cpp dead_letter_test.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp
                    transaction_checkers_test.cpp transaction_checkers.cpp group_checkers_test.cpp

@@ -171,6 +171,7 @@ GUARDS = {
     "Q4": Guard("a new leader does not deliver acknowledged or archived records", "share",
         "DeliveryWindow.is_restored*"),
     "Q5": Guard("a replaced leader cannot store acknowledgements", "share", "ShareStateTest.only_initialize*"),
+    "Q6": Guard("a new leader writes dead letters that are above its high watermark", "quorum", "DeadLetters.*"),
     "S1": Guard("a checkpoint file includes the logs of all data shards", "storage",
         "SharedLogDirectories.have_one_checkpoint*"),
     "S2": Guard("a request is routed to the data shard that owns its resources", "broker", "Split.gives_each_shard*"),

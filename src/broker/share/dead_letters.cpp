@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dead_letters.hpp"
 
+#include <cairn/base/mutant.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/record/builder.hpp>
 #include <cairn/record/legacy.hpp>
@@ -58,7 +59,15 @@ class DeadLetterBatch {
       range_.last = std::min(range_.last, log_start - 1);
       co_return fail(ErrorCode::offset_out_of_range, "retention has deleted the records");
     }
-    const storage::LogRead request{.offset = range_.first, .max_bytes = dead_letter_batch_bytes};
+    if (range_.first >= source_.log().log_end()) {
+      co_return fail(ErrorCode::offset_out_of_range, "the log was truncated below the records");
+    }
+    // The records were delivered, so they are committed. A new leader's high watermark can still be
+    // below them, and an empty read would count them as removed by compaction.
+    const storage::LogRead request{
+        .offset = range_.first,
+        .max_bytes = dead_letter_batch_bytes,
+        .bound = MUTANT("Q6") ? storage::ReadBound::high_watermark : storage::ReadBound::log_end};
     CO_TRY(const auto slice, co_await source_.log().read(request));
     if (slice.next_offset > range_.first)
       range_.last = std::min(range_.last, slice.next_offset - 1);
