@@ -14,17 +14,17 @@ namespace {
 
 constexpr Duration first_marker_pause = std::chrono::milliseconds(10);
 constexpr Duration longest_marker_pause = std::chrono::seconds(1);
-constexpr Duration marker_patience = std::chrono::seconds(30);
+constexpr Duration marker_request_timeout = std::chrono::seconds(30);
 constexpr BrokerId leader_of_deleted{-2};
 
-/// Whether there is nothing more to do for the transaction in a partition that answers so.
+/// Whether a partition that returns this error needs no further marker for the transaction.
 bool is_done(ErrorCode error) {
   switch (error) {
     case ErrorCode::none:
-    // Nothing can have been written there in a transaction.
+    // The partition cannot hold transactional records.
     case ErrorCode::unsupported_for_message_format:
     case ErrorCode::unsupported_version:
-    // The producer is in a later epoch here: this transaction has ended before.
+    // The partition has a later producer epoch, so this transaction has already ended.
     case ErrorCode::invalid_producer_epoch:
       return true;
     default:
@@ -34,15 +34,15 @@ bool is_done(ErrorCode error) {
 
 }  // namespace
 
-/// A broker that fell silent has taken a marker and never answers: the call to it is given up, so
-/// that its successor is asked at once.
+/// A stalled broker never responds. Its requests are cancelled, so that the new leader receives the
+/// marker at once.
 void MarkerSender::apply(std::shared_ptr<const metadata::Image> image) {
   const auto before = std::exchange(image_, std::move(image));
   moved_.set();
   if (before) give_up_lost_brokers(brokers_, *before, *image_);
 }
 
-/// What one leader is asked for, and what is left of it.
+/// The partitions of one request to a leader, and their outcomes.
 struct MarkerSender::Delivery {
   BrokerId leader;
   Partitions partitions;
@@ -97,7 +97,7 @@ Task<> MarkerSender::deliver(const machine::Marker& marker, Delivery& delivery) 
   for (std::size_t i = 0; i < errors.size(); ++i) {
     (is_done(errors[i]) ? delivery.done : delivery.left).push_back(delivery.partitions[i]);
     if (errors[i] != ErrorCode::transaction_coordinator_fenced) continue;
-    // Another broker coordinated since, and perhaps does now: the next image tells.
+    // Another broker has been the coordinator since. The next image shows whether it still is.
     logging::warn(
         "transaction marker rejected partition={} producer={} epoch={} coordinator_epoch={}: {}",
         delivery.partitions[i], marker.producer.id, marker.producer.epoch, marker.coordinator_epoch,
@@ -107,7 +107,7 @@ Task<> MarkerSender::deliver(const machine::Marker& marker, Delivery& delivery) 
 
 Task<std::vector<ErrorCode>> MarkerSender::ask(const machine::Marker& marker, BrokerId broker,
                                                const Partitions& partitions) {
-  const Instant deadline = shard_.clock().now() + marker_patience;
+  const Instant deadline = shard_.clock().now() + marker_request_timeout;
   if (broker == config_.node_id) co_return co_await here_.write(marker, partitions, deadline);
   std::vector<ErrorCode> errors(partitions.size(), ErrorCode::network_exception);
   const metadata::Broker* known = image_->broker(broker);

@@ -30,7 +30,7 @@ runtime::Task<> MarkerWriter::hand_over(MarkerWriter& owner, const Order& order,
   co_await runtime::call_on(shard_, owner.shard_, write);
 }
 
-/// A marker on its way into one partition. It lives in the frame of write_here().
+/// A pending marker for one partition. It lives in the coroutine frame of write_here().
 struct MarkerWriter::Marking {
   std::shared_ptr<partition::Partition> partition;
   storage::LeaderAppend append;
@@ -72,8 +72,8 @@ runtime::Task<> MarkerWriter::write_here(const Order& order, std::vector<std::si
   }
 }
 
-/// Returns when all that is gathered now is appended or refused, also in a task that is cancelled:
-/// the write refers to the frames of all orders in it.
+/// Returns when all gathered markers are appended or rejected, even in a cancelled task: the write
+/// refers to the coroutine frames of all their requests.
 runtime::Task<> MarkerWriter::append_gathered() {
   if (std::exchange(gathering_, true)) {
     runtime::Waiter waiter;
@@ -99,7 +99,7 @@ runtime::Task<> MarkerWriter::append_to_partition(const std::vector<Marking*>& m
     Marking& one = *markings[i];
     one.outcome = appended ? code_of(appended->each[i]) : appended.error().code;
     if (one.outcome != ErrorCode::none) continue;
-    one.partition = partition;  // the replica may have been made anew since it was looked up
+    one.partition = partition;  // the replica may have been recreated since the lookup
     one.append.leader_epoch = appended->leader_epoch;
     one.offset = appended->each[i]->last_offset;
   }

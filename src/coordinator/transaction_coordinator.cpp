@@ -22,18 +22,18 @@ ActorOptions transaction_actor_options(const config::ServerConfig& server) {
   return options;
 }
 
-/// Whether a client will rely on the reply. A leader's question (Verify) is no promise: its guard
-/// and the producer's epoch stand between a stale yes and the log.
-bool promises(const Request& request, const Reply& reply) {
+/// Whether a client will rely on the reply. A stale reply to Verify is harmless: the verification
+/// guard and the producer epoch still protect the log.
+bool is_relied_on(const Request& request, const Reply& reply) {
   if (const auto* granted = std::get_if<Granted>(&reply)) return granted->error == ErrorCode::none;
   const auto* added = std::get_if<Added>(&reply);
   return added != nullptr && added->error == ErrorCode::none &&
          !std::holds_alternative<Verify>(request);
 }
 
-/// A refusal in the answer's own words.
+/// Converts an error to a reply of the expected type.
 template <class Answer>
-Answer answer_in(Result<Reply> reply) {
+Answer reply_as(Result<Reply> reply) {
   if (reply) return std::get<Answer>(*std::move(reply));
   return Answer{coordinator_error(reply.error().code)};
 }
@@ -141,9 +141,10 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
     };
     const Offset end_before = led.partition->log().log_end();
     CO_TRY(Reply reply, co_await actor->perform(std::move(input)));
-    // A commit since the request came shows that this broker leads. Without one, a coordinator that
-    // was replaced unawares would take the request for a repeat of the last that it saw.
-    if (!led.partition->is_committed(end_before) && promises(request, reply) && !MUTANT("T10")) {
+    // A commit since the request arrived proves that this broker leads. Without one, a replaced
+    // coordinator would treat the request as a retry of the last one that it saw.
+    if (!led.partition->is_committed(end_before) && is_relied_on(request, reply) &&
+        !MUTANT("T10")) {
       partition::LeadershipCheck leadership(shard_.clock());
       CO_TRY(co_await leadership.confirm(*led.partition));
     }
@@ -162,17 +163,17 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
 
 Task<Granted> TransactionCoordinator::take_over(std::string transactional_id,
                                                 InitProducerId request) {
-  co_return answer_in<Granted>(
+  co_return reply_as<Granted>(
       co_await ask(std::move(transactional_id), std::move(request), marker_wait));
 }
 
 Task<Granted> TransactionCoordinator::end(std::string transactional_id, End request) {
-  co_return answer_in<Granted>(
+  co_return reply_as<Granted>(
       co_await ask(std::move(transactional_id), std::move(request), marker_wait));
 }
 
-/// A partition that the image lacks would count as deleted when its marker is due, and nobody would
-/// end the transaction there. Leaders may know of new ones earlier than this broker.
+/// A partition that is missing from the image would count as deleted and get no marker, so its
+/// transaction would stay open. Leaders can learn of new partitions before this broker does.
 bool TransactionCoordinator::knows(const std::vector<TopicPartition>& partitions) const {
   return image_ && std::ranges::all_of(partitions, [this](const TopicPartition& one) {
            const metadata::Topic* topic = image_->topic(one.topic);
@@ -183,12 +184,12 @@ bool TransactionCoordinator::knows(const std::vector<TopicPartition>& partitions
 Task<Added> TransactionCoordinator::add(std::string transactional_id, AddPartitions request,
                                         Duration patience) {
   if (!knows(request.partitions)) co_return Added{ErrorCode::unknown_topic_or_partition};
-  co_return answer_in<Added>(
+  co_return reply_as<Added>(
       co_await ask(std::move(transactional_id), std::move(request), patience));
 }
 
 Task<Added> TransactionCoordinator::verify(std::string transactional_id, Verify request) {
-  co_return answer_in<Added>(
+  co_return reply_as<Added>(
       co_await ask(std::move(transactional_id), std::move(request), Duration(0)));
 }
 

@@ -12,7 +12,7 @@ using runtime::Task;
 namespace {
 
 constexpr protocol::VersionRange between_brokers{4, 5};
-constexpr Duration enquiry_patience = std::chrono::seconds(2);
+constexpr Duration verification_timeout = std::chrono::seconds(2);
 constexpr Duration pause_between_enquiries = std::chrono::milliseconds(5);
 
 std::vector<ErrorCode> errors_of(const transaction::Added& answer,
@@ -79,11 +79,11 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_coordinator(
   const metadata::Broker* leader = partition ? image->broker(partition->leader) : nullptr;
   if (!leader) co_return enquiry.all(ErrorCode::coordinator_not_available);
   if (leader->id == config_.node_id) co_return co_await ask_here(enquiry);
-  const Instant deadline = shard_.clock().now() + enquiry_patience;
+  const Instant deadline = shard_.clock().now() + verification_timeout;
   const Instant markers_written = shard_.clock().now() + marker_wait;
   for (;;) {
     std::vector<ErrorCode> errors = co_await ask_there(*leader, enquiry, deadline);
-    // The markers of the transaction before are on their way: it is a matter of milliseconds.
+    // The previous transaction's markers are in flight, which usually takes milliseconds.
     const bool early =
         std::ranges::find(errors, ErrorCode::concurrent_transactions) != errors.end();
     if (!early || shard_.clock().now() >= markers_written) co_return errors;

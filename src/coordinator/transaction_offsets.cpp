@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The group coordinator's part in transactions: offsets that count with their marker. The partition
-// is asked again whether the transaction is open when the offsets' turn comes, since its end may
-// have come while the transaction's coordinator was asked.
+// The group coordinator's part in transactions: offsets that take effect with their marker. The
+// partition's verification guard is checked again when the offsets are written, because the
+// transaction may have ended during the verification.
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/group/offset_commits.hpp>
 
@@ -17,7 +17,7 @@ TxnOffsetCommitResponse refuse_all(const TxnOffsetCommitRequest& request, ErrorC
   return group::refuse_commit<TxnOffsetCommitResponse>(request, why);
 }
 
-/// Whoever sends markers looks for the partition's leader, not for a coordinator.
+/// The sender of a marker expects the errors of a partition leader, not those of a coordinator.
 Error as_of_log(Error error) {
   switch (error.code) {
     case ErrorCode::coordinator_load_in_progress:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests that commit offsets, plainly or in a transaction (KIP-98, KIP-447), and that delete
+// Requests that commit offsets, with or without a transaction (KIP-98, KIP-447), and that delete
 // them.
 #include <cairn/group/group_machine.hpp>
 #include <cairn/group/offset_commits.hpp>
@@ -7,7 +7,7 @@
 namespace cairn::group {
 namespace {
 
-// From these versions on a group that is not there has an error of its own.
+// From these versions on, a missing group has its own error code.
 constexpr std::int16_t first_plain_with_not_found = 9, first_transactional_with_not_found = 6;
 
 /// The length Kafka measures: UTF-16 units of a text in UTF-8.
@@ -49,7 +49,7 @@ Result<> GroupMachine::may_commit(const Request& request, const Committer& who,
   return {};
 }
 
-/// Writes down an offset that is committed. `common`: what all of the request share.
+/// Adds the record of a committed offset. `common`: the fields that the request's offsets share.
 template <class Topic, class Partition>
 ErrorCode GroupMachine::take_offset(Decision& out, const std::string& group, const Topic& topic,
                                     const Partition& partition, CommittedOffset common) const {
@@ -116,7 +116,7 @@ Decision GroupMachine::commit_in_transaction(RequestId id, std::int16_t version,
 Decision GroupMachine::end_transaction(RequestId id, const machine::Marker& marker) const {
   Decision out;
   out.marker = marker;
-  // The producer begins anew once it hears of the end, and may read what it has committed.
+  // After the marker is confirmed, the producer may fetch the offsets that it committed.
   out.answer(id, TransactionEnded{}, When::once_committed);
   return out;
 }
@@ -129,7 +129,7 @@ Decision GroupMachine::delete_offsets(RequestId id,
   if (!group || std::holds_alternative<ShareGroup>(*group)) {
     reply.error_code = ErrorCode::group_id_not_found;
   } else if (!offsets_may_be_deleted(*group)) {
-    reply.error_code = ErrorCode::non_empty_group;  // the members may work by these offsets
+    reply.error_code = ErrorCode::non_empty_group;  // the members may be using these offsets
   } else {
     for (const auto& topic : request.topics) {
       auto& topic_reply = reply.topics.emplace_back();

@@ -62,8 +62,8 @@ void OffsetTable::count(OffsetCommitted committed, Offset logged_at, Offset coun
   group.changed_at = std::max(group.changed_at, counts_from);
   const CommittedOffset* current =
       find_in(group.offsets, committed.partition.topic, committed.partition.partition);
-  // Offsets of a transaction are applied with its marker. A later commit stands, as it would in a
-  // log that was compacted.
+  // A transaction's offsets are applied with its marker. A later commit takes precedence, as it
+  // would in a compacted log.
   if (committed.offset && current && current->logged_at > logged_at) return;
   if (loaded_) {
     OffsetCommitted was{committed.group, committed.partition, {}};
@@ -85,7 +85,7 @@ void OffsetTable::committed(Offset end) {
   while (!replaced_.empty() && replaced_.front().by < end) replaced_.pop_front();
 }
 
-// ---- what is told ----
+// ---- fetching ----
 
 OffsetTable::FetchedGroup OffsetTable::tell(const AskedGroup& request, const Offsets& offsets) {
   FetchedGroup reply;
@@ -111,7 +111,7 @@ OffsetTable::FetchedGroup OffsetTable::tell(const AskedGroup& request, const Off
     to.topic_id = topic.topic_id;
     for (const std::int32_t index : topic.partition_indexes) {
       const CommittedOffset* offset = find_in(offsets, topic.name, PartitionIndex(index));
-      // What was committed for a topic of this name that has been deleted is no one's.
+      // An offset of a deleted topic with the same name does not apply.
       const bool other_topic = offset && !offset->topic_id.is_zero() && !topic.topic_id.is_zero() &&
                                offset->topic_id != topic.topic_id;
       add(to.partitions, PartitionIndex(index), other_topic ? nullptr : offset);
@@ -135,8 +135,8 @@ OffsetTable::FetchedGroup OffsetTable::fetch(const AskedGroup& request, Offset e
   return tell(request, earlier);
 }
 
-/// Partitions whose next offset a transaction may change are answered with an error that consumers
-/// wait out. Who asks for all topics hears of those, too, that have no other offset yet.
+/// A partition whose offset a transaction may change gets an error that consumers retry. A fetch of
+/// all topics also lists such partitions if they have no committed offset yet.
 void OffsetTable::withhold_pending(FetchedGroup& told, bool by_topic) const {
   const auto withhold = [](auto& partition) {
     partition.committed_offset = no_offset.value();
@@ -163,7 +163,7 @@ void OffsetTable::withhold_pending(FetchedGroup& told, bool by_topic) const {
   }
 }
 
-/// A group without offsets may have had some: those of the last group that lost all count for it.
+/// A group without offsets may have lost them, so it uses the value of the last group that did.
 Offset OffsetTable::changed_at(std::string_view group) const {
   const auto found = by_group_.find(group);
   return found == by_group_.end() ? forgotten_at_
@@ -197,7 +197,7 @@ std::size_t OffsetTable::size() const {
   return size;
 }
 
-// ---- what removes them ----
+// ---- deletion ----
 
 void OffsetTable::remove_all(std::vector<Record>& out, const std::string& group) const {
   for (const auto& [topic, partitions] : of(group)) {
@@ -242,7 +242,7 @@ bool OffsetTable::remove_expired(std::vector<Record>& out, const std::string& id
 void OffsetTable::remove_topics(std::vector<Record>& out,
                                 const std::map<std::string, TopicId, std::less<>>& topics) const {
   const auto is_gone = [](const CommittedOffset& offset, const TopicId& topic) {
-    return offset.topic_id.is_zero() || offset.topic_id == topic;  // not a successor's of the name
+    return offset.topic_id.is_zero() || offset.topic_id == topic;  // not of a recreated topic
   };
   for (const auto& [id, group] : by_group_) {
     for (const auto& [topic, topic_id] : topics) {
@@ -258,7 +258,7 @@ void OffsetTable::remove_topics(std::vector<Record>& out,
       [&](const std::string& id, const TopicPartition& partition, const CommittedOffset& offset) {
         const auto topic = topics.find(partition.topic);
         if (topic == topics.end() || !is_gone(offset, topic->second)) return;
-        // A committed offset has its tombstone above, or belongs to a successor and must stay.
+        // A committed offset has its tombstone above, or belongs to a recreated topic and stays.
         if (find(id, partition) != nullptr || out.size() >= most_removed_at_once) return;
         out.push_back(offset_commit_tombstone(id, partition));
       });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a group machine does by itself: deadlines, the retention of offsets, and the end of topics.
+// The background work of a group machine: deadlines, offset retention and deleted topics.
 #include <cairn/group/group_machine.hpp>
 
 namespace cairn::group {
@@ -35,13 +35,13 @@ void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
   if (ClassicGroup* group = find_classic(due.group)) classic_.adopt(out, due.group, *group, now);
 }
 
-/// One stride of the sweep: groups in order, until the batch is full or all have been seen.
+/// One step of the sweep: visits groups in order, until the batch is full or all are visited.
 void GroupMachine::sweep_offsets(Decision& out, Now now) {
   auto next = sweep_cursor_ ? groups_.lower_bound(*sweep_cursor_) : groups_.begin();
   sweep_cursor_.reset();
   for (; next != groups_.end(); ++next) {
     const auto& [id, group] = *next;
-    if (offsets_.pending().any_of(id)) continue;  // what its transactions decide comes first
+    if (offsets_.pending().any_of(id)) continue;                // its transactions must end first
     if (const auto* share = std::get_if<ShareGroup>(&group)) {  // it never expires
       share_.remove_deleted_topics(id, *share, out.records);
       continue;
@@ -73,7 +73,7 @@ void GroupMachine::topics_deleted(const std::vector<std::pair<std::string, Topic
 
 void GroupMachine::remove_deleted_topics(Decision& out, Now now) {
   offsets_.remove_topics(out.records, deleted_topics_);
-  // Done only when a look finds nothing: the log may refuse what was found now.
+  // The sweep ends only when a pass finds nothing, because the log may reject these tombstones.
   if (out.records.empty()) return deleted_topics_.clear();
   deadlines_.arm({"", DeadlineKind::deleted_topics, ""}, now.instant);
 }

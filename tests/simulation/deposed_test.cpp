@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Coordinators that were replaced without hearing of it, and that clients still reach: what they
-// remember is old, and none of it may be told as current.
+// Coordinators that were replaced without learning of it, and that clients can still reach. Their
+// state is stale, so no response may present it as current.
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
 #include <cairn/protocol/messages/end_txn.hpp>
@@ -147,7 +147,7 @@ TEST_F(Deposed, a_group_coordinator_expels_no_member_and_repeats_no_assignment_f
   EXPECT_EQ(ask(old, classic).error_code, ErrorCode::not_coordinator);
 }
 
-/// Before transaction.version 2 the end of the next transaction looks like a repeat of the last.
+/// Before transaction.version 2, the EndTxn of the next transaction looks like a retry of the last.
 TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
   start(2);
   const int old = leader(transactions_topic);

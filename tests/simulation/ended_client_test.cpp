@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A client whose process ends amid its requests.
+// A client whose process ends while its requests are in flight.
 #include <cairn/client/admin.hpp>
 #include <cairn/client/consumer.hpp>
 
@@ -27,7 +27,7 @@ runtime::Task<> follow(world::Process& process, client::ClientOptions options, b
   while (co_await consumer.poll(10s)) follows = true;
 }
 
-/// The frame that holds the consumer may go before those of its fetches.
+/// The coroutine frame that holds the consumer can be destroyed before the frames of its fetches.
 TEST(EndedClient, leaves_nothing_that_its_requests_refer_to) {
   Scene scene(152);
   scene.cluster.start_all();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The replicas of a node that runs, over all its data shards: used like the table of one. Null: the
-// node is down, or has not loaded them. A value; the tables are the node's.
+// The replicas of a running node on all its data shards, with the interface of one shard's table.
+// Null: the node is down, or has not loaded them. A value; the node owns the tables.
 #pragma once
 
 #include <memory>

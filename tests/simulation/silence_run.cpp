@@ -14,13 +14,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration promise = 2s;  // docs/OPERATIONS.md
-/// Brokers apart from controllers have to find the next active one first.
-constexpr Duration promise_apart = 4s;
+constexpr Duration failover_limit = 2s;  // docs/OPERATIONS.md
+/// Brokers without the controller role must first find the new active controller.
+constexpr Duration failover_limit_of_separate_roles = 4s;
 constexpr Duration convergence = 60s;
 constexpr std::int32_t partitions = 6;
 
-std::vector<Roles> draw_places(Random& random) {
+std::vector<Roles> draw_silence_roles(Random& random) {
   const auto nodes = [](int combined, int controllers, int brokers) {
     std::vector<Roles> roles(static_cast<std::size_t>(combined), Roles::combined);
     roles.insert(roles.end(), static_cast<std::size_t>(controllers), Roles::controller);
@@ -58,7 +58,7 @@ class SilenceRun {
   explicit SilenceRun(const RunOptions& options)
       : options_(options),
         world_(options.seed),
-        roles_(draw_places(world_.random())),
+        roles_(draw_silence_roles(world_.random())),
         cluster_(world_, roles_) {}
 
   RunResult go() {
@@ -73,12 +73,13 @@ class SilenceRun {
         create_topic(process.shard(), process.network(), std::move(client), created));
     if (!cluster_.run_until([&] { return created; }, 1min)) return stuck("creating the topic");
     while (world_.now() - began_ < options_.faulty && violations_.empty()) {
-      if (!eventually([this] { return is_whole(); })) return stuck("catching up");
-      burden();
-      if (!eventually([this] { return is_whole(); })) return stuck("recovering from the burden");
+      if (!eventually([this] { return is_healthy(); })) return stuck("catching up");
+      slow_down();
+      if (!eventually([this] { return is_healthy(); }))
+        return stuck("recovering from the slowdown");
       if (violations_.empty()) silence(some_victim());
       if (may_lose_controller() || !random().chance(0.5)) continue;
-      if (!eventually([this] { return is_whole(); })) return stuck("catching up");
+      if (!eventually([this] { return is_healthy(); })) return stuck("catching up");
       stop_only_controller();
     }
     return summary();
@@ -95,9 +96,9 @@ class SilenceRun {
 
   // ---- slow ----
 
-  /// What busy machines do to their processes, for some seconds. None is as silent as one that is
-  /// lost.
-  void burden() {
+  /// Slows all nodes down for some seconds, as on busy machines. No node is unresponsive for long
+  /// enough to count as failed.
+  void slow_down() {
     slow_ = true;
     ++faults_;
     const bool stalls = random().chance(0.5), resets = random().chance(0.3);
@@ -108,7 +109,7 @@ class SilenceRun {
         if (all || id == one) cluster_.node(id).machine().slowest_operation() = between(20, 800);
       }
     }
-    // A first answer over a new connection travels four ways, and a pause comes on top of that.
+    // The first response on a new connection takes two round trips, in addition to any pause.
     Duration longest_pause = 500ms;
     if (random().chance(0.4)) {
       const Duration delay = between(5, 150);
@@ -132,7 +133,7 @@ class SilenceRun {
     slow_ = false;
   }
 
-  /// For longer than sessions last. What brokers said meanwhile it hears afterwards.
+  /// The pause outlasts the broker sessions. The controller reads the queued heartbeats afterwards.
   void stop_only_controller() {
     ++faults_;
     world_.pause(QuorumCluster::host(1));
@@ -163,7 +164,7 @@ class SilenceRun {
 
   // ---- silent ----
 
-  /// Mostly one that leads something: partitions, or the quorum.
+  /// Usually the leader of a partition or of the quorum.
   int some_victim() {
     const auto* topic = cluster_.newest_image()->topic("orders");
     const PartitionIndex index(static_cast<std::int32_t>(random().below(partitions)));
@@ -180,10 +181,12 @@ class SilenceRun {
     ++faults_;
     const std::string host = QuorumCluster::host(victim);
     const auto kind = random().below(3);
-    run_for(between(0, 2'500));  // in any phase of what nodes say to one another
+    run_for(between(0, 2'500));  // varies the phase of heartbeats and fetches
     const Instant began = world_.now();
-    const bool apart = std::ranges::count(roles_, Roles::broker) > 0;
-    const Duration limit = apart && cluster_.leader() == victim ? promise_apart : promise;
+    const bool has_separate_roles = std::ranges::count(roles_, Roles::broker) > 0;
+    const Duration limit = has_separate_roles && cluster_.leader() == victim
+                               ? failover_limit_of_separate_roles
+                               : failover_limit;
     if (kind == 0) world_.pause(host);
     if (kind == 1) cluster_.isolate(victim);
     if (kind == 2) cluster_.crash(victim);
@@ -208,8 +211,8 @@ class SilenceRun {
     return true;
   }
 
-  /// All serve and all replicas are in sync; who was away has registered.
-  bool is_whole() {
+  /// All nodes are ready and registered, and all replicas are in sync.
+  bool is_healthy() {
     cluster_.start_missing();
     if (!cluster_.all_ready() || !cluster_.leader() || !cluster_.all_agree()) return false;
     for (const auto& [id, broker] : cluster_.newest_image()->brokers) {
@@ -244,7 +247,7 @@ class SilenceRun {
   }
 
   RunResult stuck(std::string_view what) {
-    violations_.push_back({"I29", fmt::format("{} did not come to an end", what)});
+    violations_.push_back({"I29", fmt::format("{} did not finish", what)});
     return summary();
   }
 

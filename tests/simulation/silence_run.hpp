@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One simulated run of a cluster whose nodes fall silent, one at a time: stopped, cut off, without
-// power. What the victim led must have another leader within two seconds, with default settings,
-// also where it was the active controller. In between all are slow (disks, links, processes that
-// stall), and nobody may be taken for lost. The same seed gives the same trace. Owner: none;
-// simulate_silence() keeps nothing.
+// One simulated run of a cluster whose nodes become unresponsive one at a time: paused, isolated or
+// powered off. With default settings, the node's partitions must have new leaders within two
+// seconds, even if it was the active controller. In between, disks, links and processes are slow,
+// and no broker may be fenced. The same seed gives the same trace. Owner: none; simulate_silence()
+// keeps no state.
 #pragma once
 
 #include "run.hpp"

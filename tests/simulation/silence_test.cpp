@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes that fall silent without a broken connection, and nodes that are only slow: who is fenced,
-// when, and what one does that wakes up.
+// Nodes that become unresponsive without closing their connections, and nodes that are only slow:
+// which are fenced and when, and how a paused node behaves when it resumes.
 #include <gtest/gtest.h>
 
 #include <cairn/controller/controller.hpp>
@@ -44,7 +44,7 @@ TEST(Silence, a_broker_that_was_stopped_is_fenced_and_comes_back) {
   }
 }
 
-/// Its successor has to be elected first.
+/// A new active controller must be elected first.
 TEST(Silence, the_active_controller_is_replaced_and_fenced_as_a_broker_in_the_same_time) {
   for (std::uint64_t seed = 110; seed < 118; ++seed) {
     Scene scene(seed);
@@ -64,7 +64,8 @@ TEST(Silence, the_active_controller_is_replaced_and_fenced_as_a_broker_in_the_sa
   }
 }
 
-/// Without a majority the controller cannot commit that they are fenced, and is told so again.
+/// Without a majority, the controller cannot commit the fencing, so the detector reports them
+/// again.
 TEST(Silence, two_of_three_that_were_killed_together_wait_for_no_session) {
   Scene scene(125);
   scene.cluster.start_all();
@@ -77,7 +78,7 @@ TEST(Silence, two_of_three_that_were_killed_together_wait_for_no_session) {
   EXPECT_TRUE(scene.all_ready(3s));
 }
 
-/// Its fetches of metadata wait for its disk, its process answers.
+/// The broker's metadata fetches wait for its disk, but its process responds to probes.
 TEST(Silence, a_broker_with_a_slow_disk_is_not_fenced) {
   Scene scene(120);
   scene.cluster.start_all();
@@ -87,7 +88,7 @@ TEST(Silence, a_broker_with_a_slow_disk_is_not_fenced) {
   EXPECT_FALSE(scene.cluster.run_until([&] { return any_fenced(scene); }, 60s));
 }
 
-/// Longer than any session: their heartbeats of that time wait in its sockets.
+/// The pause outlasts all sessions. The brokers' heartbeats wait in the controller's sockets.
 TEST(Silence, a_controller_that_was_stopped_itself_fences_nobody) {
   for (std::uint64_t seed = 121; seed < 125; ++seed) {
     Scene scene(seed, {Roles::controller, Roles::broker, Roles::broker, Roles::broker});
@@ -101,7 +102,7 @@ TEST(Silence, a_controller_that_was_stopped_itself_fences_nobody) {
   }
 }
 
-/// The broker leads "orders" and is asked to take a record with acks=1 while it is stopped.
+/// The broker leads "orders", and receives a produce request with acks=1 while it is paused.
 class Awakened : public ::testing::Test {
  protected:
   template <class Request>

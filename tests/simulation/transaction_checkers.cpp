@@ -10,13 +10,13 @@ namespace {
 
 using Violations = std::vector<Violation>;
 
-/// A write with the transaction that it is part of.
+/// A write and its transaction.
 struct Source {
   std::size_t attempt = 0;
   std::size_t write = 0;
 };
 
-/// The history with what follows from it: which transactions took effect.
+/// The history, and which of its transactions took effect.
 class Judgement {
  public:
   explicit Judgement(const TransactionHistory& history) : history_(history) {
@@ -85,7 +85,8 @@ class Judgement {
     }
   }
 
-  /// I8: what a reader of committed records gets was committed before, and stays.
+  /// I8: a read_committed consumer receives only records that were committed before and that
+  /// remain.
   void nothing_undecided_is_read() {
     for (const Polled& one : history_.polled) {
       const Source* source = find(one.value);
@@ -105,7 +106,7 @@ class Judgement {
     }
   }
 
-  /// I11: in the end all of a transaction can be read, or nothing of it.
+  /// I11: in the end, all records of a transaction are readable, or none.
   void all_or_nothing() {
     for (std::size_t i = 0; i < history_.attempts.size(); ++i) {
       const TransactionAttempt& attempt = history_.attempts[i];
@@ -124,7 +125,7 @@ class Judgement {
     }
   }
 
-  /// I6, and I1 for the place that was acknowledged.
+  /// I6, and I1 for the acknowledged offset.
   void stored_once() {
     std::set<std::string_view> stored;
     for (const auto& [partition, log] : history_.uncommitted) {
@@ -145,7 +146,7 @@ class Judgement {
     }
   }
 
-  /// I4: as its owners sent them, one transaction after the other.
+  /// I4: the records of a transactional ID are in the order in which they were sent.
   void in_order() {
     for (const auto& [partition, log] : history_.committed) {
       std::map<std::string_view, std::pair<std::uint64_t, std::size_t>> last;
@@ -181,7 +182,7 @@ class Judgement {
     }
   }
 
-  /// I15: what was read counts as read if and only if what was made of it can be read.
+  /// I15: an input offset is committed if and only if the copies of its records are readable.
   void copies_agree_with_offsets() {
     std::map<TopicPartition, std::map<Offset, std::string_view>> copied;
     std::map<TopicPartition, std::pair<std::uint64_t, Offset>> last;
@@ -220,7 +221,7 @@ class Judgement {
     }
   }
 
-  /// I13: an id has one owner at a time, and no producer's epoch is given twice.
+  /// I13: a transactional ID has one owner at a time, and no producer epoch is assigned twice.
   void fenced_owners_commit_nothing() {
     std::map<std::pair<ProducerId, ProducerEpoch>, std::uint64_t> given;
     for (const TransactionalGrant& grant : history_.grants) {
@@ -230,7 +231,7 @@ class Judgement {
     }
     for (const TransactionAttempt& attempt : history_.attempts) {
       if (attempt.fate != Fate::committed) continue;
-      const TransactionalGrant* last = nullptr;  // of its owner, when the commit was asked for
+      const TransactionalGrant* last = nullptr;  // of its owner, at the commit request
       for (const TransactionalGrant& grant : history_.grants) {
         const bool is_own = grant.id == attempt.id && grant.owner == attempt.owner;
         if (is_own && grant.completed < attempt.commit_invoked) last = &grant;
@@ -245,14 +246,14 @@ class Judgement {
     }
   }
 
-  /// Answers may overtake each other.
+  /// Responses can arrive out of order.
   static bool is_later(const TransactionalGrant& grant, const TransactionalGrant& other) {
     if (grant.producer == other.producer) return grant.epoch > other.epoch;
     return grant.invoked > other.completed;
   }
 
-  /// I33: no transaction has read what came of it, by whatever way: from what an id wrote to who
-  /// copied that, and from each transaction of an id to its next.
+  /// I33: the dependencies have no cycle. A transaction depends on those whose records it copied,
+  /// and on the previous one of its transactional ID.
   void no_cycles() {
     std::vector<std::vector<std::size_t>> after(history_.attempts.size());
     std::map<std::string_view, std::size_t> last;
@@ -267,7 +268,7 @@ class Judgement {
         if (const Source* source = find(read.value)) after[source->attempt].push_back(i);
       }
     }
-    // Whoever has nobody before it goes first; what is left in the end waits for itself.
+    // A topological sort: the transactions that remain are in a cycle or depend on one.
     std::vector<std::size_t> waits(after.size());
     for (const auto& followers : after) {
       for (const std::size_t one : followers) ++waits[one];

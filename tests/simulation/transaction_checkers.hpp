@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What must hold of transactions, judged from outside by what their clients saw, as Elle judges
-// lists: a partition is a list, each value names the transaction that appended it. Pure; the ids
+// The invariants of transactions, checked on what their clients observed. As in the Elle checker, a
+// partition is a list, and each value identifies the transaction that appended it. Pure; the IDs
 // are those of docs/SIMULATION.md. Owner: none.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace cairn::simulation {
 
-/// All violations of all checkers; at most some hundred.
+/// The violations of all checkers, limited to about a hundred.
 std::vector<Violation> judge_transactions(const TransactionHistory& history);
 
 }  // namespace cairn::simulation

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Histories of transactions made by hand: what the checkers must find, and what they must excuse.
+// Scripted histories of transactions: what the checkers must report, and what they must permit.
 #include "transaction_checkers.hpp"
 
 #include <gtest/gtest.h>
@@ -39,7 +39,7 @@ class TransactionCheckers : public testing::Test {
     return history.attempts.size() - 1;
   }
 
-  /// The transaction has read this record, and says so in the group's name.
+  /// The transaction has read this record, and commits its offset for the group.
   void read(std::size_t attempt, const TopicPartition& from, Offset offset) {
     TransactionAttempt& reader = history.attempts[attempt];
     reader.reads.push_back({from, offset, history.uncommitted[from].at(offset)});

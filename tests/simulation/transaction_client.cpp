@@ -19,7 +19,7 @@ using runtime::Task;
 
 namespace {
 
-/// What a coordinator's last answer comes to.
+/// The verdict for a coordinator's final response.
 Verdict verdict_of(ErrorCode error) {
   using enum ErrorCode;
   switch (error) {
@@ -31,11 +31,11 @@ Verdict verdict_of(ErrorCode error) {
     case transactional_id_authorization_failed:
       return Verdict::fenced;
     default:
-      return is_retriable(error) ? Verdict::unknown : Verdict::refused;
+      return is_retriable(error) ? Verdict::unknown : Verdict::rejected;
   }
 }
 
-/// The coordinator has looked at the request, and done nothing.
+/// The coordinator has rejected the request without any effect.
 bool is_postponed(ErrorCode error) {
   return error == ErrorCode::concurrent_transactions ||
          error == ErrorCode::coordinator_load_in_progress;
@@ -65,7 +65,7 @@ TransactionalClient::TransactionalClient(runtime::Shard& shard, runtime::Network
 
 Task<Result<std::shared_ptr<transport::Peer>>> TransactionalClient::find(Coordinator& coordinator) {
   if (coordinator.broker == no_broker) {
-    constexpr std::int16_t version = 4;  // the first that asks for several keys
+    constexpr std::int16_t version = 4;  // the first version with several keys
     const Instant deadline = cluster_.call_deadline();
     CO_TRY(auto asked, co_await cluster_.any_peer(deadline));
     protocol::FindCoordinatorRequest request;
@@ -88,25 +88,27 @@ Task<Result<std::shared_ptr<transport::Peer>>> TransactionalClient::find(Coordin
 }
 
 template <class Request, class ErrorOf>
-Task<TransactionalClient::Told> TransactionalClient::insist(Coordinator& coordinator,
-                                                            Request request, std::int16_t version,
-                                                            ErrorOf error_of) {
-  const Instant deadline = give_up_at();
+Task<TransactionalClient::Reply> TransactionalClient::call_with_retries(Coordinator& coordinator,
+                                                                        Request request,
+                                                                        std::int16_t version,
+                                                                        ErrorOf error_of) {
+  const Instant deadline = retry_deadline();
   client::Backoff backoff(cluster_.options());
-  Told told;
+  Reply reply;
   do {
     const auto peer = co_await find(coordinator);
     if (!peer) continue;
     const auto answer = co_await (*peer)->call_by(request, version, cluster_.call_deadline());
-    told.error = answer ? error_of(*answer) : answer.error().code;
-    logging::log(logging::Level::trace, "{} is answered (key {}) by broker {}: {}", options_.id,
-                 static_cast<int>(Request::api_key), coordinator.broker, to_string(told.error));
-    if (answer && !is_retriable(told.error)) co_return told;
-    if (answer && is_postponed(told.error)) continue;
-    told.doubtful = true;
+    reply.error = answer ? error_of(*answer) : answer.error().code;
+    logging::log(logging::Level::trace, "{} got a response (key {}) from broker {}: {}",
+                 options_.id, static_cast<int>(Request::api_key), coordinator.broker,
+                 to_string(reply.error));
+    if (answer && !is_retriable(reply.error)) co_return reply;
+    if (answer && is_postponed(reply.error)) continue;
+    reply.is_ambiguous = true;
     coordinator.broker = no_broker;
   } while (co_await cluster_.pause(backoff, deadline));
-  co_return told;
+  co_return reply;
 }
 
 // ---- the id ----
@@ -114,7 +116,7 @@ Task<TransactionalClient::Told> TransactionalClient::insist(Coordinator& coordin
 Task<Verdict> TransactionalClient::take_over() { co_return co_await initialise({}); }
 
 Task<Verdict> TransactionalClient::begin() {
-  // Nothing but the epoch tells a late request from one of this transaction.
+  // Only the epoch distinguishes a delayed request from one of this transaction.
   if (unsettled_ && adds_partitions()) co_return co_await initialise(producer_);
   co_return Verdict::done;
 }
@@ -131,8 +133,9 @@ Task<Verdict> TransactionalClient::initialise(machine::Producer known) {
     given = {ProducerId(answer.producer_id), ProducerEpoch(answer.producer_epoch)};
     return answer.error_code;
   };
-  const Told told = co_await insist(coordinator_, std::move(request), version, error_of);
-  if (told.error != ErrorCode::none) co_return verdict_of(told.error);
+  const Reply reply =
+      co_await call_with_retries(coordinator_, std::move(request), version, error_of);
+  if (reply.error != ErrorCode::none) co_return verdict_of(reply.error);
   producer_ = given;
   sequences_.clear();
   added_.clear();
@@ -163,10 +166,11 @@ Task<Verdict> TransactionalClient::add_partitions(const std::vector<Transactiona
                        &Response::AddPartitionsToTxnTopicResult::results_by_partition,
                        &Response::AddPartitionsToTxnPartitionResult::partition_error_code);
   };
-  const Told told = co_await insist(coordinator_, std::move(request), version, error_of);
-  unsettled_ |= told.doubtful;
-  if (told.error == ErrorCode::none) added_.merge(fresh);
-  co_return verdict_of(told.error);
+  const Reply reply =
+      co_await call_with_retries(coordinator_, std::move(request), version, error_of);
+  unsettled_ |= reply.is_ambiguous;
+  if (reply.error == ErrorCode::none) added_.merge(fresh);
+  co_return verdict_of(reply.error);
 }
 
 Task<Verdict> TransactionalClient::write(std::vector<TransactionalBatch>& batches) {
@@ -185,7 +189,7 @@ Task<Verdict> TransactionalClient::write(std::vector<TransactionalBatch>& batche
 }
 
 Task<> TransactionalClient::write_one(TransactionalBatch& batch) {
-  const Instant deadline = give_up_at();
+  const Instant deadline = retry_deadline();
   client::Backoff backoff(cluster_.options());
   do {
     const auto offset = co_await produce_once(batch);
@@ -196,7 +200,7 @@ Task<> TransactionalClient::write_one(TransactionalBatch& batch) {
       co_return;
     }
     if (!is_retriable(offset.error().code)) {
-      batch.verdict = Verdict::refused;
+      batch.verdict = Verdict::rejected;
       break;
     }
     cluster_.mark_stale();
@@ -209,7 +213,7 @@ Task<Result<Offset>> TransactionalClient::produce_once(const TransactionalBatch&
   const BrokerId leader = cluster_.metadata().leader(batch.to);
   if (leader == no_broker) {
     CO_TRY(co_await cluster_.refresh(cluster_.call_deadline()));
-    co_return fail(ErrorCode::leader_not_available, "nobody leads the partition");
+    co_return fail(ErrorCode::leader_not_available, "the partition has no leader");
   }
   record::BatchBuilder builder({.producer_id = producer_.id,
                                 .producer_epoch = producer_.epoch,
@@ -232,12 +236,12 @@ Task<Result<Offset>> TransactionalClient::produce_once(const TransactionalBatch&
   CO_TRY(auto peer, co_await cluster_.reach(leader, client::Channel::data, deadline));
   CO_TRY(const auto answer, co_await peer->call_by(std::move(request), version, deadline));
   if (answer.responses.empty() || answer.responses.front().partition_responses.empty()) {
-    co_return fail(ErrorCode::unknown_server_error, "the answer names no partition");
+    co_return fail(ErrorCode::unknown_server_error, "the response has no partition");
   }
-  const auto& told = answer.responses.front().partition_responses.front();
-  if (told.error_code == ErrorCode::duplicate_sequence_number) co_return no_offset;
-  if (told.error_code != ErrorCode::none) co_return fail(told.error_code);
-  co_return Offset(told.base_offset);
+  const auto& reply = answer.responses.front().partition_responses.front();
+  if (reply.error_code == ErrorCode::duplicate_sequence_number) co_return no_offset;
+  if (reply.error_code != ErrorCode::none) co_return fail(reply.error_code);
+  co_return Offset(reply.base_offset);
 }
 
 Task<Verdict> TransactionalClient::commit_offsets(std::string group,
@@ -250,11 +254,11 @@ Task<Verdict> TransactionalClient::commit_offsets(std::string group,
     request.producer_id = producer_.id.value();
     request.producer_epoch = producer_.epoch.value();
     request.group_id = group;
-    const Told told =
-        co_await insist(coordinator_, std::move(request), version,
-                        [](const protocol::AddOffsetsToTxnResponse& a) { return a.error_code; });
-    unsettled_ |= told.doubtful;
-    if (told.error != ErrorCode::none) co_return verdict_of(told.error);
+    const Reply reply = co_await call_with_retries(
+        coordinator_, std::move(request), version,
+        [](const protocol::AddOffsetsToTxnResponse& a) { return a.error_code; });
+    unsettled_ |= reply.is_ambiguous;
+    if (reply.error != ErrorCode::none) co_return verdict_of(reply.error);
   }
   protocol::TxnOffsetCommitRequest request;
   request.transactional_id = options_.id;
@@ -275,9 +279,10 @@ Task<Verdict> TransactionalClient::commit_offsets(std::string group,
   };
   Coordinator coordinator{of_group, std::move(group)};
   const std::int16_t version = adds_partitions() ? 3 : 5;
-  const Told told = co_await insist(coordinator, std::move(request), version, error_of);
-  unsettled_ |= told.doubtful;
-  co_return verdict_of(told.error);
+  const Reply reply =
+      co_await call_with_retries(coordinator, std::move(request), version, error_of);
+  unsettled_ |= reply.is_ambiguous;
+  co_return verdict_of(reply.error);
 }
 
 // ---- its end ----
@@ -297,9 +302,10 @@ Task<Ending> TransactionalClient::end(machine::Outcome outcome) {
     }
     return answer.error_code;
   };
-  const Told told = co_await insist(coordinator_, std::move(request), version, error_of);
-  unsettled_ |= told.doubtful;
-  if (told.error != ErrorCode::none) co_return Ending{verdict_of(told.error), told.doubtful};
+  const Reply reply =
+      co_await call_with_retries(coordinator_, std::move(request), version, error_of);
+  unsettled_ |= reply.is_ambiguous;
+  if (reply.error != ErrorCode::none) co_return Ending{verdict_of(reply.error), reply.is_ambiguous};
   tried_ = false;
   added_.clear();
   if (adds_partitions()) co_return Ending{Verdict::done};

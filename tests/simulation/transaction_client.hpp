@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A transactional producer in the protocol's own words, apart from the native one, so that neither
-// hides a fault of the other. It speaks both protocols: partitions are added by requests of their
-// own (Produce 11, EndTxn 4), or by Produce 12 itself, and then each transaction has an epoch of
-// its own (EndTxn 5, KIP-890). Invariant: an EndTxn without an answer is repeated with the same
-// outcome; whoever gives it up has to take the id over before the next transaction. Owner: a
-// workload; stop() it before it dies.
+// A transactional producer that sends protocol requests directly. It shares no logic with the
+// native producer, so that neither hides a fault of the other. It supports both protocols: the
+// older one with AddPartitionsToTxn (Produce 11, EndTxn 4), and KIP-890 with an epoch per
+// transaction (Produce 12, EndTxn 5). Invariant: an EndTxn without a response is retried with the
+// same outcome. A caller that stops retrying must call take_over() before the next transaction.
+// Owner: a workload; stop() it before it is destroyed.
 #pragma once
 
 #include <map>
@@ -19,31 +19,31 @@ namespace cairn::simulation {
 
 enum class TransactionProtocol { adds_partitions, adds_by_itself };
 
-/// What a request came to.
+/// The outcome of a request.
 enum class Verdict {
   done,
-  refused,  // this transaction can only be aborted
-  fenced,   // the id belongs to another owner, or to nobody
-  unknown,  // there was no answer that tells
+  rejected,  // this transaction can only be aborted
+  fenced,    // the ID has another owner, or none
+  unknown,   // no response revealed the outcome
 };
 
 struct TransactionalOptions {
   std::string id;  // transactional.id
   TransactionProtocol protocol = TransactionProtocol::adds_by_itself;
-  std::chrono::milliseconds timeout{10'000};     // transaction.timeout.ms
-  Duration patience = std::chrono::seconds(60);  // with one request, over all its attempts
+  std::chrono::milliseconds timeout{10'000};          // transaction.timeout.ms
+  Duration retry_timeout = std::chrono::seconds(60);  // for one request, including its retries
 };
 
 struct Ending {
   Verdict verdict = Verdict::unknown;
-  bool may_have_happened = false;  // though the verdict is another
+  bool may_have_happened = false;  // despite the verdict
 };
 
 /// One batch of a transaction.
 struct TransactionalBatch {
   TopicPartition to;
   std::vector<std::string> values;
-  Offset base_offset = no_offset;  // told with the acknowledgement
+  Offset base_offset = no_offset;  // from the acknowledgement
   Verdict verdict = Verdict::unknown;
 };
 
@@ -53,39 +53,39 @@ class TransactionalClient {
                       client::ClientOptions client_options, TransactionalOptions options);
   runtime::Task<> stop() { return cluster_.stop(); }
 
-  /// Fences every earlier owner of the id. Also the way on after an end that is unknown.
+  /// Fences every earlier owner of the ID. Also resolves an EndTxn whose outcome is unknown.
   runtime::Task<Verdict> take_over();
   const machine::Producer& producer() const { return producer_; }
 
   /// Before the first request of each transaction.
   runtime::Task<Verdict> begin();
-  /// Batches of different partitions, side by side. The worst verdict; each batch has its own.
+  /// Writes batches of different partitions concurrently. Returns the worst of their verdicts.
   runtime::Task<Verdict> write(std::vector<TransactionalBatch>& batches);
   runtime::Task<Verdict> commit_offsets(std::string group,
                                         std::map<TopicPartition, Offset> offsets);
   runtime::Task<Ending> end(machine::Outcome outcome);
 
  private:
-  /// Where a coordinator was found last.
+  /// The last known location of a coordinator.
   struct Coordinator {
     std::int8_t key_type;
     std::string key;
     BrokerId broker = no_broker;
   };
   static constexpr std::int8_t of_group = 0, of_transaction = 1;
-  struct Told {
+  struct Reply {
     ErrorCode error = ErrorCode::request_timed_out;
-    bool doubtful = false;  // an attempt without this answer may have had, or have yet, its effect
+    bool is_ambiguous = false;  // an earlier attempt may have taken effect, or may still do so
   };
 
   bool adds_partitions() const { return options_.protocol == TransactionProtocol::adds_partitions; }
-  Instant give_up_at() { return cluster_.now() + options_.patience; }
+  Instant retry_deadline() { return cluster_.now() + options_.retry_timeout; }
   runtime::Task<Result<std::shared_ptr<transport::Peer>>> find(Coordinator& coordinator);
-  /// Repeats the request until an answer says more than "later".
+  /// Retries the request until the response has no retriable error.
   template <class Request, class ErrorOf>
-  runtime::Task<Told> insist(Coordinator& coordinator, Request request, std::int16_t version,
-                             ErrorOf error_of);
-  /// As a producer that goes on (KIP-360), or as a new owner of the id.
+  runtime::Task<Reply> call_with_retries(Coordinator& coordinator, Request request,
+                                         std::int16_t version, ErrorOf error_of);
+  /// Continues as the known producer (KIP-360), or starts as a new owner of the ID.
   runtime::Task<Verdict> initialise(machine::Producer known);
   runtime::Task<Verdict> add_partitions(const std::vector<TransactionalBatch>& batches);
   runtime::Task<> write_one(TransactionalBatch& batch);
@@ -98,7 +98,7 @@ class TransactionalClient {
   std::map<TopicPartition, std::int32_t> sequences_;  // the next of each partition, in this epoch
   std::set<TopicPartition> added_;                    // to this transaction
   bool tried_ = false;      // the coordinator may know of this transaction
-  bool unsettled_ = false;  // a request of this epoch may still arrive, and would count
+  bool unsettled_ = false;  // a request of this epoch may still arrive and take effect
 };
 
 }  // namespace cairn::simulation

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What transactional clients of a simulated run asked, were told and saw; transaction_checkers.hpp
-// judges it. Values are unique, so that a record found anywhere names the transaction that wrote
-// it. Invariant: steps order the events of all clients. Owner: the run; written by its workloads.
+// The requests, responses and reads of the transactional clients of a simulated run;
+// transaction_checkers.hpp checks them. Values are unique, so each record identifies the
+// transaction that wrote it. Invariant: steps order the events of all clients. Owner: the run;
+// written by its workloads.
 #pragma once
 
 #include <map>
@@ -12,20 +13,20 @@
 
 namespace cairn::simulation {
 
-/// What a client knows of the end of its transaction.
+/// What a client knows about the outcome of its transaction.
 enum class Fate {
-  aborted,    // also while it is open: nobody has asked for a commit
-  unknown,    // a commit was asked for, and no answer tells what became of it
-  committed,  // the coordinator said so
+  aborted,    // also while it is open: no commit was requested
+  unknown,    // a commit was requested, and no response revealed its outcome
+  committed,  // confirmed by the coordinator
 };
 
 struct TransactionalWrite {
   TopicPartition to;
   std::string value;
-  Offset offset = no_offset;  // told with the acknowledgement
+  Offset offset = no_offset;  // from the acknowledgement
 };
 
-/// A committed record that a transaction is made from.
+/// A committed record that a transaction copies.
 struct TransactionalRead {
   TopicPartition from;
   Offset offset;
@@ -37,13 +38,13 @@ struct TransactionAttempt {
   int owner = 0;   // the process that had the id
   std::vector<TransactionalWrite> writes{};
   std::vector<TransactionalRead> reads{};
-  std::map<TopicPartition, Offset> group_offsets{};  // committed with it, of what it read
+  std::map<TopicPartition, Offset> group_offsets{};  // the input offsets that it commits
   std::uint64_t begun = 0;
   std::uint64_t commit_invoked = 0;  // 0: never
   Fate fate = Fate::aborted;
 };
 
-/// A producer id and epoch that a coordinator gave to the owner of a transactional id.
+/// A producer ID and epoch that a coordinator assigned to the owner of a transactional ID.
 struct TransactionalGrant {
   std::string id;
   int owner = 0;

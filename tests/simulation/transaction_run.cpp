@@ -23,7 +23,7 @@ constexpr Duration longest_wait = 60s;
 constexpr std::int16_t level_of_transactions = 2;
 constexpr ProducerEpoch nearly_used_up{32764};
 
-/// A transactional id and the two hosts that its owners take turns on.
+/// A transactional ID, and the two hosts on which its owners alternate.
 struct Role {
   std::string id;
   TransactionProtocol protocol = TransactionProtocol::adds_by_itself;
@@ -83,7 +83,7 @@ std::vector<Role> draw_roles_of_clients(Random& random, const ClusterPlan& plan)
   return roles;
 }
 
-/// What was written into `__transaction_state` beside its coordinator counts from its next load on.
+/// Appends to `__transaction_state` directly. The coordinator sees the batch at its next load.
 runtime::Task<> append_beside(std::shared_ptr<partition::Partition> to, Bytes batch,
                               Instant deadline, bool& done) {
   log::Admission admission;
@@ -102,8 +102,8 @@ class TransactionRun {
         world_(options.seed),
         plan_(draw_plan_of_transactions(world_.random())),
         roles_(draw_roles_of_clients(world_.random(), plan_)),
-        ages_(world_.random().chance(0.5)),
-        hunts_(world_.random().chance(0.5)),
+        exhausts_epochs_(world_.random().chance(0.5)),
+        kills_coordinators_(world_.random().chance(0.5)),
         cluster_(world_, plan_.roles, plan_.settings),
         probe_([this] { return running(); }, [this] { return cluster_.newest_image(); }),
         nemesis_(world_, cluster_, plan_, hosts_of_clients()),
@@ -118,22 +118,24 @@ class TransactionRun {
     if (!cluster_.run_until([this] { return cluster_.all_ready(); }, 2min)) return stuck("start");
     if (!plan_.elr) nemesis_.give_up_elr();
     if (!create_topics()) return stuck("creating the topics");
-    if (ages_ && !use_up_epochs()) return stuck("using up the epochs");
+    if (exhausts_epochs_ && !use_up_epochs()) return stuck("using up the epochs");
     start_reader();
     while (world_.now() - began_ < options_.faulty && sound()) {
       tend_clients();
-      if (hunts_ && world_.random().chance(0.3)) hunt_coordinator();
+      if (kills_coordinators_ && world_.random().chance(0.3)) kill_coordinator();
       nemesis_.misbehave();
     }
     nemesis_.heal();
-    if (!eventually([this] { return everybody_is_up(); }, 2min)) return stuck("the last start");
+    if (!eventually([this] { return all_nodes_are_up(); }, 2min)) return stuck("the last start");
     if (!eventually([this] { return in_sync(); }, longest_wait)) return stuck("catching up");
     healed_ = ++history_.step;
-    stage_.hurries = true;
-    if (!eventually([this] { return everybody_commits(); }, longest_wait)) return stuck("a commit");
+    stage_.avoids_timeouts = true;
+    if (!eventually([this] { return all_clients_commit(); }, longest_wait))
+      return stuck("a commit");
     stage_.stop = true;
     if (!eventually([this] { return stage_.running.empty(); }, 2min)) return stuck("the clients");
-    if (!eventually([this] { return nobody_waits(); }, longest_wait)) return stuck("its readers");
+    if (!eventually([this] { return no_transaction_is_open(); }, longest_wait))
+      return stuck("its readers");
     if (!eventually([this] { return probe_.settled(); }, longest_wait)) return stuck("convergence");
     if (!read_back()) return stuck("the final read");
     RunResult result = summary();
@@ -170,7 +172,7 @@ class TransactionRun {
     return true;
   }
 
-  bool everybody_is_up() {
+  bool all_nodes_are_up() {
     cluster_.start_missing();
     return cluster_.all_ready();
   }
@@ -185,8 +187,8 @@ class TransactionRun {
     return cluster_.leader().has_value();
   }
 
-  /// Ends a coordinator right behind a record of its own, whatever transition that is.
-  void hunt_coordinator() {
+  /// Kills a coordinator just after it has written a record, in any transition.
+  void kill_coordinator() {
     const metadata::Topic* topic = cluster_.newest_image()->topic(coordinator::transactions_topic);
     if (topic == nullptr || topic->partitions.empty()) return;
     const PartitionIndex index(static_cast<std::int32_t>(
@@ -214,10 +216,10 @@ class TransactionRun {
     return cluster_.run_until([&] { return stage.running == 0; }, 2min) && stage.failures == 0;
   }
 
-  /// Each id has its producer id, with epochs that are nearly used up: as after 32,764
+  /// Gives each transactional ID a producer whose epochs are nearly exhausted, as after 32,764
   /// transactions.
   bool use_up_epochs() {
-    stage_.stop = true;  // nobody gets further than to its id
+    stage_.stop = true;  // the clients stop after InitProducerId
     for (std::size_t i = 0; i < roles_.size(); ++i) start_owner(roles_[i], 0);
     if (!cluster_.run_until([this] { return stage_.running.empty(); }, 2min)) return false;
     stage_.stop = false;
@@ -229,10 +231,10 @@ class TransactionRun {
       leaders.insert(leader);
       if (!make_older(leader, index, grant)) return false;
     }
-    for (const int leader : leaders) {  // so that another, or its next life, loads them
+    for (const int leader : leaders) {  // forces a new load of the state
       cluster_.node(leader).stop();
       if (!eventually([&] { return cluster_.node(leader).ended(); }, 1min)) return false;
-      if (!eventually([this] { return everybody_is_up() && in_sync(); }, 2min)) return false;
+      if (!eventually([this] { return all_nodes_are_up() && in_sync(); }, 2min)) return false;
     }
     return true;
   }
@@ -278,7 +280,7 @@ class TransactionRun {
     start_worker(world_.start(host), stage_, std::move(plan));
   }
 
-  /// Ends what runs there, as kill -9 does.
+  /// Kills the process on the host, if there is one.
   void clear(const std::string& host) {
     if (world_.process(host) == nullptr) return;
     world_.kill(host);
@@ -290,7 +292,7 @@ class TransactionRun {
     return owner != owners_.end() && stage_.running.contains(owner->second);
   }
 
-  /// Every id has an owner; some get another while the first is still at work, or die.
+  /// Gives every ID an owner. Some owners are killed, or replaced while they still run.
   void tend_clients() {
     Random& random = world_.random();
     for (const Role& role : roles_) {
@@ -307,8 +309,8 @@ class TransactionRun {
     }
   }
 
-  /// I29: no client is stuck for good, whatever it went through.
-  bool everybody_commits() {
+  /// I29: every client commits again after the faults.
+  bool all_clients_commit() {
     tend_clients();
     std::set<std::string> ids;
     for (const TransactionAttempt& attempt : history_.attempts) {
@@ -319,9 +321,9 @@ class TransactionRun {
 
   // ---- the end ----
 
-  /// I14: all transactions have ended, those of the dead by their time-outs: what is replicated can
-  /// be read as committed, offsets too.
-  bool nobody_waits() { return waiting().empty(); }
+  /// I14: all transactions have ended, those of killed clients by their timeouts. All replicated
+  /// records and offsets are readable with read_committed.
+  bool no_transaction_is_open() { return waiting().empty(); }
 
   std::string waiting() {
     std::string text;
@@ -356,8 +358,8 @@ class TransactionRun {
                      .polled = history_.polled.size(),
                      .faults = nemesis_.count() + deaths_,
                      .plan = plan_.words()};
-    if (ages_) result.plan += " last epochs";
-    if (hunts_) result.plan += " hunted coordinators";
+    if (exhausts_epochs_) result.plan += " last epochs";
+    if (kills_coordinators_) result.plan += " killed coordinators";
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
     for (const TransactionAttempt& attempt : history_.attempts) {
       if (attempt.fate == Fate::committed) result.acknowledged += attempt.writes.size();
@@ -369,8 +371,8 @@ class TransactionRun {
     RunResult result = summary();
     if (!result.violations.empty()) return result;
     result.violations = {
-        {"I29", fmt::format("{} did not come to an end ({} clients run){}{}", what,
-                            stage_.running.size(), waiting(), probe_.unsettled())}};
+        {"I29", fmt::format("{} did not finish ({} clients run){}{}", what, stage_.running.size(),
+                            waiting(), probe_.unsettled())}};
     return result;
   }
 
@@ -379,8 +381,8 @@ class TransactionRun {
   world::World world_;
   ClusterPlan plan_;
   std::vector<Role> roles_;
-  bool ages_ = false;   // producers begin near the end of their epochs
-  bool hunts_ = false;  // coordinators end behind their own records
+  bool exhausts_epochs_ = false;     // producers begin near the end of their epochs
+  bool kills_coordinators_ = false;  // coordinators are killed just after their writes
   QuorumCluster cluster_;
   ReplicaProbe probe_;
   ClusterNemesis nemesis_;

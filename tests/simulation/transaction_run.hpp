@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One simulated run of a whole cluster with transactions: writers, copiers of a group and readers
-// of committed records, whose processes are killed and whose ids are taken over in the middle,
-// under the faults of cluster_run.hpp; then a healed phase in which no reader may wait for good,
-// then judgement. The same seed gives the same trace. Owner: none; simulate_transactions() keeps
-// nothing.
+// One simulated run of a whole cluster with transactions, under the faults of cluster_run.hpp. The
+// clients are writers, copiers of one group and read_committed consumers. They are killed, and
+// their transactional IDs are taken over, in mid-transaction. After the faults, no consumer may
+// stay blocked. The same seed gives the same trace. Owner: none; simulate_transactions() keeps no
+// state.
 #pragma once
 
 #include "run.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Chosen moments in the life of a transaction, on a whole cluster.
+// Scripted faults at particular steps of a transaction, on a whole cluster.
 #include <cairn/client/admin.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
 
@@ -31,7 +31,7 @@ class Transactions : public ::testing::Test {
     ASSERT_TRUE(scene.cluster.run_until(in_sync, 30s));
   }
 
-  /// One transaction, which ends when the test says so, and another.
+  /// Runs one transaction, which ends at the test's signal, and then a second.
   runtime::Task<> work(world::Process& process) {
     client::Admin admin(process.shard(), process.network(), options);
     std::vector<client::NewTopic> topics(1);

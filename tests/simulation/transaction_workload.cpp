@@ -30,7 +30,7 @@ client::ConsumerOptions consumer_options(client::Isolation isolation, std::strin
   return options;
 }
 
-/// Writes down what a consumer got.
+/// Records what a consumer received.
 void note_read(TransactionHistory& history, int consumer, int session,
                const std::vector<client::PolledRecords>& polled) {
   const std::uint64_t step = ++history.step;
@@ -107,8 +107,8 @@ Task<TransactionalWorker::Next> TransactionalWorker::transact() {
   logging::log(logging::Level::trace, "{} of owner {} has written {} records from {} on, epoch {}",
                plan_.options.id, plan_.owner, attempt().writes.size(),
                attempt().writes.front().value, client_.producer().epoch);
-  // Now and then until the transaction has run out of time.
-  if (!stage_.hurries && random().chance(0.03)) {
+  // Sometimes the pause lasts until the transaction has timed out.
+  if (!stage_.avoids_timeouts && random().chance(0.03)) {
     const std::int64_t longest = 3 * plan_.options.timeout.count() / 2;
     co_await shard_.clock().sleep_for(std::chrono::milliseconds(random().between(0, longest)));
   }
@@ -136,7 +136,7 @@ void TransactionalWorker::make_up() {
   }
 }
 
-/// One record for each that was read, anywhere.
+/// Adds one record, in any output partition, for each record that was read.
 Task<bool> TransactionalWorker::consume() {
   const auto polled = co_await consumer_.poll(500ms);
   if (!polled) co_await rewind();
@@ -197,7 +197,7 @@ Task<TransactionalWorker::Next> TransactionalWorker::commit() {
   const bool is_open = ending.verdict == Verdict::unknown || ending.may_have_happened;
   if (!is_open) attempt().fate = Fate::aborted;
   logging::debug("{} of owner {} has not committed: {}", plan_.options.id, plan_.owner,
-                 is_open ? "unknown" : "refused");
+                 is_open ? "unknown" : "rejected");
   if (ending.verdict == Verdict::fenced) co_return Next::leave;
   co_return Next::take_over;
 }

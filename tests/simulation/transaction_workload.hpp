@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transactional clients of a simulated run: writers, whose transactions span partitions of several
-// topics; copiers, which consume, transform and produce, and commit what they have read with what
-// they write; and readers of committed records. They write down what they asked, were told and saw.
-// Invariant: after stop is set each of them ends by itself, with its transaction ended. Owner: the
-// run.
+// The transactional clients of a simulated run. Writers span partitions of several topics in one
+// transaction. Copiers consume, transform and produce, and commit their input offsets in the same
+// transaction. Readers consume committed records. All record their requests and responses.
+// Invariant: after `stop` is set, each ends its transaction and returns. Owner: the run.
 #pragma once
 
 #include <memory>
@@ -21,23 +20,23 @@ namespace cairn::simulation {
 struct TransactionStage {
   TransactionHistory& history;
   std::vector<runtime::Endpoint> bootstrap;
-  bool stop = false;        // no new transactions
-  bool hurries = false;     // none is left open until it runs out of time
-  std::set<int> running{};  // clients that have not ended, by owner
+  bool stop = false;             // no new transactions
+  bool avoids_timeouts = false;  // no transaction is left open until it times out
+  std::set<int> running{};       // clients that have not ended, by owner
 };
 
-/// The group in whose name copiers commit what they have read.
+/// The group for which copiers commit their input offsets.
 inline constexpr const char* copying_group = "copies";
 
 struct TransactionalPlan {
   int owner = 0;
   TransactionalOptions options{};
-  std::vector<TopicPartition> inputs{};  // what it copies; none: it makes its records up
+  std::vector<TopicPartition> inputs{};  // the partitions to copy; none: it generates records
   std::vector<TopicPartition> outputs{};
   Duration pause = std::chrono::milliseconds(20);  // between transactions
 };
 
-/// One owner of a transactional id, until it is fenced, killed or asked to stop.
+/// One owner of a transactional ID, until it is fenced, killed or stopped.
 class TransactionalWorker {
  public:
   TransactionalWorker(world::Process& process, TransactionStage& stage, TransactionalPlan plan);
@@ -58,7 +57,7 @@ class TransactionalWorker {
   runtime::Task<Verdict> write();
   runtime::Task<Next> commit();
   runtime::Task<Next> abort();
-  /// Back to what the group has committed: what was read since counts for nothing.
+  /// Seeks back to the group's committed offsets.
   runtime::Task<> rewind();
 
   runtime::Shard& shard_;
@@ -71,7 +70,7 @@ class TransactionalWorker {
   std::int64_t next_value_ = 0;
 };
 
-/// Makes such a client the work of a process that has just begun.
+/// Runs such a client in a new process.
 void start_worker(world::Process& process, TransactionStage& stage, TransactionalPlan plan);
 
 /// Reads committed records of all partitions as they come, until stop.
@@ -79,7 +78,7 @@ runtime::Task<> follow_committed(runtime::Shard& shard, runtime::Network& networ
                                  TransactionStage& stage, int id,
                                  std::vector<TopicPartition> partitions);
 
-/// In the end: every partition whole, with and without what was aborted, and the group's offsets.
+/// The final read: every partition at both isolation levels, and the group's offsets.
 runtime::Task<> read_everything(runtime::Shard& shard, runtime::Network& network,
                                 TransactionStage& stage, std::vector<TopicPartition> partitions,
                                 std::vector<TopicPartition> copied, bool& done);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records that were deleted stay deleted on whoever gets the partition next.
+// Deleted records stay deleted on the brokers to which their partition is reassigned.
 #include <cairn/client/admin.hpp>
 #include <cairn/client/producer.hpp>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One actor for each partition of an internal topic that this broker leads, the way from an id (of
-// a group, of a transactional producer) to its actor, and one timer for all. Owner: the coordinator
-// of that topic, on its shard; stop() it before the partitions.
+// One actor for each partition of an internal topic that this broker leads, the lookup of an actor
+// by group ID or transactional ID, and one timer for all actors. Owner: the coordinator of that
+// topic, on its shard; stop() it before the partitions.
 #pragma once
 
 #include <algorithm>
@@ -37,9 +37,9 @@ class LedActors {
   LedActors(runtime::Shard& shard, std::string_view topic, ActorOptions common)
       : shard_(shard), topic_(topic), common_(std::move(common)), tasks_(shard.context()) {}
 
-  /// Begins to watch deadlines. Once, before the first partition leads.
+  /// Starts the deadline timer. Call it once, before the broker leads a partition.
   void start() { tasks_.spawn(watch_deadlines()); }
-  /// Answers everyone with NOT_COORDINATOR and joins every task.
+  /// Fails all pending requests with NOT_COORDINATOR and joins every task.
   runtime::Task<> stop() {
     stopping_ = true;
     for (auto& [index, led] : std::exchange(led_, {})) retire(std::move(led.actor));
@@ -50,13 +50,14 @@ class LedActors {
   bool is_of_topic(const partition::Partition& partition) const {
     return partition.id().topic == topic_;
   }
-  /// An actor of this machine begins to load, unless the broker leads on: then the one there stays.
+  /// Starts loading an actor with this machine. If the broker was the leader already, its actor
+  /// stays.
   void lead(const std::shared_ptr<partition::Partition>& partition, Epoch epoch, Machine machine,
             Worker do_work = {}) {
     const PartitionIndex index = partition->id().partition;
     if (stopping_) return;
     if (const auto found = led_.find(index); found != led_.end()) {
-      // Another that led unheard left nothing in this log, so the state holds.
+      // A leader in between has left no records in this log, so the state is still valid.
       return found->second.actor->raise_epoch(epoch);
     }
     ActorOptions options = common_;
@@ -78,7 +79,7 @@ class LedActors {
   }
 
   const std::map<PartitionIndex, Led>& all() const { return led_; }
-  /// By the id's partition, of those that the topic has in `image`. NOT_COORDINATOR.
+  /// The actor of the ID's partition, by the topic's partition count in `image`. NOT_COORDINATOR.
   Result<Led> of(std::string_view id, const metadata::Image* image) const {
     const metadata::Topic* topic = image ? image->topic(topic_) : nullptr;
     if (stopping_ || !topic || topic->partition_count() == 0) {
@@ -89,7 +90,7 @@ class LedActors {
     return fail(ErrorCode::not_coordinator, "another broker is the coordinator");
   }
 
-  /// `prefix` is what the names of Kafka's metrics of this coordinator begin with.
+  /// `prefix` begins the names of Kafka's metrics for this coordinator.
   void expose_load_times(Metrics& metrics, const std::string& prefix) const {
     metrics.observe(
         prefix + "_partition_load_time_max",
@@ -110,7 +111,7 @@ class LedActors {
         MetricKind::greatest);
   }
 
-  /// A line about a partition that is not served since it cannot be loaded; empty if all can.
+  /// Describes a partition that cannot be loaded; empty if there is none.
   std::string load_failure() const {
     for (const auto& [index, led] : led_) {
       if (const auto& why = led.actor->load_failure()) {
@@ -143,7 +144,7 @@ class LedActors {
       for (const auto& [index, led] : led_) {
         const auto deadline = led.actor->next_deadline();
         if (!deadline) continue;
-        // What is due is on its way once ticked; the actor tells when it has moved on.
+        // tick() queues the due work. The actor reports its next deadline afterwards.
         if (*deadline <= now) {
           led.actor->tick();
         } else {

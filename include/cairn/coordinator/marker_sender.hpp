@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Brings the marker of a decided transaction to the leaders of its partitions, and goes on until
-// each has it or is no more. What was decided cannot change, so nothing is taken back, and a marker
-// that comes twice does no harm. Owner: TransactionCoordinator.
+// Sends the marker of a decided transaction to the leaders of its partitions, and retries until
+// each partition has it or is deleted. A decision never changes, so a duplicate marker is harmless.
+// Owner: TransactionCoordinator.
 #pragma once
 
 #include <functional>
@@ -18,10 +18,10 @@ namespace cairn::coordinator {
 
 class MarkerSender {
  public:
-  /// The epoch in which the coordinator leads now: partitions refuse a marker of an older one than
-  /// they have seen. Nothing: another broker coordinates now.
+  /// The coordinator's current epoch. Partitions reject a marker with an older epoch than they have
+  /// seen. Nothing: another broker is the coordinator now.
   using CoordinatorEpoch = std::function<std::optional<std::int32_t>()>;
-  /// Gets partitions that are done with.
+  /// Receives the partitions that need no further marker.
   using Done = std::function<void(const std::vector<TopicPartition>&)>;
 
   MarkerSender(runtime::Shard& shard, runtime::Network& network, const config::ServerConfig& config,
@@ -39,7 +39,7 @@ class MarkerSender {
   }
   /// Leaders may have changed.
   void apply(std::shared_ptr<const metadata::Image> image);
-  /// Transactions whose markers are under way.
+  /// Transactions whose markers are in flight.
   std::size_t under_way() const { return tasks_.size(); }
   runtime::Task<> stop() {
     tasks_.cancel();
@@ -55,7 +55,7 @@ class MarkerSender {
   runtime::Task<> deliver(const machine::Marker& marker, Delivery& delivery);
   runtime::Task<std::vector<ErrorCode>> ask(const machine::Marker& marker, BrokerId broker,
                                             const Partitions& partitions);
-  /// Those of deleted topics are under an id of their own.
+  /// Partitions of deleted topics are listed under a special broker ID.
   std::map<BrokerId, Partitions> by_leader(const Partitions& partitions) const;
 
   runtime::Shard& shard_;

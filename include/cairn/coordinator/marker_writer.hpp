@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes the markers that end transactions into partitions that this broker leads, and says of each
-// whether it is committed there. Those of `__consumer_offsets` go through the group coordinator:
-// what the transaction committed can be read by then. Transactions that end in the same turn of
-// the shard share one write to each partition. Owner: server::Node, one a data shard.
+// Writes transaction markers to the partitions that this broker leads, and reports whether each is
+// committed. Markers for `__consumer_offsets` pass through the group coordinator, so the
+// transaction's offsets are readable by then. Transactions that end in the same turn of the shard
+// share one write per partition. Owner: server::Node, one per data shard.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@ class MarkerWriter {
                GroupCoordinator& groups)
       : shard_(shard), partitions_(partitions), groups_(groups) {}
 
-  /// Those of all data shards of the node, in their order.
+  /// The writers of all data shards of the node, in shard order.
   void share_with(std::vector<MarkerWriter*> all) { sharers_ = std::move(all); }
   /// An error for each partition, in order.
   runtime::Task<std::vector<ErrorCode>> write(machine::Marker marker,
@@ -44,7 +44,7 @@ class MarkerWriter {
   runtime::Shard& shard_;
   partition::PartitionTable& partitions_;
   GroupCoordinator& groups_;
-  /// For the next write, which the first order among them makes.
+  /// The markers for the next write, which the first of their requests performs.
   std::map<replication::ReplicaKey, std::vector<Marking*>> gathered_;
   std::vector<runtime::Waiter*> waiting_for_write_;
   bool gathering_ = false;

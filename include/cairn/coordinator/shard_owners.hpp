@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which of a node's data shards answers for a partition, a group or a transactional id, as one
-// image has it. What the image does not know belongs to the shard that asks: it will say so. A
-// value; used on the shard that asks.
+// Which of a node's data shards owns a partition, a group or a transactional ID, according to one
+// image. A resource that is not in the image belongs to the calling shard, which reports the error.
+// A value, used on the calling shard.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@ class ShardOwners {
       : share_(share), image_(std::move(image)) {}
 
   int count() const { return share_.shards; }
-  /// The shard that asks.
+  /// The calling shard.
   int here() const { return share_.index; }
   bool knows(const TopicId& topic) const { return image_->topic(topic) != nullptr; }
   int of(std::string_view topic, PartitionIndex partition) const;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The transaction coordinator of a data shard: an actor for each partition of `__transaction_state`
-// that this broker leads, and the markers of what they decide. It answers in the words of the pure
-// machine; handlers know the versions of the protocol. Owner: server::Node, one a data shard;
-// register it with the PartitionTable, hand it each Image, and stop it before the partitions.
+// that this broker leads, and the sender of their markers. It returns the reply types of the pure
+// state machine; handlers convert them to protocol versions. Owner: server::Node, one per data
+// shard. Register it with the PartitionTable, pass it each Image, and stop it before the
+// partitions.
 #pragma once
 
 #include <functional>
@@ -17,8 +18,8 @@ namespace cairn::coordinator {
 
 inline constexpr std::string_view transactions_topic = "__transaction_state";
 
-/// How long a client's request may wait for the markers of the transaction before. Then it is told
-/// to come back, as by Kafka at once.
+/// How long a request may wait for the previous transaction's markers. It then fails with
+/// CONCURRENT_TRANSACTIONS, which Kafka returns without waiting.
 inline constexpr Duration marker_wait = std::chrono::seconds(1);
 
 class TransactionCoordinator : public partition::PartitionListener {
@@ -32,14 +33,15 @@ class TransactionCoordinator : public partition::PartitionListener {
   TransactionCoordinator& operator=(const TransactionCoordinator&) = delete;
   ~TransactionCoordinator() override;
 
-  /// Those of all data shards of the node, in their order. Before the first image.
+  /// The coordinators of all data shards of the node, in shard order. Call it before the first
+  /// image.
   void share_with(std::vector<TransactionCoordinator*> all) { sharers_ = std::move(all); }
-  /// Whose the id is if this node coordinates it. Ask it on its own shard().
+  /// The coordinator that owns the ID on this node. Call that one on its own shard().
   TransactionCoordinator& owner_of(std::string_view transactional_id);
   runtime::Shard& shard() { return shard_; }
-  /// Begins to watch deadlines. Once, before the first partition leads.
+  /// Starts the deadline timer. Call it once, before the broker leads a partition.
   void start(FreshProducerId fresh);
-  /// Answers everyone with NOT_COORDINATOR and joins every task.
+  /// Fails all pending requests with NOT_COORDINATOR and joins every task.
   runtime::Task<> stop();
   void on_leading(const std::shared_ptr<partition::Partition>& partition, Epoch epoch) override;
   void on_resigned(const std::shared_ptr<partition::Partition>& partition) override;
@@ -48,8 +50,8 @@ class TransactionCoordinator : public partition::PartitionListener {
 
   /// Whether this broker coordinates the id and has loaded its partition.
   bool is_ready_for(std::string_view transactional_id) const;
-  /// To InitProducerId and End a Granted, to the others an Added; refusals of the log and of the
-  /// coordinator are in them, in Kafka's words.
+  /// InitProducerId and End return a Granted, the others an Added. These also carry the errors of
+  /// the log and the coordinator, as Kafka's error codes.
   runtime::Task<transaction::Granted> take_over(std::string transactional_id,
                                                 transaction::InitProducerId request);
   runtime::Task<transaction::Granted> end(std::string transactional_id, transaction::End request);
@@ -62,7 +64,8 @@ class TransactionCoordinator : public partition::PartitionListener {
   /// Of all partitions led here. COORDINATOR_LOAD_IN_PROGRESS if one still loads.
   protocol::ListTransactionsResponse list(const protocol::ListTransactionsRequest& request) const;
 
-  /// A line about a partition whose transactions stay open since it cannot be loaded; else empty.
+  /// Describes a partition that cannot be loaded, whose transactions stay open; empty if there is
+  /// none.
   std::string load_failure() const;
   void expose(Metrics& metrics);
 

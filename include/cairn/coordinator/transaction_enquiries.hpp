@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asked on behalf of a partition's leader before it takes the first batch of a transaction: whether
-// the transaction's coordinator, wherever that is, knows that the partition is part of it; or, for
-// newer clients, to make it so (KIP-890). Owner: broker::Broker, one a data shard; stop() it first.
+// Before a partition's leader accepts the first batch of a transaction, this verifies with the
+// transaction's coordinator, on any broker, that the partition is part of it. For newer clients it
+// adds the partition (KIP-890). Owner: broker::Broker, one per data shard; stop() it first.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ struct PartitionVerification {
   record::EpochRule rule = record::EpochRule::kept;  // raised: the partitions are to be added
   std::vector<TopicPartition> partitions;
 
-  /// The same answer for each partition.
+  /// The same error for each partition.
   std::vector<ErrorCode> all(ErrorCode error) const {
     return std::vector<ErrorCode>(partitions.size(), error);
   }
@@ -30,8 +30,8 @@ class TransactionEnquiries {
   TransactionEnquiries(runtime::Shard& shard, runtime::Network& network,
                        const config::ServerConfig& config, TransactionCoordinator& here);
 
-  /// An error for each partition, in order: what the coordinator says, or why it cannot be asked.
-  /// A coordinator that is too old to be asked knows all.
+  /// An error for each partition, in order: the coordinator's, or why it is unreachable. All
+  /// partitions pass if the coordinator is too old to verify them.
   runtime::Task<std::vector<ErrorCode>> ask(std::shared_ptr<const metadata::Image> image,
                                             PartitionVerification enquiry);
   runtime::Task<> stop() { return brokers_.stop(); }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A group of any protocol, and what its committed offsets ask of it. Each protocol's group answers
-// in its own way: see group.hpp in classic/, consumer/, share/ and streams/.
+// A group of any protocol, and the interface that committed offsets need from it. Each protocol
+// implements that interface: see group.hpp in classic/, consumer/, share/ and streams/.
 #pragma once
 
 #include <optional>
@@ -25,7 +25,7 @@ inline Result<> may_commit(const Group& group, const Committer& who) {
   return std::visit([&](const auto& of) { return of.may_commit(who); }, group);
 }
 
-/// Whether offsets of topics without subscribers may be forgotten in time.
+/// Whether offsets of topics without subscribers may expire.
 inline bool offsets_may_expire(const Group& group) {
   return std::visit([](const auto& of) { return of.offsets_may_expire(); }, group);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The answers to the two requests that commit offsets, OffsetCommit and TxnOffsetCommit: an error
-// for each partition. Pure.
+// The responses to OffsetCommit and TxnOffsetCommit, which have an error code for each partition.
+// Pure.
 #pragma once
 
 #include <cairn/base/error_code.hpp>

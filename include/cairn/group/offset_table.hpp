@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The offsets that the groups of one partition of `__consumer_offsets` have committed, and those
-// that open transactions hold. Changes by records and markers alone, live and in replay; what it
-// needs to know of a group it asks in group.hpp's words. Owned by GroupMachine.
+// The committed offsets of the groups of one partition of `__consumer_offsets`, and the offsets of
+// open transactions. Only records and markers change them, in normal operation and in replay. It
+// accesses groups through the interface in group.hpp. Owned by GroupMachine.
 #pragma once
 
 #include <deque>
@@ -20,11 +20,11 @@
 
 namespace cairn::group {
 
-/// Which offsets a fetch is answered with: those that are committed, at once, or those that were
-/// sent before it, once they are committed, and none that a transaction may replace (KIP-447).
+/// Which offsets a fetch returns. Either the committed ones, at once; or those sent before the
+/// fetch, once they are committed, and none that a transaction may replace (KIP-447).
 enum class Stability { committed, stable };
 
-/// Behind all records, wherever that is.
+/// An offset after all records.
 inline constexpr Offset behind_all{std::numeric_limits<std::int64_t>::max()};
 
 class OffsetTable {
@@ -38,18 +38,18 @@ class OffsetTable {
   /// Expired offsets are recorded in `history`, if there is one.
   explicit OffsetTable(History* history = nullptr) : history_(history) {}
 
-  /// An offset, or its tombstone. In a transaction an offset does not count before the marker.
+  /// An offset or its tombstone. A transactional offset takes effect only with its marker.
   void apply(OffsetCommitted committed, machine::Place at);
-  /// What it held counts from now on, or never. Returns whose offsets count now.
+  /// Applies or discards the transaction's offsets. Returns the groups whose offsets took effect.
   std::vector<Committed> end_transaction(ProducerId producer, machine::Outcome outcome,
                                          Offset marker_at);
-  /// From now on what a record replaces is kept until that record is committed.
+  /// From now on, a replaced offset is kept until the record that replaced it is committed.
   void loaded() { loaded_ = true; }
   void committed(Offset end);
 
-  /// By the records below `end`, which lies behind all that were loaded or called committed().
+  /// The state as of the records below `end`, which is after all loaded and committed() records.
   FetchedGroup fetch(const AskedGroup& request, Offset end, Stability wanted) const;
-  /// Where the last record about the group's offsets stands, or one behind it.
+  /// The offset of the last record about the group's offsets, or a later one.
   Offset changed_at(std::string_view group) const;
   /// Null if there is none.
   const CommittedOffset* find(std::string_view group, const TopicPartition& partition) const;
@@ -63,7 +63,7 @@ class OffsetTable {
 
   // Each adds tombstones to `out`.
   void remove_all(std::vector<Record>& out, const std::string& group) const;
-  /// What has expired by Kafka's rule since KIP-211, until `out` is full. True if nothing is left.
+  /// Deletes expired offsets (KIP-211) until `out` is full. Returns true if none are left.
   bool remove_expired(std::vector<Record>& out, const std::string& id, const Group& group,
                       WallTime now, Milliseconds retention) const;
   void remove_topics(std::vector<Record>& out,
@@ -81,7 +81,7 @@ class OffsetTable {
 
     bool operator==(const OfGroup&) const = default;
   };
-  /// By a record that may not be committed yet.
+  /// An offset that was replaced by a record that may not be committed yet.
   struct Replaced {
     Offset by;
     OffsetCommitted was;
@@ -91,7 +91,7 @@ class OffsetTable {
                                         PartitionIndex partition);
   static void put(Offsets& offsets, const OffsetCommitted& one);
   static FetchedGroup tell(const AskedGroup& request, const Offsets& offsets);
-  /// `logged_at`: of the record; `counts_from`: of what made it count, itself or a marker.
+  /// `logged_at`: the record's offset. `counts_from`: the same, or the offset of its marker.
   void count(OffsetCommitted committed, Offset logged_at, Offset counts_from);
   void withhold_pending(FetchedGroup& told, bool by_topic) const;
   const Offsets& of(std::string_view group) const;

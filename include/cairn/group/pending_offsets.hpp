@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Offsets committed in transactions that are still open. They count when their transaction commits,
-// and never if it aborts or if a tombstone of their partition comes behind them (KIP-98). Owned by
-// GroupMachine.
+// Offsets committed in transactions that are still open (KIP-98). They take effect when their
+// transaction commits. They are discarded if it aborts, or if a tombstone of their partition
+// follows them. Owned by GroupMachine.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ class PendingOffsets {
   /// REQUIRES: `committed` has an offset. A later one of the same transaction replaces it.
   void put(ProducerId producer, OffsetCommitted committed);
   void drop(const std::string& group, const TopicPartition& partition);
-  /// What the transaction holds, which is over.
+  /// Removes and returns the offsets of a transaction that has ended.
   std::vector<OffsetCommitted> take(ProducerId producer);
 
   bool any_of(std::string_view group) const { return !partitions_of(group).empty(); }

@@ -56,8 +56,8 @@ void ClassicProtocol::sync(Decision& out, RequestId id, const protocol::SyncGrou
   }
 }
 
-/// Everyone who waits gets an assignment once the record is committed; a member the leader left out
-/// gets an empty one. Until then another rebalance may begin, and they are told of that instead.
+/// Each waiting member gets its assignment once the record is committed, or an empty one if the
+/// leader omitted it. If another rebalance begins first, the members get that error instead.
 void ClassicProtocol::store_assignment(Decision& out, ClassicGroup& group,
                                        const protocol::SyncGroupRequest& request) {
   std::map<std::string_view, const Bytes*> assignments;
@@ -74,8 +74,8 @@ void ClassicProtocol::store_assignment(Decision& out, ClassicGroup& group,
   }
 }
 
-/// The assignment is committed. Those who waited for it are answered by now, or were told of an
-/// error, and live on heartbeats again.
+/// The assignment is committed. The waiting members have their responses, and their sessions depend
+/// on heartbeats again.
 void ClassicProtocol::settle(const std::string& id, ClassicGroup& group, Now now) {
   group.transition(GroupState::stable, now.wall);
   logging::info("group {} is stable generation={} leader={} members={}", id, group.generation(),

@@ -45,8 +45,8 @@ class TransactionCoordinatorTest : public testing::GroupStage {
   std::optional<TransactionCoordinator> transactions;
 };
 
-// A leader may know a new topic earlier than the coordinator, which would send no marker there: for
-// it the topic would be one that was deleted.
+// A leader can learn of a new topic before the coordinator does. The coordinator would treat the
+// topic as deleted, and send it no marker.
 TEST_F(TransactionCoordinatorTest, adds_no_partition_that_it_has_not_heard_of) {
   const auto owner = node.stage().run(transactions->take_over("a", {.timeout = 60s}));
   ASSERT_EQ(owner.error, ErrorCode::none);
@@ -57,8 +57,8 @@ TEST_F(TransactionCoordinatorTest, adds_no_partition_that_it_has_not_heard_of) {
   EXPECT_EQ(add(owner.producer, fresh), ErrorCode::none);
 }
 
-// It may have led, been replaced and lead again before it hears of any of that. Its successor's
-// markers came in the epoch between.
+// The broker may have been replaced and elected again before it learns of either change. The other
+// coordinator's markers have the epoch in between.
 TEST_F(TransactionCoordinatorTest, brings_a_marker_in_the_epoch_in_which_it_leads_by_then) {
   node.create_topic("orders");
   node.apply();

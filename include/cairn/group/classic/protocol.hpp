@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The classic protocol: members join, one of them assigns, all ask for their part. Decides for one
-// group at a time, which GroupMachine keeps and hands in with its id. Soft state alone: what is to
-// last goes into the Decision. Owned by GroupMachine.
+// The classic protocol: members join, one of them computes the assignment, and all fetch their
+// part. Each call decides for one group, which GroupMachine passes in with its ID. This class holds
+// only soft state; durable changes are records in the Decision. Owned by GroupMachine.
 #pragma once
 
 #include <optional>
@@ -22,9 +22,9 @@ class ClassicProtocol {
   explicit ClassicProtocol(const GroupConfig& config, History* history = nullptr)
       : config_(config), history_(history) {}
 
-  /// The group as its last record describes it: sessions run from now.
+  /// Restores the group from its last record, and starts its session timeouts.
   void loaded(Decision& out, const std::string& id, ClassicGroup& group, Now now);
-  /// Refuses a request that no group would take.
+  /// Rejects a request that is invalid for any group.
   ErrorCode check(const protocol::JoinGroupRequest& request) const;
   void join(Decision& out, RequestId id, const Caller& caller,
             const protocol::JoinGroupRequest& request, ClassicGroup& group, Now now,
@@ -36,28 +36,28 @@ class ClassicProtocol {
   /// An error for each of the request's members.
   protocol::LeaveGroupResponse leave(Decision& out, const protocol::LeaveGroupRequest& request,
                                      ClassicGroup& group, Now now);
-  /// A commit shows that its member lives.
+  /// A commit renews its member's session.
   void heard(const std::string& id, const ClassicGroup& group, const std::string& member_id,
              Now now);
   /// The record with the generation's assignment is committed.
   void settle(const std::string& id, ClassicGroup& group, Now now);
-  /// A record of the group is applied, or the log has refused it.
+  /// A record of the group was applied, or the log has rejected it.
   void stored() { replaced_.reset(); }
   void refused(Decision& out, const std::string& id, ClassicGroup& group, Now now);
   /// Rebalances a group that was converted from a consumer group.
   void adopt(Decision& out, const std::string& id, ClassicGroup& group, Now now);
   /// Makes the members that wait for a response rejoin: the group becomes a consumer group.
   void interrupt(Decision& out, const std::string& id, ClassicGroup& group, Now now);
-  /// The group is gone.
+  /// The group was deleted.
   void forget(const std::string& id);
 
   std::optional<Instant> next_deadline() const { return deadlines_.earliest(); }
-  /// The earliest that is due, if one is; then expire() with its group.
+  /// The earliest deadline that is due, if any. Pass it to expire() with its group.
   std::optional<DeadlineKey> take_due(Now now) { return deadlines_.take_due(now.instant); }
   void expire(Decision& out, const DeadlineKey& due, ClassicGroup& group, Now now);
 
  private:
-  struct Joining;  // one JoinGroup on its way through join.cpp
+  struct Joining;  // one JoinGroup in progress; see join.cpp
 
   // join.cpp
   bool accepts(const ClassicGroup& group, std::string_view member_id) const;
