@@ -46,7 +46,6 @@ cairn_simulation(storage_races ${simulate} --kind storage --first 4461 --seeds 8
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
 cairn_simulation(mutants ${simulate} --most 100 --mutants J1,J6,J7,J10,L27,L28,L29,L32)
 cairn_simulation(group_mutants ${simulate} --most 100 --mutants G1,G3,G4,G5,G7,Q1,Q2,Q3,Q4)
-cairn_simulation(arguments ${CMAKE_CURRENT_SOURCE_DIR}/arguments_test.py ${simulate})
 
 # Many seeds at full speed, in a build of their own (preset simulation). Each call may build it, so one runs at a time.
 # CAIRN_FIRST_SEED in the environment chooses the first seed, except in the search for mutants.

@@ -3,6 +3,7 @@
 report, and a node that exits although the test neither ended it nor waited for its exit."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -11,7 +12,7 @@ import tempfile
 CRASHES = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
 ENDING = {signal.SIGINT, signal.SIGKILL, signal.SIGTERM}
 NODES = {"cairnd", "kafka.Kafka"}
-PROGRAMS = ("cairn", "example_")
+PROGRAMS = re.compile(r"cairn|cairn_parse|example_\w+|kafka-[\w.-]+")  # the last are links to cairn
 SANITIZERS = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
 
 
@@ -24,7 +25,7 @@ class WatchedProcess(subprocess.Popen):
         super().__init__(args, *arguments, **options)
         words = [args] if isinstance(args, str | bytes | os.PathLike) else args
         self.is_node = any(os.path.basename(str(word)) in NODES for word in words)
-        if self.is_node or os.path.basename(str(words[0])).startswith(PROGRAMS):
+        if self.is_node or PROGRAMS.fullmatch(os.path.basename(str(words[0]))):
             self.watched.append(self)
 
     def expect_exit(self):

@@ -1,19 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Disables each guard of the production code (MUTANT("L31")) and requires the tests listed for it to fail.
-
-    guards_test.py DIRECTORY-OF-TEST-PROGRAMS    runs the check, using CAIRN_MUTANT (tests/support/chosen_mutant.cpp)
-    guards_test.py --write                       regenerates the table in docs/GUARDS.md
-"""
+CAIRN_MUTANT selects the guard (tests/support/chosen_mutant.cpp). CAIRN_WRITE_GUARDS=1 regenerates the table in docs/GUARDS.md."""
 import os
 import pathlib
 import re
 import subprocess
-import sys
 import time
 from typing import NamedTuple
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+import pytest
+
+from cairn_process import BUILD, ROOT
+
+pytestmark = pytest.mark.seconds(20)
+
 PAGE = ROOT / "docs/GUARDS.md"
 
 
@@ -236,26 +236,27 @@ def passes_without(program: pathlib.Path, tests: str, guard: str, seconds: float
         return False
 
 
-def main() -> int:
+def test_every_guard_is_listed():
+    assert guards_in_code() - GUARDS.keys() == set()
+
+
+def test_the_page_lists_the_guards():
     page = PAGE.read_text(encoding="utf-8")
-    if sys.argv[1] == "--write":
-        PAGE.write_text(with_table(page), encoding="utf-8")
-        return 0
-    programs = {path.name: path for path in pathlib.Path(sys.argv[1]).rglob("cairn_*_tests")}
-    missed = [f"{guard}: not listed in GUARDS" for guard in sorted(guards_in_code() - GUARDS.keys())]
-    if with_table(page) != page:
-        missed.append(f"the table of {PAGE.name} is out of date: run tests/unit/guards_test.py --write")
-    for guard, (_, module, tests) in GUARDS.items():
-        program = programs[f"cairn_{module}_tests"]
-        began = time.monotonic()
-        whole = run(program, tests, None)
-        if whole.returncode != 0 or "] 0 tests" in whole.stdout:
-            missed.append(f"{guard}: {module} {tests} does not pass with the guard")
-        elif passes_without(program, tests, guard, seconds=10 + 10 * (time.monotonic() - began)):
-            missed.append(f"{guard}: {module} {tests} passes without the guard")
-    print("\n".join(missed) or f"tests fail without each of the {len(GUARDS)} guards")
-    return 1 if missed else 0
+    if os.environ.get("CAIRN_WRITE_GUARDS"):
+        PAGE.write_text(page := with_table(page), encoding="utf-8")
+    assert with_table(page) == page, f"the table of {PAGE.name} is out of date: run this test with CAIRN_WRITE_GUARDS=1"
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.fixture(scope="module")
+def programs():
+    return {path.name: path for path in (BUILD / "tests").rglob("cairn_*_tests")}
+
+
+@pytest.mark.parametrize("guard", GUARDS)
+def test_the_listed_tests_fail_without_the_guard(programs, guard):
+    _, module, tests = GUARDS[guard]
+    program = programs[f"cairn_{module}_tests"]
+    began = time.monotonic()
+    whole = run(program, tests, None)
+    assert whole.returncode == 0 and "] 0 tests" not in whole.stdout, f"{module} {tests} does not pass with the guard"
+    assert not passes_without(program, tests, guard, seconds=10 + 10 * (time.monotonic() - began))

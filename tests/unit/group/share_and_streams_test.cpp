@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Share groups and streams groups in the group coordinator. Their responses are compared with
-// Kafka's in tests/compatibility/share_streams_states_test.py.
+// Kafka's in tests/features/groups/share_streams_states_test.py.
 #include <cairn/group/share/assignor.hpp>
 #include <cairn/group/streams/assignor.hpp>
 
