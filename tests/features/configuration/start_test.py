@@ -12,6 +12,7 @@ import sys
 import pytest
 
 from cairn_process import CAIRN, CAIRND, free_port
+from namespaces import in_namespaces
 from needs import skip
 from wire import Client, record_batch
 
@@ -138,6 +139,7 @@ def test_a_cluster_id_that_is_asked_for_is_taken_and_another_refused(node, folde
 
 
 @pytest.mark.cluster(start=False)
+@in_namespaces
 def test_kafkas_own_file_works_as_it_is(node):
     """All settings of the server.properties that Kafka 4.3 comes with; ports and folder are ours."""
     clients, controllers = free_port(), free_port()
@@ -209,6 +211,7 @@ def test_services_around_do_no_harm():
 
 
 @pytest.mark.cluster(start=False)
+@in_namespaces
 def test_where_no_address_is_named_the_machines_full_name_is_advertised(node, folder):
     """On a machine like a pod, whose short name leads nowhere from others."""
     (folder / "hosts").write_text("127.0.0.1 localhost\n127.0.0.1 pod-0.example pod-0\n")
