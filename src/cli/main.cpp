@@ -137,9 +137,9 @@ constexpr auto time_to_end = std::chrono::milliseconds(950);
 constexpr auto at_once = std::chrono::milliseconds(100);
 
 /// Runs on a thread of its own: that of the command may be held up by whoever reads its output.
-Task<> watch_for_stop(runtime::Shard& watcher, cli::Session& session, runtime::Latch& insistence) {
-  runtime::asio::StopSignals signals(watcher.context());
-  if (co_await signals.next() == 0) co_return;
+Task<> watch_for_stop(runtime::Shard& watcher, std::unique_ptr<runtime::asio::StopSignals> signals,
+                      cli::Session& session, runtime::Latch& insistence) {
+  if (co_await signals->next() == 0) co_return;
   runtime::post(session.shard, [&session] { session.stop.set(); });
   if (session.takes_its_time) {
     co_await watcher.clock().sleep_for(at_once);
@@ -212,7 +212,10 @@ class RealMachine : public cli::Machine {
     cli::Session session{thread.shard(), network, disk, processes, input, output, stop};
     session.environment = environment;
     runtime::asio::ShardThread watcher(1, 0);
-    watcher.shard().tasks().spawn(watch_for_stop(watcher.shard(), session, insistence));
+    // The handlers are installed here, because the command can begin before that thread runs.
+    auto signals = std::make_unique<runtime::asio::StopSignals>(watcher.context());
+    watcher.shard().tasks().spawn(
+        watch_for_stop(watcher.shard(), std::move(signals), session, insistence));
     watcher.start("signals");
     int exit_code = 1;
     thread.shard().tasks().spawn(
