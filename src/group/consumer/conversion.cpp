@@ -26,7 +26,7 @@ struct ConvertedMember {
   std::string id;
   MemberProfile profile;
   PartitionSet assigned;
-  PartitionSet claimed;  // during a rebalance, what the member owned when it joined
+  PartitionSet claimed;  // what the member owned when it last joined
 };
 
 Result<ConvertedMember> convert_member(std::string_view group_id, const ClassicGroup& group,
@@ -43,7 +43,7 @@ Result<ConvertedMember> convert_member(std::string_view group_id, const ClassicG
     return not_convertible(group_id, "its assignor sends user data, which would be lost");
   }
   ConvertedMember to{member.id, {}, by_topic_id(assignment->partitions, cluster), {}};
-  if (group.state() != GroupState::stable) to.claimed = by_topic_id(subscription->owned, cluster);
+  to.claimed = by_topic_id(subscription->owned, cluster);
   take_subscription(to.profile, *subscription);
   to.profile.instance_id = member.instance_id;
   to.profile.client_id = member.client_id;
@@ -53,7 +53,8 @@ Result<ConvertedMember> convert_member(std::string_view group_id, const ClassicG
   return to;
 }
 
-/// In the middle of a rebalance, cooperative members use partitions that no assignment lists.
+/// Cooperative members use partitions that no assignment lists: during a rebalance, and in the
+/// stable generation in which they must release them.
 void give_each_partition_one_owner(std::vector<ConvertedMember>& members) {
   std::set<PartitionId> taken;
   const auto is_taken = [&](const PartitionId& one) { return !taken.insert(one).second; };

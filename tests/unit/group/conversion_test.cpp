@@ -84,6 +84,16 @@ TEST(Conversion, keeps_partitions_that_a_member_owns_between_join_and_sync) {
   EXPECT_TRUE(world.modern.owned.empty());
 }
 
+TEST(Conversion, keeps_partitions_that_a_member_of_a_stable_group_has_yet_to_release) {
+  Mixed world;
+  const std::int32_t generation = world.joined(world.send_join())->generation_id;
+  const Bytes half = encode_assignment({{world.owned[0], world.owned[1]}, std::nullopt});
+  world.sync("g", generation, world.id, {{world.id, std::string(as_text(half))}});
+  ASSERT_EQ(world.state("g"), "Stable");
+  ASSERT_EQ(world.beat(world.modern), none);
+  EXPECT_EQ(world.has(world.modern), "");
+}
+
 TEST(Conversion, returns_to_classic_and_rebalances_even_after_a_failover) {
   for (const bool fails_over : {false, true}) {
     Mixed world;
