@@ -121,6 +121,9 @@ ShareStateWork ShareProtocol::begin_work(ShareDraft& draft, ShareStateWork::Kind
   }
   if (auto next = lists.details(); next != draft.group().details()) draft.write(std::move(next));
   if (!offsets.empty()) {
+    if (kind == ShareStateWork::Kind::initialize) {
+      checks_[draft.id()].state_epoch = draft.group().epoch();
+    }
     checks_[draft.id()].busy_until =
         draft.now().instant + cluster_->share_settings(draft.id()).initialize_retry_interval;
   }
@@ -132,6 +135,13 @@ Decision ShareProtocol::finish(RequestId id, const ShareStateWork& work, const P
   const ShareGroup* const group = std::get_if<ShareGroup>(found);
   if (!group) return rejection(id, no_such_group(work.group, "share", found != nullptr).error());
   ShareDraft draft(work.group, *group, now);
+  Checks& checks = checks_[work.group];
+  // An initialization with a higher epoch may still arrive at the share coordinator. It would
+  // discard the progress of members, so the partitions are assigned only after that one.
+  if (work.kind == ShareStateWork::Kind::initialize &&
+      work.state_epoch < checks.state_epoch.value_or(group->epoch())) {
+    return draft.finish(id, ShareStateWork{});
+  }
   StateLists lists(group->details());
   std::set<TopicId> incomplete;
   for (const PartitionId& partition : failed) incomplete.insert(partition.topic);
@@ -145,7 +155,6 @@ Decision ShareProtocol::finish(RequestId id, const ShareStateWork& work, const P
     }
   }
   if (auto next = lists.details(); next != group->details()) draft.write(std::move(next));
-  Checks& checks = checks_[work.group];
   checks.topics_offset.reset();
   checks.busy_until = now.instant + (failed.empty() ? Milliseconds(0) : retry_after_rejected_write);
   return draft.finish(id, ShareStateWork{});

@@ -79,6 +79,20 @@ TEST_F(NewerGroups, share_partitions_are_initialized_once_and_then_assigned_at_o
   EXPECT_EQ(from_rows(share("a", 2).response.assignment->topic_partitions).size(), 4u);
 }
 
+TEST_F(NewerGroups, share_partitions_are_not_assigned_while_a_later_initialization_can_reset_them) {
+  const auto partitions_of_a = [&] {
+    return from_rows(share("a", 0).response.assignment->topic_partitions).size();
+  };
+  const ShareStateWork earlier = share("a", 0).work;
+  world.crash();
+  const ShareStateWork later = share("b", 0).work;
+  ASSERT_GT(later.state_epoch, earlier.state_epoch);
+  finish(earlier);
+  EXPECT_EQ(partitions_of_a(), 0u);
+  finish(later);
+  EXPECT_EQ(partitions_of_a(), 4u);
+}
+
 TEST_F(NewerGroups, share_members_of_a_small_group_do_not_wait_for_the_assignment_interval) {
   finish(share("first", 0).work);
   const auto partitions_at_join = [&](int number) {

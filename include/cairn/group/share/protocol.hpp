@@ -72,6 +72,7 @@ class ShareProtocol {
     std::optional<std::int64_t> topics_offset;  // of the view, when last compared
     bool awaits_state = false;                  // a subscribed partition is not initialized
     Instant busy_until{};                       // work is in progress, or has just failed
+    std::optional<std::int32_t> state_epoch;    // of the last initialization begun here
   };
 
   // protocol.cpp
