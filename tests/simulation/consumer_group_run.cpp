@@ -94,13 +94,9 @@ class ConsumerGroupRun : private ConsumerChoices, public GroupRun {
   explicit ConsumerGroupRun(const RunOptions& options)
       : GroupRun(options,
                  [this](Random& random) { return draw_consumer_group_plan(random, *this); }),
-        ownership_(plan_.expiry()) {
-    if (has_classic_members) cluster_.on_turn([this] { note_stale_coordinators(); });
-  }
+        ownership_(plan_.expiry()) {}
 
  private:
-  static constexpr Duration between_probes = 20ms;
-
   runtime::Task<> take_part(world::Process& process, const Member& member) override {
     Random& random = process.shard().random();
     OwnershipListener listener(ownership_, process, member.id);
@@ -192,24 +188,8 @@ class ConsumerGroupRun : private ConsumerChoices, public GroupRun {
       if (response.key == ApiKey::join_group) ownership_.note_rejoin(member, world_.now());
       return;
     }
-    if (error != ErrorCode::none) return;
-    // As in Kafka, a replaced coordinator accepts classic heartbeats until it learns of that.
-    const auto stale = stale_coordinators_.find(response.broker);
-    const bool may_be_stale = response.key != ApiKey::consumer_group_heartbeat &&
-                              stale != stale_coordinators_.end() &&
-                              stale->second + between_probes >= response.requested;
-    if (!may_be_stale) ownership_.renew(member, response.requested);
-  }
-
-  void note_stale_coordinators() {
-    if (world_.now() < next_probe_ || cluster_.newest_image() == nullptr) return;
-    next_probe_ = world_.now() + between_probes;
-    const metadata::Topic* topic = cluster_.newest_image()->topic("__consumer_offsets");
-    if (topic == nullptr) return;
-    for (const auto& [index, state] : topic->partitions) {
-      for (const std::string& host : stale_leaders(topic->name, index)) {
-        stale_coordinators_[host] = world_.now();
-      }
+    if (error == ErrorCode::none && is_current_coordinator(response.broker, response.requested)) {
+      ownership_.renew(member, response.requested);
     }
   }
 
@@ -240,8 +220,6 @@ class ConsumerGroupRun : private ConsumerChoices, public GroupRun {
 
   OwnershipChecker ownership_;
   std::set<std::string> consumed_;
-  std::map<std::string, Instant, std::less<>> stale_coordinators_;  // when each was last seen
-  Instant next_probe_{};
 };
 
 }  // namespace

@@ -11,6 +11,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration recovery_limit = 60s;  // I29
+constexpr Duration between_probes = 20ms;
 /// Leaves more than half of the default session timeout for the recovery.
 constexpr Duration longest_faults_without_expiry = 15s;
 
@@ -69,6 +70,7 @@ GroupRun::GroupRun(const RunOptions& options, const std::function<GroupPlan(Rand
       stage_{.history = history_, .bootstrap = cluster_.brokers(), .metadata_age = 10s},
       nemesis_(world_, cluster_, plan_.cluster, group_client_hosts()) {
   cluster_.on_loss([this](int node) { on_node_loss(node); });
+  cluster_.on_turn([this] { note_stale_coordinators(); });
 }
 
 RunResult GroupRun::go() {
@@ -252,6 +254,23 @@ std::set<std::string> GroupRun::stale_leaders(const std::string& topic, Partitio
     }
   }
   return hosts;
+}
+
+void GroupRun::note_stale_coordinators() {
+  if (world_.now() < next_probe_ || cluster_.newest_image() == nullptr) return;
+  next_probe_ = world_.now() + between_probes;
+  const metadata::Topic* topic = cluster_.newest_image()->topic("__consumer_offsets");
+  if (topic == nullptr) return;
+  for (const auto& [index, state] : topic->partitions) {
+    for (const std::string& host : stale_leaders(topic->name, index)) {
+      stale_coordinators_[host] = world_.now();
+    }
+  }
+}
+
+bool GroupRun::is_current_coordinator(std::string_view host, Instant since) const {
+  const auto stale = stale_coordinators_.find(host);
+  return stale == stale_coordinators_.end() || stale->second + between_probes < since;
 }
 
 void GroupRun::note_failure(const Member& member, std::string_view operation, const Error& error) {

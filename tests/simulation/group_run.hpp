@@ -74,6 +74,9 @@ class GroupRun {
   client::ClientOptions options_of(const Member& member) const;
   /// The hosts that still lead the partition although the controller has replaced them.
   std::set<std::string> stale_leaders(const std::string& topic, PartitionIndex index);
+  /// False if the host may have been a replaced group coordinator at any time from `since` on. As
+  /// in Kafka, such a coordinator accepts heartbeats, but they do not renew the session.
+  bool is_current_coordinator(std::string_view host, Instant since) const;
   /// I40
   void note_failure(const Member& member, std::string_view operation, const Error& error);
 
@@ -99,9 +102,12 @@ class GroupRun {
   /// Returns the last result of `why_not`, which is empty if that happened within the limit.
   std::string wait_for(const std::function<std::string()>& why_not, Duration limit);
   std::string why_not_in_sync();
+  void note_stale_coordinators();
   bool is_sound() const { return violations_.empty() && cluster_.violations().empty(); }
 
   ClusterNemesis nemesis_;
+  std::map<std::string, Instant, std::less<>> stale_coordinators_;  // when each was last seen
+  Instant next_probe_{};
   int last_member_id_ = 0;
   std::size_t member_deaths_ = 0;
 };

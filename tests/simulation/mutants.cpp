@@ -116,7 +116,7 @@ constexpr std::array all_mutants{
     Mutant{"Q3", RunKind::share_groups, "a new leader writes the pending dead letters"},
     Mutant{"Q4", RunKind::share_groups, "a new leader does not deliver finished records"},
     Mutant{"Q5", RunKind::other, "a replaced leader cannot store acknowledgements"},
-    Mutant{"Q6", RunKind::share_groups, "dead letters are read above the high watermark"},
+    Mutant{"Q6", RunKind::share_groups, "dead letters are read up to the log end"},
     Mutant{"S1", RunKind::cluster, "a checkpoint says what all data shards have"},
     Mutant{"S2", RunKind::cluster, "a request goes to the data shard that owns what it names"},
     Mutant{"S3", RunKind::other, "a session keeps an unknown topic ID on every shard"},

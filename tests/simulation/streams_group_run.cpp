@@ -44,9 +44,10 @@ TaskList tasks_of(const std::vector<StreamsResponse::TaskIds>& rows) {
 }
 
 runtime::Task<Result<StreamsResponse>> send_streams_heartbeat(client::Cluster& cluster,
-                                                              StreamsRequest request) {
+                                                              StreamsRequest request,
+                                                              BrokerId& coordinator) {
   const Instant deadline = cluster.now() + 3s;
-  CO_TRY(const BrokerId coordinator, co_await cluster.find_group_coordinator(group_name, deadline));
+  CO_TRY(coordinator, co_await cluster.find_group_coordinator(group_name, deadline));
   co_return co_await cluster.call(coordinator, client::Channel::group, std::move(request),
                                   deadline);
 }
@@ -59,14 +60,18 @@ class StreamsGroupRun : public GroupRun {
  private:
   runtime::Task<> take_part(world::Process& process, const Member& member) override {
     client::Cluster cluster(process.shard(), process.network(), options_of(member));
+    BrokerId coordinator = no_broker;
     while (!member.closes) {
       const Instant sent = world_.now();
       StreamsRequest request = heartbeat_of(member);
-      const auto response = co_await send_streams_heartbeat(cluster, std::move(request));
+      const auto response =
+          co_await send_streams_heartbeat(cluster, std::move(request), coordinator);
       if (co_await runtime::cancelled()) co_return;
       Duration pause = 100ms;
       if (response && response->error_code == ErrorCode::none) {
-        ownership_.renew(member.id, sent);
+        if (is_current_coordinator(QuorumCluster::host(coordinator.value()), sent)) {
+          ownership_.renew(member.id, sent);
+        }
         co_await adopt(process, member, *response);
         if (co_await runtime::cancelled()) co_return;
         if (!threads_[member.id].reports_tasks) pause = 1ms * response->heartbeat_interval_ms;
@@ -78,7 +83,7 @@ class StreamsGroupRun : public GroupRun {
     ownership_.release_all(member.id);
     threads_[member.id] = {.epoch = -1};
     StreamsRequest leave = heartbeat_of(member);
-    const auto left = co_await send_streams_heartbeat(cluster, std::move(leave));
+    const auto left = co_await send_streams_heartbeat(cluster, std::move(leave), coordinator);
     static_cast<void>(left);  // after a failure, the session expires
     co_await cluster.stop();
   }
