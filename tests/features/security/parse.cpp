@@ -23,7 +23,8 @@ using Outcome = std::optional<Fields>;  // none: the input is refused
 void append(Fields& fields, const std::vector<JaasEntry>& entries) {
   for (const JaasEntry& entry : entries) {
     fields.push_back(entry.module);
-    for (const auto& [name, value] : entry.options) fields.push_back(name + '=' + value);
+    for (const auto& [name, value] : entry.options)
+      fields.push_back(fmt::format("{}={}", name, value));
   }
 }
 

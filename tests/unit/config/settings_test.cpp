@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -129,7 +130,7 @@ TEST(Properties, refuse_a_broken_unicode_escape) {
 TEST(Yaml, has_lines_that_end_with_a_carriage_return) {
   Problems problems;
   for (const std::string end : {"\r", "\r\n"}) {
-    EXPECT_THAT(yaml("# a node" + end + "node.id: 1" + end + "log.dirs: /a" + end, problems),
+    EXPECT_THAT(yaml(fmt::format("# a node{0}node.id: 1{0}log.dirs: /a{0}", end), problems),
                 ElementsAre("node.id=1 @c.yaml:2", "log.dirs=/a @c.yaml:3"));
   }
   EXPECT_THAT(problems, IsEmpty());
