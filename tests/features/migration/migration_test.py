@@ -47,11 +47,16 @@ class Migration:
         self.load = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         stack.callback(lambda: (self.load.kill(), self.load.wait()))
 
+    def client_errors(self):
+        """The end of the clients' log, without the plain producer's retries, which would displace the cause."""
+        lines = (self.cluster.directory / "clients.log").read_text().splitlines()
+        return "\n".join(line[:400] for line in [line for line in lines if "clientId=producer-1]" not in line][-80:])
+
     def expect_progress(self, step, command="sync"):
         with contextlib.suppress(BrokenPipeError):
             print(command, file=self.load.stdin, flush=True)
         acknowledged = self.load.stdout.readline().strip()
-        assert acknowledged, f"{step}: a client failed:\n{(self.cluster.directory / 'clients.log').read_text()[-4000:]}"
+        assert acknowledged, f"{step}: a client failed:\n{self.client_errors()}"
         kinds = "".join(node.kind[0] for node in self.cluster.nodes)
         print(f"{time.monotonic() - self.began:4.0f} s  {kinds}  {acknowledged:>6} records  {step}", flush=True)
 
