@@ -22,13 +22,17 @@ ActorOptions transaction_actor_options(const config::ServerConfig& server) {
   return options;
 }
 
-/// Whether a client will rely on the reply. A stale reply to Verify is harmless: the verification
-/// guard and the producer epoch still protect the log.
+/// Whether a client will rely on the reply. That includes rejections, because most of them are
+/// fatal to a producer. A stale success of Verify is harmless: the verification guard and the
+/// producer epoch still protect the log.
 bool is_relied_on(const Request& request, const Reply& reply) {
-  if (const auto* granted = std::get_if<Granted>(&reply)) return granted->error == ErrorCode::none;
+  if (const auto* granted = std::get_if<Granted>(&reply)) {
+    return granted->error != ErrorCode::concurrent_transactions;
+  }
   const auto* added = std::get_if<Added>(&reply);
-  return added != nullptr && added->error == ErrorCode::none &&
-         !std::holds_alternative<Verify>(request);
+  if (added == nullptr || added->error == ErrorCode::concurrent_transactions) return false;
+  const bool succeeds = added->error == ErrorCode::none && added->missing.empty();
+  return !succeeds || !std::holds_alternative<Verify>(request);
 }
 
 /// Converts an error to a reply of the expected type.
@@ -142,7 +146,7 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
     const Offset end_before = led.partition->log().log_end();
     CO_TRY(Reply reply, co_await actor->perform(std::move(input)));
     // A commit since the request arrived proves that this broker leads. Without one, a replaced
-    // coordinator would treat the request as a retry of the last one that it saw.
+    // coordinator would treat the request as a retry of the last one that it saw, or reject it.
     if (!led.partition->is_committed(end_before) && is_relied_on(request, reply) &&
         !MUTANT("T10")) {
       partition::LeadershipCheck leadership(shard_.clock());

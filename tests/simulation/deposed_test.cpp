@@ -3,6 +3,7 @@
 // state is stale, so no response may present it as current.
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/transaction_coordinator.hpp>
+#include <cairn/protocol/messages/add_partitions_to_txn.hpp>
 #include <cairn/protocol/messages/end_txn.hpp>
 #include <cairn/protocol/messages/find_coordinator.hpp>
 #include <cairn/protocol/messages/init_producer_id.hpp>
@@ -166,6 +167,46 @@ TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
   cluster().isolate(old);
   ASSERT_TRUE(is_replaced(transactions_topic, old));
   EXPECT_EQ(ask(old, end).error_code, ErrorCode::not_coordinator);
+}
+
+/// From transaction.version 2 on, partition leaders add partitions. So a whole transaction can
+/// reach the new coordinator, while the producer still sends its EndTxn to the old one.
+TEST_F(Deposed, a_transaction_coordinator_rejects_no_producer_from_memory_T10) {
+  start(2);
+  const int old = leader(transactions_topic);
+  protocol::InitProducerIdRequest init;
+  init.transactional_id = "a";
+  init.transaction_timeout_ms = 60'000;
+  const auto granted = ask(old, std::move(init));
+  ASSERT_EQ(granted.error_code, ErrorCode::none);
+  const auto commit = [&](const std::string& id, int epoch) {
+    protocol::EndTxnRequest end;
+    end.transactional_id = id;
+    end.producer_id = granted.producer_id;
+    end.producer_epoch = static_cast<std::int16_t>(epoch);
+    end.committed = true;
+    return ask(old, std::move(end)).error_code;
+  };
+  const auto add = [&](int epoch, bool verify_only) {
+    protocol::AddPartitionsToTxnRequest request;
+    auto& one = request.transactions.emplace_back();
+    one.transactional_id = "a";
+    one.producer_id = granted.producer_id;
+    one.producer_epoch = static_cast<std::int16_t>(epoch);
+    one.verify_only = verify_only;
+    one.topics.push_back({.name = std::string(offsets_topic), .partitions = {0}});
+    const auto added = ask(old, std::move(request)).results_by_transaction.at(0);
+    return added.topic_results.at(0).results_by_partition.at(0).partition_error_code;
+  };
+  const auto errors = [&] {
+    return std::vector{commit("a", 0), commit("a", 1), commit("b", 0), add(1, false), add(0, true)};
+  };
+  EXPECT_EQ(errors(), (std::vector{ErrorCode::invalid_txn_state, ErrorCode::producer_fenced,
+                                   ErrorCode::invalid_producer_id_mapping,
+                                   ErrorCode::producer_fenced, ErrorCode::transaction_abortable}));
+  cluster().isolate(old);
+  ASSERT_TRUE(is_replaced(transactions_topic, old));
+  EXPECT_EQ(errors(), std::vector(5, ErrorCode::not_coordinator));
 }
 
 }  // namespace deposed_test
