@@ -2,7 +2,8 @@
 // The clients of a migration, in one JVM: an idempotent producer, a transactional copier, and a group of each type.
 // Each partition holds the values 0, 1, 2 and so on. Arguments: a properties file, a state directory, and "classic" if the
 // cluster has no other group types. The input line "sync" waits until all clients have processed new records, and "finish"
-// also stops them and reads everything again. Each prints the number of acknowledged records. Any fault ends the JVM.
+// also stops them and reads everything again. Each prints the number of acknowledged records. Any fault ends the JVM,
+// except the one that restartsAfter describes.
 import java.io.BufferedReader;
 import java.io.FileReader;
 import java.io.InputStreamReader;
@@ -19,9 +20,11 @@ import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.streams.*;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.*;
 import org.apache.kafka.streams.state.Stores;
 
@@ -119,6 +122,26 @@ public class MigrationLoad {
     }
   }
 
+  /**
+   * A Kafka coordinator that has not yet learned of its successor can reject a valid commit with INVALID_TXN_STATE. The test
+   * checks that Kafka has logged such a rejection for each line that this method prints.
+   */
+  static boolean restartsAfter(Throwable error) {
+    if (!(error instanceof InvalidTxnStateException)) return error != null && restartsAfter(error.getCause());
+    System.err.println("restarting after INVALID_TXN_STATE");
+    return true;
+  }
+
+  static void copyWithRestarts() {
+    while (runs) {
+      try {
+        copy();
+      } catch (KafkaException error) {
+        if (!restartsAfter(error)) throw error;
+      }
+    }
+  }
+
   static void copy() {
     try (var consumer = consumer("group.id", "copier", "enable.auto.commit", "false"); var producer = producer("transactional.id", "copier")) {
       consumer.subscribe(List.of("input"));
@@ -179,8 +202,8 @@ public class MigrationLoad {
     var streams = new KafkaStreams(builder.build(), with("application.id", "streams", "group.protocol", protocol, "state.dir", directory,
         "processing.guarantee", "exactly_once_v2", "replication.factor", "3", "commit.interval.ms", "500", "transaction.timeout.ms", "60000"));
     streams.setUncaughtExceptionHandler(error -> {
-      fail(error);
-      return null;
+      if (!restartsAfter(error)) fail(error);
+      return StreamThreadExceptionResponse.REPLACE_THREAD;
     });
     streams.start();
     return streams;
@@ -220,7 +243,7 @@ public class MigrationLoad {
     common.load(new FileReader(arguments[0]));
     boolean classic = arguments[2].equals("classic");
     start(MigrationLoad::produce);
-    start(MigrationLoad::copy);
+    start(MigrationLoad::copyWithRestarts);
     verify("classic", "classic", "input", "output");
     verify("counted", "classic", "input", "counts");
     verify("consumer", classic ? "classic" : "consumer", "", "input", "wide");

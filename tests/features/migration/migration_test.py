@@ -52,11 +52,18 @@ class Migration:
         lines = (self.cluster.directory / "clients.log").read_text().splitlines()
         return "\n".join(line[:400] for line in [line for line in lines if "clientId=producer-1]" not in line][-80:])
 
+    def expect_only_kafka_to_reject_commits(self):
+        """See restartsAfter in MigrationLoad.java."""
+        restarts = (self.cluster.directory / "clients.log").read_text().count("restarting after INVALID_TXN_STATE")
+        rejections = sum(node.logged("kafka").count("but received transaction marker result") for node in self.cluster.brokers)
+        assert restarts <= rejections, f"Cairn rejected a commit:\n{self.client_errors()}"
+
     def expect_progress(self, step, command="sync"):
         with contextlib.suppress(BrokenPipeError):
             print(command, file=self.load.stdin, flush=True)
         acknowledged = self.load.stdout.readline().strip()
         assert acknowledged, f"{step}: a client failed:\n{self.client_errors()}"
+        self.expect_only_kafka_to_reject_commits()
         kinds = "".join(node.kind[0] for node in self.cluster.nodes)
         print(f"{time.monotonic() - self.began:4.0f} s  {kinds}  {acknowledged:>6} records  {step}", flush=True)
 
