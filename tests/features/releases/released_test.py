@@ -17,12 +17,18 @@ pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
 # Checks that today's command fails deliberately: it accepts --partition for --partitions, and its completion scripts
 # request their words from it.
 CHANGED = {"ac03813": ("a_mistyped_command_or_option_is_told", "shells_complete")}
-
-
-def depends_on_the_clock(folder, check):
-    """A few released checks limit the elapsed time. cli/command_test.py checks the same behavior without such limits."""
-    body = re.search(rf"^def {check}\(.*?^\S", (folder / "tests/integration/command_test.py").read_text(), re.MULTILINE | re.DOTALL)[0]
-    return any(call in body for call in ("time.monotonic(", "timed(", "ends_soon("))
+# The released test prints one line for each failed check. This adds the statement that failed.
+WITH_STATEMENTS = """
+import sys, traceback
+import command_test as test
+def print_with_statement(text, **options):
+    frames = traceback.extract_tb(sys.exc_info()[2])
+    print(text.replace("\\n", " ") + (f" @ {frames[-1].line}" if frames else ""), **options)
+test.print = print_with_statement
+"""
+# A few released checks limit the elapsed time. The last pattern's message is the command's output, which must be empty.
+TIME_LIMITS = re.compile(r"FAILED \w+: (TimeoutExpired .*|AssertionError .* @ assert (best|took|(0\.8 < )?time\.monotonic\(\) - began) < .*"
+                         r'|AssertionError  @ assert nobody == "" and time\.monotonic\(\) - began < .*)')
 
 
 @pytest.mark.parametrize("commit", RELEASES)
@@ -32,10 +38,10 @@ def test_the_command_passes_the_test_of_the_release(folder, commit):
     run("git", "-C", ROOT, "archive", "--output", folder / "release.tar", commit)
     run("tar", "-xf", "release.tar", cwd=folder)
     left_out = "".join(f"test.{name} = None\n" for name in CHANGED.get(commit, ()))
-    script = f"import command_test as test\n{left_out}test.main()\n"
+    script = f"{WITH_STATEMENTS}{left_out}test.main()\n"
     done = subprocess.run([sys.executable, "-c", script], cwd=folder / "tests/integration", text=True, capture_output=True, timeout=600,
                           env={**os.environ, "CAIRN_BUILD": str(BUILD)})
     failed = [line for line in done.stdout.splitlines() if line.startswith("FAILED")]
-    if failed and all(depends_on_the_clock(folder, re.match(r"FAILED (\w+)", line)[1]) for line in failed):
+    if failed and all(map(TIME_LIMITS.fullmatch, failed)):
         raise TimedOut("\n".join(failed))
     assert done.returncode == 0 and " checks, 0 failed" in done.stdout, "\n".join(failed) or done.stdout + done.stderr
