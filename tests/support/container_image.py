@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The image of docker/Dockerfile without the build stage: its last stage, with the programs of this build."""
 import contextlib
+import os
 import pathlib
 import re
 import shutil
@@ -26,20 +27,26 @@ def bases():
     return sorted(set(re.findall(r"^FROM (\S+)", (ROOT / "docker/Dockerfile").read_text(), re.M)))
 
 
+def skip_for_docker(why):
+    """With CAIRN_NEED_DOCKER, scripts/test --all has provided Docker, so a missing part is a failure."""
+    assert not os.environ.get("CAIRN_NEED_DOCKER"), f"{why}, although scripts/test --all should provide it"
+    skip(why)
+
+
 def need_engine():
     """Skips the test if there is no engine or no base image. docker_engine.py provides both."""
     if not succeeds("docker", "version"):
-        skip("no Docker engine")
+        skip_for_docker("no Docker engine")
     for base in bases():
         if not succeeds("docker", "image", "inspect", base) and not succeeds("docker", "pull", base, seconds=120):
-            skip("no base image")
+            skip_for_docker("no base image")
 
 
 def find_compose():
     """The Compose command, in whichever form is installed."""
     if succeeds("docker", "compose", "version"):
         return ["docker", "compose"]
-    return ["docker-compose"] if shutil.which("docker-compose") else skip("no Docker Compose")
+    return ["docker-compose"] if shutil.which("docker-compose") else skip_for_docker("no Docker Compose")
 
 
 @contextlib.contextmanager

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""docker_engine.py COMMAND...: runs a command with a docker engine of its own, which is gone afterwards
-with all that it held, and with the base image of docker/Dockerfile in it. For machines where no engine
-runs and no registry is reached: it takes root, and Debian's packages docker.io and debootstrap.
+"""docker_engine.py COMMAND...: runs a command with a temporary Docker engine that has the base image of docker/Dockerfile.
+It needs no registry, but root and `scripts/install-packages --with-docker`. scripts/test --all uses it if no engine runs.
 
     CAIRN_LONG_TESTS=1 python3 tests/support/docker_engine.py scripts/pytest tests/features/deployment
 """
