@@ -69,7 +69,7 @@ def test_a_throttle_ends_with_its_moves(cli):
     said = cli("cluster", "reassign", "--topic", "moved", "--replication-factor", 2, "--throttle", "50MB", "--wait")
     assert "reassigned 6 partitions" in said, said
     for resource in (("topic", "moved"), ("broker", 1), ("broker", 2), ("broker", 3)):
-        assert "throttled" not in cli("config", "get", *resource), resource
+        wait_until(lambda: "throttled" not in cli("config", "get", *resource), 30, f"the removal of the throttle of {resource}")
 
 
 def test_features_are_listed_and_changed(cli):
@@ -104,7 +104,7 @@ def test_a_move_under_way_is_listed_and_cancelled(cli):
     assert "nothing to cancel" in cli("cluster", "reassign", "--cancel", "--topic", "moved")
     assert "cancelled the reassignment of slow-0" in cli("cluster", "reassign", "--cancel", "--topic", "slow")
     assert "no reassignment is in progress" in cli("cluster", "reassign", "--list")
-    assert partitions(cli, "slow")[0]["replicas"] == [1]
+    wait_until(lambda: partitions(cli, "slow")[0]["replicas"] == [1], 30, "the return to the original replica")
     for broker in (1, 2):
         cli("config", "set", "broker", broker, "--unset", "leader.replication.throttled.rate",
             "--unset", "follower.replication.throttled.rate")
@@ -134,7 +134,7 @@ def test_leaders_are_elected(kafka, cli):
     cli("cluster", "health", "--wait", 60)
     said = cli("cluster", "elect", "preferred", "--topic", "moved")
     assert "elected a leader for moved-" in said, said
-    assert all(p["leader"] == p["replicas"][0] for p in partitions(cli, "moved"))
+    wait_until(lambda: all(p["leader"] == p["replicas"][0] for p in partitions(cli, "moved")), 30, "the change to the preferred leaders")
     assert "no election is needed" in cli("cluster", "elect", "preferred", "--topic", "moved", "--partition", 0)
     cli("cluster", "elect", "preferred", "--all")
     assert "no election is needed" in cli("cluster", "elect", "unclean", "--topic", "moved")

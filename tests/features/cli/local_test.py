@@ -2,6 +2,7 @@
 """`cairn local` and the commands that look at a cluster, on three real nodes: one is lost and comes back,
 pid files lie, ports are taken. Every process started here is ended here. Each case needs the state that those
 before it have left."""
+import contextlib
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import pytest
 from cairn_process import CAIRN
 from clusters import temporary_folder
 from waiting import wait_until
+from wire import Client
 
 pytestmark = pytest.mark.seconds(20)
 
@@ -69,6 +71,11 @@ def alive(pid):
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
     except OSError:
         return False
+
+
+def knows_topic(address, topic):
+    with contextlib.closing(Client(address, 30)) as client, contextlib.suppress(AssertionError):
+        return client.partitions(topic)
 
 
 @pytest.fixture(scope="module")
@@ -142,9 +149,12 @@ def test_what_a_lost_node_leaves_is_named(local):
 
 def test_min_isr_not_reached_is_named(local):
     local.run("config", "set", "topic", "orders", "min.insync.replicas=3")
-    kinds = {p["kind"] for p in local.json("cluster", "health", code=1)["problems"] if p.get("topic") == "orders"}
-    assert kinds == {"under_min_isr"}, kinds
-    assert len(local.json("topic", "describe", "--under-min-isr")[0]["partitions"]) == 6
+
+    def kinds():
+        return {p["kind"] for p in local.json("cluster", "health", code=1)["problems"] if p.get("topic") == "orders"}
+    wait_until(lambda: kinds() == {"under_min_isr"}, 30, "under_min_isr as the only problem of the topic")
+    wait_until(lambda: [len(t["partitions"]) for t in local.json("topic", "describe", "--under-min-isr")][:1] == [6], 30,
+               "the listing of six partitions under min ISR")
     local.run("config", "set", "topic", "orders", "--unset", "min.insync.replicas")
 
 
@@ -160,6 +170,8 @@ def test_it_comes_back_with_the_next_start(local):
 
 def test_moves_and_elections(local):
     local.run("topic", "create", "moved", "-p", 3, "-r", 2)
+    # Each of the next commands may read the metadata of any broker.
+    wait_until(lambda: all(knows_topic(address, "moved") for address in local.bootstrap.split(",")), 30, "the topic on every broker")
     plan = local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--dry-run", "--json")
     (local.directory / "plan.json").write_text(plan)
     local.run("cluster", "reassign", "--topic", "moved", "--brokers", "1,2", "--wait")
@@ -172,8 +184,8 @@ def test_moves_and_elections(local):
     local.run("cluster", "reassign", "--topic", "moved", "--partition", 0, "--replicas", "9", code=1)
     local.run("cluster", "health", "--wait", 60)
     local.run("cluster", "elect", "preferred", "--all")
-    assert all(p["leader"] == p["replicas"][0]
-               for t in local.json("topic", "describe", "orders", "moved") for p in t["partitions"])
+    wait_until(lambda: all(p["leader"] == p["replicas"][0] for t in local.json("topic", "describe", "orders", "moved")
+                           for p in t["partitions"]), 30, "the change to the preferred leaders")
     assert "no election is needed" in local.run("cluster", "elect", "preferred", "--topic", "orders", "--partition", 0)
     assert "no election is needed" in local.run("cluster", "elect", "unclean", "--topic", "orders")
     assert "UNKNOWN_TOPIC" in local.run("cluster", "elect", "preferred", "--topic", "nowhere", code=1)

@@ -280,7 +280,7 @@ def test_a_cordoned_broker_gets_no_new_partitions(cluster):
                 return {leader for leader, _ in client.partitions(topic).values()}
 
         change(node, id_, f"cordoned.log.dirs={directory}")
-        assert cordoned(node) == [directory]
+        wait_until(lambda: cordoned(node) == [directory], 30, f"the cordoning of the directory of broker {id_}")
         wait_until(lambda: everywhere() == INVALID_REPLICATION_FACTOR, 30, "the controller to hear of it")
         topic = next(names)
         assert client.create_topic(topic, partitions=12) == 0
@@ -289,9 +289,10 @@ def test_a_cordoned_broker_gets_no_new_partitions(cluster):
         wait_until(lambda: everywhere() == 0, 30, "the controller to hear that it is over")
 
 
-@pytest.mark.cluster(size=3)
+@pytest.mark.cluster(size=3, broker_session_timeout_ms=90_000)
 @pytest.mark.asan
 def test_the_number_of_fetchers_changes_at_once(cluster):
+    """The long session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
     client, node = Client(cluster.nodes[0].bootstrap), cluster.nodes[0]
     assert client.create_topic("fetched", partitions=12, replicas=3) == 0
 

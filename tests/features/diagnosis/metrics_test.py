@@ -20,6 +20,7 @@ from module_cluster import module_cluster
 from needs import need_clients
 from node_metrics import metrics
 from waiting import wait_for_records, wait_until
+from wire import Client
 
 pytestmark = pytest.mark.seconds(20)
 
@@ -194,6 +195,9 @@ def test_a_consumer_reads_from_the_replica_in_its_rack(cluster):
     leader, near, _ = cluster.nodes
     create(cluster, "near", cluster.nodes)
     produce(leader, "near")
+    # The leader selects only replicas in the ISR, and a slow follower leaves it after 600 ms.
+    with contextlib.closing(Client(leader.bootstrap, 30)) as client:
+        wait_until(lambda: len(client.partitions("near")[0][1]) == 3, PATIENCE, "an ISR of three")
     read = run("kcat", "-C", "-b", leader.bootstrap, "-t", "near", "-o", "beginning", "-c", 100,
                "-X", f"client.rack={near.settings['broker.rack']}")
     assert read == "".join(f"record {n}\n" for n in range(100)), read

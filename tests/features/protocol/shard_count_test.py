@@ -28,6 +28,9 @@ LIST_GROUPS, ALTER_REPLICA_LOG_DIRS, DELETE_GROUPS = 16, 34, 42
 UNKNOWN_TOPIC_OR_PARTITION, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, UNKNOWN_TOPIC_ID = 3, 70, 71, 100
 SHUFFLED = [5, 0, 7, 2, 1, 6, 3, 4]
 RATE = 100_000
+# A response reports the throttle time that remains. The quota window is stretched and the rate divided by this factor, so that
+# a delay of seconds does not matter.
+STRETCH = 100
 
 pytestmark = pytest.mark.seconds(15)
 
@@ -39,8 +42,8 @@ def nodes():
         # AddressSanitizer would keep freed memory.
         patch.setenv("ASAN_OPTIONS", "quarantine_size_mb=1", prepend=":")
         yield {shards: stack.enter_context(temporary_node(
-            cairn_data_shards=shards, quota_window_num=2, auto_create_topics_enable="false", offsets_topic_num_partitions=16,
-            transaction_state_log_num_partitions=16)) for shards in SHARD_COUNTS}
+            cairn_data_shards=shards, quota_window_num=2, quota_window_size_seconds=STRETCH, auto_create_topics_enable="false",
+            offsets_topic_num_partitions=16, transaction_state_log_num_partitions=16)) for shards in SHARD_COUNTS}
 
 
 def on_every_node(script):
@@ -377,7 +380,8 @@ def test_requests_for_transactions_get_the_same_responses(node):
 def throttle_times(node):
     """Of a Produce and a Fetch over 8 partitions that exceed their quotas, in milliseconds, and the bytes fetched."""
     client = with_topics(node, 8, "throttled")
-    Cli(node.bootstrap)("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE}", f"consumer_byte_rate={RATE}")
+    Cli(node.bootstrap)("quota", "set", "--client-id", "slow", f"producer_byte_rate={RATE // STRETCH}",
+                        f"consumer_byte_rate={RATE // STRETCH}")
     assert client.create_topic("after-the-quota") == 0  # metadata is applied in order
     wait_until(lambda: client.latest_offset("after-the-quota") == 0, 30, "the quota")
     batches = array([struct.pack(">i", index) + data(batch_of(RATE // 2)) for index in range(8)])
@@ -392,7 +396,7 @@ def throttle_times(node):
 def test_throttle_times_are_the_same(nodes):
     seen = {shards: throttle_times(node) for shards, node in nodes.items()}
     expected = seen[SHARD_COUNTS[0]]
-    assert min(expected) > 1000, seen
+    assert min(expected[:2]) > 1000 * STRETCH and expected[2] > 1000, seen
     for found in seen.values():
         assert all(abs(one - other) <= other / 4 for one, other in zip(found, expected, strict=True)), seen
 

@@ -116,8 +116,9 @@ def leaders(clients, topic, value):
     return found
 
 
-@pytest.mark.cluster(size=3, min_insync_replicas=1)
+@pytest.mark.cluster(size=3, min_insync_replicas=1, broker_session_timeout_ms=90_000)
 def test_other_replicas_lead_the_partitions_of_a_failed_directory(cluster, disk):
+    """The long session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
     nodes = cluster.nodes
     first, b = nodes[0], disk.root
     a = first.directory / "a"
