@@ -2,7 +2,7 @@
 """Quotas on a real node. A client that exceeds its quota receives a throttle time, and its connection is not served for that
 long; other clients continue. Here the allowed burst is one quota window."""
 import concurrent.futures
-import itertools
+import contextlib
 import struct
 import time
 
@@ -197,9 +197,13 @@ def test_request_time_is_throttled_for_at_most_one_window(node, cli):
     client = Client(node.bootstrap)
     assert client.create_topic("t", 2000) == 0
     cli("quota", "set", "--client-id", "busy", "request_percentage=0.01")
-    throttles = (client.call(METADATA, 3, array([string("t")]), "busy").number("i") for _ in range(50))
-    first_three = list(itertools.islice(filter(None, throttles), 3))
-    assert first_three and max(first_three) <= 1000, first_three
+
+    def throttle_ms():
+        """A new connection shares the quota, but does not wait for the throttle time of the previous one."""
+        with contextlib.closing(Client(node.bootstrap)) as busy:
+            return busy.call(METADATA, 3, array([string("t")]), "busy").number("i")
+    throttles = [throttle_ms() for _ in range(50)]
+    assert 0 < max(throttles) <= 1000, throttles
 
 
 def test_the_command_lists_the_stored_quotas(node, cli):

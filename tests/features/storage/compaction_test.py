@@ -109,6 +109,7 @@ def cleanings(node):
 
 
 @pytest.mark.cluster(log_cleaner_backoff_ms=5, log_cleaner_io_max_bytes_per_second=1 << 20)
+@pytest.mark.asan
 def test_killed_while_it_cleans(node):
     """The cleaner is slow enough to be met in the middle of its work."""
     seed_random()

@@ -18,7 +18,7 @@ from log_files import check_with_kafka
 from waiting import wait_for_records, wait_until
 from wire import STORAGE_ERROR, Client, batches, record_batch
 
-pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(30)]
+pytestmark = [pytest.mark.cluster(start=False), pytest.mark.seconds(40)]
 
 
 @pytest.fixture(scope="module")
@@ -73,7 +73,7 @@ def machine(node):
     return machine
 
 
-def test_power_losses(machine, finish):
+def survive_power_losses(machine):
     writes = 0
     for round_ in range(rounds(6)):
         machine.begin_load()
@@ -84,28 +84,27 @@ def test_power_losses(machine, finish):
         machine.start()
         machine.load.check(f"power loss {round_}")
     assert writes > 0, "no write was ever lost: the shim is not in the way"
-    finish(machine.node)
 
 
-def test_short_writes(machine, finish):
+def survive_short_writes(machine):
+    before = machine.disk.injected
     machine.disk.set(short_ppm=300_000)
     machine.begin_load()
     time.sleep(1.5)
     machine.await_acknowledgements(100)
     machine.die()
-    assert machine.disk.injected > 0, "no write was short"
+    assert machine.disk.injected > before, "no write was short"
     machine.start()
     machine.load.check("short writes")
-    finish(machine.node)
 
 
-@pytest.mark.asan
-def test_full_disk(machine, finish):
+def survive_full_disk(machine):
     """Without space produce is refused, and goes on when there is some again."""
+    before = machine.disk.injected
     machine.begin_load()
     machine.await_acknowledgements(300)
     machine.disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE, errno.ENOSPC, 0.3)
-    wait_until(lambda: machine.disk.injected > 0, 30, "a write without space")
+    wait_until(lambda: machine.disk.injected > before, 30, "a write without space")
     time.sleep(1.5)
     machine.disk.heal()
     assert not machine.ended(), "a full disk ended the node"
@@ -113,15 +112,16 @@ def test_full_disk(machine, finish):
     machine.die()
     machine.start()
     machine.load.check("full disk")
-    finish(machine.node)
 
 
-@pytest.mark.asan
-@pytest.mark.parametrize("operations, share", [
-    pytest.param(fault_shim.WRITE, 0.2, id="writes"), pytest.param(fault_shim.SYNC, 0.2, id="flushes"),
-    pytest.param(fault_shim.RENAME | fault_shim.TRUNCATE, 1.0, id="renames_and_truncations")])
-def test_broken_disk(machine, finish, operations, share):
+# name: (the operations that fail, the share of them that fails)
+IO_ERRORS = {"writes": (fault_shim.WRITE, 0.2), "flushes": (fault_shim.SYNC, 0.2),
+             "renames_and_truncations": (fault_shim.RENAME | fault_shim.TRUNCATE, 1.0)}
+
+
+def survive_broken_disk(machine, failing):
     """An I/O error ends the node (it has one directory); nothing it acknowledged is lost."""
+    operations, share = IO_ERRORS[failing]
     machine.begin_load()
     machine.await_acknowledgements(500)
     machine.node.process.expect_exit()
@@ -129,7 +129,35 @@ def test_broken_disk(machine, finish, operations, share):
     wait_until(machine.ended, 60, "the end of the node")
     machine.die()
     machine.start()
-    machine.load.check("broken disk")
+    machine.load.check(f"failed {failing}")
+
+
+@pytest.mark.asan
+def test_power_losses_and_then_every_write_fault(machine, finish):
+    """Here the write faults hit a recovered log. In the next cases they hit a new one."""
+    survive_power_losses(machine)
+    survive_short_writes(machine)
+    survive_full_disk(machine)
+    for failing in IO_ERRORS:
+        survive_broken_disk(machine, failing)
+    finish(machine.node)
+
+
+def test_short_writes(machine, finish):
+    survive_short_writes(machine)
+    finish(machine.node)
+
+
+@pytest.mark.asan
+def test_full_disk(machine, finish):
+    survive_full_disk(machine)
+    finish(machine.node)
+
+
+@pytest.mark.asan
+@pytest.mark.parametrize("failing", IO_ERRORS)
+def test_broken_disk(machine, finish, failing):
+    survive_broken_disk(machine, failing)
     finish(machine.node)
 
 
