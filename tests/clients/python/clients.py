@@ -32,7 +32,8 @@ def timed_out(what):
 
 
 MENDED = (KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
-          KafkaError.COORDINATOR_NOT_AVAILABLE, KafkaError.REQUEST_TIMED_OUT, KafkaError.NOT_CONTROLLER)
+          KafkaError.COORDINATOR_NOT_AVAILABLE, KafkaError.REQUEST_TIMED_OUT, KafkaError.NOT_CONTROLLER,
+          KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE)
 
 
 def may_mend(error):
@@ -40,20 +41,45 @@ def may_mend(error):
     return error.retriable() or error.code() in MENDED or error.code() < 0
 
 
-def ask(what, *arguments, done=()):
-    """An administrative request. librdkafka hands errors that a retry mends to its user, who tries again; one that
-    says it `done` was answered by an error the first time."""
+def retry(call, *arguments, done=(), **options):
+    """librdkafka leaves some retries to the application. An error in `done` means that an earlier attempt succeeded."""
     deadline = time.monotonic() + 40
     while True:
         try:
-            asked = what(*arguments)
-            return {key: future.result(20) for key, future in asked.items()} if isinstance(asked, dict) else asked.result(20)
+            return call(*arguments, **options)
         except KafkaException as failure:
             if failure.args[0].code() in done:
                 return None
             if time.monotonic() > deadline or not may_mend(failure.args[0]):
                 raise
             time.sleep(0.2)
+
+
+def ask(what, *arguments, done=()):
+    """The result of an administrative request, with retries."""
+    def request():
+        futures = what(*arguments)
+        return {key: future.result(20) for key, future in futures.items()} if isinstance(futures, dict) else futures.result(20)
+    return retry(request, done=done)
+
+
+def offsets(call, *arguments, **options):
+    """The offsets of a call that reports errors by partition, with retries."""
+    def request():
+        partitions = call(*arguments, **options)
+        for partition in partitions:
+            if partition.error:
+                raise KafkaException(partition.error)
+        return [partition.offset for partition in partitions]
+    return retry(request)
+
+
+def expect_metadata(read, expected):
+    """Repeats the read, because it may reach a broker that has not applied the last change yet."""
+    deadline = time.monotonic() + 40
+    while (found := read()) != expected:
+        assert time.monotonic() < deadline, f"{found} instead of {expected}"
+        time.sleep(0.2)
 
 
 admin = AdminClient({"bootstrap.servers": BOOTSTRAP})
@@ -63,6 +89,11 @@ def create(name, partitions, **config):
     """With as many replicas as the cluster gives by default."""
     ask(admin.create_topics, [NewTopic(name, num_partitions=partitions, replication_factor=-1, config=config)],
         done=(KafkaError.TOPIC_ALREADY_EXISTS,))
+
+
+def plain_producer(**settings):
+    """Idempotent only in a cluster, where a retry after the loss of a leader would duplicate records."""
+    return Producer({"bootstrap.servers": BOOTSTRAP, "enable.idempotence": "," in BOOTSTRAP, **settings})
 
 
 def group_consumer(group, **settings):
@@ -102,9 +133,9 @@ for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
         for key in {record[3] for record in records}:
             values = [record[4] for record in records if record[3] == key]
             assert values == sorted(values), f"key {key} out of order"
-        consumer.commit(asynchronous=False)
-        committed = consumer.committed([TopicPartition(topic, p) for p in range(3)])
-        assert sum(p.offset for p in committed if p.offset > 0) == 3000, committed
+        offsets(consumer.commit, asynchronous=False)
+        committed = offsets(consumer.committed, [TopicPartition(topic, p) for p in range(3)], 10)
+        assert sum(offset for offset in committed if offset > 0) == 3000, committed
         consumer.close()
 
 
@@ -113,14 +144,14 @@ for strategy in ("range", "cooperative-sticky"):
     def _():
         topic, group = f"py-{RUN}-{strategy}", f"g-{RUN}-{strategy}"
         create(topic, 6)
-        producer = Producer({"bootstrap.servers": BOOTSTRAP})
+        producer = plain_producer()
         for i in range(600):
             producer.produce(topic, partition=i % 6, value=str(i))
         assert producer.flush(30) == 0
         first = group_consumer(group, **{"partition.assignment.strategy": strategy})
         first.subscribe([topic])
         head = drain([first], 60)
-        first.commit(asynchronous=False)
+        offsets(first.commit, asynchronous=False)
         second = group_consumer(group, **{"partition.assignment.strategy": strategy})
         second.subscribe([topic])
         deadline = time.monotonic() + 60
@@ -146,9 +177,20 @@ for strategy in ("range", "cooperative-sticky"):
 
 def watermarks(topic):
     consumer = group_consumer(f"w-{RUN}")
-    marks = {p: consumer.get_watermark_offsets(TopicPartition(topic, p), 10) for p in range(4)}
+    marks = {p: retry(consumer.get_watermark_offsets, TopicPartition(topic, p), 10) for p in range(4)}
     consumer.close()
     return marks
+
+
+def retention(topic):
+    """None if the broker does not know the topic."""
+    resource = ConfigResource("topic", topic)
+    try:
+        return ask(admin.describe_configs, [resource])[resource]["retention.ms"].value
+    except KafkaException as failure:
+        if failure.args[0].code() != KafkaError.UNKNOWN_TOPIC_OR_PART:
+            raise
+        return None
 
 
 def groups():
@@ -166,21 +208,21 @@ def _():
     topic, group = f"py-{RUN}-admin", f"g-{RUN}-admin"
     create(topic, 1, **{"retention.ms": "3600000"})
     ask(admin.create_partitions, [NewPartitions(topic, 4)], done=(KafkaError.INVALID_PARTITIONS,))
+    expect_metadata(lambda: retention(topic), "3600000")
     resource = ConfigResource("topic", topic)
-    assert ask(admin.describe_configs, [resource])[resource]["retention.ms"].value == "3600000"
     resource.add_incremental_config(ConfigEntry("retention.ms", "7200000", incremental_operation=AlterConfigOpType.SET))
     ask(admin.incremental_alter_configs, [resource])
-    resource = ConfigResource("topic", topic)
-    assert ask(admin.describe_configs, [resource])[resource]["retention.ms"].value == "7200000"
-    assert len(admin.list_topics(topic, 10).topics[topic].partitions) == 4
-    producer = Producer({"bootstrap.servers": BOOTSTRAP})
+    expect_metadata(lambda: retention(topic), "7200000")
+    producer = plain_producer()
+    # The producer reads the metadata itself, because it rejects records for a partition that it does not know.
+    expect_metadata(lambda: len(retry(producer.list_topics, topic, 10).topics[topic].partitions), 4)
     for i in range(40):
         producer.produce(topic, partition=i % 4, value=str(i))
-    producer.flush(10)
+    assert producer.flush(30) == 0
     consumer = group_consumer(group)
     consumer.subscribe([topic])
     drain([consumer], 40)
-    consumer.commit(asynchronous=False)
+    offsets(consumer.commit, asynchronous=False)
     described = ask(admin.describe_consumer_groups, [group])[group]
     assert described.state.name == "STABLE" and len(described.members) == 1, described.state
     consumer.close()
@@ -191,7 +233,7 @@ def _():
     assert group not in groups()
     ask(admin.delete_topics, [topic], done=(KafkaError.UNKNOWN_TOPIC_OR_PART,))
     deadline = time.monotonic() + 10
-    while topic in admin.list_topics(timeout=10).topics:
+    while topic in retry(admin.list_topics, timeout=10).topics:
         if time.monotonic() > deadline:
             timed_out("the deletion of the topic")
         time.sleep(0.1)
@@ -201,14 +243,14 @@ def _():
 def _():
     topic = f"py-{RUN}-times"
     create(topic, 1)
-    producer = Producer({"bootstrap.servers": BOOTSTRAP, "linger.ms": 50})
+    producer = plain_producer(**{"linger.ms": 50})
     base = int(time.time() * 1000) - 100000
     for i in range(100):
         producer.produce(topic, value=str(i), timestamp=base + i * 10)
-    producer.flush(10)
+    assert producer.flush(30) == 0
     consumer = group_consumer(f"t-{RUN}")
-    found = consumer.offsets_for_times([TopicPartition(topic, 0, base + 305)], 10)
-    assert found[0].offset == 31, found
+    found = offsets(consumer.offsets_for_times, [TopicPartition(topic, 0, base + 305)], 10)
+    assert found == [31], found
     consumer.assign([TopicPartition(topic, 0, 57)])
     assert [int(record[4]) for record in drain([consumer], 43)] == list(range(57, 100))
     consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING)])

@@ -16,7 +16,7 @@ from needs import need_clients, need_jars
 from partition_state import in_sync
 from python_clients import need_python_clients, run_python_clients
 from tool_steps import NUMBER
-from waiting import TimedOut, wait_until
+from waiting import TimedOut, eventually, wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(45)]
 
@@ -52,10 +52,12 @@ class Killer(threading.Thread):
 
 
 def kcat_works(bootstrap, tag):
-    kcat = ("kcat", "-b", bootstrap)
+    """Without -E, kcat exits when its only connection is lost. With several requests in flight, the idempotent producer of
+    librdkafka before 2.3 fails permanently when a broker is killed (its issue 4438)."""
+    kcat = ("kcat", "-E", "-X", "reconnect.backoff.max.ms=500", "-b", bootstrap)
     for codec in ("none", "zstd"):
         topic = f"kcat-{codec}-{tag}"
-        run(*kcat, "-P", "-t", topic, "-K", ":", "-z", codec, "-X", "enable.idempotence=true", stdin=LINES)
+        run(*kcat, "-P", "-t", topic, "-K", ":", "-z", codec, "-X", "enable.idempotence=true", "-X", "max.in.flight=1", stdin=LINES)
         back = run(*kcat, "-C", "-t", topic, "-e", "-q", "-f", "%k:%s\\n")
         assert sorted(back.splitlines()) == sorted(LINES.splitlines()), f"{codec}: {len(back.splitlines())} lines"
     read = run(*kcat, "-G", f"group-of-kcat-{tag}", topic, "-e", "-q", "-X", "auto.offset.reset=earliest", stdin="")
@@ -74,7 +76,10 @@ def tools_work(tool, bootstrap, tag):
     to, topic, group = ("--bootstrap-server", bootstrap), f"work-{tag}", f"readers-{tag}"
     tool("topics", *to, "--create", "--topic", topic, "--partitions", 3)
     tool("configs", *to, "--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", "retention.ms=7200000")
-    assert "retention.ms=7200000" in tool("configs", *to, "--describe", "--entity-type", "topics", "--entity-name", topic)
+
+    def expect_new_retention():
+        assert "retention.ms=7200000" in tool("configs", *to, "--describe", "--entity-type", "topics", "--entity-name", topic)
+    eventually(expect_new_retention)  # the broker that responds may not have applied the change yet
     keys = ("--reader-property", "parse.key=true", "--reader-property", "key.separator=:")
     tool("console-producer", *to, "--topic", topic, *keys, "--command-property", "acks=all", stdin=LINES)
     read = tool("console-consumer", *to, "--topic", topic, "--from-beginning", "--max-messages", 500, "--timeout-ms", 60000,

@@ -131,3 +131,22 @@ def recording():
 @pytest.mark.parametrize("part", PARTS)
 def test_the_tools_print_the_same_as_against_kafka(transcript, recording, part):
     recording.assert_matches(transcript, part)
+
+
+def test_dump_log_reads_compressed_batches(recording):
+    """The size of these batches depends on the version of zlib, so their records are compared with the input instead of
+    the transcript. This case is the last, because the transcript does not have its topic."""
+    broker, values = recording.broker, [b"%d " % i + b"x" * 1000 for i in range(10 * IN_A_BATCH)]
+    with contextlib.closing(Client(broker.bootstrap, 60)) as client:
+        assert client.create_topic("compressed") == 0
+        for first in range(0, len(values), IN_A_BATCH):
+            batch = record_batch(values[first:first + IN_A_BATCH], producer=(8, 0, first), attributes=GZIP)
+            wait_for_records(lambda: client.produce("compressed", 0, batch) == (0, first), 30, f"records at {first}")
+    broker.stop()
+    segment = broker.directory / "data/compressed-0/00000000000000000000.log"
+    assert segment.stat().st_size < sum(map(len, values)) / 10
+    status, text = recording.run("dump-log", "--print-data-log", "--files", segment)
+    text = LEFT_BEHIND.sub("", text)
+    assert status == 0 and re.findall(r"compresscodec: (\w+) crc: \d+ isvalid: (\w+)", text) == [("gzip", "true")] * 10, text[:3000]
+    dumped = re.findall(r"(?m)^\| offset: (\d+) .* payload: (.*)$", text)
+    assert dumped == [(str(offset), value.decode()) for offset, value in enumerate(values)]

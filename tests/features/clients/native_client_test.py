@@ -15,7 +15,7 @@ from cairn_process import CAIRN, run
 from clusters import temporary_kafka
 from command_line import Cli
 from kafka_process import TOOLS, Toolbox, java
-from waiting import wait_for_records, wait_until
+from waiting import eventually, wait_for_records, wait_until
 
 pytestmark = pytest.mark.seconds(60)
 
@@ -258,14 +258,20 @@ def test_a_group_of_the_newer_protocol_is_described(node, tool):
 
 @pytest.mark.with_clients
 def test_groups_and_topics_are_administered(node, events):
+    """Kafka's controller acknowledges a change before the broker has applied it, so the reads are repeated."""
+    def expect_new_retention():
+        assert "7200000" in cairn(node, "config", "get", "topic", "events", "retention.ms")
+
+    def expect_no_topic():
+        assert "events" not in [topic["topic"] for topic in cairn_json(node, "topic", "list")]
     cairn(node, "group", "reset", "readers", "--topic", "events", "--to", "beginning")
     same_lines(consumed(node, "events", "--group", "readers"), LINES, "after a reset")
     cairn(node, "config", "set", "topic", "events", "retention.ms=7200000")
-    assert "7200000" in cairn(node, "config", "get", "topic", "events", "retention.ms")
+    eventually(expect_new_retention)
     cairn(node, "topic", "alter", "events", "--partitions", 6)
     cairn(node, "group", "delete", "readers")
     cairn(node, "topic", "delete", "events")
-    assert "events" not in [topic["topic"] for topic in cairn_json(node, "topic", "list")]
+    eventually(expect_no_topic)
 
 
 GUARANTEES = ("at-least-once", "at-most-once")
