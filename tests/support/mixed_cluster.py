@@ -148,7 +148,16 @@ class MixedCluster(Cluster):
         return done.returncode, json.loads(done.stdout or "null") or {"error": done.stderr}
 
     def status(self):
-        return json.loads(self.cairn("migrate", "status", "--json", "--config", self.brokers[0].properties()))
+        """The JSON of `cairn migrate status`. The command is repeated, because one slow response exceeds its timeout."""
+        command = self.command("migrate", "status", "--json", "--config", self.brokers[0].properties())
+
+        def report():
+            done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+            if done.returncode == 0:
+                return json.loads(done.stdout)
+            print(f"cairn migrate status exited with {done.returncode}: {done.stderr}")
+            return time.sleep(1)
+        return wait_until(report, 60, "a successful `cairn migrate status`")
 
     def await_health(self):
         """Waits until each node runs the program that was started, and all replicas are in sync."""

@@ -164,18 +164,22 @@ def expect_wrong_credentials_to_block(cluster):
         assert status == BLOCKED and code in [finding["code"] for finding in report["findings"]], report
 
 
+def expect_guarantees_of_cairn(cluster):
+    status = cluster.status()
+    assert status["flushed_partitions"] == status["partitions"] and status["fencing_after_stall_ms"] == 1000, status
+
+
 def migrate_there_and_back(cluster, partitions, while_mixed, stack):
     cluster.start()
     migration = Migration(cluster, partitions, stack)
     migration.settle("started")
     features = cluster.cairn("feature", "list", "--json")
-    code, report = cluster.check("--to", "kafka")
+    code, report = cluster.check("--to", "kafka", "--wait", 120)
     assert code != BLOCKED and report["quorum"] == ("dynamic" if cluster.dynamic else "static"), report
     if cluster.is_secure:
         expect_wrong_credentials_to_block(cluster)
     migration.migrate("cairn", while_mixed)
-    status = cluster.status()
-    assert status["flushed_partitions"] == status["partitions"] and status["fencing_after_stall_ms"] == 1000, status
+    eventually(lambda: expect_guarantees_of_cairn(cluster))  # the status omits the settings of a node that responds late
     migration.migrate("kafka", while_mixed)
     migration.expect_progress("read everything again", "finish")
     assert cluster.cairn("feature", "list", "--json") == features and cluster.status()["flushed_partitions"] == 0

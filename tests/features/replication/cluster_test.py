@@ -31,7 +31,10 @@ OFFSETS = "__consumer_offsets"
 PATIENCE = 60  # for what must come about, on a machine with other work
 LONGEST_PAUSE = 30  # of any client, whatever strikes; bench/sections/failover.py measures the usual ones
 LONG_OUTAGE = 10  # seconds, more than a broker's session: with CAIRN_LONG_TESTS a node stays away that long
+ALWAYS_LONG = "pause-leader"  # so that every run has a broker that resumes after its session has expired
 MISSED_MB = 200
+REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND = 7, 19, 20
+RETRIABLE = (NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND)
 
 pytestmark = [pytest.mark.cluster(size=SIZE, shared=True, offsets_topic_num_partitions=GROUP_PARTITIONS), pytest.mark.seconds(50)]
 
@@ -127,6 +130,17 @@ def roll(cluster):
     return lambda: None
 
 
+def produce_at_leader(cluster, topic, batch):
+    """Whether the current leader acknowledged the batch. A stall of one second fences a broker and moves its leadership."""
+    leader = partition(cluster, topic).leader
+    if leader in (None, -1):
+        return False
+    with contextlib.closing(Client(cluster.nodes[leader - 1].bootstrap, PATIENCE)) as client:
+        code, _ = client.produce(topic, 0, batch)
+    assert code == 0 or code in RETRIABLE, code
+    return code == 0
+
+
 def fall_behind(cluster, victim, leader):
     """What it has missed it fetches while all others go on, and none of them leaves an ISR for it."""
     def shrinks():
@@ -134,10 +148,9 @@ def fall_behind(cluster, victim, leader):
     before = shrinks()
     create_led_by(cluster, "missed", leader)
     victim.kill()
-    client, batch = Client(leader.bootstrap, PATIENCE), record_batch([b"x" * 1000000])
+    batch = record_batch([b"x" * 1000000])
     for _ in range(MISSED_MB):
-        assert client.produce("missed", 0, batch)[0] == 0
-    client.close()
+        wait_for_records(lambda: produce_at_leader(cluster, "missed", batch), PATIENCE, "an acknowledgement without the victim")
     start_all([victim])
     print(f"{MISSED_MB} MB fetched in {wait_for_full_isr(cluster, 'missed'):.1f} s", flush=True)
     assert shrinks() == before, "a replica that was in sync fell out while another one caught up"
@@ -199,14 +212,15 @@ def strike(cluster, name):
         wait_for_records(lambda: consumer.newest() > 100 and probe.instants, PATIENCE, "the first records")
         began, earlier = time.monotonic(), fencings(cluster, victim)
         bring_back = fault()
+        struck = time.monotonic()
         try:
             if name.startswith("pause"):
                 wait_for_acknowledgements(probe)  # librdkafka waits for the paused leader until its request times out
             elif name != "kill-all":
                 wait_for_acknowledgements(probe, producer)
             reasons = [why for old, now in zip(earlier, fencings(cluster, victim)) for why in now[len(old):]]
-            if os.environ.get("CAIRN_LONG_TESTS"):
-                time.sleep(max(0, began + LONG_OUTAGE - time.monotonic()))
+            if name == ALWAYS_LONG or os.environ.get("CAIRN_LONG_TESTS"):
+                time.sleep(max(0, struck + LONG_OUTAGE - time.monotonic()))
         finally:
             bring_back()
         wait_for_acknowledgements(probe, producer)

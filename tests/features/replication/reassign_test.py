@@ -108,6 +108,11 @@ def copied(cluster, id_, index):
     return sum(f.stat().st_size for f in (cluster.nodes[id_ - 1].directory / "data").glob(f"{TOPIC}-{index}/*.log"))
 
 
+def is_in_sync(cluster, topic):
+    found = partitions(cluster, topic)
+    return found and all(len(one.isr) == len(one.replicas) for one in found.values())
+
+
 @contextlib.contextmanager
 def scenario(cluster):
     """The topic, Kafka's tools, and the clients that work until the last step."""
@@ -122,7 +127,8 @@ def scenario(cluster):
 @pytest.fixture(scope="module")
 def shared_scene():
     need_jars()
-    with temporary_cluster(**SETTINGS) as cluster, scenario(cluster) as started:
+    # The steps expect certain leaders. With this session timeout, a stalled broker is fenced after 5 s instead of 1 s.
+    with temporary_cluster(**SETTINGS, broker_session_timeout_ms=45_000) as cluster, scenario(cluster) as started:
         yield started
 
 
@@ -220,6 +226,7 @@ def test_preferred(scene):
     assert tools.elect("preferred", TOPIC, 0) == \
         [f"Successfully completed leader election (PREFERRED) for partitions {TOPIC}-0"]
     wait_until(lambda: partition(cluster, TOPIC).leader == 3, PATIENCE, "leader 3")
+    wait_until(lambda: is_in_sync(cluster, TOPIC) and is_in_sync(cluster, OFFSETS), PATIENCE, "all preferred leaders in sync")
     printed = tools.elect("preferred")
     assert len(printed) <= 1 and all("Successfully completed" in line for line in printed), printed
 

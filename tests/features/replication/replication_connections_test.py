@@ -13,7 +13,8 @@ SHARDS, LIMIT = 16, 24  # the limit also applies to the controllers' listener
 RESERVE = 2 * 5 * SHARDS  # for two other brokers at one address
 BROKERS, CLIENTS = "127.0.0.1", "127.0.0.2"
 
-pytestmark = pytest.mark.cluster(size=3, cairn_data_shards=SHARDS)
+# Broker 1 must remain the leader. With this session timeout, a stalled broker is fenced after 5 s instead of 1 s.
+pytestmark = pytest.mark.cluster(size=3, cairn_data_shards=SHARDS, broker_session_timeout_ms=45_000)
 
 
 def served(node, source, attempts):
