@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Starts and stops Cairn and Kafka, with one node or several. Neither gets a flush setting."""
 
+import contextlib
 import ctypes
 import os
 import pathlib
@@ -79,6 +80,16 @@ class Server:
             os.kill(pid, how)
         for pid in pids:
             os.waitpid(pid, 0)
+
+    @contextlib.contextmanager
+    def paused(self, node: int) -> Iterator[None]:
+        """The node's connections stay open and its listeners accept new ones, but it sends no response."""
+        pid = self.running[node]
+        try:
+            os.kill(pid, signal.SIGSTOP)
+            yield
+        finally:
+            os.kill(pid, signal.SIGCONT)
 
     def admin(self, *words: str, stdin: str = "") -> None:
         subprocess.run([PROGRAMS / "cairn", "-b", self.address(), *words], input=stdin, text=True, check=True, stdout=subprocess.DEVNULL)

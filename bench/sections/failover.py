@@ -38,6 +38,10 @@ class Probe(threading.Thread):
                     time.sleep(0.002)
             time.sleep(0.002)
 
+    def restrict_to(self, addresses: list[str]) -> None:
+        """Applies from the next connection on. A request in flight still waits for its response or its timeout."""
+        self.addresses = itertools.cycle(addresses)
+
     def count_after(self, moment: float) -> int:
         return sum(at > moment for at in list(self.acknowledged))
 
@@ -71,6 +75,17 @@ def await_in_sync(server: Server, witness: int, topic: str) -> None:
           f"all replicas of {topic} to be in sync")
 
 
+@contextlib.contextmanager
+def unavailable(server: Server, node: int, how: signal.Signals) -> Iterator[None]:
+    if how is signal.SIGSTOP:
+        with server.paused(node):
+            yield
+    else:
+        server.stop(node, how=how)
+        yield
+        server.start(node)
+
+
 def measure_pauses(server: Server, victim: int, how: signal.Signals) -> Sample:
     others = [node for node in server.nodes if node != victim]
     topic = next(driver.TOPICS)
@@ -80,13 +95,17 @@ def measure_pauses(server: Server, victim: int, how: signal.Signals) -> Sample:
     member = until(lambda: protocol.join_group(server.address(victim), group), f"group {group}")
     producer = Probe(server, lambda client: client.produce(topic, 0, SMALL_BATCH)[0])
     committer = Probe(server, lambda client: protocol.commit_offset(client, group, member, topic))
-    with probing([producer, committer]):
+    # The probes end before the node returns, so that its return causes no measured pause.
+    with contextlib.ExitStack() as fault, probing([producer, committer]):
         until(lambda: min(producer.count_after(0), committer.count_after(0)) > 100, "acknowledgements")
         began = time.monotonic()
-        server.stop(victim, how=how)
-        exited = time.monotonic()
-        until(lambda: min(producer.count_after(exited), committer.count_after(exited)) > 100, "acknowledgements after the fault")
-    server.start(victim)
+        fault.enter_context(unavailable(server, victim, how))
+        stopped = time.monotonic()
+        if how is signal.SIGSTOP:
+            # Each return to the paused node would cost another timeout, and round the pause up to a multiple of it.
+            for probe in (producer, committer):
+                probe.restrict_to([server.address(node) for node in others])
+        until(lambda: min(producer.count_after(stopped), committer.count_after(stopped)) > 100, "acknowledgements after the fault")
     await_in_sync(server, others[0], topic)
     return {PRODUCE_PAUSE.key: producer.longest_pause_ms(began), COMMIT_PAUSE.key: committer.longest_pause_ms(began)}
 
@@ -134,7 +153,8 @@ def fault_row(key: str, title: str, how: signal.Signals, choose_victim: Callable
 
 FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, lambda controller: controller % 3 + 1),
           fault_row("kill-controller", "kill -9 of leader and active controller", signal.SIGKILL, lambda controller: controller),
-          fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, lambda controller: controller % 3 + 1)]
+          fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, lambda controller: controller % 3 + 1),
+          fault_row("pause-leader", "SIGSTOP of the leader", signal.SIGSTOP, lambda controller: controller % 3 + 1)]
 
 SECTION = Section("failover", pairs=2, tables={
     "Fault": [
