@@ -9,7 +9,7 @@ namespace {
 
 Task<> add_report(client::Cluster& cluster, BrokerId id, std::vector<std::string> keys,
                   std::map<BrokerId, status::Report>& reports) {
-  auto report = co_await survey::ask_report(cluster, id, std::move(keys));
+  auto report = co_await survey::query_report(cluster, id, std::move(keys));
   if (report) reports[id] = *std::move(report);
 }
 
@@ -66,8 +66,8 @@ Result<> check_reports(const Facts& facts) {
               "this needs the DescribeConfigs permission on the cluster");
 }
 
-Task<std::map<BrokerId, status::Report>> ask_reports(Workspace& workspace, const Facts& facts,
-                                                     std::string key) {
+Task<std::map<BrokerId, status::Report>> query_reports(Workspace& workspace, const Facts& facts,
+                                                       std::string key) {
   client::Cluster& cluster = workspace.admin().cluster();
   std::map<BrokerId, status::Report> reports;
   if (!co_await cluster.refresh(cluster.api_deadline())) co_return reports;

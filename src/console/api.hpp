@@ -77,8 +77,8 @@ std::unexpected<Error> not_found(ErrorCode code, std::string_view kind, std::str
 /// Fails if the user may not read the brokers' status reports.
 Result<> check_reports(const Facts& facts);
 /// The same parts of the status report of every broker that responds.
-Task<std::map<BrokerId, status::Report>> ask_reports(Workspace& workspace, const Facts& facts,
-                                                     std::string key);
+Task<std::map<BrokerId, status::Report>> query_reports(Workspace& workspace, const Facts& facts,
+                                                       std::string key);
 /// The metadata of one topic, straight from a broker.
 Task<Result<client::TopicMetadata>> describe_topic(Workspace& workspace, std::string name);
 

@@ -53,12 +53,12 @@ struct Change {
   }
 };
 
-Result<> outcome_of(const client::Answered& answer) {
-  if (answer.error == ErrorCode::none) return {};
-  return fail(answer.error, "the broker rejected the change", answer.message);
+Result<> outcome_of(const client::Answered& result) {
+  if (result.error == ErrorCode::none) return {};
+  return fail(result.error, "the broker rejected the change", result.message);
 }
 
-/// Brokers learn of a change one after the other, and the next survey may ask any of them.
+/// Brokers learn of a change one after the other, and the next survey may query any of them.
 Task<> wait_for_metadata_spread(Call call, const Change& change) {
   if (!change.is_preview)
     co_await call.workspace.shard().clock().sleep_for(std::chrono::milliseconds(100));
@@ -138,10 +138,10 @@ Reply create_topic(Call call) {
   const auto effect =
       change.is_preview ? client::Admin::Effect::validate_only : client::Admin::Effect::real;
   std::vector<client::NewTopic> topics = {topic};
-  CO_TRY(const auto answers,
+  CO_TRY(const auto results,
          co_await call.workspace.admin().create_topics(std::move(topics), effect));
-  for (const client::Answered& answer : answers) {
-    CO_TRY(outcome_of(answer));
+  for (const client::Answered& result : results) {
+    CO_TRY(outcome_of(result));
   }
   co_await wait_for_metadata_spread(call, change);
   co_return change.conclude(call.workspace, fmt::format("Creates the topic {}.", topic.name),
@@ -185,9 +185,9 @@ Reply delete_topic(Call call) {
   if (change.is_preview) {
     CO_TRY(co_await describe_topic(call.workspace, name));
   } else {
-    CO_TRY(const auto answers, co_await call.workspace.admin().delete_topics(std::move(names)));
-    for (const client::Answered& answer : answers) {
-      CO_TRY(outcome_of(answer));
+    CO_TRY(const auto results, co_await call.workspace.admin().delete_topics(std::move(names)));
+    for (const client::Answered& result : results) {
+      CO_TRY(outcome_of(result));
     }
   }
   co_await wait_for_metadata_spread(call, change);
@@ -305,14 +305,14 @@ Reply elect_leaders(Call call) {
   const std::string planned = fmt::format("Elects the preferred leader of {}.",
                                           counted(std::ssize(partitions), "partition"));
   if (change.is_preview) co_return change.conclude(call.workspace, planned, "");
-  CO_TRY(const auto answers, co_await call.workspace.admin().elect_leaders(
+  CO_TRY(const auto results, co_await call.workspace.admin().elect_leaders(
                                  client::Election::preferred, std::move(partitions)));
   std::int64_t elected = 0, unavailable = 0;
-  for (const auto& [partition, answer] : answers) {
-    if (answer.error == ErrorCode::preferred_leader_not_available) {
+  for (const auto& [partition, result] : results) {
+    if (result.error == ErrorCode::preferred_leader_not_available) {
       ++unavailable;
-    } else if (answer.error != ErrorCode::election_not_needed) {
-      CO_TRY(outcome_of(answer));
+    } else if (result.error != ErrorCode::election_not_needed) {
+      CO_TRY(outcome_of(result));
       ++elected;
     }
   }

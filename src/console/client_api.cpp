@@ -44,7 +44,7 @@ Reply get_connections(Call call) {
   CO_TRY(const auto snapshot, co_await call.workspace.snapshot());
   CO_TRY(check_reports(*snapshot->facts));
   const std::string key(config::status_connections_key);
-  const auto reports = co_await ask_reports(call.workspace, *snapshot->facts, key);
+  const auto reports = co_await query_reports(call.workspace, *snapshot->facts, key);
   std::vector<ConnectionRow> rows;
   for (const auto& [id, report] : reports) {
     for (const status::Connection& one : report.connections) {

@@ -151,13 +151,13 @@ Reply get_permission(Call call) {
   const auto listed = co_await call.workspace.access_admin().rules(of_principal);
   if (!listed && listed.error().code != ErrorCode::security_disabled)
     co_return std::unexpected(listed.error());
-  const metadata::AclCaller asker{principal, host};
+  const metadata::AclCaller caller{principal, host};
   const metadata::AclVerdict verdict =
-      metadata::judge(call.config.authorizer, call.image, asker, operation, type, name);
+      metadata::judge(call.config.authorizer, call.image, caller, operation, type, name);
   Json json;
   json.begin_object()
       .field("allowed", verdict.allowed)
-      .field("explanation", metadata::explain(verdict, asker, operation, type, name));
+      .field("explanation", metadata::explain(verdict, caller, operation, type, name));
   json.field("command", fmt::format("cairn acl explain --principal={} --operation {} {} --host {}",
                                     shell_word(principal), to_string(operation),
                                     resource_option(type, name), host));

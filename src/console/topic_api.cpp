@@ -129,11 +129,11 @@ Reply get_configs(Call call) {
                                .configuration_keys = std::nullopt});
   client::Cluster& cluster = call.workspace.admin().cluster();
   CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
-  const BrokerId asked =
+  const BrokerId queried =
       is_broker ? BrokerId(static_cast<std::int32_t>(broker)) : call.config.node_id;
-  if (call.image.broker(asked) == nullptr)
+  if (call.image.broker(queried) == nullptr)
     co_return not_found(ErrorCode::broker_id_not_registered, "broker", name);
-  CO_TRY(auto response, co_await cluster.call(asked, client::Channel::control, std::move(request),
+  CO_TRY(auto response, co_await cluster.call(queried, client::Channel::control, std::move(request),
                                               cluster.api_deadline()));
   if (response.results.empty())
     co_return fail(ErrorCode::unknown_server_error, "the response is empty");

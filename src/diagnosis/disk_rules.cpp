@@ -139,8 +139,8 @@ void examine_directory(Examination& exam, BrokerId id, const DirectoryFacts& dir
   explain_usage(exam.facts, id, directory, finding);
   if (!finding.related.empty())
     finding.next_command = command_on("cairn config get topic", finding.related.front().topic());
-  const std::string_view asked = exam.question.subject.topic();
-  const auto holds = [asked](const auto& log) { return log.first.topic == asked; };
+  const std::string_view subject = exam.question.subject.topic();
+  const auto holds = [subject](const auto& log) { return log.first.topic == subject; };
   if (is_full && std::ranges::any_of(directory.sizes, holds))
     finding.related.push_back(exam.question.subject);
   exam.add(std::move(finding));

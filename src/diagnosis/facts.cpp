@@ -110,8 +110,9 @@ std::vector<std::string> Facts::groups_blocked_by(const OpenTransaction& open) c
 
 Duration Facts::age(std::int64_t timestamp, BrokerId by) const {
   constexpr std::int64_t century_ms = std::int64_t{100} * 365 * 24 * 3600 * 1000;
-  const BrokerFacts* const teller = broker(by);
-  const std::int64_t now = to_timestamp(taken) + (teller == nullptr ? 0 : teller->clock_ahead_ms);
+  const BrokerFacts* const reporter = broker(by);
+  const std::int64_t now =
+      to_timestamp(taken) + (reporter == nullptr ? 0 : reporter->clock_ahead_ms);
   // Producers choose timestamps freely, and a Duration holds only about 290 years.
   return std::chrono::milliseconds(now - std::clamp(timestamp, now - century_ms, now));
 }

@@ -157,9 +157,9 @@ bool needs_rates(const Facts& facts, const Question& question) {
              diagnose(facts, question),
              [](const Finding& finding) { return finding.code == Code::under_replicated; }) ||
          std::ranges::any_of(facts.groups, [&](const GroupFacts& group) {
-           const bool is_asked_about =
+           const bool is_in_scope =
                question.subject.kind != Subject::Kind::group || question.subject.name == group.id();
-           return is_asked_about && has_late_offset(facts, group, question);
+           return is_in_scope && has_late_offset(facts, group, question);
          });
 }
 

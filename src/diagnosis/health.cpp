@@ -171,14 +171,14 @@ std::string name_all(const char* noun, const std::vector<BrokerId>& ids) {
 }
 
 std::string describe_lost_majority(const client::QuorumDescription& quorum) {
-  constexpr std::int64_t patience_ms = 1500;  // voters fetch every half second
+  constexpr std::int64_t max_fetch_age_ms = 1500;  // voters fetch every half second
   const auto leader = std::ranges::find(quorum.voters, quorum.leader, &client::QuorumReplica::id);
   if (leader == quorum.voters.end()) return {};
   std::vector<BrokerId> lost;
   std::int64_t longest_ms = 0;
   for (const auto& voter : quorum.voters) {
     const std::int64_t silent_ms = leader->last_fetch - voter.last_fetch;
-    if (voter.last_fetch == no_timestamp || silent_ms < patience_ms) continue;
+    if (voter.last_fetch == no_timestamp || silent_ms < max_fetch_age_ms) continue;
     lost.push_back(voter.id);
     longest_ms = std::max(longest_ms, silent_ms);
   }

@@ -324,9 +324,9 @@ bool is_late(const Facts& facts, const GroupOffset& offset, const Question& ques
 
 void examine_lag(Examination& exam) {
   const LagIndex index(exam);
-  const Subject& asked = exam.question.subject;
+  const Subject& subject = exam.question.subject;
   for (const GroupFacts& group : exam.facts.groups) {
-    if (asked.kind != Subject::Kind::group || asked.name == group.id())
+    if (subject.kind != Subject::Kind::group || subject.name == group.id())
       LagRules(exam, index, group).run();
   }
 }

@@ -298,10 +298,10 @@ class PartitionRules {
     if (!bundle.reason.evidence.empty()) finding.evidence = {bundle.reason.evidence};
     for (const BrokerId id : bundle.brokers) finding.related.push_back(broker_subject(id));
     // covers() has selected the partitions of the question's topic or group.
-    const Subject& asked = exam_.question.subject;
+    const Subject& subject = exam_.question.subject;
     const bool stops_group =
-        asked.kind == Subject::Kind::group && severity_of(finding.code) == Severity::critical;
-    if (!asked.topic().empty() || stops_group) finding.related.push_back(asked);
+        subject.kind == Subject::Kind::group && severity_of(finding.code) == Severity::critical;
+    if (!subject.topic().empty() || stops_group) finding.related.push_back(subject);
     exam_.add(std::move(finding));
   }
 

@@ -27,10 +27,10 @@ void examine_placement(Examination& exam) {
     for (const client::BrokerNode& broker : *brokers)
       all_racks.insert(racks[broker.id] = broker.rack.value_or(""));
   }
-  const std::string_view asked = exam.question.subject.topic();
+  const std::string_view subject = exam.question.subject.topic();
   std::vector<std::string> single, in_one_rack, too_strict;
   for (const client::TopicMetadata& topic : status.topics) {
-    if (!asked.empty() && topic.name != asked) continue;
+    if (!subject.empty() && topic.name != subject) continue;
     std::size_t fewest = SIZE_MAX;
     bool shares_rack = false;
     for (const client::PartitionMetadata& partition : topic.partitions) {

@@ -38,8 +38,8 @@ void add_report_items(const ConfigEntries& entries, status::Report& report) {
 
 }  // namespace
 
-Task<Result<status::Report>> ask_report(client::Cluster& cluster, BrokerId broker,
-                                        std::vector<std::string> keys) {
+Task<Result<status::Report>> query_report(client::Cluster& cluster, BrokerId broker,
+                                          std::vector<std::string> keys) {
   CO_TRY(const ConfigEntries entries, co_await describe_broker(cluster, broker, std::move(keys)));
   status::Report report;
   add_report_items(entries, report);
@@ -49,7 +49,7 @@ Task<Result<status::Report>> ask_report(client::Cluster& cluster, BrokerId broke
 Task<> add_broker(Inquiry& inquiry, BrokerId broker) {
   protocol::MetadataRequest request;
   request.topics.emplace();
-  const auto response = co_await inquiry.ask(broker, std::move(request));
+  const auto response = co_await inquiry.submit(broker, std::move(request));
   if (!response) {
     inquiry.facts.status.silent[broker] = response.error().message();
   } else {
@@ -100,7 +100,7 @@ Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker, std::vector<std::s
 
 Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
   protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
-  CO_TRY(const auto response, co_await inquiry.ask(broker, std::move(request)));
+  CO_TRY(const auto response, co_await inquiry.submit(broker, std::move(request)));
   if (response.error_code != ErrorCode::none) co_return rejected(response.error_code);
   diagnosis::BrokerFacts& facts = inquiry.facts.brokers.at(broker);
   for (const auto& result : response.results) {

@@ -75,7 +75,7 @@ Task<Result<>> add_share_offsets(Inquiry& inquiry, BrokerId coordinator,
   protocol::DescribeShareGroupOffsetsRequest request;
   for (const std::string& id : ids)
     request.groups.push_back({.group_id = id, .topics = std::nullopt});
-  CO_TRY(const auto response, co_await inquiry.ask(coordinator, std::move(request)));
+  CO_TRY(const auto response, co_await inquiry.submit(coordinator, std::move(request)));
   for (const auto& fetched : response.groups) {
     const auto group = groups.find(fetched.group_id);
     if (group == groups.end()) continue;
@@ -96,7 +96,7 @@ Task<Result<>> add_share_offsets(Inquiry& inquiry, BrokerId coordinator,
 
 Task<Result<>> add_groups(Inquiry& inquiry, BrokerId coordinator, Members members) {
   protocol::ListGroupsRequest request;
-  CO_TRY(const auto listed, co_await inquiry.ask(coordinator, std::move(request)));
+  CO_TRY(const auto listed, co_await inquiry.submit(coordinator, std::move(request)));
   if (listed.error_code == ErrorCode::coordinator_load_in_progress)
     inquiry.facts.brokers[coordinator].is_loading_groups = true;
   if (listed.error_code != ErrorCode::none) co_return rejected(listed.error_code);

@@ -36,7 +36,7 @@ struct Inquiry {
   void note_unavailable(std::string_view what, const Error& error);
 
   template <class Request>
-  auto ask(BrokerId broker, Request request) {
+  auto submit(BrokerId broker, Request request) {
     return cluster.call(broker, client::Channel::control, std::move(request),
                         cluster.api_deadline());
   }

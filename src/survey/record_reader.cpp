@@ -22,22 +22,22 @@ runtime::Task<Result<std::vector<FetchedLog>>> fetch_logs(client::Cluster& clust
                                                 .partition_max_bytes = limits.partition_bytes});
   }
   CO_TRY(const auto peer, co_await cluster.reach(leader, limits.channel, deadline));
-  CO_TRY(const auto answer,
+  CO_TRY(const auto response,
          co_await peer->ask(std::move(request), last_version_with_names, deadline));
-  if (answer.response.error_code != ErrorCode::none)
-    co_return fail(answer.response.error_code, "the fetch failed");
+  if (response.response.error_code != ErrorCode::none)
+    co_return fail(response.response.error_code, "the fetch failed");
   std::vector<FetchedLog> logs;
-  for (const auto& topic : answer.response.responses) {
+  for (const auto& topic : response.response.responses) {
     for (const auto& data : topic.partitions) {
-      const auto asked = from.find({topic.topic, PartitionIndex(data.partition_index)});
-      if (asked == from.end()) continue;
-      logs.push_back({.partition = asked->first,
-                      .from = asked->second,
+      const auto requested = from.find({topic.topic, PartitionIndex(data.partition_index)});
+      if (requested == from.end()) continue;
+      logs.push_back({.partition = requested->first,
+                      .from = requested->second,
                       .error = data.error_code,
                       .start = Offset(data.log_start_offset),
                       .end = Offset(data.high_watermark),
                       .batches = data.records ? data.records->view() : BytesView(),
-                      .frame = answer.frame});
+                      .frame = response.frame});
     }
   }
   co_return logs;

@@ -86,7 +86,7 @@ runtime::Task<> RecordTimes::fetch_missing(Inquiry& inquiry, BrokerId leader, Mi
       if (log.error == ErrorCode::none && scanned.next >= log.end && scanned.problem.empty()) {
         settle_to(log.end, {.only_markers_before = log.end});
       }
-      // A partition that returned nothing lost to a larger batch of another, and is asked again.
+      // A partition that returned nothing lost to a larger batch of another, and is fetched again.
       if (log.error != ErrorCode::none || !log.batches.empty()) offsets.erase(log.from);
       budget -= std::min(budget, log.batches.size());
       has_advanced |= offsets.size() < before;

@@ -34,7 +34,7 @@ Task<Result<SettingsByTopic>> read_topic_settings(Inquiry& inquiry, BrokerId bro
            .resource_name = name,
            .configuration_keys = keys});
     }
-    CO_TRY(const auto response, co_await inquiry.ask(broker, std::move(request)));
+    CO_TRY(const auto response, co_await inquiry.submit(broker, std::move(request)));
     for (const auto& result : response.results) {
       for (const auto& entry : result.configs)
         settings[result.resource_name][entry.name] = entry.value.value_or("");
@@ -63,7 +63,7 @@ Task<Result<>> list_led_offsets(Inquiry& inquiry, BrokerId leader,
       request.topics.back().partitions.push_back(
           {.partition_index = index.value(), .timestamp = timestamp});
     }
-    CO_TRY(const auto response, co_await inquiry.ask(leader, std::move(request)));
+    CO_TRY(const auto response, co_await inquiry.submit(leader, std::move(request)));
     for (const auto& listed : response.topics) {
       const TopicMetadata* const topic = inquiry.facts.topic(listed.name);
       for (const auto& one : listed.partitions) {

@@ -28,9 +28,9 @@ namespace {
 constexpr std::chrono::milliseconds grace = std::chrono::seconds(30);
 
 Task<Result<std::vector<OpenTransaction>>> open_in(Admin& admin, client::Partitions partitions) {
-  CO_TRY(const auto told, co_await admin.describe_producers(std::move(partitions)));
+  CO_TRY(const auto described, co_await admin.describe_producers(std::move(partitions)));
   std::vector<OpenTransaction> out;
-  for (const auto& [partition, producers] : told) {
+  for (const auto& [partition, producers] : described) {
     if (!producers) continue;
     for (const auto& producer : *producers) {
       if (producer.open_since != no_offset) out.push_back({partition, producer, {}, {}});
@@ -60,8 +60,8 @@ std::optional<machine::Outcome> end_of(const OpenTransaction& open) {
 Fate fate_of(const OpenTransaction& open, std::int64_t now_ms, bool is_judged) {
   if (end_of(open)) return is_judged ? Fate::hanging : Fate::unknown;
   const std::int64_t started = open.owner->started;
-  const std::int64_t patience = (open.owner->timeout + grace).count();
-  return started != no_timestamp && now_ms - started > patience ? Fate::overdue : Fate::awaited;
+  const std::int64_t timeout = (open.owner->timeout + grace).count();
+  return started != no_timestamp && now_ms - started > timeout ? Fate::overdue : Fate::awaited;
 }
 
 /// Queries the coordinators for the transactional IDs and states of these producers.

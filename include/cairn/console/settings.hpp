@@ -24,7 +24,7 @@ struct Settings {
   bool is_on() const { return why_off.empty(); }
 };
 
-/// Fails if a key asks for something that cannot be applied.
+/// Fails if a key requests something that cannot be applied.
 Result<Settings> read_settings(const config::ServerConfig& config);
 
 }  // namespace cairn::console

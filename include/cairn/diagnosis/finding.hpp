@@ -54,7 +54,7 @@ std::vector<Finding> diagnose(const Facts& facts, const Question& question);
 /// the groups decide which topics those are.
 std::vector<std::string> groups_to_examine(const Facts& facts, const Question& question);
 std::vector<std::string> topics_to_examine(const Facts& facts, const Question& question);
-/// Whether a second survey could give a better answer.
+/// Whether a second survey could give a better result.
 bool needs_rates(const Facts& facts, const Question& question);
 /// Whether diagnose() needs the brokers' connections.
 bool needs_connections(const Facts& facts);

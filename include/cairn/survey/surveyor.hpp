@@ -36,7 +36,7 @@ class Surveyor {
 };
 
 /// The parts of a broker's status report that `keys` name (config/status_keys.hpp).
-runtime::Task<Result<status::Report>> ask_report(client::Cluster& cluster, BrokerId broker,
-                                                 std::vector<std::string> keys);
+runtime::Task<Result<status::Report>> query_report(client::Cluster& cluster, BrokerId broker,
+                                                   std::vector<std::string> keys);
 
 }  // namespace cairn::survey

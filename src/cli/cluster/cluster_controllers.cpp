@@ -55,8 +55,8 @@ Task<std::expected<QuorumDescription, int>> find_quorum(Admin& admin, const Glob
 }
 
 int conclude_change(const std::string& doing, const std::string& done,
-                    const client::Answered& answer) {
-  if (answer.error != ErrorCode::none) return report(doing, answer.error, answer.message);
+                    const client::Answered& result) {
+  if (result.error != ErrorCode::none) return report(doing, result.error, result.message);
   say("{}\n", done);
   return 0;
 }
@@ -65,18 +65,18 @@ Task<int> remove(Session& session, Globals globals, ControllerArguments argument
   const std::string doing = fmt::format("remove controller {}", arguments.id);
   Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await find_quorum(admin, globals, doing);
-  Result<client::Answered> answer;
+  Result<client::Answered> result;
   Result<QuorumReplica> voter;
   if (quorum) {
     voter = find_replica(quorum->voters, arguments, "is not a voter: see `cairn cluster quorum`");
-    if (voter) answer = co_await admin.remove_voter(voter->id, voter->directory);
+    if (voter) result = co_await admin.remove_voter(voter->id, voter->directory);
   }
   co_await admin.stop();
   if (!quorum) co_return quorum.error();
   if (!voter) co_return refuse(voter.error().message());
-  if (!answer) co_return report(globals, doing, answer.error());
+  if (!result) co_return report(globals, doing, result.error());
   co_return conclude_change(
-      doing, fmt::format("removed controller {} from the voters", arguments.id), *answer);
+      doing, fmt::format("removed controller {} from the voters", arguments.id), *result);
 }
 
 /// The controller's listeners: --address if it is given, otherwise those known to the quorum.
@@ -95,7 +95,7 @@ Task<int> add(Session& session, Globals globals, ControllerArguments arguments) 
   const std::string doing = fmt::format("add controller {}", arguments.id);
   Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await find_quorum(admin, globals, doing);
-  Result<client::Answered> answer;
+  Result<client::Answered> result;
   Result<QuorumReplica> observer;
   if (quorum) {
     observer = find_replica(
@@ -108,15 +108,15 @@ Task<int> add(Session& session, Globals globals, ControllerArguments arguments) 
                       arguments.id));
     }
     if (observer) {
-      answer = co_await admin.add_voter(observer->id, observer->directory, std::move(at));
+      result = co_await admin.add_voter(observer->id, observer->directory, std::move(at));
     }
   }
   co_await admin.stop();
   if (!quorum) co_return quorum.error();
   if (!observer) co_return refuse(observer.error().message());
-  if (!answer) co_return report(globals, doing, answer.error());
+  if (!result) co_return report(globals, doing, result.error());
   co_return conclude_change(doing, fmt::format("added controller {} to the voters", arguments.id),
-                            *answer);
+                            *result);
 }
 
 std::string host_and_port(const std::string& text) {

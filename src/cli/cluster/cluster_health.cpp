@@ -40,9 +40,9 @@ std::vector<Copying> catching_up(const std::vector<Problem>& problems) {
 /// Skips brokers that do not respond or do not authorize the request.
 Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& status) {
   if (status.is_as_last_known()) co_return;
-  const NodeStatus answers = co_await ask_node_status(
+  const NodeStatus statuses = co_await query_node_status(
       session, globals.client_options(), status.cluster.brokers, config::status_problems_key);
-  for (const auto& [id, lines] : answers) {
+  for (const auto& [id, lines] : statuses) {
     if (!lines) continue;
     for (const std::string& line : *lines) status.security_problems.emplace(id, line);
   }

@@ -62,11 +62,12 @@ Task<std::vector<ExpiringCertificate>> ending_certificates(
     std::vector<client::BrokerNode> brokers) {
   std::vector<ExpiringCertificate> ending;
   if (options.security.tls == nullptr) co_return ending;
-  std::vector<Task<>> asking;
+  std::vector<Task<>> queries;
   for (auto& broker : brokers) {
-    asking.push_back(look_at_certificate(session, std::move(broker), options.security.tls, ending));
+    queries.push_back(
+        look_at_certificate(session, std::move(broker), options.security.tls, ending));
   }
-  co_await runtime::do_all(session.shard.context(), std::move(asking));
+  co_await runtime::do_all(session.shard.context(), std::move(queries));
   std::ranges::sort(ending, {}, &ExpiringCertificate::broker);
   co_return ending;
 }
@@ -75,7 +76,7 @@ using Reassignments = std::map<TopicPartition, client::Reassignment>;
 
 /// Uses separate connections: a leader that has lost its majority does not respond, which would
 /// block later requests on the same connection.
-Task<Result<Reassignments>> ask_moves(Session& session, Globals globals) {
+Task<Result<Reassignments>> query_moves(Session& session, Globals globals) {
   globals.timeout_seconds = std::min(globals.timeout_seconds, 2.0);
   Admin admin(session.shard, session.network, globals.client_options());
   auto moves = co_await moves_under_way(admin);
@@ -95,11 +96,11 @@ Task<Result<ClusterStatus>> look_at(Session& session, Globals globals, Admin& ad
   // The remaining state comes from the controller. If there is none, that is the problem to report.
   status.quorum = co_await admin.describe_quorum_as_known();
   if (status.is_as_last_known()) co_return status;
-  auto moves = co_await ask_moves(session, globals);
+  auto moves = co_await query_moves(session, globals);
   if (!moves && is_retriable(moves.error().code)) {  // the leader may have lost its majority
     status.quorum = co_await admin.describe_quorum_as_known();
     if (status.is_as_last_known()) co_return status;
-    moves = co_await ask_moves(session, std::move(globals));
+    moves = co_await query_moves(session, std::move(globals));
   }
   CO_TRY(status.moves, std::move(moves));
   co_return status;

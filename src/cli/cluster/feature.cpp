@@ -77,9 +77,9 @@ Task<int> update(Session& session, Globals globals, FeatureArguments arguments) 
   Admin admin(session.shard, session.network, globals.client_options());
   Result<std::map<std::string, std::int16_t>> levels = read_levels(arguments.levels);
   if (arguments.all) levels = co_await highest_levels(admin);
-  Result<client::Answered> answer;
+  Result<client::Answered> result;
   if (levels && !levels->empty()) {
-    answer = co_await admin.update_features(
+    result = co_await admin.update_features(
         *levels, arguments.change,
         arguments.dry_run ? Admin::Effect::validate_only : Admin::Effect::real);
   }
@@ -89,9 +89,9 @@ Task<int> update(Session& session, Globals globals, FeatureArguments arguments) 
     say("nothing to upgrade: all features are at their highest supported levels\n");
     co_return 0;
   }
-  if (!answer) co_return report(globals, "update the features", answer.error());
-  if (answer->error != ErrorCode::none) {
-    co_return report("update the features", answer->error, answer->message);
+  if (!result) co_return report(globals, "update the features", result.error());
+  if (result->error != ErrorCode::none) {
+    co_return report("update the features", result->error, result->message);
   }
   for (const auto& [name, level] : *levels) {
     say("{} {} {}\n", name, arguments.dry_run ? "can be set to level" : "is now at level", level);

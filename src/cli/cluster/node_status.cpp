@@ -10,8 +10,8 @@ namespace {
 
 constexpr Duration status_timeout = std::chrono::seconds(3);
 
-runtime::Task<> ask_for_items(client::Admin& admin, BrokerId id, std::string key,
-                              Result<std::vector<std::string>>& items) {
+runtime::Task<> query_items(client::Admin& admin, BrokerId id, std::string key,
+                            Result<std::vector<std::string>>& items) {
   std::vector<std::string> keys = {key};
   const auto entries = co_await admin.describe_configs(client::ResourceKind::broker,
                                                        fmt::to_string(id.value()), keys);
@@ -26,9 +26,9 @@ runtime::Task<> ask_for_items(client::Admin& admin, BrokerId id, std::string key
 
 }  // namespace
 
-runtime::Task<NodeStatus> ask_node_status(Session& session, client::ClientOptions options,
-                                          std::vector<client::BrokerNode> brokers,
-                                          std::string_view key) {
+runtime::Task<NodeStatus> query_node_status(Session& session, client::ClientOptions options,
+                                            std::vector<client::BrokerNode> brokers,
+                                            std::string_view key) {
   options.api_timeout = std::min(options.api_timeout, status_timeout);
   options.request_timeout = std::min(options.request_timeout, status_timeout);
   client::Admin admin(session.shard, session.network, std::move(options));
@@ -36,7 +36,7 @@ runtime::Task<NodeStatus> ask_node_status(Session& session, client::ClientOption
   std::vector<runtime::Task<>> questions;
   questions.reserve(brokers.size());
   for (const client::BrokerNode& broker : brokers) {
-    questions.push_back(ask_for_items(admin, broker.id, std::string(key), status[broker.id]));
+    questions.push_back(query_items(admin, broker.id, std::string(key), status[broker.id]));
   }
   co_await runtime::do_all(session.shard.context(), std::move(questions));
   co_await admin.stop();

@@ -34,9 +34,9 @@ std::vector<BrokerId> without(std::vector<BrokerId> ids, const std::vector<Broke
 
 Task<Result<>> configure(Admin& admin, ResourceKind kind, std::string name,
                          client::Configs changes) {
-  CO_TRY(const auto answer, co_await admin.alter_configs(kind, name, std::move(changes)));
-  if (answer.error != ErrorCode::none) {
-    co_return fail(answer.error, "the throttle configuration was rejected");
+  CO_TRY(const auto result, co_await admin.alter_configs(kind, name, std::move(changes)));
+  if (result.error != ErrorCode::none) {
+    co_return fail(result.error, "the throttle configuration was rejected");
   }
   co_return Result<>{};
 }

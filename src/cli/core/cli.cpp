@@ -310,8 +310,8 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
   }
   try {
     app.parse(argc, argv);
-  } catch (const CLI::Success& asked) {  // for help or the version
-    return app.exit(asked);
+  } catch (const CLI::Success& early_exit) {  // for help or the version
+    return app.exit(early_exit);
   } catch (const CLI::ParseError& error) {
     return answer_mistake(app, error);
   }

@@ -130,10 +130,10 @@ Task<int> run_and_explain(Session& session, Globals globals, Command command) {
 /// The controller's error response to DescribeCluster contains the broker addresses.
 Task<int> refuse_controller(Session& session, std::shared_ptr<transport::Peer> controller) {
   const Instant deadline = session.shard.clock().now() + probe_timeout;
-  const auto answer =
+  const auto result =
       co_await controller->call_by(protocol::DescribeClusterRequest{}, std::nullopt, deadline);
   constexpr std::string_view sign = "brokers are at ";
-  const std::string said = answer ? answer->error_message.value_or("") : "";
+  const std::string said = result ? result->error_message.value_or("") : "";
   const auto at = said.find(sign);
   co_return refuse(
       fmt::format("{} is a controller; {}", to_string(controller->endpoint()),

@@ -50,7 +50,7 @@ std::string versions_text(const protocol::ApiVersionsResponse& response) {
   return out + "\n)";
 }
 
-Task<int> ask_api_versions(Session&, client::Admin& admin, Given) {
+Task<int> run_api_versions_tool(Session&, client::Admin& admin, Given) {
   auto& cluster = admin.cluster();
   const auto refreshed = co_await cluster.refresh(cluster.api_deadline());
   if (!refreshed) co_return complain(refreshed.error().message());
@@ -74,7 +74,7 @@ const Tool broker_api_versions_tool{.name = "kafka-broker-api-versions",
                                     .options = api_versions_options,
                                     .main_class = "BrokerApiVersionsCommand",
                                     .check = check_api_versions,
-                                    .ask = ask_api_versions,
+                                    .run_with_admin = run_api_versions_tool,
                                     .awaits_broker = false};
 
 }  // namespace cairn::cli::kafka

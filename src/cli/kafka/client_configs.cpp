@@ -185,10 +185,10 @@ Task<Result<>> alter_quota(AccessAdmin& admin, client::Configs changes, std::vec
     }
     change.limits[key] = limit;
   }
-  const auto answer = co_await admin.alter_quota(std::move(change));
-  if (!answer) co_return invalid(exception_text(answer.error().code));
-  if (answer->error != ErrorCode::none) {
-    co_return invalid(exception_text(answer->error, answer->message));
+  const auto result = co_await admin.alter_quota(std::move(change));
+  if (!result) co_return invalid(exception_text(result.error().code));
+  if (result->error != ErrorCode::none) {
+    co_return invalid(exception_text(result->error, result->message));
   }
   co_return Result<>{};
 }
@@ -213,23 +213,23 @@ Task<Result<>> alter_logins(AccessAdmin& admin, client::Configs changes, std::st
   for (const auto& [key, value] : changes) {
     client::ScramUser user{.name = name,
                            .mechanism = static_cast<std::int8_t>(key == mechanisms[1] ? 1 : 2)};
-    Result<client::Answered> answer;
+    Result<client::Answered> result;
     if (value) {
       CO_TRY(auto password, read_login(*value, user));
-      answer = co_await admin.set_password(user, {std::move(password)});
+      result = co_await admin.set_password(user, {std::move(password)});
     } else {
-      answer = co_await admin.remove_password(user);
+      result = co_await admin.remove_password(user);
     }
-    if (!answer) co_return invalid(exception_text(answer.error().code));
-    if (answer->error != ErrorCode::none) {
-      co_return invalid(exception_text(answer->error, answer->message));
+    if (!result) co_return invalid(exception_text(result.error().code));
+    if (result->error != ErrorCode::none) {
+      co_return invalid(exception_text(result->error, result->message));
     }
   }
   co_return Result<>{};
 }
 
 Task<Result<>> alter(Session& session, AccessAdmin& admin, Given given, std::vector<Part> parts) {
-  CO_TRY(auto changes, co_await changes_asked(session, given));
+  CO_TRY(auto changes, co_await requested_changes(session, given));
   if (std::string wrong = check_keys(changes, parts); !wrong.empty()) co_return invalid(wrong);
   const bool of_logins = !changes.empty() && is_mechanism(changes.begin()->first);
   const Part first = parts.front();
@@ -270,7 +270,7 @@ std::string check_client_configs(const Given& given) {
   return "";
 }
 
-Task<int> ask_client_configs(Session& session, client::Admin& admin, Given given) {
+Task<int> run_client_configs_tool(Session& session, client::Admin& admin, Given given) {
   AccessAdmin access(session.shard, session.network, admin.cluster().options());
   const std::vector<Part> parts = parts_of(given);
   const Result<> done = given.has("alter") ? co_await alter(session, access, given, parts)

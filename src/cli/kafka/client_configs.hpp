@@ -10,6 +10,6 @@ namespace cairn::cli::kafka {
 bool is_about_clients(const Given& given);
 /// Returns a usage error, or an empty string if the options are valid.
 std::string check_client_configs(const Given& given);
-runtime::Task<int> ask_client_configs(Session& session, client::Admin& admin, Given given);
+runtime::Task<int> run_client_configs_tool(Session& session, client::Admin& admin, Given given);
 
 }  // namespace cairn::cli::kafka

@@ -31,10 +31,10 @@ std::string check_cluster(const Given& given) {
 }
 
 Task<int> unregister(Admin& admin, BrokerId id) {
-  const auto answer = co_await admin.unregister_broker(id);
-  if (!answer) co_return complain(exception_text(answer.error().code));
-  if (answer->error != ErrorCode::none) {
-    co_return complain(exception_text(answer->error, answer->message));
+  const auto result = co_await admin.unregister_broker(id);
+  if (!result) co_return complain(exception_text(result.error().code));
+  if (result->error != ErrorCode::none) {
+    co_return complain(exception_text(result->error, result->message));
   }
   say("Broker {} is no longer registered.\n", id);
   co_return 0;
@@ -59,10 +59,10 @@ void print_endpoints(const client::ClusterDescription& cluster, bool with_fenced
   say("{}", table.text());
 }
 
-Task<int> ask_cluster(Session& session, Admin& admin, Given given) {
+Task<int> run_cluster_tool(Session& session, Admin& admin, Given given) {
   const std::string command = given.words().front();
   if (command == "api-versions") {
-    co_return co_await broker_api_versions_tool.ask(session, admin, given);
+    co_return co_await broker_api_versions_tool.run_with_admin(session, admin, given);
   }
   if (command == "unregister") {
     co_return co_await unregister(admin, BrokerId(static_cast<std::int32_t>(*given.number("id"))));
@@ -86,6 +86,6 @@ const Tool cluster_tool{.name = "kafka-cluster",
                         .options = cluster_options,
                         .main_class = "ClusterTool",
                         .check = check_cluster,
-                        .ask = ask_cluster};
+                        .run_with_admin = run_cluster_tool};
 
 }  // namespace cairn::cli::kafka

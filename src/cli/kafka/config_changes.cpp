@@ -34,7 +34,7 @@ Result<client::Configs> read_added(std::string_view text) {
 
 }  // namespace
 
-runtime::Task<Result<client::Configs>> changes_asked(Session& session, Given given) {
+runtime::Task<Result<client::Configs>> requested_changes(Session& session, Given given) {
   auto changes = read_added(given.text("add-config"));
   if (!changes) co_return changes;
   CO_TRY(const auto file, co_await load_properties(session, given.text("add-config-file"), {}));

@@ -8,7 +8,7 @@
 namespace cairn::cli::kafka {
 
 /// Returns the new value of each key, or nullopt for a key to delete.
-runtime::Task<Result<client::Configs>> changes_asked(Session& session, Given given);
+runtime::Task<Result<client::Configs>> requested_changes(Session& session, Given given);
 /// Prints the exception, which scripts search for, and returns 1.
 int configs_failed(const std::string& exception);
 

@@ -129,13 +129,13 @@ std::string check_configs(const Given& given) {
 }
 
 Task<int> alter_entity(Session& session, Admin& admin, Given given, Chosen chosen) {
-  auto changes = co_await changes_asked(session, given);
+  auto changes = co_await requested_changes(session, given);
   if (!changes) co_return configs_failed(changes.error().message());
-  const auto answer =
+  const auto result =
       co_await admin.alter_configs(chosen.entity->kind, *chosen.name, *std::move(changes));
-  if (!answer) co_return configs_failed(exception_text(answer.error().code));
-  if (answer->error != ErrorCode::none) {
-    co_return configs_failed(exception_text(answer->error, answer->message));
+  if (!result) co_return configs_failed(exception_text(result.error().code));
+  if (result->error != ErrorCode::none) {
+    co_return configs_failed(exception_text(result->error, result->message));
   }
   if (chosen.of_all_brokers) {
     say("Completed updating default config for {} in the cluster.\n", chosen.entity->type);
@@ -226,8 +226,8 @@ Task<Result<std::vector<std::string>>> names_of(Admin& admin, ResourceKind kind)
   co_return names;
 }
 
-Task<int> ask_configs(Session& session, Admin& admin, Given given) {
-  if (is_about_clients(given)) co_return co_await ask_client_configs(session, admin, given);
+Task<int> run_configs_tool(Session& session, Admin& admin, Given given) {
+  if (is_about_clients(given)) co_return co_await run_client_configs_tool(session, admin, given);
   const auto chosen = chosen_entity(given);  // validated by check_configs()
   if (given.has("alter")) co_return co_await alter_entity(session, admin, given, *chosen);
   std::vector<std::string> names;
@@ -253,6 +253,6 @@ const Tool configs_tool{.name = "kafka-configs",
                         .options = configs_options,
                         .main_class = "ConfigCommand",
                         .check = check_configs,
-                        .ask = ask_configs};
+                        .run_with_admin = run_configs_tool};
 
 }  // namespace cairn::cli::kafka

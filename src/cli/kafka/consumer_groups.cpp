@@ -176,17 +176,17 @@ Task<Result<>> list_groups(Admin& admin, Given given) {
 }
 
 Task<Result<>> delete_groups(Admin& admin, std::vector<std::string> groups) {
-  const auto answers = co_await admin.delete_groups(groups);
-  if (!answers) co_return invalid(exception_text(answers.error().code));
+  const auto results = co_await admin.delete_groups(groups);
+  if (!results) co_return invalid(exception_text(results.error().code));
   std::vector<std::string> deleted;
   std::string failures;
-  for (const auto& answer : *answers) {
-    if (answer.error == ErrorCode::none) {
-      deleted.push_back(fmt::format("'{}'", answer.name));
+  for (const auto& result : *results) {
+    if (result.error == ErrorCode::none) {
+      deleted.push_back(fmt::format("'{}'", result.name));
       continue;
     }
-    failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", answer.name,
-                            exception_text(answer.error));
+    failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", result.name,
+                            exception_text(result.error));
   }
   if (failures.empty()) {
     say("Deletion of requested consumer groups ({}) was successful.\n", fmt::join(deleted, ", "));
@@ -236,15 +236,15 @@ Task<Result<>> delete_committed_offsets(Admin& admin, std::string group,
   }
   ErrorCode worst = ErrorCode::none;
   if (!partitions.empty()) {
-    const auto answers = co_await admin.delete_group_offsets(group, partitions);
-    if (!answers) worst = answers.error().code;
+    const auto results = co_await admin.delete_group_offsets(group, partitions);
+    if (!results) worst = results.error().code;
     for (const auto& partition : partitions) {
-      ErrorCode answer = code_of(answers);
-      if (answers && answers->contains(partition)) answer = answers->at(partition);
-      if (answer != ErrorCode::none) worst = answer;
-      outcomes[partition] = answer == ErrorCode::none
+      ErrorCode result = code_of(results);
+      if (results && results->contains(partition)) result = results->at(partition);
+      if (result != ErrorCode::none) worst = result;
+      outcomes[partition] = result == ErrorCode::none
                                 ? "Successful"
-                                : fmt::format("Error: {}", exception_text(answer));
+                                : fmt::format("Error: {}", exception_text(result));
     }
   }
   if (worst == ErrorCode::none) {
@@ -272,7 +272,7 @@ Task<Result<std::vector<std::string>>> chosen_groups(Admin& admin, Given given) 
   co_return names;
 }
 
-Task<int> ask_consumer_groups(Session& session, Admin& admin, Given given) {
+Task<int> run_consumer_groups_tool(Session& session, Admin& admin, Given given) {
   Result<> outcome;
   const auto groups = co_await chosen_groups(admin, given);
   if (!groups) {
@@ -305,6 +305,6 @@ const Tool consumer_groups_tool{.name = "kafka-consumer-groups",
                                 .options = consumer_groups_options,
                                 .main_class = "ConsumerGroupCommand",
                                 .check = check_consumer_groups,
-                                .ask = ask_consumer_groups};
+                                .run_with_admin = run_consumer_groups_tool};
 
 }  // namespace cairn::cli::kafka

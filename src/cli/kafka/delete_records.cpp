@@ -57,18 +57,18 @@ Result<Marks> read_marks(std::string_view text) {
   return marks;
 }
 
-Task<int> ask_delete_records(Session& session, Admin& admin, Given given) {
+Task<int> run_delete_records_tool(Session& session, Admin& admin, Given given) {
   const std::string file = given.text("offset-json-file");
   const auto text = co_await read_text_file(session, file);
   if (!text) co_return complain(text.error());
   auto marks = read_marks(*text);
   if (!marks) co_return complain(fmt::format("{}: {}", file, marks.error().message()));
   say("Executing records delete operation\n");
-  const auto answers = co_await admin.delete_records(*std::move(marks));
-  if (!answers) co_return complain(exception_text(answers.error().code));
+  const auto results = co_await admin.delete_records(*std::move(marks));
+  if (!results) co_return complain(exception_text(results.error().code));
   Printer out;
   out.line("Records delete operation completed:");
-  for (const auto& [partition, start] : *answers) {
+  for (const auto& [partition, start] : *results) {
     out.line(start ? fmt::format("partition: {}\tlow_watermark: {}", partition, *start)
                    : fmt::format("partition: {}\terror: {}", partition,
                                  exception_text(start.error().code)));
@@ -84,6 +84,6 @@ const Tool delete_records_tool{.name = "kafka-delete-records",
                                .options = delete_records_options,
                                .main_class = "DeleteRecordsCommand",
                                .check = check_delete_records,
-                               .ask = ask_delete_records};
+                               .run_with_admin = run_delete_records_tool};
 
 }  // namespace cairn::cli::kafka

@@ -98,7 +98,7 @@ Task<Levels> levels_of_release(Admin& admin, std::int16_t version, bool upgrades
   co_return levels;
 }
 
-Task<Result<Levels>> levels_asked(Admin& admin, Given given) {
+Task<Result<Levels>> requested_levels(Admin& admin, Given given) {
   const std::string& command = given.words().front();
   Levels levels;
   const std::string release = given.text("release-version", given.text("metadata"));
@@ -135,7 +135,7 @@ Task<Result<Levels>> levels_asked(Admin& admin, Given given) {
 
 Task<int> change_features(Admin& admin, Given given) {
   const std::string command = given.words().front();
-  const auto levels = co_await levels_asked(admin, given);
+  const auto levels = co_await requested_levels(admin, given);
   if (!levels) co_return complain(levels.error());
   using enum client::FeatureChange;
   const auto change = command == "upgrade"  ? upgrade
@@ -143,24 +143,24 @@ Task<int> change_features(Admin& admin, Given given) {
                                             : safe_downgrade;
   const bool dry = given.has("dry-run");
   const auto effect = dry ? Admin::Effect::validate_only : Admin::Effect::real;
-  const auto answer = co_await admin.update_features(*levels, change, effect);
-  if (!answer) co_return complain(exception_text(answer.error().code));
+  const auto result = co_await admin.update_features(*levels, change, effect);
+  if (!result) co_return complain(exception_text(result.error().code));
   for (const auto& [name, level] : *levels) {
     const bool disables = command == "disable";
-    if (answer->error == ErrorCode::none) {
+    if (result->error == ErrorCode::none) {
       say("{} {} {}\n", name, dry ? "can be" : "was",
           disables ? "disabled." : fmt::format("{}d to {}.", command, level));
     } else {
       say("{} {} {}{}. {}\n", dry ? "Can not" : "Could not", command, name,
-          disables ? "" : fmt::format(" to {}", level), answer->message);
+          disables ? "" : fmt::format(" to {}", level), result->message);
     }
   }
-  if (answer->error == ErrorCode::none) co_return 0;
+  if (result->error == ErrorCode::none) co_return 0;
   co_return complain(
       fmt::format("{} out of {} operation(s) failed.", levels->size(), levels->size()));
 }
 
-Task<int> ask_features(Session&, Admin& admin, Given given) {
+Task<int> run_features_tool(Session&, Admin& admin, Given given) {
   if (given.words().front() == "describe") co_return co_await describe_features(admin, given);
   co_return co_await change_features(admin, std::move(given));
 }
@@ -174,6 +174,6 @@ const Tool features_tool{.name = "kafka-features",
                          .options = features_options,
                          .main_class = "FeatureCommand",
                          .check = check_features,
-                         .ask = ask_features};
+                         .run_with_admin = run_features_tool};
 
 }  // namespace cairn::cli::kafka

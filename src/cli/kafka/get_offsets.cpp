@@ -139,7 +139,7 @@ Task<Result<>> print_places(Admin& admin, Given given) {
   co_return Result<>{};
 }
 
-Task<int> ask_get_offsets(Session&, Admin& admin, Given given) {
+Task<int> run_get_offsets_tool(Session&, Admin& admin, Given given) {
   const auto printed = co_await print_places(admin, std::move(given));
   if (!printed) co_return complain(fmt::format("Error occurred: {}", printed.error().message()));
   co_return 0;
@@ -153,6 +153,6 @@ const Tool get_offsets_tool{.name = "kafka-get-offsets",
                             .options = get_offsets_options,
                             .main_class = "GetOffsetShell",
                             .check = check_get_offsets,
-                            .ask = ask_get_offsets};
+                            .run_with_admin = run_get_offsets_tool};
 
 }  // namespace cairn::cli::kafka

@@ -48,7 +48,7 @@ bool is_listed(const Given& given, const client::GroupListing& group) {
   return !given.has("consumer") || of_consumers;
 }
 
-Task<int> ask_groups(Session&, client::Admin& admin, Given given) {
+Task<int> run_groups_tool(Session&, client::Admin& admin, Given given) {
   const auto groups = co_await admin.list_groups();
   if (!groups) {
     say("Error while executing groups command : {}\n", message_of(groups.error().code));
@@ -77,6 +77,6 @@ const Tool groups_tool{.name = "kafka-groups",
                        .options = groups_options,
                        .main_class = "GroupsCommand",
                        .check = check_groups,
-                       .ask = ask_groups};
+                       .run_with_admin = run_groups_tool};
 
 }  // namespace cairn::cli::kafka

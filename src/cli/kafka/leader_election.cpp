@@ -88,30 +88,30 @@ Task<Result<std::optional<client::Partitions>>> partitions_to_elect(Session& ses
   co_return *std::move(partitions);
 }
 
-Task<int> ask_election(Session& session, Admin& admin, Given given) {
+Task<int> run_election_tool(Session& session, Admin& admin, Given given) {
   auto partitions = co_await partitions_to_elect(session, given);
   if (!partitions) co_return complain(partitions.error());
   const bool unclean = lower(given.text("election-type")) == "unclean";
   const char* type = unclean ? "UNCLEAN" : "PREFERRED";
   const auto election = unclean ? client::Election::unclean : client::Election::preferred;
-  const auto answers = co_await admin.elect_leaders(election, *std::move(partitions));
-  if (!answers) {
-    const bool late = answers.error().code == ErrorCode::request_timed_out;
+  const auto results = co_await admin.elect_leaders(election, *std::move(partitions));
+  if (!results) {
+    const bool late = results.error().code == ErrorCode::request_timed_out;
     if (late) say("Timeout waiting for election results\n");
-    co_return complain(exception_text(answers.error().code));
+    co_return complain(exception_text(results.error().code));
   }
   std::vector<std::string> elected;
   std::vector<std::string> valid;
   std::string failures;
   std::size_t failed = 0;
-  for (const auto& [partition, answer] : *answers) {
-    if (answer.error == ErrorCode::none) {
+  for (const auto& [partition, result] : *results) {
+    if (result.error == ErrorCode::none) {
       elected.push_back(fmt::format("{}", partition));
-    } else if (answer.error == ErrorCode::election_not_needed) {
+    } else if (result.error == ErrorCode::election_not_needed) {
       valid.push_back(fmt::format("{}", partition));
     } else {
       failures += fmt::format("Error completing leader election ({}) for partition: {}: {}\n", type,
-                              partition, exception_text(answer.error, answer.message));
+                              partition, exception_text(result.error, result.message));
       failed++;
     }
   }
@@ -134,6 +134,6 @@ const Tool leader_election_tool{.name = "kafka-leader-election",
                                 .options = election_options,
                                 .main_class = "LeaderElectionCommand",
                                 .check = check_election,
-                                .ask = ask_election};
+                                .run_with_admin = run_election_tool};
 
 }  // namespace cairn::cli::kafka

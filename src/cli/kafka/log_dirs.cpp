@@ -54,7 +54,7 @@ void add_directory(Json& json,
   json.field("logDir", directory.log_dir).end_object();
 }
 
-Task<int> ask_log_dirs(Session&, Admin& admin, Given given) {
+Task<int> run_log_dirs_tool(Session&, Admin& admin, Given given) {
   const auto cluster = co_await admin.describe_cluster();
   if (!cluster) co_return complain(exception_text(cluster.error().code));
   std::vector<std::int32_t> existing;
@@ -102,6 +102,6 @@ const Tool log_dirs_tool{.name = "kafka-log-dirs",
                          .options = log_dirs_options,
                          .main_class = "LogDirsCommand",
                          .check = check_log_dirs,
-                         .ask = ask_log_dirs};
+                         .run_with_admin = run_log_dirs_tool};
 
 }  // namespace cairn::cli::kafka

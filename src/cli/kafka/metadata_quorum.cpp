@@ -163,10 +163,10 @@ Task<int> describe_quorum(Session& session, Admin& admin, Given given) {
 }
 
 /// Returns 0, or prints the error and returns 1.
-int conclude(const Result<client::Answered>& answer) {
-  if (!answer) return complain(exception_text(answer.error().code));
-  if (answer->error == ErrorCode::none) return 0;
-  return complain(exception_text(answer->error, answer->message));
+int conclude(const Result<client::Answered>& result) {
+  if (!result) return complain(exception_text(result.error().code));
+  if (result->error == ErrorCode::none) return 0;
+  return complain(exception_text(result->error, result->message));
 }
 
 Task<int> remove_controller(Admin& admin, Given given) {
@@ -233,7 +233,7 @@ Task<int> add_controller(Session& session, Admin& admin, Given given) {
   co_return 0;
 }
 
-Task<int> ask_quorum(Session& session, Admin& admin, Given given) {
+Task<int> run_quorum_tool(Session& session, Admin& admin, Given given) {
   const std::string& command = given.words().front();
   if (command == "add-controller") co_return co_await add_controller(session, admin, given);
   if (command == "remove-controller") co_return co_await remove_controller(admin, given);
@@ -249,6 +249,6 @@ const Tool metadata_quorum_tool{.name = "kafka-metadata-quorum",
                                 .options = quorum_options,
                                 .main_class = "MetadataQuorumCommand",
                                 .check = check_quorum,
-                                .ask = ask_quorum};
+                                .run_with_admin = run_quorum_tool};
 
 }  // namespace cairn::cli::kafka

@@ -191,11 +191,11 @@ Task<Result<>> execute(Admin& admin, Given given, Plan plan) {
   }
   client::Placements placements;
   for (const auto& [id, replicas] : plan) placements[id] = replicas;
-  const auto answers = co_await admin.alter_reassignments(std::move(placements));
-  if (!answers) co_return invalid(exception_text(answers.error().code));
+  const auto results = co_await admin.alter_reassignments(std::move(placements));
+  if (!results) co_return invalid(exception_text(results.error().code));
   std::string errors;
-  for (const auto& [id, answer] : *answers) {
-    if (answer.error != ErrorCode::none) errors += fmt::format("\n{}: {}", id, answer.message);
+  for (const auto& [id, result] : *results) {
+    if (result.error != ErrorCode::none) errors += fmt::format("\n{}: {}", id, result.message);
   }
   if (!errors.empty()) co_return invalid("Error reassigning partition(s):" + errors);
   say("Successfully started partition reassignment{} for {}\n", plan.size() == 1 ? "" : "s",
@@ -259,12 +259,12 @@ Task<Result<>> cancel(Admin& admin, Given given, Plan plan) {
   if (placements.empty()) {
     say("None of the specified partition reassignments are active.\n");
   } else {
-    const auto answers = co_await admin.alter_reassignments(placements);
-    if (!answers) co_return invalid(exception_text(answers.error().code));
-    for (const auto& [id, answer] : *answers) {
-      if (answer.error == ErrorCode::none) continue;
+    const auto results = co_await admin.alter_reassignments(placements);
+    if (!results) co_return invalid(exception_text(results.error().code));
+    for (const auto& [id, result] : *results) {
+      if (result.error == ErrorCode::none) continue;
       co_return invalid(
-          fmt::format("Error cancelling partition reassignment for:\n{}: {}", id, answer.message));
+          fmt::format("Error cancelling partition reassignment for:\n{}: {}", id, result.message));
     }
     say("Successfully cancelled partition reassignment{} for: {}\n",
         placements.size() == 1 ? "" : "s", names_of_partitions(placements));
@@ -301,7 +301,7 @@ Task<Result<>> reassign(Session& session, Admin& admin, Given given) {
   co_return co_await cancel(admin, given, *plan);
 }
 
-Task<int> ask_reassign(Session& session, Admin& admin, Given given) {
+Task<int> run_reassign_tool(Session& session, Admin& admin, Given given) {
   const auto done = co_await reassign(session, admin, std::move(given));
   if (done) co_return 0;
   say("{}\n", done.error().message());  // Kafka's tool uses standard output too
@@ -316,6 +316,6 @@ const Tool reassign_partitions_tool{.name = "kafka-reassign-partitions",
                                     .options = reassign_options,
                                     .main_class = "ReassignPartitionsCommand",
                                     .check = check_reassign,
-                                    .ask = ask_reassign};
+                                    .run_with_admin = run_reassign_tool};
 
 }  // namespace cairn::cli::kafka

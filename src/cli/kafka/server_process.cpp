@@ -88,8 +88,8 @@ Task<int> end_server(Session& session, std::string folder) {
     co_return complain(
         fmt::format("No kafka server to stop: {}/kafkaServer.pid names none that runs", folder));
   }
-  const auto asked = session.processes.terminate(*process);
-  co_return asked ? 0 : complain(asked.error().why);
+  const auto signalled = session.processes.terminate(*process);
+  co_return signalled ? 0 : complain(signalled.error().why);
 }
 
 int stop_server(const std::vector<std::string>&, Machine& machine) {

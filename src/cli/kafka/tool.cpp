@@ -82,7 +82,7 @@ Task<int> run_with_admin(const Tool& tool, Session& session, Given given) {
                     properties->at("bootstrap.servers"), reached.error().message()));
   }
   client::Admin admin(session.shard, session.network, *options);
-  const int code = co_await tool.ask(session, admin, std::move(given));
+  const int code = co_await tool.run_with_admin(session, admin, std::move(given));
   co_await admin.stop();
   co_return code;
 }

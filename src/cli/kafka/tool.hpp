@@ -20,15 +20,16 @@ struct Tool {
   std::string_view main_class = {};  // Kafka's class name, without the package
   /// Returns a usage error, or an empty string if the options are valid.
   std::string (*check)(const Given& given) = nullptr;
-  /// An implemented tool sets one of `run`, `ask` and `relay`.
+  /// An implemented tool sets one of `run`, `run_with_admin` and `relay`.
   runtime::Task<int> (*run)(Session& session, Given given) = nullptr;
   /// Called after a broker has responded.
-  runtime::Task<int> (*ask)(Session& session, client::Admin& admin, Given given) = nullptr;
+  runtime::Task<int> (*run_with_admin)(Session& session, client::Admin& admin,
+                                       Given given) = nullptr;
   /// Called with the unparsed arguments, for a tool that only invokes another program or tool.
   int (*relay)(const std::vector<std::string>& arguments, Machine& machine) = nullptr;
   bool awaits_broker = true;  // false: fail at once if no broker responds
 
-  bool exists() const { return run != nullptr || ask != nullptr || relay != nullptr; }
+  bool exists() const { return run != nullptr || run_with_admin != nullptr || relay != nullptr; }
 };
 
 /// All tools, sorted by name.

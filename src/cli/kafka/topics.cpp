@@ -147,11 +147,11 @@ Task<int> create_topic(Admin& admin, Given given) {
   }
   std::vector<client::NewTopic> topics;
   topics.push_back(*std::move(topic));
-  const auto answers = co_await admin.create_topics(std::move(topics));
-  if (!answers) co_return topics_failed(answers.error().message());
-  const auto& answer = answers->front();
-  if (answer.error == ErrorCode::topic_already_exists && given.has("if-not-exists")) co_return 0;
-  if (answer.error != ErrorCode::none) co_return topics_failed(answer.message);
+  const auto results = co_await admin.create_topics(std::move(topics));
+  if (!results) co_return topics_failed(results.error().message());
+  const auto& result = results->front();
+  if (result.error == ErrorCode::topic_already_exists && given.has("if-not-exists")) co_return 0;
+  if (result.error != ErrorCode::none) co_return topics_failed(result.message);
   say("Created topic {}.\n", name);
   co_return 0;
 }
@@ -197,19 +197,19 @@ Task<int> add_partitions(Admin& admin, Given given, std::vector<std::string> nam
         if (index >= before) added.push_back(replicas);
       }
     }
-    const auto answer = co_await admin.create_partitions(name, total, std::move(added));
-    if (!answer) co_return topics_failed(answer.error().message());
-    if (answer->error != ErrorCode::none) co_return topics_failed(answer->message);
+    const auto result = co_await admin.create_partitions(name, total, std::move(added));
+    if (!result) co_return topics_failed(result.error().message());
+    if (result->error != ErrorCode::none) co_return topics_failed(result->message);
   }
   co_return 0;
 }
 
 Task<int> remove_topics(Admin& admin, std::vector<std::string> names) {
   if (names.empty()) co_return 0;
-  const auto answers = co_await admin.delete_topics(std::move(names));
-  if (!answers) co_return topics_failed(answers.error().message());
-  for (const auto& answer : *answers) {
-    if (answer.error != ErrorCode::none) co_return topics_failed(answer.message);
+  const auto results = co_await admin.delete_topics(std::move(names));
+  if (!results) co_return topics_failed(results.error().message());
+  for (const auto& result : *results) {
+    if (result.error != ErrorCode::none) co_return topics_failed(result.message);
   }
   co_return 0;
 }
@@ -337,7 +337,7 @@ Task<int> describe_chosen(Admin& admin, Given given, std::vector<std::string> na
   co_return 0;
 }
 
-Task<int> ask_topics(Session&, Admin& admin, Given given) {
+Task<int> run_topics_tool(Session&, Admin& admin, Given given) {
   if (given.has("delete-config")) {
     complain("delete-config is no longer supported: see kafka-configs --delete-config");
   }
@@ -361,6 +361,6 @@ const Tool topics_tool{.name = "kafka-topics",
                        .options = topics_options,
                        .main_class = "TopicCommand",
                        .check = check_topics,
-                       .ask = ask_topics};
+                       .run_with_admin = run_topics_tool};
 
 }  // namespace cairn::cli::kafka

@@ -267,7 +267,7 @@ Task<int> force_terminate(Admin& admin, Given given) {
                         owner.error());
 }
 
-Task<int> ask_transactions(Session&, Admin& admin, Given given) {
+Task<int> run_transactions_tool(Session&, Admin& admin, Given given) {
   const std::string command = given.words().front();
   if (command == "list") co_return co_await list_transactions(admin, std::move(given));
   if (command == "describe") co_return co_await describe_transaction(admin, std::move(given));
@@ -289,6 +289,6 @@ const Tool transactions_tool{
     .options = transactions_options,
     .main_class = "TransactionsCommand",
     .check = check_transactions,
-    .ask = ask_transactions};
+    .run_with_admin = run_transactions_tool};
 
 }  // namespace cairn::cli::kafka

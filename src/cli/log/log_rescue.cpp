@@ -101,10 +101,10 @@ Task<bool> leads(Session& session, const raft::Voter& voter) {
   topic.topic_name = log::metadata_topic_name;
   topic.partitions.emplace_back();
   const Instant deadline = session.shard.clock().now() + std::chrono::seconds(1);
-  const auto answer = co_await peer.call_by(std::move(request), std::nullopt, deadline);
+  const auto result = co_await peer.call_by(std::move(request), std::nullopt, deadline);
   co_await peer.stop();
-  co_return answer && !answer->topics.empty() && !answer->topics.front().partitions.empty() &&
-      answer->topics.front().partitions.front().error_code == ErrorCode::none;
+  co_return result && !result->topics.empty() && !result->topics.front().partitions.empty() &&
+      result->topics.front().partitions.front().error_code == ErrorCode::none;
 }
 
 /// Returns the reason why a new quorum must not replace the existing one, or an empty string.

@@ -15,7 +15,7 @@ struct SurveyedNode {
   BrokerId id = no_broker;
   bool is_broker = false;
   bool is_controller = false;
-  runtime::Endpoint address;  // where it was asked
+  runtime::Endpoint address;  // where it was queried
   Implementation implementation = Implementation::unknown;
   std::string failure;  // why the implementation is unknown
   std::vector<client::ConfigEntry> settings;

@@ -130,12 +130,12 @@ Task<int> add_rules(Session& session, Globals globals, AclArguments arguments,
                     AclPermission permission) {
   warn_of_host_name(arguments.host);
   AccessAdmin admin(session.shard, session.network, globals.client_options());
-  const auto answers = co_await admin.add_rules(rules_of(arguments, permission));
+  const auto results = co_await admin.add_rules(rules_of(arguments, permission));
   co_await admin.stop();
   const std::string doing = "add the ACL";
-  if (!answers) co_return report(globals, doing, answers.error());
-  for (const client::Answered& answer : *answers) {
-    if (answer.error != ErrorCode::none) co_return report(doing, answer.error, answer.message);
+  if (!results) co_return report(globals, doing, results.error());
+  for (const client::Answered& result : *results) {
+    if (result.error != ErrorCode::none) co_return report(doing, result.error, result.message);
   }
   say("added ACL: {} {} {}\n", principal_of(arguments.principal),
       permission == AclPermission::allow ? "is allowed" : "is denied",
@@ -198,19 +198,20 @@ Task<int> explain(Session& session, Globals globals, AclArguments arguments) {
   co_await admin.stop();
   if (!rules) co_return report(globals, "read the ACLs", rules.error());
   const metadata::Image image = image_with(*rules, session.shard.random());
-  const AccessRule asked = rule_of(arguments);
+  const AccessRule requested = rule_of(arguments);
   const std::string host = arguments.host.empty() ? "any host" : arguments.host;
-  const metadata::AclCaller asker{.principal = *asked.principal, .host = host};
+  const metadata::AclCaller caller{.principal = *requested.principal, .host = host};
   config::AuthorizerConfig authorizer;
   authorizer.enabled = true;
   bool all = true;
   Printer out;
   for (const std::string& text : arguments.operations) {
     const AclOperation operation = *operation_named(text);
-    const auto type = AclResource(asked.resource_type);
-    const auto verdict = metadata::judge(authorizer, image, asker, operation, type, *asked.name);
+    const auto type = AclResource(requested.resource_type);
+    const auto verdict =
+        metadata::judge(authorizer, image, caller, operation, type, *requested.name);
     all = all && verdict.allowed;
-    out.line(metadata::explain(verdict, asker, operation, type, *asked.name));
+    out.line(metadata::explain(verdict, caller, operation, type, *requested.name));
   }
   if (!all) out.line("(principals in the brokers' super.users are authorized regardless of ACLs)");
   co_return all ? 0 : 1;

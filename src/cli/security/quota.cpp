@@ -123,10 +123,10 @@ std::string entity_text(const ClientQuota& quota) {
 Task<int> alter_quota(Session& session, Globals globals, ClientQuota change, std::string doing,
                       std::string done) {
   AccessAdmin admin(session.shard, session.network, globals.client_options());
-  const auto answer = co_await admin.alter_quota(std::move(change));
+  const auto result = co_await admin.alter_quota(std::move(change));
   co_await admin.stop();
-  if (!answer) co_return report(globals, doing, answer.error());
-  if (answer->error != ErrorCode::none) co_return report(doing, answer->error, answer->message);
+  if (!result) co_return report(globals, doing, result.error());
+  if (result->error != ErrorCode::none) co_return report(doing, result->error, result->message);
   say("{}\n", done);
   co_return 0;
 }

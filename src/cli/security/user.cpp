@@ -73,8 +73,8 @@ Task<ConfiguredUsers> configured_users(Session& session, Globals globals) {
     warn("the brokers", cluster.error());
     co_return users;
   }
-  const NodeStatus status = co_await ask_node_status(session, globals.client_options(),
-                                                     cluster->brokers, config::status_users_key);
+  const NodeStatus status = co_await query_node_status(session, globals.client_options(),
+                                                       cluster->brokers, config::status_users_key);
   for (const auto& [id, items] : status) {
     if (!items) warn(fmt::format("broker {}", id), items.error());
     for (const std::string& item : items.value_or(std::vector<std::string>{})) {
@@ -108,9 +108,9 @@ Task<int> list_users(Session& session, Globals globals, UserArguments) {
 
 /// Returns 0 on success. Otherwise prints the error and returns the exit code.
 int failure_of(const Globals& globals, const std::string& doing,
-               const Result<client::Answered>& answer) {
-  if (!answer) return report(globals, doing, answer.error());
-  return answer->error == ErrorCode::none ? 0 : report(doing, answer->error, answer->message);
+               const Result<client::Answered>& result) {
+  if (!result) return report(globals, doing, result.error());
+  return result->error == ErrorCode::none ? 0 : report(doing, result->error, result->message);
 }
 
 /// Without --mechanism, the old password must not remain valid for the other mechanism.
@@ -134,8 +134,8 @@ Task<int> set_user(Session& session, Globals globals, UserArguments arguments) {
   const auto chosen = co_await mechanisms_to_set(admin, name, arguments.mechanism);
   int failure = 0;
   for (const std::string_view mechanism : chosen) {
-    const auto answer = co_await admin.set_password(user_of(name, mechanism), {*password});
-    failure = failure_of(globals, "set the password of " + name, answer);
+    const auto result = co_await admin.set_password(user_of(name, mechanism), {*password});
+    failure = failure_of(globals, "set the password of " + name, result);
     if (failure != 0) break;
     say("{} can now authenticate with {}\n", name, mechanism);
   }

@@ -32,7 +32,7 @@ int decline(const std::string& why) {
 }
 
 /// Returns the exit code if there is nothing to abort, otherwise nullopt.
-std::optional<int> answer_by_state(const client::TransactionDescription& found) {
+std::optional<int> exit_code_for_state(const client::TransactionDescription& found) {
   if (found.state == "Ongoing") return std::nullopt;
   if (found.state == "PrepareCommit") {
     return decline(fmt::format(
@@ -52,7 +52,7 @@ Task<int> abort_by_id(Admin& admin, Globals globals, AbortArguments arguments) {
   if (described->empty()) co_return report(doing, ErrorCode::transactional_id_not_found, "");
   const auto& found = described->front();
   if (found.error != ErrorCode::none) co_return report(doing, found.error, found.message);
-  if (const auto answer = answer_by_state(found)) co_return *answer;
+  if (const auto exit_code = exit_code_for_state(found)) co_return *exit_code;
   say("The transaction of '{}', open since {}, will be aborted: read_committed consumers will not "
       "see its records in {}.\n"
       "Producer {} with epoch {}, which currently uses this ID, will be fenced and must be "
