@@ -7,16 +7,16 @@
 
 namespace cairn::broker {
 
-Result<std::uint64_t> NodeFetchSession::advance(std::int32_t epoch, const FetchSessionTerms& asked,
-                                                Instant now) {
-  if (is_closed() || asked.permission != terms.permission) {
+Result<std::uint64_t> NodeFetchSession::advance(std::int32_t epoch,
+                                                const FetchSessionTerms& requested, Instant now) {
+  if (is_closed() || requested.permission != terms.permission) {
     return fail(ErrorCode::fetch_session_id_not_found, "fetch session not found");
   }
   // Epochs count from 1 to the largest int32, and then from 1 again.
   constexpr std::uint64_t epochs = std::numeric_limits<std::int32_t>::max();
   std::uint64_t before = requests_;
   const bool is_next = std::cmp_equal(epoch, (before - 1) % epochs + 1);
-  if (is_next && asked.uses_topic_ids != terms.uses_topic_ids) {
+  if (is_next && requested.uses_topic_ids != terms.uses_topic_ids) {
     return fail(ErrorCode::fetch_session_topic_id_error,
                 "the fetch session cannot switch between topic IDs and names");
   }

@@ -19,7 +19,7 @@ namespace {
 /// Allows for a coordinator that is late, and for markers in flight.
 constexpr Duration longest_grace = std::chrono::minutes(5);
 constexpr Duration longest_pause = std::chrono::minutes(1);
-constexpr Duration answer_time = std::chrono::seconds(10);
+constexpr Duration coordinator_call_timeout = std::chrono::seconds(10);
 
 /// The leader and leader epoch of each partition of `__transaction_state`.
 std::vector<std::pair<BrokerId, Epoch>> coordinators(const metadata::Image& image) {
@@ -32,9 +32,9 @@ std::vector<std::pair<BrokerId, Epoch>> coordinators(const metadata::Image& imag
   return leaders;
 }
 
-bool lists(const protocol::DescribeTransactionsResponse::TransactionState& told,
+bool lists(const protocol::DescribeTransactionsResponse::TransactionState& described,
            const TopicPartition& partition) {
-  return std::ranges::any_of(told.topics, [&](const auto& topic) {
+  return std::ranges::any_of(described.topics, [&](const auto& topic) {
     return topic.topic == partition.topic &&
            std::ranges::find(topic.partitions, partition.partition.value()) !=
                topic.partitions.end();
@@ -42,11 +42,12 @@ bool lists(const protocol::DescribeTransactionsResponse::TransactionState& told,
 }
 
 template <class Request>
-Task<Result<typename Request::Response>> ask(Broker& broker, const metadata::Broker& whom,
-                                             Request request) {
+Task<Result<typename Request::Response>> call_broker(Broker& broker, const metadata::Broker& whom,
+                                                     Request request) {
   const auto peer = broker.other_coordinators.peer(whom);
   if (peer == nullptr) co_return fail(ErrorCode::network_exception, "coordinator address unknown");
-  co_return co_await peer->call_by(std::move(request), std::nullopt, broker.now() + answer_time);
+  co_return co_await peer->call_by(std::move(request), std::nullopt,
+                                   broker.now() + coordinator_call_timeout);
 }
 
 /// Queries one broker's coordinator about the producer. An error means that the state is unknown.
@@ -59,28 +60,29 @@ Task<Result<std::vector<Statement>>> question(Broker& broker, const metadata::Br
   if (is_here) {
     listed = broker.transactions.list(listing);
   } else {
-    CO_TRY(listed, co_await ask(broker, whom, std::move(listing)));
+    CO_TRY(listed, co_await call_broker(broker, whom, std::move(listing)));
   }
   if (listed.error_code != ErrorCode::none) co_return fail(listed.error_code, "listing failed");
   std::vector<Statement> statements;
   for (const auto& one : listed.transaction_states) {
-    protocol::DescribeTransactionsResponse::TransactionState told;
+    protocol::DescribeTransactionsResponse::TransactionState description;
     if (is_here) {
-      told = broker.transactions.describe(one.transactional_id);
+      description = broker.transactions.describe(one.transactional_id);
     } else {
       protocol::DescribeTransactionsRequest wanted;
       wanted.transactional_ids.push_back(one.transactional_id);
-      CO_TRY(auto described, co_await ask(broker, whom, std::move(wanted)));
+      CO_TRY(auto described, co_await call_broker(broker, whom, std::move(wanted)));
       if (described.transaction_states.empty()) co_return fail(ErrorCode::unknown_server_error);
-      told = std::move(described.transaction_states.front());
+      description = std::move(described.transaction_states.front());
     }
-    if (told.error_code != ErrorCode::none) co_return fail(told.error_code, "lookup failed");
-    const auto state = transaction::state_named(told.transaction_state);
+    if (description.error_code != ErrorCode::none)
+      co_return fail(description.error_code, "lookup failed");
+    const auto state = transaction::state_named(description.transaction_state);
     if (!state) co_return fail(ErrorCode::unknown_server_error, "unknown transaction state");
-    statements.push_back(
-        {.state = *state,
-         .producer = {ProducerId(told.producer_id), ProducerEpoch(told.producer_epoch)},
-         .lists_partition = lists(told, partition)});
+    statements.push_back({.state = *state,
+                          .producer = {ProducerId(description.producer_id),
+                                       ProducerEpoch(description.producer_epoch)},
+                          .lists_partition = lists(description, partition)});
   }
   co_return statements;
 }
@@ -106,7 +108,7 @@ Task<> HangingTransactions::watch(Broker& broker) {
 
 std::vector<HangingTransactions::Late> HangingTransactions::look(Broker& broker) {
   const Duration longest = broker.config.transaction.max_timeout;
-  const Duration patience = longest + std::min(longest_grace, longest);
+  const Duration timeout = longest + std::min(longest_grace, longest);
   std::map<Open, Seen> open;
   std::vector<Late> late;
   broker.partitions.for_each([&](const std::shared_ptr<partition::Partition>& partition) {
@@ -118,7 +120,7 @@ std::vector<HangingTransactions::Late> HangingTransactions::look(Broker& broker)
       const auto known = open_.find(one);
       const Instant since = known == open_.end() ? broker.now() : known->second.since;
       const Seen seen{since, entry.epoch, entry.coordinator_epoch};
-      if (broker.now() - since >= patience) late.emplace_back(one, seen);
+      if (broker.now() - since >= timeout) late.emplace_back(one, seen);
       open.emplace(std::move(one), seen);
     }
   });
@@ -130,18 +132,18 @@ std::vector<HangingTransactions::Late> HangingTransactions::look(Broker& broker)
 Task<> HangingTransactions::end(Broker& broker, Late late) {
   const auto& [open, seen] = late;
   const auto image = broker.image();
-  const auto asked = coordinators(*image);
+  const auto queried = coordinators(*image);
   std::vector<Statement> statements;
   for (const auto& [id, whom] : image->brokers) {
     const auto leads = [&id](const auto& leader) { return leader.first == id; };
-    if (std::ranges::none_of(asked, leads)) continue;
-    const auto told = co_await question(broker, whom, open.partition, open.producer);
-    if (!told) co_return;  // retried in the next check
-    std::ranges::copy(*told, std::back_inserter(statements));
+    if (std::ranges::none_of(queried, leads)) continue;
+    const auto described = co_await question(broker, whom, open.partition, open.producer);
+    if (!described) co_return;  // retried in the next check
+    std::ranges::copy(*described, std::back_inserter(statements));
   }
-  const bool all_answered = std::ranges::all_of(
-      asked, [&](const auto& leader) { return image->broker(leader.first) != nullptr; });
-  if (!all_answered || coordinators(*broker.image()) != asked) co_return;
+  const bool all_responded = std::ranges::all_of(
+      queried, [&](const auto& leader) { return image->broker(leader.first) != nullptr; });
+  if (!all_responded || coordinators(*broker.image()) != queried) co_return;
   const machine::Producer producer{open.producer, seen.epoch};
   const auto outcome = transaction::end_of_hanging(producer, statements);
   if (!outcome) co_return;
@@ -150,7 +152,7 @@ Task<> HangingTransactions::end(Broker& broker, Late late) {
                                .coordinator_epoch = std::max(seen.coordinator_epoch, 0)};
   std::vector<TopicPartition> to{open.partition};
   const auto errors =
-      co_await broker.markers.write(marker, std::move(to), broker.now() + answer_time);
+      co_await broker.markers.write(marker, std::move(to), broker.now() + coordinator_call_timeout);
   const bool commits = *outcome == machine::Outcome::commit;
   logging::warn("hanging transaction {} partition={} producer={} epoch={} first_offset={} error={}",
                 commits ? "committed" : "aborted", open.partition, producer.id, producer.epoch,

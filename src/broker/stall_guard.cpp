@@ -26,8 +26,8 @@ Task<> StallGuard::keep_awake() {
     co_await begins_.wait_until(clock, clock.now() + tick_interval);
     look();
     if (!learning_) continue;
-    auto ask = [this] { return controller_.learn_latest(catch_up_timeout); };
-    co_await runtime::call_on(shard_, controller_shard_, ask);
+    auto query = [this] { return controller_.learn_latest(catch_up_timeout); };
+    co_await runtime::call_on(shard_, controller_shard_, query);
     seen_ = clock.now();
     learning_ = false;
     ended_.set();

@@ -92,7 +92,8 @@ Task<> MarkerSender::deliver(const machine::Marker& marker, Delivery& delivery) 
     (delivery.leader == no_broker ? delivery.left : delivery.done) = delivery.partitions;
     co_return;
   }
-  const std::vector<ErrorCode> errors = co_await ask(marker, delivery.leader, delivery.partitions);
+  const std::vector<ErrorCode> errors =
+      co_await send_marker(marker, delivery.leader, delivery.partitions);
   delivery.done.reserve(errors.size());
   for (std::size_t i = 0; i < errors.size(); ++i) {
     (is_done(errors[i]) ? delivery.done : delivery.left).push_back(delivery.partitions[i]);
@@ -105,8 +106,9 @@ Task<> MarkerSender::deliver(const machine::Marker& marker, Delivery& delivery) 
   }
 }
 
-Task<std::vector<ErrorCode>> MarkerSender::ask(const machine::Marker& marker, BrokerId broker,
-                                               const Partitions& partitions) {
+Task<std::vector<ErrorCode>> MarkerSender::send_marker(const machine::Marker& marker,
+                                                       BrokerId broker,
+                                                       const Partitions& partitions) {
   const Instant deadline = shard_.clock().now() + marker_request_timeout;
   if (broker == config_.node_id) co_return co_await here_.write(marker, partitions, deadline);
   std::vector<ErrorCode> errors(partitions.size(), ErrorCode::network_exception);
@@ -127,9 +129,9 @@ Task<std::vector<ErrorCode>> MarkerSender::ask(const machine::Marker& marker, Br
     to.topics.back().partition_indexes.push_back(one.partition.value());
   }
   const auto peer = brokers_.to(broker, {at->host, at->port});
-  const auto answer = co_await peer->call_by(std::move(request), std::nullopt, deadline);
-  if (!answer || answer->markers.empty()) co_return errors;
-  for (const auto& topic : answer->markers.front().topics) {
+  const auto response = co_await peer->call_by(std::move(request), std::nullopt, deadline);
+  if (!response || response->markers.empty()) co_return errors;
+  for (const auto& topic : response->markers.front().topics) {
     for (const auto& partition : topic.partitions) {
       const TopicPartition one{topic.name, PartitionIndex(partition.partition_index)};
       const auto found = std::ranges::lower_bound(partitions, one);

@@ -36,10 +36,10 @@ bool is_relied_on(const Request& request, const Reply& reply) {
 }
 
 /// Converts an error to a reply of the expected type.
-template <class Answer>
-Answer reply_as(Result<Reply> reply) {
-  if (reply) return std::get<Answer>(*std::move(reply));
-  return Answer{coordinator_error(reply.error().code)};
+template <class Alternative>
+Alternative reply_as(Result<Reply> reply) {
+  if (reply) return std::get<Alternative>(*std::move(reply));
+  return Alternative{coordinator_error(reply.error().code)};
 }
 
 }  // namespace
@@ -134,14 +134,14 @@ bool TransactionCoordinator::is_ready_for(std::string_view transactional_id) con
   return led && led->actor->check();
 }
 
-Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Request request,
-                                                Duration patience) {
+Task<Result<Reply>> TransactionCoordinator::submit(std::string transactional_id, Request request,
+                                                   Duration timeout) {
   for (int tries = 0; tries < most_tries_for_an_id; ++tries) {
     CO_TRY(const auto led, actors_.of(transactional_id, image_.get()));
     const auto actor = led.actor;
-    Actors::Actor::Input input = [transactional_id, request, patience](
+    Actors::Actor::Input input = [transactional_id, request, timeout](
                                      Machine& machine, RequestId id, Now now, Random&) {
-      return machine.ask(id, transactional_id, request, now, patience);
+      return machine.submit(id, transactional_id, request, now, timeout);
     };
     const Offset end_before = led.partition->log().log_end();
     CO_TRY(Reply reply, co_await actor->perform(std::move(input)));
@@ -168,12 +168,12 @@ Task<Result<Reply>> TransactionCoordinator::ask(std::string transactional_id, Re
 Task<Granted> TransactionCoordinator::take_over(std::string transactional_id,
                                                 InitProducerId request) {
   co_return reply_as<Granted>(
-      co_await ask(std::move(transactional_id), std::move(request), marker_wait));
+      co_await submit(std::move(transactional_id), std::move(request), marker_wait));
 }
 
 Task<Granted> TransactionCoordinator::end(std::string transactional_id, End request) {
   co_return reply_as<Granted>(
-      co_await ask(std::move(transactional_id), std::move(request), marker_wait));
+      co_await submit(std::move(transactional_id), std::move(request), marker_wait));
 }
 
 /// A partition that is missing from the image would count as deleted and get no marker, so its
@@ -186,15 +186,15 @@ bool TransactionCoordinator::knows(const std::vector<TopicPartition>& partitions
 }
 
 Task<Added> TransactionCoordinator::add(std::string transactional_id, AddPartitions request,
-                                        Duration patience) {
+                                        Duration timeout) {
   if (!knows(request.partitions)) co_return Added{ErrorCode::unknown_topic_or_partition};
   co_return reply_as<Added>(
-      co_await ask(std::move(transactional_id), std::move(request), patience));
+      co_await submit(std::move(transactional_id), std::move(request), timeout));
 }
 
 Task<Added> TransactionCoordinator::verify(std::string transactional_id, Verify request) {
   co_return reply_as<Added>(
-      co_await ask(std::move(transactional_id), std::move(request), Duration(0)));
+      co_await submit(std::move(transactional_id), std::move(request), Duration(0)));
 }
 
 TransactionCoordinator::Described TransactionCoordinator::describe(

@@ -15,10 +15,10 @@ constexpr protocol::VersionRange between_brokers{4, 5};
 constexpr Duration verification_timeout = std::chrono::seconds(2);
 constexpr Duration pause_between_enquiries = std::chrono::milliseconds(5);
 
-std::vector<ErrorCode> errors_of(const transaction::Added& answer,
+std::vector<ErrorCode> errors_of(const transaction::Added& response,
                                  const std::vector<TopicPartition>& partitions) {
-  std::vector<ErrorCode> errors(partitions.size(), answer.error);
-  const transaction::Partitions missing(answer.missing.begin(), answer.missing.end());
+  std::vector<ErrorCode> errors(partitions.size(), response.error);
+  const transaction::Partitions missing(response.missing.begin(), response.missing.end());
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     if (missing.contains(partitions[i])) errors[i] = ErrorCode::transaction_abortable;
   }
@@ -58,17 +58,17 @@ TransactionEnquiries::TransactionEnquiries(runtime::Shard& shard, runtime::Netwo
           "kafka_server_addpartitionstotxnmanager_verificationfailurerate_count",
           "Partitions that failed transaction verification. Their batches were rejected.")) {}
 
-Task<std::vector<ErrorCode>> TransactionEnquiries::ask(std::shared_ptr<const metadata::Image> image,
-                                                       PartitionVerification enquiry) {
+Task<std::vector<ErrorCode>> TransactionEnquiries::verify_partitions(
+    std::shared_ptr<const metadata::Image> image, PartitionVerification enquiry) {
   const Instant began = shard_.clock().now();
-  std::vector<ErrorCode> errors = co_await ask_coordinator(std::move(image), enquiry);
+  std::vector<ErrorCode> errors = co_await query_coordinator(std::move(image), enquiry);
   times_.record(to_seconds(shard_.clock().now() - began));
   const auto confirmed = std::ranges::count(errors, ErrorCode::none);
   failures_.add(static_cast<double>(std::ssize(errors) - confirmed));
   co_return errors;
 }
 
-Task<std::vector<ErrorCode>> TransactionEnquiries::ask_coordinator(
+Task<std::vector<ErrorCode>> TransactionEnquiries::query_coordinator(
     std::shared_ptr<const metadata::Image> image, const PartitionVerification& enquiry) {
   const metadata::Topic* topic = image->topic(transactions_topic);
   if (!topic || topic->partition_count() == 0) {
@@ -78,11 +78,11 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_coordinator(
       topic->partition(machine::partition_for(enquiry.transactional_id, topic->partition_count()));
   const metadata::Broker* leader = partition ? image->broker(partition->leader) : nullptr;
   if (!leader) co_return enquiry.all(ErrorCode::coordinator_not_available);
-  if (leader->id == config_.node_id) co_return co_await ask_here(enquiry);
+  if (leader->id == config_.node_id) co_return co_await verify_locally(enquiry);
   const Instant deadline = shard_.clock().now() + verification_timeout;
   const Instant markers_written = shard_.clock().now() + marker_wait;
   for (;;) {
-    std::vector<ErrorCode> errors = co_await ask_there(*leader, enquiry, deadline);
+    std::vector<ErrorCode> errors = co_await verify_remotely(*leader, enquiry, deadline);
     // The previous transaction's markers are in flight, which usually takes milliseconds.
     const bool early =
         std::ranges::find(errors, ErrorCode::concurrent_transactions) != errors.end();
@@ -91,21 +91,21 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_coordinator(
   }
 }
 
-Task<std::vector<ErrorCode>> TransactionEnquiries::ask_here(const PartitionVerification& enquiry) {
+Task<std::vector<ErrorCode>> TransactionEnquiries::verify_locally(
+    const PartitionVerification& enquiry) {
   TransactionCoordinator& owner = here_.owner_of(enquiry.transactional_id);
-  auto ask = [&owner, &enquiry] {
+  auto query = [&owner, &enquiry] {
     const std::string& id = enquiry.transactional_id;
     return enquiry.rule == record::EpochRule::kept
                ? owner.verify(id, {enquiry.producer, enquiry.partitions})
                : owner.add(id, {enquiry.producer, enquiry.partitions, enquiry.rule});
   };
-  const transaction::Added answer = co_await runtime::call_on(shard_, owner.shard(), ask);
-  co_return errors_of(answer, enquiry.partitions);
+  const transaction::Added response = co_await runtime::call_on(shard_, owner.shard(), query);
+  co_return errors_of(response, enquiry.partitions);
 }
 
-Task<std::vector<ErrorCode>> TransactionEnquiries::ask_there(const metadata::Broker& coordinator,
-                                                             const PartitionVerification& enquiry,
-                                                             Instant deadline) {
+Task<std::vector<ErrorCode>> TransactionEnquiries::verify_remotely(
+    const metadata::Broker& coordinator, const PartitionVerification& enquiry, Instant deadline) {
   std::vector<ErrorCode> errors = enquiry.all(ErrorCode::network_exception);
   const auto* at = coordinator.endpoint(config_.inter_broker_listener_name);
   if (!at) co_return errors;
@@ -114,20 +114,21 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::ask_there(const metadata::Bro
   const auto version =
       peer->common_version(protocol::AddPartitionsToTxnRequest::api_key, between_brokers);
   if (!version) co_return enquiry.all(ErrorCode::none);
-  const auto answer = co_await peer->call_by(request_of(enquiry), *version, deadline);
-  if (!answer) co_return errors;
-  if (answer->error_code != ErrorCode::none) co_return enquiry.all(answer->error_code);
-  std::map<TopicPartition, ErrorCode> told;
-  for (const auto& one : answer->results_by_transaction) {
+  const auto response = co_await peer->call_by(request_of(enquiry), *version, deadline);
+  if (!response) co_return errors;
+  if (response->error_code != ErrorCode::none) co_return enquiry.all(response->error_code);
+  std::map<TopicPartition, ErrorCode> partition_errors;
+  for (const auto& one : response->results_by_transaction) {
     for (const auto& topic : one.topic_results) {
       for (const auto& partition : topic.results_by_partition) {
-        told[{topic.name, PartitionIndex(partition.partition_index)}] =
+        partition_errors[{topic.name, PartitionIndex(partition.partition_index)}] =
             partition.partition_error_code;
       }
     }
   }
   for (std::size_t i = 0; i < errors.size(); ++i) {
-    if (const auto found = told.find(enquiry.partitions[i]); found != told.end()) {
+    if (const auto found = partition_errors.find(enquiry.partitions[i]);
+        found != partition_errors.end()) {
       errors[i] = found->second;
     }
   }

@@ -36,29 +36,29 @@ runtime::Task<TxnOffsetCommitResponse> GroupCoordinator::commit_in_transaction(
     std::int16_t version, TxnOffsetCommitRequest request, Confirm confirm) {
   const auto led = actors_.of(request.group_id, image_.get());
   if (!led) co_return refuse_all(request, led.error().code);
-  const auto asked = std::make_shared<const TxnOffsetCommitRequest>(std::move(request));
-  const ProducerId producer(asked->producer_id);
-  const ProducerEpoch epoch(asked->producer_epoch);
+  const auto requested = std::make_shared<const TxnOffsetCommitRequest>(std::move(request));
+  const ProducerId producer(requested->producer_id);
+  const ProducerEpoch epoch(requested->producer_epoch);
   const auto rule =
       version >= first_that_adds_partitions ? record::EpochRule::raised : record::EpochRule::kept;
   const auto guard = led->partition->log().begin_transaction(
       {.producer = producer, .epoch = epoch, .sequence = 0, .rule = rule});
-  if (!guard) co_return refuse_all(*asked, guard.error().code);
+  if (!guard) co_return refuse_all(*requested, guard.error().code);
   if (*guard) {
     const ErrorCode refused = co_await confirm(led->partition->id());
-    if (refused != ErrorCode::none) co_return refuse_all(*asked, refused);
+    if (refused != ErrorCode::none) co_return refuse_all(*requested, refused);
   }
-  GroupActor::Input input = [asked, version, producer, epoch, guard = *guard,
+  GroupActor::Input input = [requested, version, producer, epoch, guard = *guard,
                              partition = led->partition](group::GroupMachine& machine, RequestId id,
                                                          Now now, Random&) {
     const auto open = partition->log().producers().check_transaction(producer, epoch, guard);
-    if (open) return machine.commit_in_transaction(id, version, *asked, now);
-    group::GroupMachine::Decision refusal;
-    refusal.answer(id, refuse_all(*asked, open.error().code));
-    return refusal;
+    if (open) return machine.commit_in_transaction(id, version, *requested, now);
+    group::GroupMachine::Decision rejection;
+    rejection.answer(id, refuse_all(*requested, open.error().code));
+    return rejection;
   };
   auto reply = co_await led->actor->perform(std::move(input));
-  if (!reply) co_return refuse_all(*asked, coordinator_error(reply.error().code));
+  if (!reply) co_return refuse_all(*requested, coordinator_error(reply.error().code));
   co_return std::get<TxnOffsetCommitResponse>(*std::move(reply));
 }
 

@@ -87,7 +87,8 @@ void OffsetTable::committed(Offset end) {
 
 // ---- fetching ----
 
-OffsetTable::FetchedGroup OffsetTable::tell(const AskedGroup& request, const Offsets& offsets) {
+OffsetTable::FetchedGroup OffsetTable::build_fetched_group(const RequestedGroup& request,
+                                                           const Offsets& offsets) {
   FetchedGroup reply;
   reply.group_id = request.group_id;
   const auto add = [](auto& partitions, PartitionIndex index, const CommittedOffset* offset) {
@@ -120,36 +121,36 @@ OffsetTable::FetchedGroup OffsetTable::tell(const AskedGroup& request, const Off
   return reply;
 }
 
-OffsetTable::FetchedGroup OffsetTable::fetch(const AskedGroup& request, Offset end,
+OffsetTable::FetchedGroup OffsetTable::fetch(const RequestedGroup& request, Offset end,
                                              Stability wanted) const {
   if (changed_at(request.group_id) < end) {
-    FetchedGroup told = tell(request, of(request.group_id));
-    if (wanted == Stability::stable) withhold_pending(told, request.topics.has_value());
-    return told;
+    FetchedGroup fetched = build_fetched_group(request, of(request.group_id));
+    if (wanted == Stability::stable) withhold_pending(fetched, request.topics.has_value());
+    return fetched;
   }
   Offsets earlier = of(request.group_id);
   for (const Replaced& replaced : std::views::reverse(replaced_)) {
     if (replaced.by < end) break;
     if (replaced.was.group == request.group_id) put(earlier, replaced.was);
   }
-  return tell(request, earlier);
+  return build_fetched_group(request, earlier);
 }
 
 /// A partition whose offset a transaction may change gets an error that consumers retry. A fetch of
 /// all topics also lists such partitions if they have no committed offset yet.
-void OffsetTable::withhold_pending(FetchedGroup& told, bool by_topic) const {
+void OffsetTable::withhold_pending(FetchedGroup& fetched, bool by_topic) const {
   const auto withhold = [](auto& partition) {
     partition.committed_offset = no_offset.value();
     partition.committed_leader_epoch = no_epoch.value();
     partition.metadata = "";
     partition.error_code = ErrorCode::unstable_offset_commit;
   };
-  for (const TopicPartition& pending : pending_.partitions_of(told.group_id)) {
+  for (const TopicPartition& pending : pending_.partitions_of(fetched.group_id)) {
     auto topic =
-        std::ranges::find(told.topics, pending.topic, [](const auto& t) { return t.name; });
-    if (topic == told.topics.end()) {
+        std::ranges::find(fetched.topics, pending.topic, [](const auto& t) { return t.name; });
+    if (topic == fetched.topics.end()) {
       if (by_topic) continue;
-      topic = told.topics.emplace(topic);
+      topic = fetched.topics.emplace(topic);
       topic->name = pending.topic;
     }
     auto partition = std::ranges::find(topic->partitions, pending.partition.value(),

@@ -13,11 +13,11 @@ namespace {
 constexpr ProducerEpoch first_epoch{0};
 constexpr std::int16_t level_with_epochs = 2;
 
-/// Whether `asking` is the stored producer as it was one epoch ago.
-bool was_before(const Producer& asking, const Transaction& stored) {
+/// Whether `requester` is the stored producer as it was one epoch ago.
+bool was_before(const Producer& requester, const Transaction& stored) {
   const Producer& now = stored.producer;
-  if (asking.id == now.id) return asking.epoch + 1 == now.epoch;
-  return asking.id == stored.previous_producer && asking.epoch == last_epoch_given &&
+  if (requester.id == now.id) return requester.epoch + 1 == now.epoch;
+  return requester.id == stored.previous_producer && requester.epoch == last_epoch_given &&
          now.epoch == first_epoch;
 }
 
@@ -29,15 +29,17 @@ bool is_owner_before_bump(const Producer& known, const Transaction& stored) {
 }
 
 /// Returns none if the producer may add to the transaction or begin one.
-ErrorCode check_owner(const Producer& asking, const Transaction* known) {
-  if (!known || asking.id != known->successor().id) return ErrorCode::invalid_producer_id_mapping;
-  const bool is_current = asking == known->successor() || MUTANT("T4");
+ErrorCode check_owner(const Producer& requester, const Transaction* known) {
+  if (!known || requester.id != known->successor().id)
+    return ErrorCode::invalid_producer_id_mapping;
+  const bool is_current = requester == known->successor() || MUTANT("T4");
   return is_current ? ErrorCode::none : ErrorCode::producer_fenced;
 }
 
 }  // namespace
 
-bool TransactionMachine::answer(Decision& out, const Context& context, Request& request) const {
+bool TransactionMachine::try_respond(Decision& out, const Context& context,
+                                     Request& request) const {
   return std::visit([&](auto& one) { return decide(out, context, one); }, request);
 }
 

@@ -10,7 +10,7 @@ namespace cairn::transaction {
 namespace {
 
 constexpr std::size_t most_tombstones = 1'000;  // bounds one batch; the rest follows at once
-constexpr Duration pause_after_refusal = std::chrono::milliseconds(500);
+constexpr Duration rejection_backoff = std::chrono::milliseconds(500);
 constexpr Duration pause_of_sweep = std::chrono::seconds(10);
 constexpr Milliseconds without_end(std::numeric_limits<std::int32_t>::max());
 
@@ -88,9 +88,10 @@ TransactionMachine::Decision TransactionMachine::loaded(Now now) {
 
 // ---- pending requests ----
 
-TransactionMachine::Decision TransactionMachine::ask(RequestId id,
-                                                     const std::string& transactional_id,
-                                                     Request request, Now now, Duration patience) {
+TransactionMachine::Decision TransactionMachine::submit(RequestId id,
+                                                        const std::string& transactional_id,
+                                                        Request request, Now now,
+                                                        Duration timeout) {
   now_ = now;
   Decision out;
   const Transaction* known = find(transactional_id);
@@ -99,8 +100,8 @@ TransactionMachine::Decision TransactionMachine::ask(RequestId id,
   const bool comes_later = known && !known->is_decided() && live != live_.end() &&
                            !live->second.waiting.empty() &&
                            !std::holds_alternative<Verify>(request);
-  if (!comes_later && answer(out, {id, transactional_id, known, now}, request)) return out;
-  live_[transactional_id].waiting.push_back({id, std::move(request), now.instant + patience});
+  if (!comes_later && try_respond(out, {id, transactional_id, known, now}, request)) return out;
+  live_[transactional_id].waiting.push_back({id, std::move(request), now.instant + timeout});
   reschedule(transactional_id);
   return out;
 }
@@ -173,7 +174,7 @@ TransactionMachine::Decision TransactionMachine::expire(Now now) {
     abort_for(out, context, known->producer.epoch);
   } else if (may_write && live && !live->waiting.empty()) {
     Waiting& next = live->waiting.front();
-    if (answer(out, {next.id, *id, known, now}, next.request)) {
+    if (try_respond(out, {next.id, *id, known, now}, next.request)) {
       live->waiting.erase(live->waiting.begin());
     }
   }
@@ -192,7 +193,7 @@ TransactionMachine::Decision TransactionMachine::refused(const Decision& decisio
     if (!record.value) {
       deadlines_.arm("", now.instant + pause_of_sweep);
     } else if (live_.contains(id) || find(id)) {
-      live_[id].not_before = now.instant + pause_after_refusal;
+      live_[id].not_before = now.instant + rejection_backoff;
       reschedule(id);
     }
   }
@@ -221,25 +222,25 @@ void TransactionMachine::sweep(Decision& out, Now now) {
 
 protocol::DescribeTransactionsResponse::TransactionState TransactionMachine::describe(
     const std::string& id) const {
-  protocol::DescribeTransactionsResponse::TransactionState told;
-  told.transactional_id = id;
+  protocol::DescribeTransactionsResponse::TransactionState described;
+  described.transactional_id = id;
   const Transaction* known = find(id);
   if (!known) {
-    told.error_code = ErrorCode::transactional_id_not_found;
-    return told;
+    described.error_code = ErrorCode::transactional_id_not_found;
+    return described;
   }
-  told.transaction_state = to_string(known->state);
-  told.transaction_timeout_ms = static_cast<std::int32_t>(known->timeout.count());
-  told.transaction_start_time_ms = known->started;
-  told.producer_id = known->producer.id.value();
-  told.producer_epoch = known->producer.epoch.value();
+  described.transaction_state = to_string(known->state);
+  described.transaction_timeout_ms = static_cast<std::int32_t>(known->timeout.count());
+  described.transaction_start_time_ms = known->started;
+  described.producer_id = known->producer.id.value();
+  described.producer_epoch = known->producer.epoch.value();
   for (const TopicPartition& partition : known->partitions) {
-    if (told.topics.empty() || told.topics.back().topic != partition.topic) {
-      told.topics.emplace_back().topic = partition.topic;
+    if (described.topics.empty() || described.topics.back().topic != partition.topic) {
+      described.topics.emplace_back().topic = partition.topic;
     }
-    told.topics.back().partitions.push_back(partition.partition.value());
+    described.topics.back().partitions.push_back(partition.partition.value());
   }
-  return told;
+  return described;
 }
 
 std::vector<protocol::ListTransactionsResponse::TransactionState> TransactionMachine::list(

@@ -45,7 +45,8 @@ class NodeFetchSession {
 
   /// Takes the next request and returns its number. Fails with fetch_session_id_not_found,
   /// invalid_fetch_session_epoch or fetch_session_topic_id_error.
-  Result<std::uint64_t> advance(std::int32_t epoch, const FetchSessionTerms& asked, Instant now);
+  Result<std::uint64_t> advance(std::int32_t epoch, const FetchSessionTerms& requested,
+                                Instant now);
   bool is_closed() const { return closed_; }
   /// Sets of shards have one bit for each. Returns all that hold partitions of the session.
   std::uint64_t add_shards(std::uint64_t shards) { return shards_.fetch_or(shards) | shards; }
@@ -84,7 +85,8 @@ class FetchSessionCache {
   explicit FetchSessionCache(std::size_t slots) : slots_(slots) {}
 
   Session find(std::int32_t id) const;
-  /// As Kafka, evicts an idle session first, else the least one that the new one outranks.
+  /// A full cache evicts an idle session first, as in Kafka. Otherwise it evicts the session with
+  /// the lowest priority, if that is below the new session's. Followers rank first, then size.
   Opened open(FetchSessionTerms terms, std::size_t partitions, Random& random, Instant now);
   /// Returns the closed session; null if there is none.
   Session close(std::int32_t id);

@@ -53,8 +53,8 @@ class MarkerSender {
 
   runtime::Task<> bring(machine::Marker marker, Partitions to, CoordinatorEpoch epoch, Done done);
   runtime::Task<> deliver(const machine::Marker& marker, Delivery& delivery);
-  runtime::Task<std::vector<ErrorCode>> ask(const machine::Marker& marker, BrokerId broker,
-                                            const Partitions& partitions);
+  runtime::Task<std::vector<ErrorCode>> send_marker(const machine::Marker& marker, BrokerId broker,
+                                                    const Partitions& partitions);
   /// Partitions of deleted topics are listed under a special broker ID.
   std::map<BrokerId, Partitions> by_leader(const Partitions& partitions) const;
 

@@ -57,7 +57,7 @@ class TransactionCoordinator : public partition::PartitionListener {
   runtime::Task<transaction::Granted> end(std::string transactional_id, transaction::End request);
   runtime::Task<transaction::Added> add(std::string transactional_id,
                                         transaction::AddPartitions request,
-                                        Duration patience = marker_wait);
+                                        Duration timeout = marker_wait);
   runtime::Task<transaction::Added> verify(std::string transactional_id,
                                            transaction::Verify request);
   Described describe(const std::string& transactional_id) const;
@@ -73,8 +73,8 @@ class TransactionCoordinator : public partition::PartitionListener {
   using Machine = transaction::TransactionMachine;
   using Actors = LedActors<Machine>;
 
-  runtime::Task<Result<transaction::Reply>> ask(std::string transactional_id,
-                                                transaction::Request request, Duration patience);
+  runtime::Task<Result<transaction::Reply>> submit(std::string transactional_id,
+                                                   transaction::Request request, Duration timeout);
   bool knows(const std::vector<TopicPartition>& partitions) const;
   void send_markers(PartitionIndex index, std::vector<transaction::Decided> decided);
   transaction::Rules rules() const;

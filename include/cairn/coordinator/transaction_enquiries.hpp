@@ -32,17 +32,17 @@ class TransactionEnquiries {
 
   /// An error for each partition, in order: the coordinator's, or why it is unreachable. All
   /// partitions pass if the coordinator is too old to verify them.
-  runtime::Task<std::vector<ErrorCode>> ask(std::shared_ptr<const metadata::Image> image,
-                                            PartitionVerification enquiry);
+  runtime::Task<std::vector<ErrorCode>> verify_partitions(
+      std::shared_ptr<const metadata::Image> image, PartitionVerification enquiry);
   runtime::Task<> stop() { return brokers_.stop(); }
 
  private:
-  runtime::Task<std::vector<ErrorCode>> ask_coordinator(
+  runtime::Task<std::vector<ErrorCode>> query_coordinator(
       std::shared_ptr<const metadata::Image> image, const PartitionVerification& enquiry);
-  runtime::Task<std::vector<ErrorCode>> ask_here(const PartitionVerification& enquiry);
-  runtime::Task<std::vector<ErrorCode>> ask_there(const metadata::Broker& coordinator,
-                                                  const PartitionVerification& enquiry,
-                                                  Instant deadline);
+  runtime::Task<std::vector<ErrorCode>> verify_locally(const PartitionVerification& enquiry);
+  runtime::Task<std::vector<ErrorCode>> verify_remotely(const metadata::Broker& coordinator,
+                                                        const PartitionVerification& enquiry,
+                                                        Instant deadline);
 
   runtime::Shard& shard_;
   const config::ServerConfig& config_;

@@ -9,14 +9,14 @@ namespace cairn::group {
 
 /// `judge` gets the topic and the partition of the request.
 template <class Response, class Request, class Judge>
-Response answer_commit(const Request& request, Judge judge) {
+Response build_commit_response(const Request& request, Judge judge) {
   Response reply;
   for (const auto& topic : request.topics) {
-    auto& told = reply.topics.emplace_back();
-    told.name = topic.name;
-    told.topic_id = topic.topic_id;
+    auto& topic_result = reply.topics.emplace_back();
+    topic_result.name = topic.name;
+    topic_result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
-      auto& one = told.partitions.emplace_back();
+      auto& one = topic_result.partitions.emplace_back();
       one.partition_index = partition.partition_index;
       one.error_code = judge(topic, partition);
     }
@@ -26,7 +26,7 @@ Response answer_commit(const Request& request, Judge judge) {
 
 template <class Response, class Request>
 Response refuse_commit(const Request& request, ErrorCode why) {
-  return answer_commit<Response>(request, [why](const auto&, const auto&) { return why; });
+  return build_commit_response<Response>(request, [why](const auto&, const auto&) { return why; });
 }
 
 }  // namespace cairn::group

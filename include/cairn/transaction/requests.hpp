@@ -17,7 +17,7 @@ namespace cairn::transaction {
 struct InitProducerId {
   Milliseconds timeout{};
   std::optional<Producer> known{};    // its current ID and epoch, if it resumes
-  std::optional<ProducerId> fresh{};  // an unused id, if one was asked for
+  std::optional<ProducerId> fresh{};  // an unused id, if one was requested
 };
 
 /// Partitions become part of the transaction, which begins with the first.

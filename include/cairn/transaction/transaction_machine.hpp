@@ -50,9 +50,9 @@ class TransactionMachine {
 
   // ---- inputs
   Decision loaded(Now now);
-  /// `patience` limits the wait for the markers of the previous transaction.
-  Decision ask(RequestId id, const std::string& transactional_id, Request request, Now now,
-               Duration patience);
+  /// `timeout` limits the wait for the markers of the previous transaction.
+  Decision submit(RequestId id, const std::string& transactional_id, Request request, Now now,
+                  Duration timeout);
   /// Reports that these partitions of a Decided have their markers, or no longer exist.
   Decision marked(const std::string& transactional_id, Offset decided_at,
                   const std::vector<TopicPartition>& partitions, Now now);
@@ -88,7 +88,7 @@ class TransactionMachine {
 
   const Transaction* find(std::string_view id) const;
   /// Returns false if the request must wait for the previous transaction to end.
-  bool answer(Decision& out, const Context& context, Request& request) const;
+  bool try_respond(Decision& out, const Context& context, Request& request) const;
   bool decide(Decision& out, const Context& context, InitProducerId& request) const;
   bool decide(Decision& out, const Context& context, const AddPartitions& request) const;
   bool decide(Decision& out, const Context& context, const Verify& request) const;

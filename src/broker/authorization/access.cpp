@@ -29,9 +29,10 @@ bool Access::is_limited() const {
 }
 
 bool Access::may(AclOperation operation, AclResource type, std::string_view name) const {
-  const auto verdict = metadata::judge(config_.authorizer, *image_, asker(), operation, type, name);
+  const auto verdict =
+      metadata::judge(config_.authorizer, *image_, acl_caller(), operation, type, name);
   if (verdict.allowed) return true;
-  const std::string sentence = metadata::explain(verdict, asker(), operation, type, name);
+  const std::string sentence = metadata::explain(verdict, acl_caller(), operation, type, name);
   const std::string key = std::to_string(std::hash<std::string>()(sentence));  // names may be long
   const auto count =
       logged_denials_ != nullptr ? logged_denials_->to_log(key, cluster_denied, now_) : 1;
@@ -47,11 +48,11 @@ bool Access::may(AclOperation operation, AclResource type, std::string_view name
 }
 
 bool Access::might(AclOperation operation, AclResource type, std::string_view name) const {
-  return metadata::judge(config_.authorizer, *image_, asker(), operation, type, name).allowed;
+  return metadata::judge(config_.authorizer, *image_, acl_caller(), operation, type, name).allowed;
 }
 
 bool Access::may_write_any_topic() const {
-  return metadata::may_somewhere(config_.authorizer, *image_, asker(), AclOperation::write,
+  return metadata::may_somewhere(config_.authorizer, *image_, acl_caller(), AclOperation::write,
                                  AclResource::topic);
 }
 

@@ -60,7 +60,7 @@ class Access {
   DecidedBy decided_by() const { return by_; }
 
  private:
-  metadata::AclCaller asker() const {
+  metadata::AclCaller acl_caller() const {
     return {.principal = context_.caller.principal, .host = context_.caller.host};
   }
 

@@ -32,7 +32,7 @@ constexpr const char* denial_text(ErrorCode code) {
 template <class Response>
 struct Permit {
   /// The complete response. If it is set, the handler does not run.
-  std::optional<Response> refusal = {};
+  std::optional<Response> rejection = {};
   /// Completes or filters the handler's response; empty if that needs no change.
   std::function<void(Response&)> amend = {};
 };
@@ -90,10 +90,10 @@ void refuse_partitions(std::vector<Result>& results, const std::vector<Topic>& t
     result.name = topic.name;
     if constexpr (requires { result.topic_id = topic.topic_id; }) result.topic_id = topic.topic_id;
     const auto refuse = [&](std::int32_t partition) {
-      auto& answer = result.partitions.emplace_back();
-      answer.partition_index = partition;
-      answer.error_code = code;
-      complete(answer);
+      auto& outcome = result.partitions.emplace_back();
+      outcome.partition_index = partition;
+      outcome.error_code = code;
+      complete(outcome);
     };
     if constexpr (requires { topic.partition_indexes; }) {
       std::ranges::for_each(topic.partition_indexes, refuse);
@@ -116,7 +116,7 @@ PermitFor<Request> refuse_whole(ErrorCode code) {
   if constexpr (requires { response.error_message; }) {
     response.error_message = denial_text(code);
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 /// Requires one operation on the cluster for the whole request.

@@ -94,11 +94,12 @@ bool is_decided_here(const Access& access, const Resource& resource) {
 }
 
 /// Removes the unauthorized resources among those that `is_asked` selects, and rejects each.
-template <class Result, class Request, class IsAsked>
-std::vector<Result> refuse_resources(const Access& access, Request& request, IsAsked is_asked) {
+template <class Result, class Request, class IsRequested>
+std::vector<Result> refuse_resources(const Access& access, Request& request,
+                                     IsRequested is_requested) {
   std::vector<Result> refused;
   std::erase_if(request.resources, [&](const auto& resource) {
-    if (!is_asked(resource)) return false;
+    if (!is_requested(resource)) return false;
     const ErrorCode code = why_not_configure<Request>(access, resource);
     if (code == ErrorCode::none) return false;
     Result& result = refused.emplace_back();
@@ -114,10 +115,10 @@ std::vector<Result> refuse_resources(const Access& access, Request& request, IsA
 /// Adds one error result for each requested change.
 template <class Result>
 void refuse_each(std::vector<Result>& results, std::size_t count) {
-  Result refusal;
-  refusal.error_code = cluster_denied;
-  refusal.error_message = denial_text(cluster_denied);
-  results.assign(count, refusal);
+  Result rejection;
+  rejection.error_code = cluster_denied;
+  rejection.error_message = denial_text(cluster_denied);
+  results.assign(count, rejection);
 }
 
 template <class Request>
@@ -188,7 +189,7 @@ PermitFor<DescribeTopicPartitionsRequest> authorize(const Access& access,
   if (request.topics.empty()) {  // an empty list would request all topics
     Response response;
     refuse(response);
-    return {.refusal = std::move(response)};
+    return {.rejection = std::move(response)};
   }
   return {.amend = [show, refuse](Response& response) {
     show(response);
@@ -320,7 +321,7 @@ PermitFor<DescribeUserScramCredentialsRequest> authorize(
   auto refused = refuse_whole<DescribeUserScramCredentialsRequest>(cluster_denied);
   if (!request.users) return refused;
   for (const auto& user : *request.users) {
-    auto& result = refused.refusal->results.emplace_back();
+    auto& result = refused.rejection->results.emplace_back();
     result.user = user.name;
     result.error_code = cluster_denied;
   }
@@ -341,20 +342,20 @@ PermitFor<AlterUserScramCredentialsRequest> authorize(const Access& access,
     result.error_code = cluster_denied;
     result.error_message = denial_text(cluster_denied);
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 PermitFor<AlterClientQuotasRequest> authorize(const Access& access,
                                               AlterClientQuotasRequest& request, std::int16_t) {
   if (access.may_on_cluster(on_cluster<AlterClientQuotasRequest>)) return {};
-  return {.refusal =
+  return {.rejection =
               metadata::refuse_quotas(request, {cluster_denied, denial_text(cluster_denied)})};
 }
 
 PermitFor<DescribeClientQuotasRequest> authorize(const Access& access, DescribeClientQuotasRequest&,
                                                  std::int16_t) {
   auto permitted = need_on_cluster<DescribeClientQuotasRequest>(access);
-  if (permitted.refusal) permitted.refusal->entries.reset();
+  if (permitted.rejection) permitted.rejection->entries.reset();
   return permitted;
 }
 
@@ -363,7 +364,7 @@ PermitFor<CreateAclsRequest> authorize(const Access& access, CreateAclsRequest& 
   if (access.may_on_cluster(on_cluster<CreateAclsRequest>)) return {};
   CreateAclsResponse response;
   refuse_each(response.results, request.creations.size());
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 PermitFor<DeleteAclsRequest> authorize(const Access& access, DeleteAclsRequest& request,
@@ -371,7 +372,7 @@ PermitFor<DeleteAclsRequest> authorize(const Access& access, DeleteAclsRequest& 
   if (access.may_on_cluster(on_cluster<DeleteAclsRequest>)) return {};
   DeleteAclsResponse response;
   refuse_each(response.filter_results, request.filters.size());
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 /// Java's client expects every partition in the response, also beside a top-level error.
@@ -379,15 +380,15 @@ PermitFor<AlterPartitionReassignmentsRequest> authorize(const Access& access,
                                                         AlterPartitionReassignmentsRequest& request,
                                                         std::int16_t) {
   auto permitted = need_on_cluster<AlterPartitionReassignmentsRequest>(access);
-  if (!permitted.refusal) return permitted;
+  if (!permitted.rejection) return permitted;
   for (const auto& topic : request.topics) {
-    auto& result = permitted.refusal->responses.emplace_back();
+    auto& result = permitted.rejection->responses.emplace_back();
     result.name = topic.name;
     for (const auto& partition : topic.partitions) {
-      auto& answer = result.partitions.emplace_back();
-      answer.partition_index = partition.partition_index;
-      answer.error_code = cluster_denied;
-      answer.error_message = permitted.refusal->error_message;
+      auto& outcome = result.partitions.emplace_back();
+      outcome.partition_index = partition.partition_index;
+      outcome.error_code = cluster_denied;
+      outcome.error_message = permitted.rejection->error_message;
     }
   }
   return permitted;
@@ -398,17 +399,17 @@ PermitFor<ElectLeadersRequest> authorize(const Access& access, ElectLeadersReque
   if (access.may_on_cluster(on_cluster<ElectLeadersRequest>)) return {};
   ElectLeadersResponse response;
   response.error_code = cluster_denied;
-  if (!request.topic_partitions) return {.refusal = std::move(response)};
+  if (!request.topic_partitions) return {.rejection = std::move(response)};
   for (const auto& topic : *request.topic_partitions) {
     auto& result = response.replica_election_results.emplace_back();
     result.topic = topic.topic;
     for (const std::int32_t partition : topic.partitions) {
-      auto& answer = result.partition_result.emplace_back();
-      answer.partition_id = partition;
-      answer.error_code = cluster_denied;
+      auto& outcome = result.partition_result.emplace_back();
+      outcome.partition_id = partition;
+      outcome.error_code = cluster_denied;
     }
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 }  // namespace cairn::broker

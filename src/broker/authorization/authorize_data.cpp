@@ -40,12 +40,12 @@ std::vector<ProduceResponse::TopicProduceResponse> refuse_records(
     result.name = topic.name;
     result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partition_data) {
-      auto& answer = result.partition_responses.emplace_back();
-      answer.index = partition.index;
-      answer.error_code = code;
-      answer.base_offset = -1;
-      answer.log_append_time_ms = -1;
-      answer.log_start_offset = -1;
+      auto& outcome = result.partition_responses.emplace_back();
+      outcome.index = partition.index;
+      outcome.error_code = code;
+      outcome.base_offset = -1;
+      outcome.log_append_time_ms = -1;
+      outcome.log_start_offset = -1;
     }
   }
   return refused;
@@ -64,12 +64,12 @@ std::vector<FetchResponse::FetchableTopicResponse> refuse_fetches(
     result.topic = topic.topic;
     result.topic_id = topic.topic_id;
     for (const auto& partition : topic.partitions) {
-      auto& answer = result.partitions.emplace_back();
-      answer.partition_index = partition.partition;
-      answer.error_code = code;
-      answer.high_watermark = answer.last_stable_offset = answer.log_start_offset = -1;
-      answer.preferred_read_replica = -1;
-      answer.records.emplace();
+      auto& outcome = result.partitions.emplace_back();
+      outcome.partition_index = partition.partition;
+      outcome.error_code = code;
+      outcome.high_watermark = outcome.last_stable_offset = outcome.log_start_offset = -1;
+      outcome.preferred_read_replica = -1;
+      outcome.records.emplace();
     }
   }
   return refused;
@@ -84,7 +84,7 @@ PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& reques
     ProduceResponse response;
     response.responses =
         refuse_records(request.topic_data, ErrorCode::transactional_id_authorization_failed);
-    return {.refusal = std::move(response)};
+    return {.rejection = std::move(response)};
   }
   const auto denied = take_out_topics(access, on_topic<ProduceRequest>, request.topic_data,
                                       &ProduceRequest::TopicProduceData::name);
@@ -107,7 +107,7 @@ PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, s
     } else {
       response.responses = refuse_fetches(request.topics, topic_denied);
     }
-    return {.refusal = std::move(response)};
+    return {.rejection = std::move(response)};
   }
   constexpr std::int32_t without_session = -1;
   const bool goes_on = request.session_id != 0 && request.session_epoch > 0;
@@ -117,7 +117,7 @@ PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, s
   if (goes_on) {
     FetchResponse response;
     response.error_code = ErrorCode::fetch_session_id_not_found;
-    return {.refusal = std::move(response)};
+    return {.rejection = std::move(response)};
   }
   request.session_id = 0;
   request.session_epoch = without_session;
@@ -133,7 +133,7 @@ PermitFor<ListOffsetsRequest> authorize(const Access& access, ListOffsetsRequest
   if (denied.empty()) return {};
   return {.amend = [denied](ListOffsetsResponse& response) {
     refuse_partitions(response.topics, denied, topic_denied,
-                      [](auto& answer) { answer.timestamp = answer.offset = -1; });
+                      [](auto& result) { result.timestamp = result.offset = -1; });
   }};
 }
 
@@ -149,9 +149,9 @@ PermitFor<OffsetForLeaderEpochRequest> authorize(const Access& access,
       auto& result = response.topics.emplace_back();
       result.topic = topic.topic;
       for (const auto& partition : topic.partitions) {
-        auto& answer = result.partitions.emplace_back();
-        answer.partition = partition.partition;
-        answer.error_code = topic_denied;
+        auto& outcome = result.partitions.emplace_back();
+        outcome.partition = partition.partition;
+        outcome.error_code = topic_denied;
       }
     }
   }};
@@ -164,7 +164,7 @@ PermitFor<DeleteRecordsRequest> authorize(const Access& access, DeleteRecordsReq
   if (denied.empty()) return {};
   return {.amend = [denied](DeleteRecordsResponse& response) {
     refuse_partitions(response.topics, denied, topic_denied,
-                      [](auto& answer) { answer.low_watermark = -1; });
+                      [](auto& result) { result.low_watermark = -1; });
   }};
 }
 
@@ -184,7 +184,7 @@ PermitFor<InitProducerIdRequest> authorize(const Access& access, InitProducerIdR
     InitProducerIdResponse response;
     response.error_code = code;
     response.producer_id = response.producer_epoch = -1;
-    return PermitFor<InitProducerIdRequest>{.refusal = std::move(response)};
+    return PermitFor<InitProducerIdRequest>{.rejection = std::move(response)};
   };
   if (!request.transactional_id) {
     const bool allowed = access.might_on_cluster(on_cluster<InitProducerIdRequest>) ||
@@ -212,13 +212,13 @@ PermitFor<AlterReplicaLogDirsRequest> authorize(const Access& access,
       auto& result = response.results.emplace_back();
       result.topic_name = topic.name;
       for (const std::int32_t partition : topic.partitions) {
-        auto& answer = result.partitions.emplace_back();
-        answer.partition_index = partition;
-        answer.error_code = cluster_denied;
+        auto& outcome = result.partitions.emplace_back();
+        outcome.partition_index = partition;
+        outcome.error_code = cluster_denied;
       }
     }
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 }  // namespace cairn::broker

@@ -23,7 +23,7 @@ bool may_use_id(const Access& access, const std::string& id) {
   return access.may(on_transactional_id<Request>, AclResource::transactional_id, id);
 }
 
-constexpr auto without_offset = [](auto& answer) { answer.committed_offset = -1; };
+constexpr auto without_offset = [](auto& response) { response.committed_offset = -1; };
 
 /// Requires an operation on the group, for APIs with a single top-level error code.
 template <class Request>
@@ -31,14 +31,14 @@ PermitFor<Request> need_group(const Access& access, const Request& request) {
   if (may_use_group<Request>(access, request.group_id)) return {};
   typename Request::Response response;
   response.error_code = group_denied;
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 template <class Request>
 PermitFor<Request> refuse_all_commits(const Request& request, ErrorCode code) {
   typename Request::Response response;
   refuse_partitions(response.topics, request.topics, code);
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 template <class Request>
@@ -100,13 +100,13 @@ PermitFor<FindCoordinatorRequest> authorize(const Access& access, FindCoordinato
     if (may_see(request.key)) return {};
     response.error_code = code;
     response.node_id = response.port = -1;
-    return {.refusal = std::move(response)};
+    return {.rejection = std::move(response)};
   }
   const auto denied = take_out(request.coordinator_keys, may_see);
   if (denied.empty()) return {};
-  return {.amend = [denied, code](FindCoordinatorResponse& answer) {
+  return {.amend = [denied, code](FindCoordinatorResponse& result) {
     for (const std::string& key : denied) {
-      auto& coordinator = answer.coordinators.emplace_back();
+      auto& coordinator = result.coordinators.emplace_back();
       coordinator.key = key;
       coordinator.error_code = code;
       coordinator.node_id = coordinator.port = -1;
@@ -148,7 +148,7 @@ PermitFor<OffsetFetchRequest> authorize(const Access& access, OffsetFetchRequest
       response.error_code = group_denied;
       refuse_partitions(response.topics, request.topics.value_or(std::vector<OldTopic>()),
                         group_denied, without_offset);
-      return {.refusal = std::move(response)};
+      return {.rejection = std::move(response)};
     }
     const auto amend = permit_offsets<OldTopic, OffsetFetchResponse::OffsetFetchResponseTopic>(
         access, request.topics);
@@ -187,7 +187,7 @@ PermitFor<OffsetDeleteRequest> authorize(const Access& access, OffsetDeleteReque
   if (!may_use_group<OffsetDeleteRequest>(access, request.group_id)) {
     OffsetDeleteResponse response;
     response.error_code = group_denied;
-    return {.refusal = std::move(response)};
+    return {.rejection = std::move(response)};
   }
   const auto denied = take_out(request.topics, [&](const Topic& topic) {
     return may_on_topic(access, on_topic<OffsetDeleteRequest>, topic, &Topic::name);
@@ -265,15 +265,15 @@ PermitFor<AddPartitionsToTxnRequest> authorize(const Access& access,
     auto& result = response.results_by_topic_v3_and_below.emplace_back();
     result.name = topic.name;
     for (const std::int32_t partition : topic.partitions) {
-      auto& answer = result.results_by_partition.emplace_back();
-      answer.partition_index = partition;
-      answer.partition_error_code = !owns_id ? id_denied
-                                    : denied.contains(topic.name)
-                                        ? topic_denied
-                                        : ErrorCode::operation_not_attempted;
+      auto& outcome = result.results_by_partition.emplace_back();
+      outcome.partition_index = partition;
+      outcome.partition_error_code = !owns_id ? id_denied
+                                     : denied.contains(topic.name)
+                                         ? topic_denied
+                                         : ErrorCode::operation_not_attempted;
     }
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 PermitFor<AddOffsetsToTxnRequest> authorize(const Access& access, AddOffsetsToTxnRequest& request,
@@ -286,7 +286,7 @@ PermitFor<AddOffsetsToTxnRequest> authorize(const Access& access, AddOffsetsToTx
   } else {
     return {};
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 PermitFor<EndTxnRequest> authorize(const Access& access, EndTxnRequest& request, std::int16_t) {
@@ -295,7 +295,7 @@ PermitFor<EndTxnRequest> authorize(const Access& access, EndTxnRequest& request,
   }
   EndTxnResponse response;
   response.error_code = id_denied;
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 /// ALTER lets administrators end hanging transactions.
@@ -309,7 +309,7 @@ PermitFor<WriteTxnMarkersRequest> authorize(const Access& access, WriteTxnMarker
     result.producer_id = marker.producer_id;
     refuse_partitions(result.topics, marker.topics, cluster_denied);
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 PermitFor<TxnOffsetCommitRequest> authorize(const Access& access, TxnOffsetCommitRequest& request,

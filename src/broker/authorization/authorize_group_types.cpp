@@ -58,10 +58,10 @@ template <class Request>
 PermitFor<Request> permit_heartbeat(const Access& access, const Request& request,
                                     const TopicNames& topics) {
   if (!access.may(on_group<Request>, AclResource::group, request.group_id)) {
-    return {.refusal = typename Request::Response{.error_code = no_group_access}};
+    return {.rejection = typename Request::Response{.error_code = no_group_access}};
   }
   if (may_see_topics(access, topics)) return {};
-  return {.refusal = typename Request::Response{.error_code = topic_denied}};
+  return {.rejection = typename Request::Response{.error_code = topic_denied}};
 }
 
 template <class Request>

@@ -17,8 +17,8 @@ PermitFor<CreateDelegationTokenRequest> authorize(const Access& access,
       request.owner_principal_type.value_or("") + ":" + *request.owner_principal_name;
   constexpr AclOperation create = needed_on<CreateDelegationTokenRequest, AclResource::user>;
   if (owner == requester || access.may(create, AclResource::user, owner)) return {};
-  return {.refusal = metadata::refuse_token(requester, request,
-                                            ErrorCode::delegation_token_authorization_failed)};
+  return {.rejection = metadata::refuse_token(requester, request,
+                                              ErrorCode::delegation_token_authorization_failed)};
 }
 
 PermitFor<DescribeDelegationTokenRequest> authorize(const Access& access,

@@ -59,7 +59,7 @@ PermitFor<Request> authorize(const Access& access, Request& request, std::int16_
                                                     .error_message = denial_text(cluster_denied)});
     }
   }
-  return {.refusal = std::move(response)};
+  return {.rejection = std::move(response)};
 }
 
 }  // namespace cairn::broker

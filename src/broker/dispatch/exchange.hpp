@@ -78,14 +78,14 @@ class ExchangeOf final : public Exchange {
     if constexpr (PermittedByBroker<Request>) {
       if (detail::open_limited_access(access_, broker, context)) {
         PermitFor<Request> permit = authorize(*access_, request_, context.version);
-        if (permit.refusal) {
-          response_ = *std::move(permit.refusal);
+        if (permit.rejection) {
+          response_ = *std::move(permit.rejection);
           return {};
         }
         amend_ = std::move(permit.amend);
       }
     }
-    handler_ = answer(broker, context, std::move(request_));
+    handler_ = route_request(broker, context, std::move(request_));
     return handler_.end();
   }
 

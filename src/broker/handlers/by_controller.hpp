@@ -14,7 +14,7 @@ template <class Request>
 inline constexpr auto decided_by = nullptr;
 /// Served by this node's controller.
 template <class Request>
-inline constexpr auto answered_by = nullptr;
+inline constexpr auto controller_method = nullptr;
 
 template <>
 inline constexpr auto decided_by<protocol::AddRaftVoterRequest> =
@@ -57,37 +57,37 @@ inline constexpr auto decided_by<protocol::UpdateFeaturesRequest> =
     &controller::Controller::update_features;
 
 template <>
-inline constexpr auto answered_by<protocol::AllocateProducerIdsRequest> =
+inline constexpr auto controller_method<protocol::AllocateProducerIdsRequest> =
     &controller::Controller::allocate_producer_ids;
 template <>
-inline constexpr auto answered_by<protocol::AlterPartitionRequest> =
+inline constexpr auto controller_method<protocol::AlterPartitionRequest> =
     &controller::Controller::alter_partition;
 template <>
-inline constexpr auto answered_by<protocol::AssignReplicasToDirsRequest> =
+inline constexpr auto controller_method<protocol::AssignReplicasToDirsRequest> =
     &controller::Controller::assign_replicas_to_dirs;
 template <>
-inline constexpr auto answered_by<protocol::BeginQuorumEpochRequest> =
+inline constexpr auto controller_method<protocol::BeginQuorumEpochRequest> =
     &controller::Controller::begin_quorum_epoch;
 template <>
-inline constexpr auto answered_by<protocol::BrokerHeartbeatRequest> =
+inline constexpr auto controller_method<protocol::BrokerHeartbeatRequest> =
     &controller::Controller::broker_heartbeat;
 template <>
-inline constexpr auto answered_by<protocol::BrokerRegistrationRequest> =
+inline constexpr auto controller_method<protocol::BrokerRegistrationRequest> =
     &controller::Controller::register_broker;
 template <>
-inline constexpr auto answered_by<protocol::ControllerRegistrationRequest> =
+inline constexpr auto controller_method<protocol::ControllerRegistrationRequest> =
     &controller::Controller::register_controller;
 template <>
-inline constexpr auto answered_by<protocol::EndQuorumEpochRequest> =
+inline constexpr auto controller_method<protocol::EndQuorumEpochRequest> =
     &controller::Controller::end_quorum_epoch;
 template <>
-inline constexpr auto answered_by<protocol::FetchSnapshotRequest> =
+inline constexpr auto controller_method<protocol::FetchSnapshotRequest> =
     &controller::Controller::fetch_snapshot;
 template <>
-inline constexpr auto answered_by<protocol::UpdateRaftVoterRequest> =
+inline constexpr auto controller_method<protocol::UpdateRaftVoterRequest> =
     &controller::Controller::update_raft_voter;
 template <>
-inline constexpr auto answered_by<protocol::VoteRequest> = &controller::Controller::vote;
+inline constexpr auto controller_method<protocol::VoteRequest> = &controller::Controller::vote;
 
 template <class Request>
   requires(decided_by<Request> != nullptr)
@@ -97,14 +97,14 @@ runtime::Task<typename Request::Response> handle(Broker& broker, const RequestCo
 }
 
 template <class Request>
-  requires(answered_by<Request> != nullptr)
+  requires(controller_method<Request> != nullptr)
 runtime::Task<typename Request::Response> handle(Broker& broker, const RequestContext& context,
                                                  Request request) {
-  using Method = decltype(answered_by<Request>);
+  using Method = decltype(controller_method<Request>);
   if constexpr (std::is_invocable_v<Method, controller::Controller&, Request, std::int16_t>) {
-    return ask_controller(broker, answered_by<Request>, std::move(request), context.version);
+    return ask_controller(broker, controller_method<Request>, std::move(request), context.version);
   } else {
-    return ask_controller(broker, answered_by<Request>, std::move(request));
+    return ask_controller(broker, controller_method<Request>, std::move(request));
   }
 }
 

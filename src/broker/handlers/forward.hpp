@@ -82,7 +82,7 @@ runtime::Task<typename Request::Response> decide(const config::ServerConfig& con
   access.record_denials_on(controller.shard());
   PermitFor<Request> permitted;
   if (access.is_limited()) permitted = authorize(access, request, context.version);
-  if (permitted.refusal) co_return *std::move(permitted.refusal);
+  if (permitted.rejection) co_return *std::move(permitted.rejection);
   typename Request::Response response;
   if constexpr (std::is_invocable_v<Method, controller::Controller&, Request, std::int16_t>) {
     response = co_await (controller.*method)(std::move(request), context.version);

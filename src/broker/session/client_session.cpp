@@ -147,7 +147,7 @@ runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
                                      .detail = step.why});
     service_->count_login(false);
   }
-  if (step.then == answer) {
+  if (step.then == respond) {
     if (login_->is_done()) {
       principal_ = login_->principal();
       service_->count_login(true);
@@ -157,7 +157,7 @@ runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
   }
   if (step.then == end_later) {
     runtime::Clock& clock = service_->broker().shard.clock();
-    co_await clock.sleep_for(service_->login_rules()->refusal_delay);
+    co_await clock.sleep_for(service_->login_rules()->rejection_delay);
   }
   co_return Reply{.frame = std::move(step.frame), .close = true};
 }
@@ -177,8 +177,8 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
     if (api.key != protocol::ApiKey::api_versions) {
       co_return refuse_unsupported(*header, "unsupported API version");
     }
-    Served refusal = detail::encode(unsupported_api_versions(), 0, header->correlation_id);
-    co_return Reply{.frame = std::move(refusal.frame), .close = false};
+    Served rejection = detail::encode(unsupported_api_versions(), 0, header->correlation_id);
+    co_return Reply{.frame = std::move(rejection.frame), .close = false};
   }
 
   ProduceOrder* const order = kept_.produce_order.get();
@@ -189,7 +189,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   const Instant begun = service_->broker().now();
   RequestTimes times{.queued = begun - request.received};
   RequestContext context = context_of(*header);
-  context.answer_before = answered_;
+  context.answer_before = responded_at_;
   context.resources.answer = request.answer;
   context.resources.sends_files = request.sends_files;
   context.resources.release = [&request] { request.release(); };
@@ -208,8 +208,8 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
       co_await serve_route(*route, service_->broker(), context, software_, reader.rest());
   if (!served) co_return refuse(&*header, served.error().why);
   const std::size_t response_bytes = served->frame ? served->frame->size() : 0;
-  answered_ = service_->broker().now();
-  times.total = answered_ - request.received;
+  responded_at_ = service_->broker().now();
+  times.total = responded_at_ - request.received;
   const CountedApi counted{api, served->from_follower};
   metrics_->count(counted, context.version, request_bytes, response_bytes, times);
   count(context, request_bytes, response_bytes, served->pause);

@@ -21,7 +21,7 @@ class ClientSession : public transport::Session, private ListedConnection {
     service.broker().activity.connections.push_back(*this);
     kept_.on.resize(service.broker().shards.size());
     const SaslSession::Rules& rules = service.login_rules();
-    if (rules->asks_for_login()) login_.emplace(rules, service.broker().now());
+    if (rules->requires_authentication()) login_.emplace(rules, service.broker().now());
   }
   /// Called when the connection moves to the shard of `service`.
   void move_to(ListenerService& service, RequestMetrics& metrics) {
@@ -62,7 +62,7 @@ class ClientSession : public transport::Session, private ListedConnection {
     bool has_worked = false;  // it sent more than ApiVersions and Metadata requests
   };
 
-  Instant last_request() const override { return answered_; }
+  Instant last_request() const override { return responded_at_; }
   status::Connection describe() const override;
   void count(const RequestContext& context, std::size_t bytes_in, std::size_t bytes_out,
              Duration pause);
@@ -85,7 +85,7 @@ class ClientSession : public transport::Session, private ListedConnection {
   ConnectionState kept_;
   ClientQuotas account_;
   Usage usage_;
-  Instant answered_{};  // time of the latest response
+  Instant responded_at_{};  // time of the latest response
 };
 
 }  // namespace cairn::broker

@@ -20,7 +20,7 @@ constexpr std::size_t mark_size = 4;
 
 /// Sends the request as the node itself, which needs no ACL.
 template <class Method, class Request>
-Task<typename Request::Response> ask_as_node(Broker& broker, Method method, Request request) {
+Task<typename Request::Response> submit_as_node(Broker& broker, Method method, Request request) {
   constexpr Duration request_timeout = std::chrono::seconds(5);
   RequestContext context;
   context.api_key = Request::api_key;
@@ -120,7 +120,7 @@ Task<std::string> InitialUsers::store_credentials(Mechanism mechanism) {
                                                       added.salt, added.iterations);
   }
   if (request.upsertions.empty()) co_return "";
-  const auto response = co_await ask_as_node(
+  const auto response = co_await submit_as_node(
       broker_, &controller::Controller::alter_user_scram_credentials, std::move(request));
   co_return first_failure(response.results);
 }
@@ -139,7 +139,7 @@ Task<std::string> InitialUsers::mark_as_created() {
   entry.name = metadata::created_users_key;
   entry.config_operation = static_cast<std::int8_t>(config::AlterOperation::append);
   entry.value = fmt::format("{}", fmt::join(entries, ","));
-  const auto response = co_await ask_as_node(
+  const auto response = co_await submit_as_node(
       broker_, &controller::Controller::incremental_alter_configs, std::move(request));
   co_return first_failure(response.responses);
 }

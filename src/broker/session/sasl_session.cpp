@@ -39,7 +39,7 @@ protocol::OutgoingFrame bare_frame(BytesView bytes) {
 /// The cause is reported once per login: OAUTHBEARER knows it one step before it fails.
 SaslSession::Step SaslSession::after(const security::SaslStep& step, Then then,
                                      std::optional<protocol::OutgoingFrame> frame) {
-  std::string why = step.cause.empty() ? step.refusal : step.cause;
+  std::string why = step.cause.empty() ? step.rejection : step.cause;
   if (!why.empty() && std::exchange(is_refused_, true)) why.clear();
   return {.then = then, .frame = std::move(frame), .why = std::move(why), .user = attempted_};
 }
@@ -78,8 +78,9 @@ SaslSession::Step SaslSession::take(BytesView frame, std::shared_ptr<const metad
   if (key == ApiKey::sasl_authenticate && state_ == State::exchange) {
     return authenticate(*header, reader.rest(), now);
   }
-  const bool may_ask = state_ == State::start && key == ApiKey::api_versions;
-  if (may_ask && ++requests_before_ <= max_requests_before_login) return {.then = Then::serve};
+  const bool allows_api_versions = state_ == State::start && key == ApiKey::api_versions;
+  if (allows_api_versions && ++requests_before_ <= max_requests_before_login)
+    return {.then = Then::serve};
   if (state_ == State::done) return {.then = Then::end, .why = "SASL session expired"};
   return {.then = Then::end, .why = "client sent a request before SASL authentication"};
 }
@@ -120,7 +121,7 @@ SaslSession::Step SaslSession::choose_mechanism(const protocol::RequestHeader& h
   image_ = std::move(image);
   state_ = version == 0 ? State::bare_exchange : State::exchange;
   sasl_ = begin_exchange();
-  return {.then = Then::answer, .frame = std::move(frame)};
+  return {.then = Then::respond, .frame = std::move(frame)};
 }
 
 std::unique_ptr<security::SaslServer> SaslSession::begin_exchange() const {
@@ -175,7 +176,7 @@ security::SaslStep SaslSession::exchange(BytesView token, Instant now) {
     end = opened_ + metadata::time_left(token, opened_wall_);
   }
   if (!principal_.empty() && principal != principal_) {
-    return {.refusal =
+    return {.rejection =
                 fmt::format("Cannot change principals during re-authentication from {} to {}",
                             principal_, principal)};
   }
@@ -208,26 +209,26 @@ SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& heade
   if (!request) return {.then = Then::end, .why = request.error().why};
   security::SaslStep step = exchange(request->auth_bytes, now);
   protocol::SaslAuthenticateResponse response;
-  const bool refused = !step.refusal.empty();
+  const bool refused = !step.rejection.empty();
   if (refused) {
     response.error_code = ErrorCode::sasl_authentication_failed;
-    response.error_message = step.refusal;
+    response.error_message = step.rejection;
   }
-  response.auth_bytes = std::move(step.answer);
+  response.auth_bytes = std::move(step.response);
   if (is_done() && expires_) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*expires_ - now);
     response.session_lifetime_ms = std::max<std::int64_t>(left.count(), 1);  // 0 means no expiry
   }
-  return after(step, refused ? Then::end_later : Then::answer,
+  return after(step, refused ? Then::end_later : Then::respond,
                detail::encode(response, version, header.correlation_id).frame);
 }
 
 SaslSession::Step SaslSession::take_bare_token(BytesView token, Instant now) {
   security::SaslStep step = exchange(token, now);
-  if (!step.refusal.empty()) return after(step, Then::end_later, std::nullopt);
+  if (!step.rejection.empty()) return after(step, Then::end_later, std::nullopt);
   // sends no response
-  if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::answer};
-  return after(step, Then::answer, bare_frame(step.answer));
+  if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::respond};
+  return after(step, Then::respond, bare_frame(step.response));
 }
 
 }  // namespace cairn::broker

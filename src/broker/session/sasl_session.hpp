@@ -24,7 +24,7 @@ class SaslSession {
   struct Step {
     enum class Then : std::uint8_t {
       serve,      // an ordinary request
-      answer,     // send `frame` and continue
+      respond,    // send `frame` and continue
       end_later,  // after a failure: wait, send `frame` if any, and close
       end,        // close at once
     };

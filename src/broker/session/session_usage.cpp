@@ -31,7 +31,7 @@ status::Connection ClientSession::describe() const {
           .listener = service_->listener_name(),
           .port = peer_.port,
           .opened = timestamp_of(usage_.opened, clock),
-          .last_request = usage_.requests == 0 ? no_timestamp : timestamp_of(answered_, clock),
+          .last_request = usage_.requests == 0 ? no_timestamp : timestamp_of(responded_at_, clock),
           .requests = usage_.requests,
           .bytes_in = usage_.bytes_in,
           .bytes_out = usage_.bytes_out,

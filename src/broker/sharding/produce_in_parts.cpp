@@ -21,7 +21,7 @@ runtime::Task<> append_in_turn(SentPart<ProduceRequest> part, KeptOnShard& kept)
     turn.reset();
     notify_request();
   };
-  part.answer = co_await handle(part.there, part.context, std::move(part.request));
+  part.response = co_await handle(part.there, part.context, std::move(part.request));
 }
 
 KeptOnShard& kept_on(const Broker& shard, const RequestContext& context) {
@@ -46,9 +46,9 @@ runtime::Task<ProduceResponse> send_in_order(Broker& here, const RequestContext&
   // By reference: a copy of the lambda would cost an allocation.
   ScatterGather whole(here, context, parts.size(), std::cref(note_appended));
   context.let_next_start();  // takes effect when this task suspends, after the parts are sent
-  ProduceResponse answer = co_await send_out(whole, parts, send);
+  ProduceResponse response = co_await send_out(whole, parts, send);
   note_appended();
-  co_return answer;
+  co_return response;
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ struct SentPart {
   Broker& there;
   RequestContext& context;
   Request& request;
-  typename Request::Response& answer;
+  typename Request::Response& response;
 };
 
 /// Runs on the part's shard.
@@ -71,7 +71,7 @@ runtime::Task<> serve_part(SentPart<Request> part) {
   if (part.there.request_memory != nullptr) {
     part.context.resources.answer = &memory.emplace(*part.there.request_memory);
   }
-  part.answer = co_await handle(part.there, part.context, std::move(part.request));
+  part.response = co_await handle(part.there, part.context, std::move(part.request));
 }
 
 /// `serve(part)` runs on the shard of the part.
@@ -91,17 +91,17 @@ using PartResponses =
 template <class Request, class Send>
 runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<Request>& parts,
                                                    Send send) {
-  PartResponses<typename Request::Response> answers(parts.size());
+  PartResponses<typename Request::Response> responses(parts.size());
   const auto crossing = [&](std::size_t i) {
     const int shard = parts[i].shard;
     return send(SentPart<Request>{.there = *whole.here().shards[static_cast<std::size_t>(shard)],
                                   .context = whole.context_for(i, shard),
                                   .request = parts[i].request,
-                                  .answer = answers[i]});
+                                  .response = responses[i]});
   };
   if (parts.size() == 1) {
     co_await crossing(0);
-    co_return std::move(answers[0]);
+    co_return std::move(responses[0]);
   }
   // The local part starts last, so that the other shards work in parallel with it.
   std::vector<runtime::Task<>> crossings;
@@ -111,13 +111,13 @@ runtime::Task<typename Request::Response> send_out(ScatterGather& whole, Parts<R
     }
   }
   co_await runtime::do_all(whole.here().shard.context(), std::move(crossings));
-  if constexpr (requires { merge(answers[0], std::move(answers[0])); }) {
-    for (std::size_t i = 1; i < answers.size(); ++i) merge(answers[0], std::move(answers[i]));
+  if constexpr (requires { merge(responses[0], std::move(responses[0])); }) {
+    for (std::size_t i = 1; i < responses.size(); ++i) merge(responses[0], std::move(responses[i]));
   }
-  if constexpr (requires { restore_order(answers[0], parts[0].order); }) {
-    restore_order(answers[0], parts[0].order);
+  if constexpr (requires { restore_order(responses[0], parts[0].order); }) {
+    restore_order(responses[0], parts[0].order);
   }
-  co_return std::move(answers[0]);
+  co_return std::move(responses[0]);
 }
 
 template <class Request>
@@ -126,9 +126,9 @@ bool stays(const Broker& here, const Parts<Request>& parts) {
 }
 
 template <class Request>
-runtime::Task<typename Request::Response> answer_in_parts(Broker& here,
-                                                          const RequestContext& context,
-                                                          Parts<Request> parts) {
+runtime::Task<typename Request::Response> serve_in_parts(Broker& here,
+                                                         const RequestContext& context,
+                                                         Parts<Request> parts) {
   if (stays(here, parts)) {
     co_return co_await handle(here, context, std::move(parts.front().request));
   }
@@ -152,8 +152,9 @@ void note_owners(const RequestContext& context, const Parts<Request>& parts) {
 }
 
 template <class Request>
-runtime::Task<typename Request::Response> answer(Broker& broker, const RequestContext& context,
-                                                 Request request) {
+runtime::Task<typename Request::Response> route_request(Broker& broker,
+                                                        const RequestContext& context,
+                                                        Request request) {
   if constexpr (std::same_as<Request, protocol::FetchRequest>) {
     // Its handler sends reads to the shards, not sub-requests (scattered_read.hpp).
     static_assert(Request::routing == protocol::Routing::partition);
@@ -172,7 +173,7 @@ runtime::Task<typename Request::Response> answer(Broker& broker, const RequestCo
       const ShardOwners owners(broker.share, broker.image());
       Parts<Request> parts = split(std::move(request), owners);
       note_owners(context, parts);
-      return answer_in_parts(broker, context, std::move(parts));
+      return serve_in_parts(broker, context, std::move(parts));
     }
   }
   return handle(broker, context, std::move(request));

@@ -69,11 +69,11 @@ Parts<Request> split_by_partition(Request request, std::vector<Topic> Request::*
   std::vector<Topic> all = std::exchange(request.*topics, {});
   Parts<Request> parts;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    std::vector<Partition> asked = std::exchange(all[i].*partitions, {});
-    if (asked.empty()) {
+    std::vector<Partition> requested = std::exchange(all[i].*partitions, {});
+    if (requested.empty()) {
       (part_of(parts, owners.here(), request).request.*topics).push_back(std::move(all[i]));
     }
-    for (Partition& one : asked) {
+    for (Partition& one : requested) {
       Part<Request>& part = part_of(parts, owner(all[i], one), request);
       std::vector<Topic>& to = part.request.*topics;
       if (std::exchange(part.latest, i) != i) to.push_back(all[i]);

@@ -13,8 +13,9 @@
 namespace cairn::group {
 namespace {
 
-bool contradicts(const std::optional<std::string>& asked, const std::optional<std::string>& is) {
-  return asked && asked != is;
+bool contradicts(const std::optional<std::string>& requested,
+                 const std::optional<std::string>& is) {
+  return requested && requested != is;
 }
 
 ErrorCode check_sync(const ClassicGroup& group, const protocol::SyncGroupRequest& request) {

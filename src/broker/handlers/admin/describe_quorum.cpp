@@ -25,9 +25,9 @@ bool is_leaderless(const protocol::DescribeQuorumResponse& response) {
 runtime::Task<protocol::DescribeQuorumResponse> handle(Broker& broker,
                                                        const RequestContext& context,
                                                        protocol::DescribeQuorumRequest request) {
-  auto asking = on_active_controller(broker, &controller::Controller::describe_quorum, context,
-                                     std::move(request), leader_wait_timeout);
-  protocol::DescribeQuorumResponse response = co_await std::move(asking);
+  auto pending = on_active_controller(broker, &controller::Controller::describe_quorum, context,
+                                      std::move(request), leader_wait_timeout);
+  protocol::DescribeQuorumResponse response = co_await std::move(pending);
   // Controllers query each other on the controller listener, and must not wait for one another.
   if (context.caller.on_controller_listener || !is_leaderless(response)) co_return response;
   const std::string why = co_await ask_controller(broker, &controller::Controller::why_leaderless);

@@ -46,12 +46,12 @@ class Fetch {
               .by_id = context.version >= first_version_by_id} {}
 
   runtime::Task<FetchResponse> run() {
-    FetchPartitions asked =
+    FetchPartitions requested =
         partitions_of(request_, call_.by_id ? TopicsBy::id : TopicsBy::name, broker_.partitions);
-    const auto begun = co_await begin_session(asked.named.size());
+    const auto begun = co_await begin_session(requested.named.size());
     if (!begun) co_return FetchResponse{.error_code = begun.error().code};
-    call_.forgotten = std::move(asked.forgotten);
-    distribute(std::move(asked.named));
+    call_.forgotten = std::move(requested.forgotten);
+    distribute(std::move(requested.named));
     co_await wait_and_read();
     if (std::ranges::any_of(shards_, &ShardFetch::came_late)) co_await close_session();
     if (std::ranges::any_of(shards_, &ShardFetch::was_overtaken)) {
@@ -75,7 +75,7 @@ class Fetch {
   runtime::Task<Result<>> begin_session(std::size_t partitions) {
     if (context_.version < first_version_with_session) co_return Result<>{};
     // Taken before any wait, so that these are the ACLs that authorized the request.
-    const FetchSessionTerms asked = terms();
+    const FetchSessionTerms requested = terms();
     const std::int32_t id = request_.session_id;
     const std::int32_t epoch = request_.session_epoch;
     ConnectionState* const connection = context_.resources.kept;
@@ -84,7 +84,7 @@ class Fetch {
       if (epoch == NodeFetchSession::final_epoch) co_return Result<>{};
       call_.session = co_await runtime::call_on(broker_.shard, first_.shard, [&] {
         auto opened =
-            first_.fetch_sessions.open(asked, partitions, first_.shard.random(), first_.now());
+            first_.fetch_sessions.open(requested, partitions, first_.shard.random(), first_.now());
         drop_session_partitions(first_, opened.evicted);
         return std::move(opened.session);
       });
@@ -95,7 +95,7 @@ class Fetch {
                                                   [&] { return first_.fetch_sessions.find(id); });
       }
       if (call_.session == nullptr) co_return fail(ErrorCode::fetch_session_id_not_found);
-      CO_TRY(call_.number, call_.session->advance(epoch, asked, broker_.now()));
+      CO_TRY(call_.number, call_.session->advance(epoch, requested, broker_.now()));
     }
     if (connection != nullptr) connection->fetch_session = call_.session;
     co_return Result<>{};
@@ -227,9 +227,9 @@ runtime::Task<FetchResponse> handle(Broker& broker, const RequestContext& contex
                                     FetchRequest request) {
   if (context.caller
           .on_controller_listener) {  // the metadata log, for the quorum and its observers
-    auto asked =
+    auto requested =
         ask_controller(broker, &controller::Controller::fetch, std::move(request), context.version);
-    co_return co_await std::move(asked);
+    co_return co_await std::move(requested);
   }
   broker.traffic.fetch_requests.add();
   Fetch fetch(broker, context, request);

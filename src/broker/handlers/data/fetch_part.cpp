@@ -240,16 +240,16 @@ runtime::Task<> FetchPart::finish(std::size_t spare) {
 }
 
 void FetchPart::report(FetchedPartition& one, PartitionReader::Data data) {
-  const replication::FetchAnswer told{.has_records = data.records && !data.records->empty(),
-                                      .diverging = one.diverging.has_value(),
-                                      .redirects = one.nearer != no_broker,
-                                      .error = data.error_code,
-                                      .high_watermark = Offset(data.high_watermark),
-                                      .log_start = Offset(data.log_start_offset)};
-  const bool is_news = FetchSession::must_answer(one.in_session->asked, told);
-  if (told.has_records) {
+  const replication::FetchAnswer reported{.has_records = data.records && !data.records->empty(),
+                                          .diverging = one.diverging.has_value(),
+                                          .redirects = one.nearer != no_broker,
+                                          .error = data.error_code,
+                                          .high_watermark = Offset(data.high_watermark),
+                                          .log_start = Offset(data.log_start_offset)};
+  const bool is_news = FetchSession::must_answer(one.in_session->asked, reported);
+  if (reported.has_records) {
     one.in_session->asked.rank = {call_.number, after_all_named + one.position};
-  } else if (call_.session != nullptr && reader_.is_fully_reported(one, told)) {
+  } else if (call_.session != nullptr && reader_.is_fully_reported(one, reported)) {
     one.partition->watchers().add(*one.in_session);
     session_->rest(*one.in_session);
   }

@@ -169,13 +169,14 @@ runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_
 /// An out-of-sync follower is examined on every fetch, because joining the ISR depends on more than
 /// the log.
 bool PartitionReader::is_fully_reported(const FetchedPartition& one,
-                                        const replication::FetchAnswer& told) const {
-  if (told.error != ErrorCode::none || told.diverging || told.redirects || may_redirect_) {
+                                        const replication::FetchAnswer& reported) const {
+  if (reported.error != ErrorCode::none || reported.diverging || reported.redirects ||
+      may_redirect_) {
     return false;
   }
   const storage::PartitionLog& log = one.partition->log();
   return check(one) && one.what.fetch_offset == log.bound_of(bound_) &&
-         told.high_watermark == log.high_watermark() && told.log_start == log.log_start() &&
+         reported.high_watermark == log.high_watermark() && reported.log_start == log.log_start() &&
          (!is_follower() || one.partition->has_in_sync(BrokerId(replica_), one.what.fetch_offset));
 }
 

@@ -50,7 +50,8 @@ class PartitionReader {
   /// response. A failure is stored in `one.error`.
   runtime::Task<Data> read(FetchedPartition& one, std::int64_t left, bool first);
   /// Whether, after this response, the partition has nothing to report until it changes.
-  bool is_fully_reported(const FetchedPartition& one, const replication::FetchAnswer& told) const;
+  bool is_fully_reported(const FetchedPartition& one,
+                         const replication::FetchAnswer& reported) const;
 
  private:
   Result<> check(const FetchedPartition& one) const;

@@ -24,10 +24,10 @@ runtime::Task<Result<>> delete_share_state(Broker& broker, std::string group) {
   co_return Result<>{};
 }
 
-runtime::Task<> delete_group(Broker& broker, DeletedGroup& answer) {
-  const auto deleted = co_await delete_share_state(broker, answer.group_id);
-  answer.error_code = code_of(deleted);
-  if (deleted) answer = co_await broker.groups.delete_group(answer.group_id);
+runtime::Task<> delete_group(Broker& broker, DeletedGroup& result) {
+  const auto deleted = co_await delete_share_state(broker, result.group_id);
+  result.error_code = code_of(deleted);
+  if (deleted) result = co_await broker.groups.delete_group(result.group_id);
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ runtime::Task<protocol::DeleteGroupsResponse> handle(Broker& broker, const Reque
   protocol::DeleteGroupsResponse reply;
   for (std::string& group : request.groups_names)
     reply.results.push_back({.group_id = std::move(group)});
-  const auto serve = [&broker](DeletedGroup& answer) { return delete_group(broker, answer); };
+  const auto serve = [&broker](DeletedGroup& result) { return delete_group(broker, result); };
   co_await serve_concurrently(broker, reply.results, serve);
   co_return reply;
 }

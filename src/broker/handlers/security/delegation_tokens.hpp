@@ -40,9 +40,9 @@ template <ChangesToken Request>
 runtime::Task<typename Request::Response> handle(Broker& broker, const RequestContext& context,
                                                  Request request) {
   if (!may_request_tokens(context.caller)) co_return refuse_to_change(context.caller, request);
-  auto answer = on_active_controller(broker, &controller::Controller::change_token<Request>,
-                                     context, std::move(request));
-  co_return co_await std::move(answer);
+  auto response = on_active_controller(broker, &controller::Controller::change_token<Request>,
+                                       context, std::move(request));
+  co_return co_await std::move(response);
 }
 
 runtime::Task<protocol::DescribeDelegationTokenResponse> handle(

@@ -20,46 +20,49 @@ enum class Match : std::int8_t { exact = 0, unnamed = 1, any = 2 };
 constexpr std::string_view ip = "ip";
 constexpr std::string_view entity_types[] = {"user", "client-id", ip};
 
-struct Refusal {
+struct QuotaFilterError {
   ErrorCode code = ErrorCode::invalid_request;
   std::string message{};
 };
 
-std::optional<Refusal> check_match(const Component& component) {
+std::optional<QuotaFilterError> check_match(const Component& component) {
   switch (Match(component.match_type)) {
     case Match::exact:
       if (component.match) return std::nullopt;
-      return Refusal{.message =
-                         "Request specified MATCH_TYPE_EXACT, but set match string to null."};
+      return QuotaFilterError{
+          .message = "Request specified MATCH_TYPE_EXACT, but set match string to null."};
     case Match::unnamed:
     case Match::any:
       if (!component.match) return std::nullopt;
-      return Refusal{.message = fmt::format(
-                         "Request specified MATCH_TYPE_{}, but also specified a match string.",
-                         Match(component.match_type) == Match::any ? "SPECIFIED" : "DEFAULT")};
+      return QuotaFilterError{
+          .message =
+              fmt::format("Request specified MATCH_TYPE_{}, but also specified a match string.",
+                          Match(component.match_type) == Match::any ? "SPECIFIED" : "DEFAULT")};
   }
-  return Refusal{.message = fmt::format("Unknown match type {}", component.match_type)};
+  return QuotaFilterError{.message = fmt::format("Unknown match type {}", component.match_type)};
 }
 
-std::optional<Refusal> check(const std::vector<Component>& components) {
+std::optional<QuotaFilterError> check(const std::vector<Component>& components) {
   std::set<std::string_view> types;
   for (const Component& component : components) {
     const std::string& type = component.entity_type;
-    if (type.empty()) return Refusal{.message = "Invalid empty entity type."};
+    if (type.empty()) return QuotaFilterError{.message = "Invalid empty entity type."};
     if (!types.insert(type).second) {
-      return Refusal{.message = fmt::format(
-                         "Entity type {} cannot appear more than once in the filter.", type)};
+      return QuotaFilterError{
+          .message =
+              fmt::format("Entity type {} cannot appear more than once in the filter.", type)};
     }
     if (std::ranges::find(entity_types, type) == std::end(entity_types)) {
-      return Refusal{.code = ErrorCode::unsupported_version,
-                     .message = fmt::format("Unsupported entity type {}", type)};
+      return QuotaFilterError{.code = ErrorCode::unsupported_version,
+                              .message = fmt::format("Unsupported entity type {}", type)};
     }
     if (auto wrong = check_match(component)) return wrong;
   }
   if (types.size() < 2 || !types.contains(ip)) return std::nullopt;
-  return Refusal{.message =
-                     "Invalid entity filter component combination. IP filter component should not "
-                     "be used with user or clientId filter component."};
+  return QuotaFilterError{
+      .message =
+          "Invalid entity filter component combination. IP filter component should not "
+          "be used with user or clientId filter component."};
 }
 
 bool matches(const metadata::QuotaEntity& entity, const Component& component) {
@@ -73,9 +76,9 @@ bool matches(const metadata::QuotaEntity& entity, const Component& component) {
 runtime::Task<DescribeClientQuotasResponse> handle(Broker& broker, const RequestContext&,
                                                    DescribeClientQuotasRequest request) {
   DescribeClientQuotasResponse response;
-  if (auto refusal = check(request.components)) {
-    response.error_code = refusal->code;
-    response.error_message = std::move(refusal->message);
+  if (auto rejection = check(request.components)) {
+    response.error_code = rejection->code;
+    response.error_message = std::move(rejection->message);
     response.entries.reset();
     co_return response;
   }

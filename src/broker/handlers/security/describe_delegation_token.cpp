@@ -13,7 +13,8 @@ namespace {
 using protocol::DescribeDelegationTokenRequest;
 using protocol::DescribeDelegationTokenResponse;
 
-bool asks_for(const DescribeDelegationTokenRequest& request, const metadata::Token& token) {
+bool matches_owner_filter(const DescribeDelegationTokenRequest& request,
+                          const metadata::Token& token) {
   return !request.owners || std::ranges::any_of(*request.owners, [&](const auto& owner) {
     return metadata::belongs_to(token, owner.principal_type + ":" + owner.principal_name);
   });
@@ -56,7 +57,7 @@ runtime::Task<DescribeDelegationTokenResponse> handle(Broker& broker, const Requ
   const security::Secret key = security::read_token_key(broker.config);
   const auto image = broker.image();
   for (const auto& [id, token] : image->tokens) {
-    if (!asks_for(request, token)) continue;
+    if (!matches_owner_filter(request, token)) continue;
     response.tokens.push_back(describe(token, security::token_hmac(key, id)));
   }
   co_return response;

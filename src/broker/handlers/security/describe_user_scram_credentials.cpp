@@ -35,14 +35,14 @@ UserCredentials no_credentials(std::string user, ErrorCode code, std::string_vie
 runtime::Task<DescribeUserScramCredentialsResponse> handle(
     Broker& broker, const RequestContext&, DescribeUserScramCredentialsRequest request) {
   auto users = credentials_by_user(*broker.image());
-  std::map<std::string, int> asked;  // occurrences of each user in the request
+  std::map<std::string, int> requested;  // occurrences of each user in the request
   if (request.users && !request.users->empty()) {
-    for (const auto& user : *request.users) ++asked[user.name];
+    for (const auto& user : *request.users) ++requested[user.name];
   } else {
-    for (const auto& [name, credentials] : users) asked[name] = 1;
+    for (const auto& [name, credentials] : users) requested[name] = 1;
   }
   DescribeUserScramCredentialsResponse response;
-  for (const auto& [name, times] : asked) {
+  for (const auto& [name, times] : requested) {
     const auto found = users.find(name);
     if (times > 1) {
       response.results.push_back(no_credentials(

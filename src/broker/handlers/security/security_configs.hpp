@@ -30,9 +30,9 @@ runtime::Task<std::string> why_unusable(Broker& broker, BrokerChange change);
 
 /// Moves each unusable change of a broker's configuration out of the request, with its error
 /// result.
-template <class Resource, class Refusal>
+template <class Resource, class Rejection>
 runtime::Task<> refuse_unusable(Broker& broker, std::vector<Resource>& resources,
-                                std::vector<Refusal>& refusals) {
+                                std::vector<Rejection>& rejections) {
   for (Resource& resource : std::exchange(resources, {})) {
     std::string why;
     if (config::ResourceType(resource.resource_type) == config::ResourceType::broker) {
@@ -50,11 +50,11 @@ runtime::Task<> refuse_unusable(Broker& broker, std::vector<Resource>& resources
       resources.push_back(std::move(resource));
       continue;
     }
-    Refusal& refusal = refusals.emplace_back();
-    refusal.error_code = ErrorCode::invalid_request;
-    refusal.error_message = std::move(why);
-    refusal.resource_type = resource.resource_type;
-    refusal.resource_name = resource.resource_name;
+    Rejection& rejection = rejections.emplace_back();
+    rejection.error_code = ErrorCode::invalid_request;
+    rejection.error_message = std::move(why);
+    rejection.resource_type = resource.resource_type;
+    rejection.resource_name = resource.resource_name;
   }
 }
 

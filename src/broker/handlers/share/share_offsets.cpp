@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // DescribeShareGroupOffsets (key 90), versions 0-1, AlterShareGroupOffsets (91) and
 // DeleteShareGroupOffsets (92). 90 version 1: the lag (KIP-1226). Clients send them to the group
-// coordinator, which asks the share coordinators.
+// coordinator, which queries the share coordinators.
 #include <cairn/coordinator/group_coordinator.hpp>
 
 #include "handlers/error_fields.hpp"

@@ -13,17 +13,17 @@ namespace {
 
 using protocol::AddPartitionsToTxnRequest;
 using protocol::AddPartitionsToTxnResponse;
-using AskedTransaction = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
-using AskedTopics = std::vector<AddPartitionsToTxnRequest::AddPartitionsToTxnTopic>;
-using TopicAnswers = std::vector<AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult>;
-using TransactionAnswer = AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
+using RequestedTransaction = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
+using RequestedTopics = std::vector<AddPartitionsToTxnRequest::AddPartitionsToTxnTopic>;
+using AddedTopicResults = std::vector<AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult>;
+using AddedTransactionResult = AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
 
 constexpr std::int16_t first_from_brokers = 4;
 constexpr std::int16_t first_with_abortable = 5;
 /// Responses on a connection are ordered, so one transaction must not delay the others for long.
 constexpr Duration inter_broker_wait = std::chrono::milliseconds(50);
 
-std::vector<TopicPartition> flat(const AskedTopics& topics) {
+std::vector<TopicPartition> flat(const RequestedTopics& topics) {
   std::vector<TopicPartition> partitions;
   for (const auto& topic : topics) {
     for (const std::int32_t index : topic.partitions) {
@@ -34,10 +34,10 @@ std::vector<TopicPartition> flat(const AskedTopics& topics) {
 }
 
 template <class Judge>
-TopicAnswers answers(const AskedTopics& topics, Judge judge) {
-  TopicAnswers told;
+AddedTopicResults results_for_topics(const RequestedTopics& topics, Judge judge) {
+  AddedTopicResults results;
   for (const auto& topic : topics) {
-    auto& to = told.emplace_back();
+    auto& to = results.emplace_back();
     to.name = topic.name;
     for (const std::int32_t index : topic.partitions) {
       auto& one = to.results_by_partition.emplace_back();
@@ -45,7 +45,7 @@ TopicAnswers answers(const AskedTopics& topics, Judge judge) {
       one.partition_error_code = judge(TopicPartition{topic.name, PartitionIndex(index)});
     }
   }
-  return told;
+  return results;
 }
 
 ErrorCode why_not(const metadata::Image& image, const TopicPartition& partition) {
@@ -55,23 +55,23 @@ ErrorCode why_not(const metadata::Image& image, const TopicPartition& partition)
   return exists ? ErrorCode::none : ErrorCode::unknown_topic_or_partition;
 }
 
-runtime::Task<> serve_broker(Broker& broker, std::int16_t version, AskedTransaction asked,
-                             TransactionAnswer& answer) {
-  const machine::Producer producer{ProducerId(asked.producer_id),
-                                   ProducerEpoch(asked.producer_epoch)};
+runtime::Task<> serve_broker(Broker& broker, std::int16_t version, RequestedTransaction requested,
+                             AddedTransactionResult& result) {
+  const machine::Producer producer{ProducerId(requested.producer_id),
+                                   ProducerEpoch(requested.producer_epoch)};
   transaction::Added added;
-  if (asked.verify_only) {
-    transaction::Verify request{producer, flat(asked.topics)};
-    added = co_await broker.transactions.verify(asked.transactional_id, std::move(request));
+  if (requested.verify_only) {
+    transaction::Verify request{producer, flat(requested.topics)};
+    added = co_await broker.transactions.verify(requested.transactional_id, std::move(request));
   } else {
-    transaction::AddPartitions request{producer, flat(asked.topics), record::EpochRule::raised};
-    added = co_await broker.transactions.add(asked.transactional_id, std::move(request),
+    transaction::AddPartitions request{producer, flat(requested.topics), record::EpochRule::raised};
+    added = co_await broker.transactions.add(requested.transactional_id, std::move(request),
                                              inter_broker_wait);
   }
   const ErrorCode missing = version >= first_with_abortable ? ErrorCode::transaction_abortable
                                                             : ErrorCode::invalid_txn_state;
-  answer.transactional_id = asked.transactional_id;
-  answer.topic_results = answers(asked.topics, [&](const TopicPartition& partition) {
+  result.transactional_id = requested.transactional_id;
+  result.topic_results = results_for_topics(requested.topics, [&](const TopicPartition& partition) {
     const bool is_missing = std::ranges::find(added.missing, partition) != added.missing.end();
     return is_missing ? missing : added.error;
   });
@@ -93,15 +93,15 @@ runtime::Task<AddPartitionsToTxnResponse> handle(Broker& broker, const RequestCo
     co_await runtime::do_all(broker.shard.context(), std::move(works));
     co_return response;
   }
-  const AskedTopics& topics = request.v3_and_below_topics;
+  const RequestedTopics& topics = request.v3_and_below_topics;
   const auto image = broker.image();
   const std::vector<TopicPartition> partitions = flat(topics);
   const bool all_may = std::ranges::all_of(partitions, [&](const TopicPartition& partition) {
     return why_not(*image, partition) == ErrorCode::none;
   });
-  auto& told = response.results_by_topic_v3_and_below;
+  auto& results = response.results_by_topic_v3_and_below;
   if (!all_may) {
-    told = answers(topics, [&](const TopicPartition& partition) {
+    results = results_for_topics(topics, [&](const TopicPartition& partition) {
       const ErrorCode why = why_not(*image, partition);
       return why == ErrorCode::none ? ErrorCode::operation_not_attempted : why;
     });
@@ -115,7 +115,7 @@ runtime::Task<AddPartitionsToTxnResponse> handle(Broker& broker, const RequestCo
                                              {producer, partitions, record::EpochRule::kept});
   }
   const ErrorCode error = in_version(added.error, context.version, 2);
-  told = answers(topics, [error](const TopicPartition&) { return error; });
+  results = results_for_topics(topics, [error](const TopicPartition&) { return error; });
   co_return response;
 }
 

@@ -68,12 +68,12 @@ runtime::Task<> TransactionBatches::confirm() {
   enquiry_.transactional_id = *request_.transactional_id;
   const Instant began = broker_.now();
   const std::vector<ErrorCode> errors =
-      co_await broker_.enquiries.ask(broker_.image(), std::move(enquiry_));
+      co_await broker_.enquiries.verify_partitions(broker_.image(), std::move(enquiry_));
   context_.note_wait(broker_.now() - began);
   for (std::size_t i = 0; i < errors.size(); ++i) {
     if (errors[i] == ErrorCode::none) continue;
-    const ErrorCode told = produce_error_for(errors[i], context_.version);
-    known_[enquired_[i]] = fail(told, why_refused(told));
+    const ErrorCode produce_error = produce_error_for(errors[i], context_.version);
+    known_[enquired_[i]] = fail(produce_error, why_refused(produce_error));
   }
 }
 

@@ -54,14 +54,15 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
       .rule =
           context.version >= first_that_adds ? record::EpochRule::raised : record::EpochRule::kept,
       .partitions = {}};
-  const bool asks = enquiry.rule == record::EpochRule::raised ||
-                    broker.effective_config()->transaction.verifies_partitions;
+  const bool needs_verification = enquiry.rule == record::EpochRule::raised ||
+                                  broker.effective_config()->transaction.verifies_partitions;
   auto confirm = [&broker, &enquiry, &image,
-                  asks](TopicPartition partition) -> runtime::Task<ErrorCode> {
-    if (!asks) co_return ErrorCode::none;
-    coordinator::PartitionVerification asked = enquiry;
-    asked.partitions.push_back(std::move(partition));
-    const std::vector<ErrorCode> errors = co_await broker.enquiries.ask(image, std::move(asked));
+                  needs_verification](TopicPartition partition) -> runtime::Task<ErrorCode> {
+    if (!needs_verification) co_return ErrorCode::none;
+    coordinator::PartitionVerification requested = enquiry;
+    requested.partitions.push_back(std::move(partition));
+    const std::vector<ErrorCode> errors =
+        co_await broker.enquiries.verify_partitions(image, std::move(requested));
     co_return errors.front();
   };
   const Instant began = broker.now();

@@ -13,33 +13,35 @@ namespace {
 
 using protocol::WriteTxnMarkersRequest;
 using protocol::WriteTxnMarkersResponse;
-using AskedMarker = WriteTxnMarkersRequest::WritableTxnMarker;
-using MarkerAnswer = WriteTxnMarkersResponse::WritableTxnMarkerResult;
+using RequestedMarker = WriteTxnMarkersRequest::WritableTxnMarker;
+using WrittenMarkerResult = WriteTxnMarkersResponse::WritableTxnMarkerResult;
 
 constexpr std::int8_t level_that_raises_epochs = 2;
 constexpr Duration longest_marker_wait = std::chrono::seconds(30);
 
-machine::Marker marker_of(const AskedMarker& asked) {
-  const bool raises = asked.transaction_version >= level_that_raises_epochs;
-  return {.producer = {ProducerId(asked.producer_id), ProducerEpoch(asked.producer_epoch)},
-          .outcome = asked.transaction_result ? machine::Outcome::commit : machine::Outcome::abort,
-          .coordinator_epoch = asked.coordinator_epoch,
-          .rule = raises ? record::EpochRule::raised : record::EpochRule::kept};
+machine::Marker marker_of(const RequestedMarker& requested) {
+  const bool raises = requested.transaction_version >= level_that_raises_epochs;
+  return {
+      .producer = {ProducerId(requested.producer_id), ProducerEpoch(requested.producer_epoch)},
+      .outcome = requested.transaction_result ? machine::Outcome::commit : machine::Outcome::abort,
+      .coordinator_epoch = requested.coordinator_epoch,
+      .rule = raises ? record::EpochRule::raised : record::EpochRule::kept};
 }
 
-runtime::Task<> write_marker(Broker& broker, const AskedMarker& asked, MarkerAnswer& answer) {
+runtime::Task<> write_marker(Broker& broker, const RequestedMarker& requested,
+                             WrittenMarkerResult& result) {
   std::vector<TopicPartition> partitions;
-  for (const auto& topic : asked.topics) {
+  for (const auto& topic : requested.topics) {
     for (const std::int32_t index : topic.partition_indexes) {
       partitions.push_back({topic.name, PartitionIndex(index)});
     }
   }
   const std::vector<ErrorCode> errors = co_await broker.markers.write(
-      marker_of(asked), std::move(partitions), broker.now() + longest_marker_wait);
-  answer.producer_id = asked.producer_id;
+      marker_of(requested), std::move(partitions), broker.now() + longest_marker_wait);
+  result.producer_id = requested.producer_id;
   std::size_t next = 0;
-  for (const auto& topic : asked.topics) {
-    auto& to = answer.topics.emplace_back();
+  for (const auto& topic : requested.topics) {
+    auto& to = result.topics.emplace_back();
     to.name = topic.name;
     for (const std::int32_t index : topic.partition_indexes) {
       auto& one = to.partitions.emplace_back();
