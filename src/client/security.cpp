@@ -9,7 +9,7 @@
 namespace cairn::client {
 namespace {
 
-using Refusal = std::unexpected<std::string>;
+using SecurityFailure = std::unexpected<std::string>;
 
 struct ProtocolParts {
   std::string_view name;
@@ -37,22 +37,22 @@ runtime::Task<std::expected<transport::ConnectionSecurity, std::string>> load_se
   for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   const auto protocol = std::ranges::find(protocols, name, &ProtocolParts::name);
   if (protocol == std::end(protocols)) {
-    co_return Refusal(fmt::format(
+    co_return SecurityFailure(fmt::format(
         "security.protocol is {}; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", name));
   }
   transport::ConnectionSecurity security;
   if (protocol->sasl) {
     constexpr std::string_view key = "sasl.mechanism";
     auto login = security::read_login(property, key, property(key).value_or("GSSAPI"));
-    if (!login) co_return Refusal(login.error());
+    if (!login) co_return SecurityFailure(login.error());
     security.login = *std::move(login);
     security.disk = &disk;
   }
   if (protocol->tls) {
     auto settings = security::read_tls_settings(property);
-    if (!settings) co_return Refusal(settings.error());
+    if (!settings) co_return SecurityFailure(settings.error());
     auto tls = co_await transport::load_tls(disk, security::TlsSide::client, *std::move(settings));
-    if (!tls) co_return Refusal(tls.error());
+    if (!tls) co_return SecurityFailure(tls.error());
     security.tls = *std::move(tls);
   }
   co_return security;

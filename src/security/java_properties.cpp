@@ -26,7 +26,7 @@ constexpr std::pair<std::string_view, std::string_view> tls_properties[] = {
     {"jdk.tls.server.protocols", "set ssl.enabled.protocols instead"},
     {"jdk.tls.namedGroups", "set Groups in OpenSSL's configuration file instead"}};
 
-/// Words between blanks. Quotes hold a word together and are no part of it.
+/// Splits at whitespace outside quotes, and removes the quotes.
 std::vector<std::string> words_of(std::string_view options) {
   std::vector<std::string> words(1);
   char quote = 0;

@@ -174,7 +174,7 @@ Result<LoginRules> read_login_rules(const config::ServerConfig& server, const st
     rules.allowed_users = config::split_list(*allowed);
   }
   rules.token_keys = TokenKeys(read_token_key(server));
-  rules.refusal_delay = server.socket.failed_authentication_delay;
+  rules.rejection_delay = server.socket.failed_authentication_delay;
   const Keys of_node = [&server](std::string_view name) { return config::value_of(server, name); };
   rules.max_request_bytes = number_of(of_node, "sasl.server.max.receive.size", std::size_t{0});
   return rules;

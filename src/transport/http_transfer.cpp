@@ -11,7 +11,7 @@ namespace cairn::transport {
 namespace {
 
 constexpr const char* curl_file = "libcurl.so.4";
-constexpr std::size_t longest_provider_answer = 1 << 20;
+constexpr std::size_t max_provider_response_bytes = 1 << 20;
 constexpr long most_redirects = 5;
 
 struct Curl {
@@ -65,7 +65,7 @@ const Curl& curl() { return *loaded_curl(); }
 
 std::size_t take_body(char* bytes, std::size_t, std::size_t size, void* to) {
   std::string& body = *static_cast<std::string*>(to);
-  if (body.size() + size > longest_provider_answer) return 0;
+  if (body.size() + size > max_provider_response_bytes) return 0;
   body.append(bytes, size);
   return size;
 }
@@ -140,7 +140,7 @@ HttpTransfer::~HttpTransfer() {
   curl().slist_free_all(headers_);
 }
 
-std::optional<Result<ProviderAnswer>> HttpTransfer::poll() {
+std::optional<Result<ProviderResponse>> HttpTransfer::poll() {
   if (refused_ != CURLE_OK) {
     return invalid(fmt::format("{} does not support a setting ({}); 7.85 or later is needed",
                                curl_file, curl().easy_strerror(refused_)));
@@ -159,7 +159,7 @@ std::optional<Result<ProviderAnswer>> HttpTransfer::poll() {
   }
   long status = 0;
   curl().easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
-  return ProviderAnswer{static_cast<unsigned>(status), std::move(body_)};
+  return ProviderResponse{static_cast<unsigned>(status), std::move(body_)};
 }
 
 }  // namespace cairn::transport

@@ -34,54 +34,54 @@ runtime::Network& without_protection(runtime::Network& network) {
 
 enum class ProbeDepth : std::uint8_t { connection, request };
 
-Task<> ask(runtime::Network& network, runtime::Endpoint at, ProbeDepth depth,
-           const std::function<void(Sign)>& tell, runtime::Latch& ended) {
+Task<> send_probe(runtime::Network& network, runtime::Endpoint at, ProbeDepth depth,
+                  const std::function<void(Sign)>& on_sign, runtime::Latch& ended) {
   const auto stream = co_await network.connect(std::move(at));
-  if (stream) tell(Sign::accepted);
+  if (stream) on_sign(Sign::accepted);
   if (stream && depth == ProbeDepth::request) {
     const protocol::OutgoingFrame frame = question();
     std::vector<BytesView> parts;
     frame.append_chunks(parts);
-    std::array<std::byte, 64> answer{};
+    std::array<std::byte, 64> response{};
     if (co_await (*stream)->write(parts)) {
-      const Result<std::size_t> read = co_await (*stream)->read_some(answer);
-      if (read && *read > 0) tell(Sign::answered);
+      const Result<std::size_t> read = co_await (*stream)->read_some(response);
+      if (read && *read > 0) on_sign(Sign::responded);
     }
   } else if (!stream && runtime::is_refused(stream.error())) {
-    tell(Sign::refused);
+    on_sign(Sign::refused);
   }
   ended.set();
 }
 
 Task<> probe_within(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
-                    ProbeDepth depth, Duration timeout, std::function<void(Sign)> tell) {
+                    ProbeDepth depth, Duration timeout, std::function<void(Sign)> on_sign) {
   runtime::Latch ended;
-  runtime::TaskGroup asking(shard.context());
-  asking.spawn(ask(without_protection(network), std::move(at), depth, tell, ended));
+  runtime::TaskGroup probes(shard.context());
+  probes.spawn(send_probe(without_protection(network), std::move(at), depth, on_sign, ended));
   const Instant deadline = shard.clock().now() + timeout;
-  if (!co_await ended.wait_until(shard.clock(), deadline)) asking.cancel();
-  co_await asking.join();
+  if (!co_await ended.wait_until(shard.clock(), deadline)) probes.cancel();
+  co_await probes.join();
 }
 
 }  // namespace
 
-bool asks_for_sign(BytesView begun) {
+bool is_liveness_probe(BytesView begun) {
   const protocol::OutgoingFrame frame = question();
   std::vector<BytesView> parts;
   frame.append_chunks(parts);
   return std::ranges::equal(begun, std::views::join(parts));
 }
 
-Task<> ask_for_sign(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
-                    Duration patience, std::function<void(Sign)> tell) {
-  return probe_within(shard, network, std::move(at), ProbeDepth::request, patience,
-                      std::move(tell));
+Task<> probe_liveness(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
+                      Duration timeout, std::function<void(Sign)> on_sign) {
+  return probe_within(shard, network, std::move(at), ProbeDepth::request, timeout,
+                      std::move(on_sign));
 }
 
 Task<> probe_address(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
-                     Duration timeout, std::function<void(Sign)> tell) {
+                     Duration timeout, std::function<void(Sign)> on_sign) {
   return probe_within(shard, network, std::move(at), ProbeDepth::connection, timeout,
-                      std::move(tell));
+                      std::move(on_sign));
 }
 
 }  // namespace cairn::transport

@@ -21,7 +21,7 @@ namespace {
 // Versions that every broker since Kafka 2.2 has; newer ones add nothing.
 constexpr std::int16_t handshake_version = 1;
 constexpr std::int16_t authenticate_version = 1;
-constexpr std::size_t longest_answer = 1 << 20;
+constexpr std::size_t max_login_response_bytes = 1 << 20;
 
 constexpr std::int64_t longest_session_ms = std::int64_t{1} << 40;  // must fit in nanoseconds
 
@@ -35,7 +35,7 @@ Task<Result<Frame>> call_alone(runtime::Stream& stream, protocol::ApiKey key, st
   const protocol::OutgoingFrame request = std::move(writer).finish();
   const std::vector<BytesView> parts = request.chunks();
   CO_TRY(co_await stream.write(parts));
-  FrameBuffer frames(longest_answer);
+  FrameBuffer frames(max_login_response_bytes);
   for (;;) {
     CO_TRY(std::optional<Frame> frame, frames.next());
     if (frame) {
@@ -59,13 +59,13 @@ Task<Result<Frame>> call_alone(runtime::Stream& stream, protocol::ApiKey key, st
 }
 
 template <class Request>
-Task<Result<typename Request::Response>> ask_in_login(const LoginCall& call, Request request,
-                                                      std::int16_t version) {
+Task<Result<typename Request::Response>> send_login_request(const LoginCall& call, Request request,
+                                                            std::int16_t version) {
   protocol::Writer writer(protocol::Writer::never_splice);
   write(writer, request, version);
   Bytes body = std::move(writer).finish_contiguous();
-  CO_TRY(const Frame answer, co_await call(Request::api_key, version, std::move(body)));
-  co_return protocol::decode<typename Request::Response>(answer.bytes, version);
+  CO_TRY(const Frame response, co_await call(Request::api_key, version, std::move(body)));
+  co_return protocol::decode<typename Request::Response>(response.bytes, version);
 }
 
 std::unexpected<Error> refused(ErrorCode code, std::string_view detail) {
@@ -84,7 +84,8 @@ Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism
                                              security::SaslClient& client) {
   protocol::SaslHandshakeRequest choice;
   choice.mechanism = to_string(mechanism);
-  CO_TRY(const auto offered, co_await ask_in_login(call, std::move(choice), handshake_version));
+  CO_TRY(const auto offered,
+         co_await send_login_request(call, std::move(choice), handshake_version));
   if (offered.error_code == ErrorCode::illegal_sasl_state) {
     co_return refused(offered.error_code,
                       "the listener does not use SASL: security.protocol must be PLAINTEXT or SSL");
@@ -98,17 +99,18 @@ Task<Result<std::optional<Duration>>> log_in(LoginCall call, security::Mechanism
   for (;;) {
     protocol::SaslAuthenticateRequest request;
     request.auth_bytes = std::move(token);
-    CO_TRY(const auto answer,
-           co_await ask_in_login(call, std::move(request), authenticate_version));
-    if (answer.error_code != ErrorCode::none) {
-      co_return refused(answer.error_code,
-                        answer.error_message.value_or("authentication was rejected"));
+    CO_TRY(const auto response,
+           co_await send_login_request(call, std::move(request), authenticate_version));
+    if (response.error_code != ErrorCode::none) {
+      co_return refused(response.error_code,
+                        response.error_message.value_or("authentication was rejected"));
     }
-    auto next = client.next(answer.auth_bytes);
+    auto next = client.next(response.auth_bytes);
     if (!next) co_return refused(ErrorCode::sasl_authentication_failed, next.error().message());
     if (!*next) {
-      if (answer.session_lifetime_ms <= 0) co_return std::nullopt;
-      co_return std::chrono::milliseconds(std::min(answer.session_lifetime_ms, longest_session_ms));
+      if (response.session_lifetime_ms <= 0) co_return std::nullopt;
+      co_return std::chrono::milliseconds(
+          std::min(response.session_lifetime_ms, longest_session_ms));
     }
     token = **std::move(next);
   }

@@ -52,7 +52,7 @@ Task<Logins::Begun> Logins::begin(const std::string& host, const ConnectionSecur
 
 Task<Result<security::Secret>> Logins::token_for(const security::OAuthLogin& login,
                                                  runtime::Disk& disk) {
-  const auto turn = co_await asking_.begin();
+  const auto turn = co_await token_requests_.begin();
   const WallTime now = shard_.clock().wall();
   if (held_ && now < held_->renewal) co_return held_->token;
   auto issued = co_await new_token(login, disk);
@@ -79,15 +79,15 @@ Task<Result<security::IssuedToken>> Logins::new_token(const security::OAuthLogin
                 fmt::format("cannot get a token from {}: {}", url.text, why));
   };
   const ProviderSeams seams{shard_, plain_, disk};
-  const auto answer = co_await ask_provider(seams, login.tokens, token_request(login));
-  if (!answer) co_return none(!is_file, answer.error().message());
-  auto issued = is_file ? security::token_in_file(answer->body)
-                        : security::token_in_answer(answer->body, shard_.clock().wall());
-  if (issued && answer->status == ProviderAnswer::ok) co_return *std::move(issued);
+  const auto response = co_await call_provider(seams, login.tokens, token_request(login));
+  if (!response) co_return none(!is_file, response.error().message());
+  auto issued = is_file ? security::token_in_file(response->body)
+                        : security::token_in_response(response->body, shard_.clock().wall());
+  if (issued && response->status == ProviderResponse::ok) co_return *std::move(issued);
   if (is_file) co_return none(false, issued.error().message());
   constexpr unsigned too_many_requests = 429, first_of_servers = 500;
-  co_return none(answer->status == too_many_requests || answer->status >= first_of_servers,
-                 fmt::format("HTTP {}, {}", answer->status,
+  co_return none(response->status == too_many_requests || response->status >= first_of_servers,
+                 fmt::format("HTTP {}, {}", response->status,
                              issued ? "unexpected status" : issued.error().message()));
 }
 

@@ -40,7 +40,7 @@ class Logins {
   runtime::Shard& shard_;
   runtime::Network& plain_;
   std::optional<HeldToken> held_;
-  runtime::Turn asking_;  // connections that are made together share one token
+  runtime::Turn token_requests_;  // connections that are made together share one token
 };
 
 }  // namespace cairn::transport

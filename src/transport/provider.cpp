@@ -10,17 +10,17 @@ using runtime::Task;
 
 namespace {
 
-using Asked = Result<ProviderAnswer>;
+using ProviderResult = Result<ProviderResponse>;
 
 constexpr Duration between_polls = std::chrono::milliseconds(2);
 
 }  // namespace
 
-Task<Asked> ask_provider(ProviderSeams seams, security::ProviderEndpoint endpoint,
-                         std::optional<security::TokenRequest> request) {
+Task<ProviderResult> call_provider(ProviderSeams seams, security::ProviderEndpoint endpoint,
+                                   std::optional<security::TokenRequest> request) {
   if (endpoint.url.scheme == security::Url::Scheme::file) {
     CO_TRY(const auto bytes, co_await runtime::read_file(seams.disk, endpoint.url.path));
-    co_return ProviderAnswer{.body = std::string(as_text(bytes))};
+    co_return ProviderResponse{.body = std::string(as_text(bytes))};
   }
   Result<> library;
   co_await seams.disk.compute([&library] { library = HttpTransfer::load_library(); });
@@ -29,15 +29,15 @@ Task<Asked> ask_provider(ProviderSeams seams, security::ProviderEndpoint endpoin
   const auto tls = co_await load_tls(seams.disk, security::TlsSide::client, endpoint.tls);
   if (!tls) co_return invalid(tls.error());
   runtime::Clock& clock = seams.shard.clock();
-  const Instant deadline = clock.now() + endpoint.patience;
+  const Instant deadline = clock.now() + endpoint.timeout;
   HttpTransfer transfer(endpoint, (*tls)->exported(), request);
-  std::optional<Asked> asked;
+  std::optional<ProviderResult> outcome;
   while (true) {
     // A handshake and loading the system's CAs take milliseconds: too long for the shard's thread.
-    co_await seams.disk.compute([&] { asked = transfer.poll(); });
-    if (asked || clock.now() >= deadline || !co_await clock.sleep_for(between_polls)) break;
+    co_await seams.disk.compute([&] { outcome = transfer.poll(); });
+    if (outcome || clock.now() >= deadline || !co_await clock.sleep_for(between_polls)) break;
   }
-  co_return std::move(asked).value_or(invalid("the request timed out"));
+  co_return std::move(outcome).value_or(invalid("the request timed out"));
 }
 
 }  // namespace cairn::transport

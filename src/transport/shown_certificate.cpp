@@ -9,9 +9,9 @@ using Shown = std::optional<security::CertificateFacts>;
 
 namespace {
 
-runtime::Task<> ask(runtime::Network& network, runtime::Endpoint at,
-                    std::shared_ptr<const security::TlsContext> tls, Shown& shown,
-                    runtime::Latch& ended) {
+runtime::Task<> fetch_certificate(runtime::Network& network, runtime::Endpoint at,
+                                  std::shared_ptr<const security::TlsContext> tls, Shown& shown,
+                                  runtime::Latch& ended) {
   std::string host = at.host;
   auto connected = co_await network.connect(std::move(at));
   if (connected) {
@@ -28,14 +28,14 @@ runtime::Task<> ask(runtime::Network& network, runtime::Endpoint at,
 runtime::Task<Shown> shown_certificate(runtime::Shard& shard, runtime::Network& network,
                                        runtime::Endpoint at,
                                        std::shared_ptr<const security::TlsContext> tls,
-                                       Duration patience) {
+                                       Duration timeout) {
   Shown shown;
   runtime::Latch ended;
-  runtime::TaskGroup asking(shard.context());
-  asking.spawn(ask(network, std::move(at), std::move(tls), shown, ended));
-  const Instant deadline = shard.clock().now() + patience;
-  if (!co_await ended.wait_until(shard.clock(), deadline)) asking.cancel();
-  co_await asking.join();
+  runtime::TaskGroup probes(shard.context());
+  probes.spawn(fetch_certificate(network, std::move(at), std::move(tls), shown, ended));
+  const Instant deadline = shard.clock().now() + timeout;
+  if (!co_await ended.wait_until(shard.clock(), deadline)) probes.cancel();
+  co_await probes.join();
   co_return shown;
 }
 

@@ -51,10 +51,10 @@ struct LoginRules {
   /// identity provider or on system libraries, so the node sets them after reading the rules.
   std::map<Mechanism, std::function<std::unique_ptr<SaslServer>(WallTime)>> servers;
   std::map<Mechanism, Duration> longest_session;  // connections.max.reauth.ms; absent: no limit
-  Duration refusal_delay{};                       // connection.failed.authentication.delay.ms
+  Duration rejection_delay{};                     // connection.failed.authentication.delay.ms
   std::size_t max_request_bytes = 0;              // sasl.server.max.receive.size
 
-  bool asks_for_login() const { return !mechanisms.empty(); }
+  bool requires_authentication() const { return !mechanisms.empty(); }
 };
 
 Result<LoginRules> read_login_rules(const config::ServerConfig& server, const std::string& listener,

@@ -12,9 +12,9 @@
 
 namespace cairn::transport {
 
-/// Empty if the node presents no certificate within `patience`, or one that `tls` does not trust.
+/// Empty if the node presents no certificate within `timeout`, or one that `tls` does not trust.
 runtime::Task<std::optional<security::CertificateFacts>> shown_certificate(
     runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
-    std::shared_ptr<const security::TlsContext> tls, Duration patience);
+    std::shared_ptr<const security::TlsContext> tls, Duration timeout);
 
 }  // namespace cairn::transport

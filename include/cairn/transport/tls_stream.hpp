@@ -23,7 +23,7 @@ class TlsStream : public runtime::Stream {
   /// Runs the handshake. Call once, before any other I/O. The error says why it failed.
   runtime::Task<Result<>> shake_hands();
   /// After a failed handshake: whether the peer sent a liveness probe (liveness_probe.hpp).
-  bool was_asked_for_sign() const { return asked_for_sign_; }
+  bool received_probe() const { return received_probe_; }
   bool has_received() const { return has_received_; }
   /// After the handshake: the subject of the peer's certificate; empty if it presented none.
   std::string peer_subject() const { return engine_->peer_subject(); }
@@ -46,7 +46,7 @@ class TlsStream : public runtime::Stream {
 
   std::unique_ptr<runtime::Stream> inner_;
   std::unique_ptr<security::TlsEngine> engine_;
-  bool asked_for_sign_ = false;
+  bool received_probe_ = false;
   bool has_received_ = false;  // any byte of the handshake
   bool writing_ = false;
   bool open_ = false;  // the handshake is complete, and neither side has closed

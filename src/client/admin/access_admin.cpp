@@ -77,22 +77,23 @@ runtime::Task<Result<std::vector<Answered>>> AccessAdmin::add_rules(std::vector<
     creation.operation = rule.operation;
     creation.permission_type = rule.permission;
   }
-  CO_TRY(auto response, co_await state_->ask_controller(std::move(request), [](const auto& answer) {
-    return first_error(answer.results);
-  }));
-  std::vector<Answered> answers;
+  CO_TRY(auto response,
+         co_await state_->ask_controller(
+             std::move(request), [](const auto& outcome) { return first_error(outcome.results); }));
+  std::vector<Answered> results;
   for (const auto& result : response.results) {
-    answers.push_back(AdminState::answered("", result.error_code, result.error_message));
+    results.push_back(AdminState::answered("", result.error_code, result.error_message));
   }
-  co_return answers;
+  co_return results;
 }
 
 runtime::Task<Result<std::size_t>> AccessAdmin::remove_rules(AccessRule filter) {
   protocol::DeleteAclsRequest request;
   request.filters.push_back(to_filter<protocol::DeleteAclsRequest::DeleteAclsFilter>(filter));
-  CO_TRY(auto response, co_await state_->ask_controller(std::move(request), [](const auto& answer) {
-    return first_error(answer.filter_results);
-  }));
+  CO_TRY(auto response,
+         co_await state_->ask_controller(std::move(request), [](const auto& outcome) {
+           return first_error(outcome.filter_results);
+         }));
   const auto& result = response.filter_results.at(0);
   if (result.error_code != ErrorCode::none) {
     co_return std::unexpected(error_of(result.error_code, result.error_message));
@@ -166,18 +167,18 @@ runtime::Task<Result<Answered>> AccessAdmin::alter_quota(ClientQuota change) {
     op.value = value.value_or(0);
     op.remove = !value;
   }
-  CO_TRY(auto response, co_await state_->ask_controller(std::move(request), [](const auto& answer) {
-    return first_error(answer.entries);
-  }));
+  CO_TRY(auto response,
+         co_await state_->ask_controller(
+             std::move(request), [](const auto& outcome) { return first_error(outcome.entries); }));
   const auto& result = response.entries.at(0);
   co_return AdminState::answered("", result.error_code, result.error_message);
 }
 
 runtime::Task<Result<Answered>> AccessAdmin::alter_users(
     protocol::AlterUserScramCredentialsRequest request) {
-  CO_TRY(auto response, co_await state_->ask_controller(std::move(request), [](const auto& answer) {
-    return first_error(answer.results);
-  }));
+  CO_TRY(auto response,
+         co_await state_->ask_controller(
+             std::move(request), [](const auto& outcome) { return first_error(outcome.results); }));
   const auto& result = response.results.at(0);
   co_return AdminState::answered(result.user, result.error_code, result.error_message);
 }

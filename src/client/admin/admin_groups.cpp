@@ -17,8 +17,8 @@ namespace {
 // Long enough for a healthy broker to respond, and for a failed broker's groups to move.
 constexpr Duration first_listing_timeout = seconds(2);
 
-runtime::Task<Result<std::vector<GroupListing>>> ask_all(Cluster& cluster,
-                                                         Duration attempt_timeout) {
+runtime::Task<Result<std::vector<GroupListing>>> list_on_all_brokers(Cluster& cluster,
+                                                                     Duration attempt_timeout) {
   CO_TRY(co_await cluster.refresh(cluster.now() + attempt_timeout));
   std::vector<BrokerId> brokers;
   for (const auto& [id, node] : cluster.metadata().brokers()) brokers.push_back(id);
@@ -51,7 +51,8 @@ runtime::Task<Result<std::vector<GroupListing>>> Admin::list_groups() {
   const Instant deadline = cluster.api_deadline();
   Backoff backoff(cluster.options());
   for (Duration attempt_timeout = first_listing_timeout;; attempt_timeout *= 2) {
-    auto listed = co_await ask_all(cluster, std::min(attempt_timeout, deadline - cluster.now()));
+    auto listed =
+        co_await list_on_all_brokers(cluster, std::min(attempt_timeout, deadline - cluster.now()));
     if (listed || !passes(listed.error().code)) co_return listed;
     if (!co_await cluster.pause(backoff, deadline)) co_return listed;
   }
@@ -129,8 +130,8 @@ runtime::Task<Result<std::map<TopicPartition, ErrorCode>>> Admin::delete_group_o
   }
   std::map<TopicPartition, ErrorCode> out;
   for (const auto& topic : response.topics) {
-    for (const auto& answer : topic.partitions) {
-      out[{topic.name, PartitionIndex(answer.partition_index)}] = answer.error_code;
+    for (const auto& result : topic.partitions) {
+      out[{topic.name, PartitionIndex(result.partition_index)}] = result.error_code;
     }
   }
   co_return out;

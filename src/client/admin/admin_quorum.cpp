@@ -33,13 +33,13 @@ std::vector<QuorumReplica> replicas_of(
 }
 
 QuorumDescription description_of(const DescribeQuorumResponse& response) {
-  const auto& answer = response.topics.front().partitions.front();
+  const auto& result = response.topics.front().partitions.front();
   QuorumDescription out;
-  out.leader = BrokerId(answer.leader_id);
-  out.epoch = Epoch(answer.leader_epoch);
-  out.high_watermark = Offset(answer.high_watermark);
-  out.voters = replicas_of(answer.current_voters);
-  out.observers = replicas_of(answer.observers);
+  out.leader = BrokerId(result.leader_id);
+  out.epoch = Epoch(result.leader_epoch);
+  out.high_watermark = Offset(result.high_watermark);
+  out.voters = replicas_of(result.current_voters);
+  out.observers = replicas_of(result.observers);
   for (const auto& node : response.nodes) {
     out.controllers.emplace_back(node.node_id);
     auto& listeners = out.listeners[BrokerId(node.node_id)];

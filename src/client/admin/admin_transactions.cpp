@@ -24,8 +24,9 @@ using runtime::Task;
 constexpr const char* state_topic = "__transaction_state";
 
 /// Requires a request version that supports the filter, because an older one would ignore it.
-Task<Result<ListTransactionsResponse>> ask_once(Cluster& cluster, BrokerId broker,
-                                                TransactionFilter filter, Instant deadline) {
+Task<Result<ListTransactionsResponse>> list_transactions_once(Cluster& cluster, BrokerId broker,
+                                                              TransactionFilter filter,
+                                                              Instant deadline) {
   ListTransactionsRequest request;
   request.state_filters = filter.states;
   for (const ProducerId id : filter.producers) request.producer_id_filters.push_back(id.value());
@@ -46,7 +47,7 @@ Task<> list_of(Cluster& cluster, BrokerId broker, TransactionFilter filter, Inst
                TransactionListings& out) {
   Backoff backoff(cluster.options());
   while (true) {
-    const auto response = co_await ask_once(cluster, broker, filter, deadline);
+    const auto response = co_await list_transactions_once(cluster, broker, filter, deadline);
     const Error error = response ? error_of(response->error_code) : response.error();
     if (error.code == ErrorCode::none) {
       for (const auto& each : response->transaction_states) {
@@ -121,11 +122,11 @@ Task<Result<TransactionListings>> Admin::list_transactions(TransactionFilter fil
   CO_TRY(co_await cluster.refresh(deadline));
   CO_TRY(const auto before, co_await describe_topics({state_topic}));
   TransactionListings out;
-  std::vector<Task<>> asking;
+  std::vector<Task<>> queries;
   for (const auto& [id, node] : cluster.metadata().brokers()) {
-    asking.push_back(list_of(cluster, id, filter, deadline, out));
+    queries.push_back(list_of(cluster, id, filter, deadline, out));
   }
-  co_await runtime::do_all(cluster.shard().context(), std::move(asking));
+  co_await runtime::do_all(cluster.shard().context(), std::move(queries));
   for (const auto& [broker, error] : out.untold) {  // a permanent error fails the whole call
     if (!passes(error.code)) co_return std::unexpected(error);
   }
@@ -165,7 +166,7 @@ Task<Result<TransactionOwner>> Admin::end_transaction(std::string id) {
   CO_TRY(const auto response,
          co_await state_->ask_coordinator(
              std::move(id), std::move(request),
-             [](const auto& answer) { return answer.error_code; }, CoordinatorKind::transaction));
+             [](const auto& result) { return result.error_code; }, CoordinatorKind::transaction));
   if (response.error_code != ErrorCode::none) {
     co_return std::unexpected(error_of(response.error_code));
   }
@@ -189,8 +190,8 @@ std::vector<ActiveProducer> producers_in(
   return out;
 }
 
-Task<> ask_producers(Cluster& cluster, BrokerId broker, Partitions partitions, Instant deadline,
-                     ProducersByPartition& found) {
+Task<> query_producers(Cluster& cluster, BrokerId broker, Partitions partitions, Instant deadline,
+                       ProducersByPartition& found) {
   constexpr std::size_t at_once = 500;  // there may be many producers on each
   for (std::size_t first = 0; first < partitions.size(); first += at_once) {
     DescribeProducersRequest request;
@@ -204,10 +205,10 @@ Task<> ask_producers(Cluster& cluster, BrokerId broker, Partitions partitions, I
     }
     const auto response =
         co_await cluster.call(broker, Channel::control, std::move(request), deadline);
-    const Error unanswered =
+    const Error no_response =
         response ? error_of(ErrorCode::unknown_topic_or_partition) : response.error();
     for (std::size_t i = first; i < last; i++) {
-      found.insert_or_assign(partitions[i], std::unexpected(unanswered));
+      found.insert_or_assign(partitions[i], std::unexpected(no_response));
     }
     if (!response) continue;
     for (const auto& topic : response->topics) {
@@ -245,11 +246,11 @@ Task<Result<ProducersByPartition>> Admin::describe_producers(Partitions partitio
           partition, std::unexpected(error_of(is_known ? ErrorCode::leader_not_available
                                                        : ErrorCode::unknown_topic_or_partition)));
     }
-    std::vector<Task<>> asking;
-    for (auto& [broker, asked] : by_broker) {
-      asking.push_back(ask_producers(cluster, broker, std::move(asked), deadline, found));
+    std::vector<Task<>> queries;
+    for (auto& [broker, requested] : by_broker) {
+      queries.push_back(query_producers(cluster, broker, std::move(requested), deadline, found));
     }
-    co_await runtime::do_all(cluster.shard().context(), std::move(asking));
+    co_await runtime::do_all(cluster.shard().context(), std::move(queries));
     std::erase_if(partitions, [&](const TopicPartition& partition) {
       const ErrorCode code = code_of(found.at(partition));
       const bool is_believed =
@@ -293,12 +294,12 @@ Task<Result<std::map<TopicPartition, Offset>>> Admin::undecided_offsets(
   const Instant deadline = cluster.api_deadline();
   CO_TRY(co_await cluster.refresh(deadline));
   std::map<TopicPartition, Offset> undecided;
-  std::vector<Task<>> asking;
+  std::vector<Task<>> queries;
   for (auto& [leader, partitions] : by_leader) {
     if (!cluster.metadata().broker(leader)) continue;
-    asking.push_back(compare_offsets(cluster, leader, std::move(partitions), deadline, undecided));
+    queries.push_back(compare_offsets(cluster, leader, std::move(partitions), deadline, undecided));
   }
-  co_await runtime::do_all(cluster.shard().context(), std::move(asking));
+  co_await runtime::do_all(cluster.shard().context(), std::move(queries));
   co_return undecided;
 }
 

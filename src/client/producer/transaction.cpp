@@ -115,8 +115,8 @@ Result<> Transaction::end(End how) {
 
 /// In v1 a transaction begins when the coordinator adds its first partition. If no response
 /// confirmed that, the transaction may not exist.
-bool Transaction::had_nothing_to_abort(ErrorCode refusal) const {
-  return refusal == ErrorCode::invalid_txn_state && state_ == State::aborting &&
+bool Transaction::had_nothing_to_abort(ErrorCode error_code) const {
+  return error_code == ErrorCode::invalid_txn_state && state_ == State::aborting &&
          version_ == TransactionVersion::v1 && !is_joined_;
 }
 

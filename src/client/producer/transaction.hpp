@@ -68,9 +68,9 @@ class Transaction {
   /// Whether ending the transaction requires an EndTxn request.
   bool needs_end_request() const { return is_touched_; }
   /// An EndTxn request got no response, and may still reach the coordinator.
-  void end_unanswered() { may_have_duplicate_end_ = true; }
+  void note_end_without_response() { may_have_duplicate_end_ = true; }
   /// Whether this error in response to an abort means that there was no transaction to abort.
-  bool had_nothing_to_abort(ErrorCode refusal) const;
+  bool had_nothing_to_abort(ErrorCode error_code) const;
   /// Takes the identity and version for the next transaction.
   void ended(Identity next, TransactionVersion next_version);
 

@@ -92,10 +92,8 @@ TransactionLink::TransactionLink(Cluster& cluster, const ProducerOptions& option
 
 /// Retries until success, a non-retriable error or the deadline.
 template <class Request>
-runtime::Task<Result<typename Request::Response>> TransactionLink::ask(CoordinatorLink& coordinator,
-                                                                       Request request,
-                                                                       TransactionStep step,
-                                                                       Instant deadline) {
+runtime::Task<Result<typename Request::Response>> TransactionLink::call_coordinator(
+    CoordinatorLink& coordinator, Request request, TransactionStep step, Instant deadline) {
   const auto& options = cluster_.options();
   Backoff backoff(std::min(options.retry_backoff, first_pause), options.retry_backoff_max);
   Duration attempt_timeout = first_coordinator_timeout;
@@ -112,7 +110,7 @@ runtime::Task<Result<typename Request::Response>> TransactionLink::ask(Coordinat
       error = response ? error_of(failure_in(*response)) : response.error();
       if (error.code == ErrorCode::none) co_return response;
       if (!response && (step == TransactionStep::commit || step == TransactionStep::abort))
-        transaction_.end_unanswered();
+        transaction_.note_end_without_response();
     }
     coordinator.noticed(error.code);
     if (error.code == ErrorCode::request_timed_out) attempt_timeout *= 2;
@@ -145,9 +143,11 @@ runtime::Task<Result<>> TransactionLink::own(Instant deadline) {
   InitAgain again{request};
   again.producer_id = had.id.value();
   again.producer_epoch = had.epoch.value();
-  auto response = co_await ask(coordinator_, std::move(again), TransactionStep::init, deadline);
+  auto response =
+      co_await call_coordinator(coordinator_, std::move(again), TransactionStep::init, deadline);
   if (code_of(response) == ErrorCode::unsupported_version) {
-    response = co_await ask(coordinator_, std::move(request), TransactionStep::init, deadline);
+    response = co_await call_coordinator(coordinator_, std::move(request), TransactionStep::init,
+                                         deadline);
   }
   if (!response) co_return failed(response.error(), TransactionStep::init);
   transaction_.own({ProducerId(response->producer_id), ProducerEpoch(response->producer_epoch)},
@@ -173,7 +173,7 @@ runtime::Task<Result<>> TransactionLink::add_partitions(Instant deadline) {
   }
   transaction_.touch();
   const auto response =
-      co_await ask(coordinator_, std::move(request), TransactionStep::add, deadline);
+      co_await call_coordinator(coordinator_, std::move(request), TransactionStep::add, deadline);
   if (!response) co_return failed(response.error(), TransactionStep::add);
   transaction_.added(partitions);
   co_return Result<>{};
@@ -195,10 +195,10 @@ runtime::Task<Result<>> TransactionLink::send_offsets(CommittedOffsets offsets, 
   request.transactional_id = id();
   request.producer_id = transaction_.identity().id.value();
   request.producer_epoch = transaction_.identity().epoch.value();
-  const auto response = is_v2 ? co_await ask(*group_coordinator_, OffsetsV2{request},
-                                             TransactionStep::offsets, deadline)
-                              : co_await ask(*group_coordinator_, OffsetsV1{request},
-                                             TransactionStep::offsets, deadline);
+  const auto response = is_v2 ? co_await call_coordinator(*group_coordinator_, OffsetsV2{request},
+                                                          TransactionStep::offsets, deadline)
+                              : co_await call_coordinator(*group_coordinator_, OffsetsV1{request},
+                                                          TransactionStep::offsets, deadline);
   if (!response) co_return failed(response.error(), TransactionStep::offsets);
   co_return Result<>{};
 }
@@ -210,7 +210,7 @@ runtime::Task<Result<>> TransactionLink::add_offsets(std::string group, Instant 
   request.producer_epoch = transaction_.identity().epoch.value();
   request.group_id = std::move(group);
   const auto response =
-      co_await ask(coordinator_, std::move(request), TransactionStep::add, deadline);
+      co_await call_coordinator(coordinator_, std::move(request), TransactionStep::add, deadline);
   if (!response) co_return failed(response.error(), TransactionStep::add);
   transaction_.join();
   co_return Result<>{};
@@ -229,9 +229,10 @@ runtime::Task<Result<>> TransactionLink::end(Instant deadline) {
   request.producer_id = next.id.value();
   request.producer_epoch = next.epoch.value();
   request.committed = step == TransactionStep::commit;
-  const auto response = transaction_.version() == TransactionVersion::v2
-                            ? co_await ask(coordinator_, EndTxnV2{request}, step, deadline)
-                            : co_await ask(coordinator_, EndTxnV1{request}, step, deadline);
+  const auto response =
+      transaction_.version() == TransactionVersion::v2
+          ? co_await call_coordinator(coordinator_, EndTxnV2{request}, step, deadline)
+          : co_await call_coordinator(coordinator_, EndTxnV1{request}, step, deadline);
   if (!response && !transaction_.had_nothing_to_abort(response.error().code)) {
     co_return failed(response.error(), step);
   }

@@ -30,9 +30,10 @@ class TransactionLink {
 
  private:
   template <class Request>
-  runtime::Task<Result<typename Request::Response>> ask(CoordinatorLink& coordinator,
-                                                        Request request, TransactionStep step,
-                                                        Instant deadline);
+  runtime::Task<Result<typename Request::Response>> call_coordinator(CoordinatorLink& coordinator,
+                                                                     Request request,
+                                                                     TransactionStep step,
+                                                                     Instant deadline);
   runtime::Task<Result<>> add_offsets(std::string group, Instant deadline);
   std::unexpected<Error> failed(const Error& why, TransactionStep step);
 

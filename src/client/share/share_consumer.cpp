@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A share consumer fetches only while poll() waits, so that it holds no locks on records that the
-// application has not asked for yet. Fetches from other brokers that return later are kept for the
+// application has not requested yet. Fetches from other brokers that return later are kept for the
 // next poll().
 #include <cairn/client/share_consumer.hpp>
 

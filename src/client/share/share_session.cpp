@@ -56,27 +56,27 @@ runtime::Task<Result<transport::Answer<typename Request::Response>>> ShareSessio
           return name && cluster_.metadata().leader({*name, PartitionIndex(id.index)}) == broker_;
         });
       });
-  Result<transport::Answer<typename Request::Response>> answer = fail(ErrorCode::network_exception);
+  Result<transport::Answer<typename Request::Response>> result = fail(ErrorCode::network_exception);
   const auto peer = co_await cluster_.reach(broker_, Channel::data, deadline);
   if (peer) {
-    answer = co_await (*peer)->ask(std::move(request), std::nullopt, deadline);
+    result = co_await (*peer)->ask(std::move(request), std::nullopt, deadline);
   } else {
-    answer = std::unexpected(peer.error());
+    result = std::unexpected(peer.error());
   }
-  if (answer && answer->response.error_code != ErrorCode::none) {
-    const auto& response = answer->response;
-    answer = fail(response.error_code, meaning_of(response.error_code),
+  if (result && result->response.error_code != ErrorCode::none) {
+    const auto& response = result->response;
+    result = fail(response.error_code, meaning_of(response.error_code),
                   response.error_message.value_or(""));
   }
-  if (std::exchange(acknowledgements_in_flight_, false) && !answer && !failure_) {
-    failure_ = answer.error();
+  if (std::exchange(acknowledgements_in_flight_, false) && !result && !failure_) {
+    failure_ = result.error();
   }
   epoch_ = epoch_ == std::numeric_limits<std::int32_t>::max() ? 1 : epoch_ + 1;
-  if (!answer || closes) {
+  if (!result || closes) {
     epoch_ = 0;
     partitions_.clear();
   }
-  co_return answer;
+  co_return result;
 }
 
 protocol::ShareFetchRequest ShareSession::fetch_request(const group::PartitionSet& partitions) {
@@ -135,9 +135,9 @@ runtime::Task<> ShareSession::send_acknowledgements(Ending ending) {
     co_return;
   }
   acknowledgements_in_flight_ = has_any;
-  const auto answer = co_await send(std::move(request));
-  if (!answer) co_return;
-  for (const auto& topic : answer->response.responses) {
+  const auto response = co_await send(std::move(request));
+  if (!response) co_return;
+  for (const auto& topic : response->response.responses) {
     for (const auto& one : topic.partitions) note_result(one.error_code, one.error_message);
   }
 }

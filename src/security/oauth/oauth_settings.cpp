@@ -32,8 +32,8 @@ Result<ProviderEndpoint> read_endpoint(const Keys& keys, const JaasEntry& entry,
   return ProviderEndpoint{
       .url = *std::move(url),
       .tls = *std::move(tls),
-      .patience = milliseconds_of(keys, "sasl.login.connect.timeout.ms", usual_ms) +
-                  milliseconds_of(keys, "sasl.login.read.timeout.ms", usual_ms)};
+      .timeout = milliseconds_of(keys, "sasl.login.connect.timeout.ms", usual_ms) +
+                 milliseconds_of(keys, "sasl.login.read.timeout.ms", usual_ms)};
 }
 
 /// A provider also signs tokens for other services. Without this key, those would be accepted too.
@@ -93,8 +93,8 @@ std::expected<OAuthLogin, std::string> read_oauth_login(const Keys& keys, const 
       .encodes_credentials = is_true(keys("sasl.oauthbearer.header.urlencode").value_or("")),
       .renewed_after =
           std::clamp(number_of(keys, "sasl.login.refresh.window.factor", 0.8), 0.5, 0.8)};
-  const bool asks = login.tokens.url.scheme != Url::Scheme::file;
-  if (asks && (login.client_id.empty() || login.client_secret.empty())) {
+  const bool uses_endpoint = login.tokens.url.scheme != Url::Scheme::file;
+  if (uses_endpoint && (login.client_id.empty() || login.client_secret.empty())) {
     return std::unexpected(
         "set sasl.oauthbearer.client.credentials.client.id and .secret, or clientId and "
         "clientSecret in sasl.jaas.config; only the client_credentials grant is supported");
@@ -126,17 +126,17 @@ Result<IssuedToken> token_in_file(std::string_view text) {
   return IssuedToken{{std::move(token)}, ends};
 }
 
-Result<IssuedToken> token_in_answer(std::string_view json, WallTime now) {
-  const auto answer = parse_object(json);
-  if (!answer) return invalid("the response is not a JSON object");
-  if (const std::string error = text_in(*answer, "error"); !error.empty()) {
+Result<IssuedToken> token_in_response(std::string_view json, WallTime now) {
+  const auto response = parse_object(json);
+  if (!response) return invalid("the response is not a JSON object");
+  if (const std::string error = text_in(*response, "error"); !error.empty()) {
     return invalid(fmt::format("the provider returned the error {:.100}", error));
   }
-  IssuedToken issued{{text_in(*answer, "access_token")}, std::nullopt};
-  if (issued.token.empty()) issued.token = {text_in(*answer, "id_token")};
+  IssuedToken issued{{text_in(*response, "access_token")}, std::nullopt};
+  if (issued.token.empty()) issued.token = {text_in(*response, "id_token")};
   if (!is_token_text(issued.token.value)) return invalid("the response has no access_token");
   issued.ends = claimed_end(issued.token.value);
-  if (const auto life = number_in(*answer, "expires_in"); life && !issued.ends) {
+  if (const auto life = number_in(*response, "expires_in"); life && !issued.ends) {
     constexpr double a_year = 365 * 86'400.0;
     issued.ends = now + std::chrono::seconds(static_cast<int>(std::clamp(*life, 0.0, a_year)));
   }

@@ -123,8 +123,9 @@ Checked configure(SSL_CTX* context, TlsSide side, const TlsSettings& settings, B
     return invalid(
         "ssl.keystore.location is not set: a TLS listener needs a certificate and a private key");
   }
-  const bool asks = is_server && settings.client_certificate != ClientCertificate::none;
-  if (asks && !settings.trusted.is_given()) {
+  const bool requests_certificate =
+      is_server && settings.client_certificate != ClientCertificate::none;
+  if (requests_certificate && !settings.trusted.is_given()) {
     return invalid(
         "ssl.client.auth requests client certificates, but ssl.truststore.location is not set");
   }

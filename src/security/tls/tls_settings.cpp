@@ -48,11 +48,11 @@ std::expected<TlsSettings, std::string> read_tls_settings(const Keys& keys) {
     return std::unexpected(
         "ssl.keystore.key and ssl.keystore.certificate.chain must be set together; one is missing");
   }
-  const std::string asks = keys("ssl.client.auth").value_or("none");
-  const auto client_certificate = client_certificate_named(asks);
+  const std::string client_auth = keys("ssl.client.auth").value_or("none");
+  const auto client_certificate = client_certificate_named(client_auth);
   if (!client_certificate) {
     return std::unexpected(
-        fmt::format("ssl.client.auth is {}; use none, requested or required", asks));
+        fmt::format("ssl.client.auth is {}; use none, requested or required", client_auth));
   }
   settings.client_certificate = *client_certificate;
   settings.protocols =
