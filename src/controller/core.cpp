@@ -20,7 +20,7 @@ Controller::Core::Core(runtime::Shard& on, runtime::Disk& on_disk, runtime::Netw
       peers(on, on_network, server, [this] { broker.changed.set(); }),
       link(on, peers,
            [this](QuorumAnswer answer) {
-             if (answer.response) leader_watch.answered(answer.from);
+             if (answer.response) leader_watch.responded(answer.from);
              inbox.push_back(std::move(answer));
              work.set();
            }),

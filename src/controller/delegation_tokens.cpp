@@ -26,19 +26,19 @@ runtime::Task<typename Request::Response> Controller::change_token(Request reque
   const config::TokenConfig& config = core_->config.tokens;
   const security::Secret key = security::read_token_key(core_->config);
   const auto decide = [&](const metadata::Image& image) {
-    const metadata::TokenCaller asker{requester, core_->shard.clock().wall()};
+    const metadata::TokenCaller caller{requester, core_->shard.clock().wall()};
     if constexpr (std::is_same_v<Request, protocol::CreateDelegationTokenRequest>) {
       auto decision = metadata::create_delegation_token(
-          image, config, asker, Uuid::random(core_->shard.random()), request);
+          image, config, caller, Uuid::random(core_->shard.random()), request);
       const std::string& id = decision.response.token_id;
       if (!id.empty()) decision.response.hmac = security::token_hmac(key, id);
       return decision;
     } else {
       const metadata::Token* token = find_token(image, key, request.hmac);
       if constexpr (std::is_same_v<Request, protocol::RenewDelegationTokenRequest>) {
-        return metadata::renew_delegation_token(image, config, asker, token, request);
+        return metadata::renew_delegation_token(image, config, caller, token, request);
       } else {
-        return metadata::expire_delegation_token(image, config, asker, token, request);
+        return metadata::expire_delegation_token(image, config, caller, token, request);
       }
     }
   };

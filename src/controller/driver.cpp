@@ -188,7 +188,7 @@ runtime::Task<Result<>> Controller::Core::carry_out(raft::Output output) {
   for (raft::Send& send : output.sends) {
     const Duration timeout = timeout_of(send.request);
     if (const auto* fetch = std::get_if<raft::FetchRequest>(&send.request)) {
-      leader_watch.asked(send.to, now() + fetch->max_wait);
+      leader_watch.expect_response(send.to, now() + fetch->max_wait);
     }
     link.send(tasks, std::move(send), timeout);
   }

@@ -18,7 +18,7 @@ namespace cairn::controller {
 
 /// Another node's request to the quorum node, pending until the driver has a response.
 struct QuorumQuestion {
-  explicit QuorumQuestion(raft::Request asked) : request(std::move(asked)) {}
+  explicit QuorumQuestion(raft::Request requested) : request(std::move(requested)) {}
 
   raft::Request request;
   std::optional<raft::Response> response;

@@ -32,8 +32,8 @@ LeaderWatch::LeaderWatch(runtime::Shard& shard, runtime::Network& network,
       detector_(self_, leader_silence_limit(config)),
       probes_(shard.context()) {}
 
-void LeaderWatch::answered(BrokerId node) {
-  detector_.answered(node, now());
+void LeaderWatch::responded(BrokerId node) {
+  detector_.responded(node, now());
   detector_.waits(node);  // until the next request to it
 }
 
@@ -55,7 +55,7 @@ Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
                                                          : std::set<BrokerId>());
     // Also runs without a leader, because other voters report the lost one until they lose it too.
     const auto orders = detector_.look({self_, *followed}, now());
-    for (const BrokerId id : orders.ask) probes_.spawn(ask(id));
+    for (const BrokerId id : orders.to_probe) probes_.spawn(send_probe(id));
     if (known && !orders.lost.empty()) lost();
     next = orders.next;
   }
@@ -63,15 +63,15 @@ Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
   co_await probes_.join();
 }
 
-Task<> LeaderWatch::ask(BrokerId leader) {
+Task<> LeaderWatch::send_probe(BrokerId leader) {
   const auto note = [this, leader](Sign sign) {
     if (sign == Sign::accepted) detector_.accepted(leader);
-    if (sign == Sign::answered) detector_.answered(leader, now());
+    if (sign == Sign::responded) detector_.responded(leader, now());
   };
   std::vector<Task<>> questions;
   for (runtime::Endpoint& at : addresses_(leader)) {
     questions.push_back(
-        transport::ask_for_sign(shard_, network_, std::move(at), leader_probe_timeout, note));
+        transport::probe_liveness(shard_, network_, std::move(at), leader_probe_timeout, note));
   }
   co_await runtime::do_all(shard_.context(), std::move(questions));
 }

@@ -25,21 +25,21 @@ class LeaderWatch {
               Addresses addresses);
 
   /// Records a request to `node`, whose response is due by `until`.
-  void asked(BrokerId node, Instant until) { detector_.expect(node, until); }
-  void answered(BrokerId node);
+  void expect_response(BrokerId node, Instant until) { detector_.expect(node, until); }
+  void responded(BrokerId node);
 
   /// Runs until it is cancelled. `leader` returns the known leader, which may be this node. `lost`
   /// is called repeatedly while the leader is unreachable.
   runtime::Task<> run(std::function<std::optional<BrokerId>()> leader, std::function<void()> lost);
 
-  /// Since when a leader's response has been overdue, if a probe went unanswered too. The value is
+  /// Since when a leader's response has been overdue, if a probe timed out too. The value is
   /// kept for the last leader that this node followed, even after this node becomes the leader.
   std::optional<Instant> suspected_since(BrokerId id) const {
     return detector_.suspected_since(id);
   }
 
  private:
-  runtime::Task<> ask(BrokerId leader);
+  runtime::Task<> send_probe(BrokerId leader);
   Instant now() const { return shard_.clock().now(); }
 
   runtime::Shard& shard_;

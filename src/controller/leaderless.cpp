@@ -29,16 +29,18 @@ std::string name_controllers(const std::vector<BrokerId>& ids) {
 }
 
 /// The error of a call that had no time left is not reported, because it is not the cause.
-Task<> ask_voter(runtime::Clock& clock, std::shared_ptr<transport::Peer> peer, Instant deadline,
-                 VoterReply& word) {
+Task<> query_voter(runtime::Clock& clock, std::shared_ptr<transport::Peer> peer, Instant deadline,
+                   VoterReply& word) {
   protocol::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = log::metadata_topic_name;
   topic.partitions.emplace_back();
-  const auto answer = co_await peer->call_by(std::move(request), std::nullopt, deadline);
-  if (!answer) word.unreachable = clock.now() < deadline ? answer.error().message() : "no response";
-  if (!answer || answer->topics.empty() || answer->topics.front().partitions.empty()) co_return;
-  word.leader = BrokerId(answer->topics.front().partitions.front().leader_id);
+  const auto response = co_await peer->call_by(std::move(request), std::nullopt, deadline);
+  if (!response)
+    word.unreachable = clock.now() < deadline ? response.error().message() : "no response";
+  if (!response || response->topics.empty() || response->topics.front().partitions.empty())
+    co_return;
+  word.leader = BrokerId(response->topics.front().partitions.front().leader_id);
 }
 
 }  // namespace
@@ -73,16 +75,16 @@ Task<std::string> Controller::why_leaderless() {
   for (const raft::Voter& voter : core_->node->voters().voters()) words.push_back({voter.key.id});
   std::ranges::sort(words, {}, &VoterReply::id);
   const Instant deadline = core_->now() + voter_reply_timeout;
-  std::vector<Task<>> asking;
+  std::vector<Task<>> queries;
   for (VoterReply& word : words) {
     if (word.id == core_->config.node_id) continue;
     if (auto peer = core_->peers.find(word.id, Lane::formation)) {
-      asking.push_back(ask_voter(core_->shard.clock(), std::move(peer), deadline, word));
+      queries.push_back(query_voter(core_->shard.clock(), std::move(peer), deadline, word));
     } else {
       word.unreachable = "its address is not known";
     }
   }
-  co_await runtime::do_all(core_->shard.context(), std::move(asking));
+  co_await runtime::do_all(core_->shard.context(), std::move(queries));
   co_return controller::why_leaderless(words);
 }
 

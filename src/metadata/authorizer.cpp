@@ -28,8 +28,8 @@ bool covers(const AclRule& rule, AclOperation operation) {
 /// Examines the rules of each matching pattern until one denies.
 class Judgement {
  public:
-  Judgement(const AclCaller& asker, AclOperation operation)
-      : asker_(asker), operation_(operation) {}
+  Judgement(const AclCaller& caller, AclOperation operation)
+      : caller_(caller), operation_(operation) {}
 
   void look_at(AclPattern pattern, std::string_view place, std::span<const AclRule> rules) {
     found_any_ = found_any_ || !rules.empty();
@@ -57,14 +57,14 @@ class Judgement {
 
  private:
   bool applies_to_caller(const AclRule& rule) {
-    if (rule.principal != asker_.principal && rule.principal != everybody) return false;
-    if (rule.host == every_name || rule.host == asker_.host) return true;
+    if (rule.principal != caller_.principal && rule.principal != everybody) return false;
+    if (rule.host == every_name || rule.host == caller_.host) return true;
     if (!rule.range) return false;
-    if (!address_) address_ = parse_address(asker_.host).value_or(Bytes());
+    if (!address_) address_ = parse_address(caller_.host).value_or(Bytes());
     return rule.range->contains(*address_);
   }
 
-  const AclCaller& asker_;
+  const AclCaller& caller_;
   AclOperation operation_;
   std::optional<Bytes> address_;  // parsed on first use
   bool found_any_ = false;
@@ -77,12 +77,13 @@ bool is_super_user(const config::AuthorizerConfig& config, std::string_view prin
   return std::ranges::find(config.super_users, principal) != config.super_users.end();
 }
 
-AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, const AclCaller& asker,
-                 AclOperation operation, AclResource type, std::string_view name) {
+AclVerdict judge(const config::AuthorizerConfig& config, const Image& image,
+                 const AclCaller& caller, AclOperation operation, AclResource type,
+                 std::string_view name) {
   using By = AclVerdict::By;
   if (!config.enabled) return {.allowed = true, .by = By::no_authorizer};
-  if (is_super_user(config, asker.principal)) return {.allowed = true, .by = By::super_user};
-  Judgement judgement(asker, operation);
+  if (is_super_user(config, caller.principal)) return {.allowed = true, .by = By::super_user};
+  Judgement judgement(caller, operation);
   const AclIndex::Names* names = image.acl_rules.of(type);
   if (names == nullptr) return judgement.verdict(config.allow_without_rules);
   const AclRules* for_all = name == every_name ? nullptr : names->find(every_name);
@@ -101,20 +102,20 @@ AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, con
 }
 
 bool may_somewhere(const config::AuthorizerConfig& config, const Image& image,
-                   const AclCaller& asker, AclOperation operation, AclResource type) {
+                   const AclCaller& caller, AclOperation operation, AclResource type) {
   constexpr std::string_view some_name = "hardcode";  // Kafka's: it stands for names without rules
-  if (judge(config, image, asker, operation, type, some_name).allowed) return true;
+  if (judge(config, image, caller, operation, type, some_name).allowed) return true;
   const AclIndex::Names* names = image.acl_rules.of(type);
   if (names == nullptr) return false;
   bool found = false;
   names->for_each([&](std::string_view name, const AclRules& rules) {
     const auto would_allow = [&](std::span<const AclRule> some) {
-      Judgement judgement(asker, operation);
+      Judgement judgement(caller, operation);
       judgement.look_at(AclPattern::literal, name, some);
       return judgement.allows();
     };
-    const auto may = [&](std::string_view asked) {
-      return judge(config, image, asker, operation, type, asked).allowed;
+    const auto may = [&](std::string_view requested) {
+      return judge(config, image, caller, operation, type, requested).allowed;
     };
     found = would_allow(rules.literal) && may(name);
     // A prefix stands for longer names, which have no rules of their own.
@@ -124,12 +125,12 @@ bool may_somewhere(const config::AuthorizerConfig& config, const Image& image,
   return found;
 }
 
-std::string explain(const AclVerdict& verdict, const AclCaller& asker, AclOperation operation,
+std::string explain(const AclVerdict& verdict, const AclCaller& caller, AclOperation operation,
                     AclResource type, std::string_view name) {
   using By = AclVerdict::By;
   const std::string what =
-      fmt::format("{} {} {} {}:{} from {}", asker.principal, verdict.allowed ? "may" : "may not",
-                  to_string(operation), to_string(type), name, asker.host);
+      fmt::format("{} {} {} {}:{} from {}", caller.principal, verdict.allowed ? "may" : "may not",
+                  to_string(operation), to_string(type), name, caller.host);
   switch (verdict.by) {
     case By::no_authorizer:
       return what + ": no authorizer is configured (authorizer.class.name)";

@@ -23,8 +23,8 @@ ErrorCode why_no_tokens(const Image& image, const config::TokenConfig& config) {
 }
 
 /// The requested period, capped at `longest`. A value below one selects `longest`.
-milliseconds period_of(std::int64_t asked_ms, milliseconds longest) {
-  return asked_ms > 0 ? std::min(milliseconds(asked_ms), longest) : longest;
+milliseconds period_of(std::int64_t requested_ms, milliseconds longest) {
+  return requested_ms > 0 ? std::min(milliseconds(requested_ms), longest) : longest;
 }
 
 template <class Response>
@@ -35,15 +35,15 @@ Decision<Response> refuse_change(ErrorCode code) {
 }
 
 /// A response with the token's owner and requester filled in.
-protocol::CreateDelegationTokenResponse answer_to(
+protocol::CreateDelegationTokenResponse creation_response(
     const std::string& requester, const protocol::CreateDelegationTokenRequest& request) {
-  const PrincipalParts asker = parts_of(requester);
+  const PrincipalParts caller = parts_of(requester);
   const bool for_another = !request.owner_principal_name.value_or("").empty();
   protocol::CreateDelegationTokenResponse response;
-  response.token_requester_principal_type = asker.type;
-  response.token_requester_principal_name = asker.name;
-  response.principal_type = for_another ? request.owner_principal_type.value_or("") : asker.type;
-  response.principal_name = for_another ? *request.owner_principal_name : asker.name;
+  response.token_requester_principal_type = caller.type;
+  response.token_requester_principal_name = caller.name;
+  response.principal_type = for_another ? request.owner_principal_type.value_or("") : caller.type;
+  response.principal_name = for_another ? *request.owner_principal_name : caller.name;
   return response;
 }
 
@@ -87,24 +87,24 @@ bool belongs_to(const Token& token, const std::string& principal) {
 protocol::CreateDelegationTokenResponse refuse_token(
     const std::string& requester, const protocol::CreateDelegationTokenRequest& request,
     ErrorCode code) {
-  protocol::CreateDelegationTokenResponse response = answer_to(requester, request);
+  protocol::CreateDelegationTokenResponse response = creation_response(requester, request);
   response.error_code = code;
   response.issue_timestamp_ms = response.expiry_timestamp_ms = response.max_timestamp_ms = -1;
   return response;
 }
 
 Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenCaller& asker, const Uuid& id,
-    const protocol::CreateDelegationTokenRequest& request) {
+    const Image& image, const config::TokenConfig& config, const TokenCaller& caller,
+    const Uuid& id, const protocol::CreateDelegationTokenRequest& request) {
   Decision<protocol::CreateDelegationTokenResponse> decision;
   protocol::CreateDelegationTokenResponse& response = decision.response;
-  response = answer_to(asker.principal, request);
+  response = creation_response(caller.principal, request);
   const bool is_strange = response.principal_type.empty() ||
                           std::ranges::any_of(request.renewers, [](const auto& each) {
                             return each.principal_type != user_type;
                           });
   if (is_strange) {
-    response = refuse_token(asker.principal, request, ErrorCode::invalid_principal_type);
+    response = refuse_token(caller.principal, request, ErrorCode::invalid_principal_type);
     return decision;
   }
   response.error_code = why_no_tokens(image, config);
@@ -112,12 +112,12 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
 
   const milliseconds life = period_of(request.max_lifetime_ms, config.max_lifetime);
   response.token_id = id.text();
-  response.issue_timestamp_ms = to_timestamp(asker.now);
-  response.max_timestamp_ms = to_timestamp(asker.now + life);
-  response.expiry_timestamp_ms = to_timestamp(asker.now + std::min(life, config.expiry_time));
+  response.issue_timestamp_ms = to_timestamp(caller.now);
+  response.max_timestamp_ms = to_timestamp(caller.now + life);
+  response.expiry_timestamp_ms = to_timestamp(caller.now + std::min(life, config.expiry_time));
   Token token;
   token.owner = response.principal_type + ":" + response.principal_name;
-  token.requester = asker.principal;
+  token.requester = caller.principal;
   for (const auto& renewer : request.renewers) {
     token.renewers.push_back(renewer.principal_type + ":" + renewer.principal_name);
   }
@@ -130,44 +130,45 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
 }
 
 Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& caller,
     const Token* token, const protocol::RenewDelegationTokenRequest& request) {
   using Response = protocol::RenewDelegationTokenResponse;
   const ErrorCode reason = why_no_tokens(image, config);
   if (reason != ErrorCode::none) return refuse_change<Response>(reason);
   if (token == nullptr) return refuse_change<Response>(ErrorCode::delegation_token_not_found);
-  if (is_expired(*token, asker.now)) {
+  if (is_expired(*token, caller.now)) {
     return refuse_change<Response>(ErrorCode::delegation_token_expired);
   }
-  if (!may_renew(*token, asker.principal)) {
+  if (!may_renew(*token, caller.principal)) {
     return refuse_change<Response>(ErrorCode::delegation_token_owner_mismatch);
   }
-  return set_token_expiry<Response>(*token, asker.now,
+  return set_token_expiry<Response>(*token, caller.now,
                                     period_of(request.renew_period_ms, config.expiry_time));
 }
 
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& caller,
     const Token* token, const protocol::ExpireDelegationTokenRequest& request) {
   using Response = protocol::ExpireDelegationTokenResponse;
   const ErrorCode reason = why_no_tokens(image, config);
   if (reason != ErrorCode::none) return refuse_change<Response>(reason);
   if (token == nullptr) return refuse_change<Response>(ErrorCode::delegation_token_not_found);
-  if (!may_renew(*token, asker.principal)) {
+  if (!may_renew(*token, caller.principal)) {
     return refuse_change<Response>(ErrorCode::delegation_token_owner_mismatch);
   }
   if (request.expiry_time_period_ms < 0) {
     Decision<Response> decision;
-    decision.response.expiry_timestamp_ms = to_timestamp(asker.now);
+    decision.response.expiry_timestamp_ms = to_timestamp(caller.now);
     protocol::RemoveDelegationTokenRecord removal;
     removal.token_id = token->token_id;
     decision.records.push_back({std::move(removal)});
     return decision;
   }
-  if (is_expired(*token, asker.now)) {
+  if (is_expired(*token, caller.now)) {
     return refuse_change<Response>(ErrorCode::delegation_token_expired);
   }
-  return set_token_expiry<Response>(*token, asker.now, milliseconds(request.expiry_time_period_ms));
+  return set_token_expiry<Response>(*token, caller.now,
+                                    milliseconds(request.expiry_time_period_ms));
 }
 
 std::vector<Record> remove_expired_tokens(const Image& image, WallTime now) {

@@ -9,8 +9,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration asked_after = milliseconds(300);
-constexpr Duration least_time_to_answer = milliseconds(300);
+constexpr Duration probe_after = milliseconds(300);
+constexpr Duration min_probe_wait = milliseconds(300);
 constexpr Duration probe_interval = milliseconds(250);
 constexpr Duration missing_probe_interval = milliseconds(50);
 constexpr Duration first_probe_interval = std::chrono::seconds(30);
@@ -49,10 +49,10 @@ void FailureDetector::expect(BrokerId id, Instant from) {
   if (!contact.silent_since) contact.silent_since = from;
 }
 
-void FailureDetector::miss(BrokerId id, Instant now, Duration patience) {
+void FailureDetector::miss(BrokerId id, Instant now, Duration timeout) {
   Contact& contact = contacts_[id];
   expect(id, now);
-  if (!contact.missed_until) contact.missed_until = now + patience;
+  if (!contact.missed_until) contact.missed_until = now + timeout;
   contact.next_probe = now;
 }
 
@@ -73,21 +73,21 @@ void FailureDetector::accepted(BrokerId id) {
   contacts_[id].accepted = contacts_[id].reached = true;
 }
 
-void FailureDetector::answered(BrokerId id, Instant now) {
+void FailureDetector::responded(BrokerId id, Instant now) {
   accepted(id);
   if (!MUTANT("L40-answer")) heard(id, now);
 }
 
 void FailureDetector::suspect(BrokerId id, Instant since) {
   Contact& contact = contacts_[id];
-  contact.silent_since = contact.asked_at = since;
+  contact.silent_since = contact.probed_at = since;
   contact.reached = true;
 }
 
 std::optional<Instant> FailureDetector::suspected_since(BrokerId id) const {
   const auto known = contacts_.find(id);
-  const bool asked = known != contacts_.end() && known->second.asked_at;
-  return asked ? known->second.silent_since : std::nullopt;
+  const bool probed = known != contacts_.end() && known->second.probed_at;
+  return probed ? known->second.silent_since : std::nullopt;
 }
 
 void FailureDetector::begin(Instant from) {
@@ -105,7 +105,7 @@ void FailureDetector::discount_own_pause(Instant now) {
   for (auto& [id, contact] : contacts_) {
     if (contact.silent_since) contact.silent_since = std::min(now, *contact.silent_since + late);
     if (contact.missed_until) *contact.missed_until += late;
-    if (contact.asked_at) *contact.asked_at += late;
+    if (contact.probed_at) *contact.probed_at += late;
   }
 }
 
@@ -133,7 +133,7 @@ Duration FailureDetector::median_silence(const std::vector<BrokerId>& nodes, Ins
 }
 
 bool FailureDetector::in_doubt(const Contact& contact, Instant now) const {
-  return contact.missed_until || silence(contact, now) >= asked_after;
+  return contact.missed_until || silence(contact, now) >= probe_after;
 }
 
 /// An exited node is reported only once the state of all missing nodes is known, so that its
@@ -147,10 +147,10 @@ std::string_view FailureDetector::why_lost(const Contact& contact, bool others_m
   if (contact.missed_until && now >= *contact.missed_until && !contact.accepted) {
     return "it is not responding and its address is unreachable";
   }
-  const Duration patience =
+  const Duration timeout =
       MUTANT("L40-others") ? limit_ : std::max<Duration>(limit_, 3 * contact.others);
-  const bool asked = contact.asked_at && now >= *contact.asked_at + least_time_to_answer;
-  const bool silent = asked && contact.reached && silence(contact, now) >= patience;
+  const bool probed = contact.probed_at && now >= *contact.probed_at + min_probe_wait;
+  const bool silent = probed && contact.reached && silence(contact, now) >= timeout;
   return silent ? "it has stopped sending requests and does not respond to probes" : "";
 }
 
@@ -174,7 +174,7 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
     if (!in_doubt(contact, now)) {
       contact.others = Duration::zero();
       if (contact.reached || now < contact.next_probe) continue;
-      orders.ask.push_back(id);  // learn early whether it is reachable
+      orders.to_probe.push_back(id);  // learn early whether it is reachable
       contact.next_probe = now + first_probe_interval;
       continue;
     }
@@ -184,9 +184,9 @@ FailureDetector::Orders FailureDetector::look(const std::vector<BrokerId>& nodes
     if (!why.empty() && (contact.ended || !may_pause)) {
       orders.lost.push_back({id, why, contact.restarted});
       contact.lost_at = now;
-    } else if (!contact.ended && (!contact.asked_at || now >= contact.next_probe)) {
-      orders.ask.push_back(id);
-      if (!contact.asked_at) contact.asked_at = now;
+    } else if (!contact.ended && (!contact.probed_at || now >= contact.next_probe)) {
+      orders.to_probe.push_back(id);
+      if (!contact.probed_at) contact.probed_at = now;
       contact.next_probe = now + (is_missing(id) ? missing_probe_interval : probe_interval);
     }
   }

@@ -8,9 +8,10 @@
 namespace cairn::metadata {
 namespace {
 
-/// With flush.messages=1 the process counts only flushed records. The range 0-1 says yes.
+/// A broker declares this feature with the range 0-1 if, with flush.messages=1, it acknowledges
+/// only flushed records.
 constexpr std::string_view flush_feature = "cairn.flush.before.ack";
-/// Its static log.flush.interval.messages is 1.
+/// A broker declares this feature if its static log.flush.interval.messages is 1.
 constexpr std::string_view default_flush_feature = "cairn.flush.by.default";
 
 bool declares(const Broker& process, std::string_view feature) {

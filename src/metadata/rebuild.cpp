@@ -75,8 +75,8 @@ std::vector<std::pair<std::string_view, std::string>> safe_settings(std::string_
 std::int32_t count_of(const LostTopic& topic, const RebuildOptions& options) {
   std::int32_t count = topic.partitions.rbegin()->first.value() + 1;
   if (is_internal(topic.name)) count = std::max(count, internal_partitions);
-  const auto asked = options.partition_counts.find(topic.name);
-  return asked == options.partition_counts.end() ? count : std::max(count, asked->second);
+  const auto requested = options.partition_counts.find(topic.name);
+  return requested == options.partition_counts.end() ? count : std::max(count, requested->second);
 }
 
 /// This node is the only known replica. It becomes the leader once it has registered.

@@ -16,7 +16,7 @@ constexpr Duration longest_doubt = std::chrono::seconds(5);
 
 Task<Result<>> LeadershipCheck::confirm(Partition& partition) {
   CO_TRY(partition.check_leader());
-  if (!asked_) asked_ = clock_.now();
+  if (!requested_at_) requested_at_ = clock_.now();
   const Epoch epoch = partition.leader_epoch();
   const auto leads = [&] { return partition.leads() && partition.leader_epoch() == epoch; };
   const Instant deadline = clock_.now() + longest_doubt;
@@ -40,7 +40,7 @@ Task<bool> LeadershipCheck::is_confirmed(Partition& partition) {
     co_return co_await partition.is_leader_for_controller();
   }
   partition.note_followers_at_rest();
-  const std::vector<BrokerId> silent = leader.not_following_since(*asked_);
+  const std::vector<BrokerId> silent = leader.not_following_since(*requested_at_);
   for (const BrokerId follower : silent) partition.watchers().prompt(follower);
   co_return silent.empty() || (MUTANT("L42") && silent.size() + 1 < leader.isr_size());
 }

@@ -206,7 +206,7 @@ Task<> BrokerWatch::look_after_brokers() {
   while (controller_.is_active()) {
     if (co_await runtime::cancelled()) break;
     const auto orders = detector_.look(expected(), now());
-    for (const BrokerId id : orders.ask) tasks_.spawn(ask(id));
+    for (const BrokerId id : orders.to_probe) tasks_.spawn(ask(id));
     for (const auto& lost : orders.lost) tasks_.spawn(fence(lost));
     co_await look_now_.wait_until(shard_.clock(), orders.next);
   }
@@ -238,13 +238,13 @@ Task<> BrokerWatch::ask(BrokerId id) {
   std::size_t refusals = 0;
   const auto note = [&](Sign sign) {
     if (sign == Sign::accepted) detector_.accepted(id);
-    if (sign == Sign::answered) detector_.answered(id, now());
+    if (sign == Sign::responded) detector_.responded(id, now());
     if (sign == Sign::refused && ++refusals == count) detector_.refused(id, now());
     if (sign == Sign::refused) look_now_.set();
   };
   const bool is_kafka =
       metadata::broker_implementation(*image_, id) == metadata::Implementation::kafka;
-  const auto probe = is_kafka ? transport::probe_address : transport::ask_for_sign;
+  const auto probe = is_kafka ? transport::probe_address : transport::probe_liveness;
   std::vector<Task<>> questions;
   for (runtime::Endpoint& at : addresses) {
     questions.push_back(probe(shard_, network_, std::move(at), question_patience, note));

@@ -40,11 +40,11 @@ Task<> look_at_ends(runtime::Network& network, runtime::Endpoint at, Ends& ends)
 /// The local address of a connection to `at`; empty if `at` is on this machine or unreachable.
 Task<std::string> address_towards(runtime::Shard& shard, runtime::Network& network,
                                   runtime::Endpoint at) {
-  constexpr Duration patience = std::chrono::seconds(1);
+  constexpr Duration lookup_timeout = std::chrono::seconds(1);
   Ends ends;
   runtime::TaskGroup connecting(shard.context());
   connecting.spawn(look_at_ends(network, std::move(at), ends));
-  if (!co_await ends.known.wait_until(shard.clock(), shard.clock().now() + patience)) {
+  if (!co_await ends.known.wait_until(shard.clock(), shard.clock().now() + lookup_timeout)) {
     connecting.cancel();
   }
   co_await connecting.join();
@@ -71,12 +71,12 @@ std::string advice(const config::ServerConfig& config, const metadata::Endpoint&
 Task<std::string> why_others_cannot_reach(runtime::Shard& shard, runtime::Network& network,
                                           const config::ServerConfig& config,
                                           std::vector<metadata::Endpoint> endpoints) {
-  const auto told = std::ranges::find(endpoints, config.inter_broker_listener_name,
-                                      &metadata::Endpoint::listener);
-  if (told == endpoints.end() || !config::is_loopback(told->host)) co_return "";
+  const auto advertised = std::ranges::find(endpoints, config.inter_broker_listener_name,
+                                            &metadata::Endpoint::listener);
+  if (advertised == endpoints.end() || !config::is_loopback(advertised->host)) co_return "";
   for (const runtime::Endpoint& controller : controllers_elsewhere(config)) {
     const std::string address = co_await address_towards(shard, network, controller);
-    if (!address.empty()) co_return advice(config, *told, address);
+    if (!address.empty()) co_return advice(config, *advertised, address);
   }
   co_return "";
 }

@@ -34,7 +34,7 @@ runtime::Task<Result<SaslSetup>> SaslSetup::load(const config::ServerConfig& con
   SaslSetup setup;
   for (const config::ListenerConfig& listener : config.listeners) {
     CO_TRY(auto rules, security::read_login_rules(config, listener.name, listener.protocol));
-    if (rules.asks_for_login()) setup.listeners[listener.name] = std::move(rules);
+    if (rules.requires_authentication()) setup.listeners[listener.name] = std::move(rules);
   }
   for (const auto to : {security::Towards::brokers, security::Towards::controllers}) {
     if (!connects(config, to)) continue;

@@ -32,7 +32,7 @@ Task<> SigningKeys::watch(std::shared_ptr<SigningKeys> keys) { co_await keys->ke
 Task<> SigningKeys::keep_current() {
   runtime::Clock& clock = seams_.shard.clock();
   while (co_await clock.sleep_for(between_looks_at_keys) && !is_retired_) {
-    const bool searches = one_is_missed_ && clock.now() >= asked_ + between_searches;
+    const bool searches = one_is_missed_ && clock.now() >= requested_at_ + between_searches;
     if (!searches && clock.now() < due_) continue;
     const auto again = co_await read();
     if (!again && !co_await runtime::cancelled()) note_failure(again.error().message());
@@ -45,11 +45,12 @@ Task<Result<>> SigningKeys::read() {
     return invalid(fmt::format("sasl.oauthbearer.jwks.endpoint.url {}: {}", url, why));
   };
   one_is_missed_ = false;
-  asked_ = seams_.shard.clock().now();
-  auto answer = co_await transport::ask_provider(seams_, rules_.keys, std::nullopt);
-  if (!answer) co_return unusable(answer.error().message());
-  if (answer->status != answer->ok) co_return unusable(fmt::format("HTTP {}", answer->status));
-  auto text = decode_text(answer->body);
+  requested_at_ = seams_.shard.clock().now();
+  auto response = co_await transport::call_provider(seams_, rules_.keys, std::nullopt);
+  if (!response) co_return unusable(response.error().message());
+  if (response->status != response->ok)
+    co_return unusable(fmt::format("HTTP {}", response->status));
+  auto text = decode_text(response->body);
   if (!text) co_return unusable(text.error().message());
   if (*text != text_ || keys_.load() == nullptr) {
     auto keys = security::KeySet::parse(*text);
@@ -61,7 +62,8 @@ Task<Result<>> SigningKeys::read() {
     keys_ = std::make_shared<const security::KeySet>(*std::move(keys));
     text_ = *std::move(text);
   }
-  due_ = asked_ + (is_file() ? std::min(rules_.refresh, between_reads_of_a_file) : rules_.refresh);
+  due_ = requested_at_ +
+         (is_file() ? std::min(rules_.refresh, between_reads_of_a_file) : rules_.refresh);
   trusted_until_ = due_ + trusted_when_overdue;
   pause_ = {};
   last_problem_.clear();

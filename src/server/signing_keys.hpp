@@ -41,7 +41,7 @@ class SigningKeys {
   std::atomic<bool> one_is_missed_ = false;
   std::string text_;          // that keys_ was made from
   std::string last_problem_;  // the last problem that was logged
-  Instant asked_{}, due_{}, trusted_until_{};
+  Instant requested_at_{}, due_{}, trusted_until_{};
   bool is_retired_ = false;
   Duration pause_{};  // after the latest failure
 };

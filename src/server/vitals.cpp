@@ -96,10 +96,10 @@ runtime::Task<> Vitals::sample_traffic() {
 runtime::Task<> Vitals::describe(status::Report& report) {
   auto examine = [](DataSide& side) { return condition_of(side); };
   const auto conditions = co_await runtime::call_on_each(shard_, shards_, examine);
-  auto ask = [&controller = shards_.front()->broker->controller] {
+  auto query = [&controller = shards_.front()->broker->controller] {
     return controller.quorum_status();
   };
-  const controller::QuorumStatus quorum = co_await runtime::call_on(shard_, seams_.control, ask);
+  const controller::QuorumStatus quorum = co_await runtime::call_on(shard_, seams_.control, query);
   status::Node node{.version = std::string(version()),
                     .now = to_timestamp(shard_.clock().wall()),
                     .started = to_timestamp(started_),

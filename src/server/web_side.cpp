@@ -119,8 +119,8 @@ Task<> WebSide::write_lag(http::MetricsText& text) {
   options.bootstrap = {{address->host, address->port}};
   options.client_id = fmt::format("broker-{}-lag", config.node_id);
   options.security = security_.towards(security::Towards::brokers, seams_->disk);
-  auto ask = [this, &options] { return lag_->text(std::move(options)); };
-  const std::string families = co_await runtime::call_on(exposed_.data, seams_->shard, ask);
+  auto query = [this, &options] { return lag_->text(std::move(options)); };
+  const std::string families = co_await runtime::call_on(exposed_.data, seams_->shard, query);
   text.append(families);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keys that name Java code that takes part in authentication, authorization, encryption or
 // admission. Cairn cannot run that code, and ignoring it would weaken the protection that the
-// operator asked for. Only Kafka's own standard values, whose behaviour Cairn implements, are
+// operator configured. Only Kafka's own standard values, whose behaviour Cairn implements, are
 // accepted. Pure.
 #pragma once
 

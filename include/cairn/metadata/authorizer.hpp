@@ -35,14 +35,15 @@ struct AclVerdict {
 };
 
 bool is_super_user(const config::AuthorizerConfig& config, std::string_view principal);
-AclVerdict judge(const config::AuthorizerConfig& config, const Image& image, const AclCaller& asker,
-                 AclOperation operation, AclResource type, std::string_view name);
+AclVerdict judge(const config::AuthorizerConfig& config, const Image& image,
+                 const AclCaller& caller, AclOperation operation, AclResource type,
+                 std::string_view name);
 /// Whether the operation is allowed on any resource of the type, as idempotent producers need.
 bool may_somewhere(const config::AuthorizerConfig& config, const Image& image,
-                   const AclCaller& asker, AclOperation operation, AclResource type);
+                   const AclCaller& caller, AclOperation operation, AclResource type);
 
 /// "User:alice may not Write Topic:orders from 10.0.0.1: no rule allows it".
-std::string explain(const AclVerdict& verdict, const AclCaller& asker, AclOperation operation,
+std::string explain(const AclVerdict& verdict, const AclCaller& caller, AclOperation operation,
                     AclResource type, std::string_view name);
 
 }  // namespace cairn::metadata

@@ -45,14 +45,14 @@ protocol::CreateDelegationTokenResponse refuse_token(
     ErrorCode code);
 /// The caller adds the token's HMAC to the response.
 Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenCaller& asker, const Uuid& id,
-    const protocol::CreateDelegationTokenRequest& request);
+    const Image& image, const config::TokenConfig& config, const TokenCaller& caller,
+    const Uuid& id, const protocol::CreateDelegationTokenRequest& request);
 /// `token` is the token with the request's HMAC, or null if there is none.
 Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& caller,
     const Token* token, const protocol::RenewDelegationTokenRequest& request);
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(
-    const Image& image, const config::TokenConfig& config, const TokenCaller& asker,
+    const Image& image, const config::TokenConfig& config, const TokenCaller& caller,
     const Token* token, const protocol::ExpireDelegationTokenRequest& request);
 
 /// The records that remove expired tokens.

@@ -8,7 +8,7 @@
 //
 //   message due --300 ms--> probed --responds--> message due
 //   probed --silent for 1 s, and three times as long as the median--> lost
-//   connection closed | no contact with a new controller --probe unanswered--> lost
+//   connection closed | no contact with a new controller --probe times out--> lost
 //   any --connection refused | another process registers--> ended --no other missing--> lost
 #pragma once
 
@@ -46,18 +46,18 @@ class FailureDetector {
   /// A message from the node is due from `from` on: it has its response, or was sent a request.
   void expect(BrokerId id, Instant from);
   /// The node's connection closed, or it has not contacted a new active controller. It must send a
-  /// message or respond to a probe within `patience`.
-  void miss(BrokerId id, Instant now, Duration patience);
+  /// message or respond to a probe within `timeout`.
+  void miss(BrokerId id, Instant now, Duration timeout);
   /// Another process has replaced the node's process. Only lives() reverses this.
   void ended(BrokerId id, Instant now);
   /// A message has arrived from the original process, not from a replacement.
   void lives(BrokerId id, Instant now);
-  /// Another detector found the node's response overdue since `since`, and its probe unanswered.
+  /// Another detector found the node's response overdue since `since`, and its probe timed out.
   void suspect(BrokerId id, Instant since);
   /// Probe results: the connection was refused; the kernel accepted it; the process responded.
   void refused(BrokerId id, Instant now);
   void accepted(BrokerId id);
-  void answered(BrokerId id, Instant now);
+  void responded(BrokerId id, Instant now);
 
   // Decisions.
 
@@ -67,7 +67,7 @@ class FailureDetector {
     bool restarted = false;  // a new process of the broker is registering
   };
   struct Orders {
-    std::vector<BrokerId> ask;
+    std::vector<BrokerId> to_probe;
     std::vector<Lost> lost;
     Instant next;  // when to check again
   };
@@ -77,7 +77,7 @@ class FailureDetector {
   /// Starts or restarts monitoring. Silence before `from` does not count.
   void begin(Instant from);
 
-  /// Since when the node's message has been overdue, if a probe went unanswered too.
+  /// Since when the node's message has been overdue, if a probe timed out too.
   std::optional<Instant> suspected_since(BrokerId id) const;
 
  private:
@@ -85,7 +85,7 @@ class FailureDetector {
     std::optional<Instant> silent_since{};  // empty: it is waiting for this node
     std::optional<Instant> missed_until{};
     std::optional<Instant> lost_at{};
-    std::optional<Instant> asked_at{};  // the first probe since it fell silent
+    std::optional<Instant> probed_at{};  // the first probe since it fell silent
     Instant next_probe{};
     Duration others{};  // the median node's longest silence meanwhile
     bool ended = false;

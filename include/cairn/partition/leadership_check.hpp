@@ -24,7 +24,7 @@ class LeadershipCheck {
   runtime::Task<bool> is_confirmed(Partition& partition);
 
   runtime::Clock& clock_;
-  std::optional<Instant> asked_;
+  std::optional<Instant> requested_at_;
   bool gave_up_ = false;
 };
 

@@ -29,9 +29,9 @@ struct Completion {
   Executor get_executor() const noexcept { return executor; }
   cancellation_slot_type get_cancellation_slot() const noexcept { return slot; }
 
-  void operator()(Values... told) {
+  void operator()(Values... arguments) {
     slot.clear();
-    values->emplace(std::move(told)...);
+    values->emplace(std::move(arguments)...);
     waiter->go_on();
   }
 

@@ -84,7 +84,7 @@ struct TaskState : Hook<InContext> {
   std::coroutine_handle<> outermost;
   List<Waiter, Hook<InTask>> waiting;        // the suspension that a cancellation ends, if any
   boost::asio::cancellation_signal to_asio;  // for an Asio operation (use_task.hpp)
-  std::unique_ptr<Observer> observer;        // null until the task asks for it
+  std::unique_ptr<Observer> observer;        // null until the task requests it
   std::exception_ptr exception;              // on its way from a frame to the frame's caller
   CancellationType accepted = CancellationType::terminal;
   bool cancelled = false;

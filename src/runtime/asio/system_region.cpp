@@ -55,9 +55,9 @@ bool is_in_page_cache(int descriptor, std::uint64_t offset, std::size_t size) {
   bool cached = true;
   for (std::size_t done = 0; cached && done < length; done += pages.size() * page_size) {
     const std::size_t part = std::min(length - done, pages.size() * page_size);
-    const auto answers = std::span(pages).first((part + page_size - 1) / page_size);
+    const auto residency = std::span(pages).first((part + page_size - 1) / page_size);
     cached = ::mincore(static_cast<char*>(mapped) + done, part, pages.data()) == 0 &&
-             std::ranges::all_of(answers, [](unsigned char one) { return (one & 1) != 0; });
+             std::ranges::all_of(residency, [](unsigned char one) { return (one & 1) != 0; });
   }
   ::munmap(mapped, length);
   return cached;

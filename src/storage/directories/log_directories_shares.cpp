@@ -21,8 +21,8 @@ constexpr std::size_t parallel_closes = 8;
 
 runtime::Task<> LogDirectories::load_start_state(LogDirectory& directory) {
   LogDirectories& first = *sharers_.front();
-  auto ask = [&first, index = directory.index] { return (*first.roots_)[index].standing(); };
-  const DirectoryStartState standing = co_await runtime::call_on(shard_, first.shard_, ask);
+  auto query = [&first, index = directory.index] { return (*first.roots_)[index].standing(); };
+  const DirectoryStartState standing = co_await runtime::call_on(shard_, first.shard_, query);
   directory.id = standing.id;
   directory.clean = standing.clean;
   if (!standing.online) directory.health.follow_offline();
