@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# At an installation: the service, with the paths that it has there, and its configuration, unless one is there.
+# Runs at install time. Installs the systemd unit with the prefix's paths, and a configuration file if none exists.
 set(prefix ${CMAKE_INSTALL_PREFIX})
 set(configuration ${prefix}/etc/cairn)
 if(prefix STREQUAL "/usr")

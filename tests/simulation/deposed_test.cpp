@@ -38,7 +38,7 @@ class Deposed : public ::testing::Test {
       protocol::FindCoordinatorRequest find;
       find.key_type = static_cast<std::int8_t>(kind);
       find.coordinator_keys = {"a"};
-      ask(2, std::move(find));
+      send_request(2, std::move(find));
     }
     const auto in_sync = [this] { return isr(offsets_topic) == 3 && isr(transactions_topic) == 3; };
     ASSERT_TRUE(cluster().run_until(in_sync, 30s));
@@ -46,26 +46,27 @@ class Deposed : public ::testing::Test {
   }
 
   template <class Request>
-  runtime::Task<> call(int at, Request request, std::optional<typename Request::Response>& answer) {
+  runtime::Task<> call(int at, Request request,
+                       std::optional<typename Request::Response>& response) {
     transport::Peer peer(client_->shard(), client_->network(), cluster().node(at).endpoint(),
                          {.request_timeout = 1min});
     EXPECT_TRUE(co_await peer.ready(client_->clock().now() + 1s));
     auto reply = co_await peer.call(std::move(request));
     co_await peer.stop();
-    if (reply) answer = *std::move(reply);
+    if (reply) response = *std::move(reply);
   }
   template <class Request>
-  Request::Response ask(int at, Request request) {
-    std::optional<typename Request::Response> answer;
-    client_->shard().tasks().spawn(call(at, std::move(request), answer));
-    EXPECT_TRUE(cluster().run_until([&] { return answer.has_value(); }, 2min));
-    return answer.value();
+  Request::Response send_request(int at, Request request) {
+    std::optional<typename Request::Response> response;
+    client_->shard().tasks().spawn(call(at, std::move(request), response));
+    EXPECT_TRUE(cluster().run_until([&] { return response.has_value(); }, 2min));
+    return response.value();
   }
   ErrorCode stable_offsets_at(int broker) {
     protocol::OffsetFetchRequest request;
     request.require_stable = true;
     request.groups.emplace_back().group_id = "a";
-    return ask(broker, std::move(request)).groups.at(0).error_code;
+    return send_request(broker, std::move(request)).groups.at(0).error_code;
   }
 
   QuorumCluster& cluster() { return scene_->cluster; }
@@ -95,9 +96,9 @@ class Deposed : public ::testing::Test {
 TEST_F(Deposed, a_leader_is_confirmed_without_waiting_for_idle_followers) {
   start(2);
   for (int i = 0; i < 5; ++i) {
-    const Instant asked = scene_->world.now();
+    const Instant requested_at = scene_->world.now();
     EXPECT_EQ(stable_offsets_at(leader(offsets_topic)), ErrorCode::none);
-    EXPECT_LT(scene_->world.now() - asked, 50ms);
+    EXPECT_LT(scene_->world.now() - requested_at, 50ms);
     cluster().run_for(130ms);
   }
 }
@@ -132,20 +133,20 @@ TEST_F(Deposed, a_group_coordinator_expels_no_member_and_repeats_no_assignment_f
       .group_id = "a", .member_id = "known", .rebalance_timeout_ms = 60'000};
   full.subscribed_topic_names = {"t"};
   full.topic_partitions.emplace();
-  full.member_epoch = ask(old, full).member_epoch;
+  full.member_epoch = send_request(old, full).member_epoch;
   const protocol::ConsumerGroupHeartbeatRequest consumer{
       .group_id = "a", .member_id = "new", .member_epoch = 7};
   const protocol::ShareGroupHeartbeatRequest share{
       .group_id = "b", .member_id = "new", .member_epoch = 7};
   const protocol::HeartbeatRequest classic{.group_id = "c", .generation_id = 7, .member_id = "new"};
-  EXPECT_TRUE(ask(old, full).assignment);
-  EXPECT_EQ(ask(old, consumer).error_code, ErrorCode::unknown_member_id);
+  EXPECT_TRUE(send_request(old, full).assignment);
+  EXPECT_EQ(send_request(old, consumer).error_code, ErrorCode::unknown_member_id);
   cluster().isolate(old);
   ASSERT_TRUE(is_replaced(offsets_topic, old));
-  EXPECT_EQ(ask(old, full).error_code, ErrorCode::not_coordinator);
-  EXPECT_EQ(ask(old, consumer).error_code, ErrorCode::not_coordinator);
-  EXPECT_EQ(ask(old, share).error_code, ErrorCode::not_coordinator);
-  EXPECT_EQ(ask(old, classic).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(send_request(old, full).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(send_request(old, consumer).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(send_request(old, share).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(send_request(old, classic).error_code, ErrorCode::not_coordinator);
 }
 
 /// Before transaction.version 2, the EndTxn of the next transaction looks like a retry of the last.
@@ -155,18 +156,18 @@ TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
   protocol::InitProducerIdRequest init;
   init.transactional_id = "a";
   init.transaction_timeout_ms = 60'000;
-  const auto granted = ask(old, std::move(init));
+  const auto granted = send_request(old, std::move(init));
   ASSERT_EQ(granted.error_code, ErrorCode::none);
   protocol::EndTxnRequest end;
   end.transactional_id = "a";
   end.producer_id = granted.producer_id;
   end.producer_epoch = granted.producer_epoch;
-  ASSERT_EQ(ask(old, end).error_code, ErrorCode::none);
+  ASSERT_EQ(send_request(old, end).error_code, ErrorCode::none);
   cluster().run_for(1s);
-  EXPECT_EQ(ask(old, end).error_code, ErrorCode::none) << "a repeat";
+  EXPECT_EQ(send_request(old, end).error_code, ErrorCode::none) << "a repeat";
   cluster().isolate(old);
   ASSERT_TRUE(is_replaced(transactions_topic, old));
-  EXPECT_EQ(ask(old, end).error_code, ErrorCode::not_coordinator);
+  EXPECT_EQ(send_request(old, end).error_code, ErrorCode::not_coordinator);
 }
 
 /// From transaction.version 2 on, partition leaders add partitions. So a whole transaction can
@@ -177,7 +178,7 @@ TEST_F(Deposed, a_transaction_coordinator_rejects_no_producer_from_memory_T10) {
   protocol::InitProducerIdRequest init;
   init.transactional_id = "a";
   init.transaction_timeout_ms = 60'000;
-  const auto granted = ask(old, std::move(init));
+  const auto granted = send_request(old, std::move(init));
   ASSERT_EQ(granted.error_code, ErrorCode::none);
   const auto commit = [&](const std::string& id, int epoch) {
     protocol::EndTxnRequest end;
@@ -185,7 +186,7 @@ TEST_F(Deposed, a_transaction_coordinator_rejects_no_producer_from_memory_T10) {
     end.producer_id = granted.producer_id;
     end.producer_epoch = static_cast<std::int16_t>(epoch);
     end.committed = true;
-    return ask(old, std::move(end)).error_code;
+    return send_request(old, std::move(end)).error_code;
   };
   const auto add = [&](int epoch, bool verify_only) {
     protocol::AddPartitionsToTxnRequest request;
@@ -195,7 +196,7 @@ TEST_F(Deposed, a_transaction_coordinator_rejects_no_producer_from_memory_T10) {
     one.producer_epoch = static_cast<std::int16_t>(epoch);
     one.verify_only = verify_only;
     one.topics.push_back({.name = std::string(offsets_topic), .partitions = {0}});
-    const auto added = ask(old, std::move(request)).results_by_transaction.at(0);
+    const auto added = send_request(old, std::move(request)).results_by_transaction.at(0);
     return added.topic_results.at(0).results_by_partition.at(0).partition_error_code;
   };
   const auto errors = [&] {

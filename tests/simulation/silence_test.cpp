@@ -89,7 +89,7 @@ TEST(Silence, a_broker_with_a_slow_disk_is_not_fenced) {
 }
 
 /// The pause outlasts all sessions. The brokers' heartbeats wait in the controller's sockets.
-TEST(Silence, a_controller_that_was_stopped_itself_fences_nobody) {
+TEST(Silence, a_stalled_controller_fences_no_broker) {
   for (std::uint64_t seed = 121; seed < 125; ++seed) {
     Scene scene(seed, {Roles::controller, Roles::broker, Roles::broker, Roles::broker});
     scene.cluster.start_all();
@@ -106,18 +106,19 @@ TEST(Silence, a_controller_that_was_stopped_itself_fences_nobody) {
 class Awakened : public ::testing::Test {
  protected:
   template <class Request>
-  runtime::Task<> ask(int at, Request request, std::optional<typename Request::Response>& answer) {
+  runtime::Task<> send_request(int at, Request request,
+                               std::optional<typename Request::Response>& response) {
     transport::Peer peer(client_.shard(), client_.network(), scene_.cluster.node(at).endpoint(),
                          {.request_timeout = 2min});
     EXPECT_TRUE(co_await peer.ready(client_.clock().now() + 1s));
     while (waits_) co_await client_.clock().sleep_for(1ms);
     auto reply = co_await peer.call(std::move(request));
-    if (reply) answer = *std::move(reply);
+    if (reply) response = *std::move(reply);
     co_await peer.stop();
   }
   template <class Request>
-  void send(int at, Request request, std::optional<typename Request::Response>& answer) {
-    client_.shard().tasks().spawn(ask(at, std::move(request), answer));
+  void send(int at, Request request, std::optional<typename Request::Response>& response) {
+    client_.shard().tasks().spawn(send_request(at, std::move(request), response));
   }
 
   const metadata::Partition* orders() const {
@@ -157,18 +158,18 @@ TEST_F(Awakened, takes_no_records_for_what_another_leads_by_now_L41) {
   scene_.cluster.run_for(1s);
 
   const int victim = orders()->leader.value();
-  std::optional<protocol::ProduceResponse> answer;
+  std::optional<protocol::ProduceResponse> response;
   waits_ = true;
-  send(victim, one_record(), answer);
+  send(victim, one_record(), response);
   scene_.cluster.run_for(100ms);
   scene_.world.pause(QuorumCluster::host(victim));
   waits_ = false;
   scene_.cluster.run_for(5s);
   ASSERT_NE(orders()->leader.value(), victim);
-  ASSERT_FALSE(answer);
+  ASSERT_FALSE(response);
   scene_.world.resume(QuorumCluster::host(victim));
-  ASSERT_TRUE(scene_.cluster.run_until([&] { return answer.has_value(); }, 5s));
-  EXPECT_EQ(answer->responses.at(0).partition_responses.at(0).error_code,
+  ASSERT_TRUE(scene_.cluster.run_until([&] { return response.has_value(); }, 5s));
+  EXPECT_EQ(response->responses.at(0).partition_responses.at(0).error_code,
             ErrorCode::not_leader_or_follower);
 }
 

@@ -133,7 +133,7 @@ TEST_F(TransactionCheckers, find_a_reader_that_skips_or_goes_back) {
   EXPECT_EQ(broken(), Ids{"I5"});
 }
 
-TEST_F(TransactionCheckers, find_copies_that_the_groups_offsets_do_not_tell_of) {
+TEST_F(TransactionCheckers, find_copies_that_the_group_offsets_do_not_cover) {
   transact("a", {orders}, Fate::committed, 1);
   read(transact("copier", {bills}, Fate::committed, 1), orders, Offset(0));
   EXPECT_EQ(broken(), Ids{});

@@ -67,13 +67,13 @@ Task<Result<std::shared_ptr<transport::Peer>>> TransactionalClient::find(Coordin
   if (coordinator.broker == no_broker) {
     constexpr std::int16_t version = 4;  // the first version with several keys
     const Instant deadline = cluster_.call_deadline();
-    CO_TRY(auto asked, co_await cluster_.any_peer(deadline));
+    CO_TRY(auto bootstrap_peer, co_await cluster_.any_peer(deadline));
     protocol::FindCoordinatorRequest request;
     request.key_type = coordinator.key_type;
     request.coordinator_keys.push_back(coordinator.key);
-    CO_TRY(auto answer, co_await asked->call_by(std::move(request), version, deadline));
-    if (answer.coordinators.empty()) co_return fail(ErrorCode::coordinator_not_available);
-    const auto& found = answer.coordinators.front();
+    CO_TRY(auto response, co_await bootstrap_peer->call_by(std::move(request), version, deadline));
+    if (response.coordinators.empty()) co_return fail(ErrorCode::coordinator_not_available);
+    const auto& found = response.coordinators.front();
     if (found.error_code != ErrorCode::none) co_return fail(found.error_code);
     coordinator.broker = BrokerId(found.node_id);
   }
@@ -98,13 +98,13 @@ Task<TransactionalClient::Reply> TransactionalClient::call_with_retries(Coordina
   do {
     const auto peer = co_await find(coordinator);
     if (!peer) continue;
-    const auto answer = co_await (*peer)->call_by(request, version, cluster_.call_deadline());
-    reply.error = answer ? error_of(*answer) : answer.error().code;
+    const auto response = co_await (*peer)->call_by(request, version, cluster_.call_deadline());
+    reply.error = response ? error_of(*response) : response.error().code;
     logging::log(logging::Level::trace, "{} got a response (key {}) from broker {}: {}",
                  options_.id, static_cast<int>(Request::api_key), coordinator.broker,
                  to_string(reply.error));
-    if (answer && !is_retriable(reply.error)) co_return reply;
-    if (answer && is_postponed(reply.error)) continue;
+    if (response && !is_retriable(reply.error)) co_return reply;
+    if (response && is_postponed(reply.error)) continue;
     reply.is_ambiguous = true;
     coordinator.broker = no_broker;
   } while (co_await cluster_.pause(backoff, deadline));
@@ -129,9 +129,9 @@ Task<Verdict> TransactionalClient::initialise(machine::Producer known) {
   request.producer_id = known.id.value();
   request.producer_epoch = known.epoch.value();
   machine::Producer given;
-  const auto error_of = [&given](const protocol::InitProducerIdResponse& answer) {
-    given = {ProducerId(answer.producer_id), ProducerEpoch(answer.producer_epoch)};
-    return answer.error_code;
+  const auto error_of = [&given](const protocol::InitProducerIdResponse& response) {
+    given = {ProducerId(response.producer_id), ProducerEpoch(response.producer_epoch)};
+    return response.error_code;
   };
   const Reply reply =
       co_await call_with_retries(coordinator_, std::move(request), version, error_of);
@@ -160,9 +160,9 @@ Task<Verdict> TransactionalClient::add_partitions(const std::vector<Transactiona
   }
   if (fresh.empty()) co_return Verdict::done;
   tried_ = true;
-  const auto error_of = [](const protocol::AddPartitionsToTxnResponse& answer) {
+  const auto error_of = [](const protocol::AddPartitionsToTxnResponse& response) {
     using Response = protocol::AddPartitionsToTxnResponse;
-    return first_error(answer.results_by_topic_v3_and_below,
+    return first_error(response.results_by_topic_v3_and_below,
                        &Response::AddPartitionsToTxnTopicResult::results_by_partition,
                        &Response::AddPartitionsToTxnPartitionResult::partition_error_code);
   };
@@ -234,11 +234,11 @@ Task<Result<Offset>> TransactionalClient::produce_once(const TransactionalBatch&
   partition.records = protocol::Records::owning(builder.build());
   const Instant deadline = cluster_.call_deadline();
   CO_TRY(auto peer, co_await cluster_.reach(leader, client::Channel::data, deadline));
-  CO_TRY(const auto answer, co_await peer->call_by(std::move(request), version, deadline));
-  if (answer.responses.empty() || answer.responses.front().partition_responses.empty()) {
+  CO_TRY(const auto response, co_await peer->call_by(std::move(request), version, deadline));
+  if (response.responses.empty() || response.responses.front().partition_responses.empty()) {
     co_return fail(ErrorCode::unknown_server_error, "the response has no partition");
   }
-  const auto& reply = answer.responses.front().partition_responses.front();
+  const auto& reply = response.responses.front().partition_responses.front();
   if (reply.error_code == ErrorCode::duplicate_sequence_number) co_return no_offset;
   if (reply.error_code != ErrorCode::none) co_return fail(reply.error_code);
   co_return Offset(reply.base_offset);
@@ -272,9 +272,9 @@ Task<Verdict> TransactionalClient::commit_offsets(std::string group,
     one.partition_index = partition.partition.value();
     one.committed_offset = offset.value();
   }
-  const auto error_of = [](const protocol::TxnOffsetCommitResponse& answer) {
+  const auto error_of = [](const protocol::TxnOffsetCommitResponse& response) {
     using Response = protocol::TxnOffsetCommitResponse;
-    return first_error(answer.topics, &Response::TxnOffsetCommitResponseTopic::partitions,
+    return first_error(response.topics, &Response::TxnOffsetCommitResponseTopic::partitions,
                        &Response::TxnOffsetCommitResponsePartition::error_code);
   };
   Coordinator coordinator{of_group, std::move(group)};
@@ -296,11 +296,11 @@ Task<Ending> TransactionalClient::end(machine::Outcome outcome) {
   request.producer_epoch = producer_.epoch.value();
   request.committed = outcome == machine::Outcome::commit;
   machine::Producer next = producer_;
-  const auto error_of = [&](const protocol::EndTxnResponse& answer) {
-    if (answer.error_code == ErrorCode::none && !adds_partitions()) {
-      next = {ProducerId(answer.producer_id), ProducerEpoch(answer.producer_epoch)};
+  const auto error_of = [&](const protocol::EndTxnResponse& response) {
+    if (response.error_code == ErrorCode::none && !adds_partitions()) {
+      next = {ProducerId(response.producer_id), ProducerEpoch(response.producer_epoch)};
     }
-    return answer.error_code;
+    return response.error_code;
   };
   const Reply reply =
       co_await call_with_retries(coordinator_, std::move(request), version, error_of);

@@ -59,7 +59,7 @@ TEST(RateLimiter, lets_a_burst_pass_after_a_quiet_time) {
   EXPECT_EQ(limiter.free_at(start + 1s), start + 1s);
 }
 
-TEST(RateLimiter, keeps_the_rate_where_all_wait_as_told) {
+TEST(RateLimiter, keeps_the_rate_when_all_clients_honour_the_delay) {
   RateLimiter limiter({.per_second = 10, .burst = 100});
   Instant now = start;
   for (int i = 0; i < 5000; ++i) {

@@ -7,7 +7,7 @@ namespace cairn {
 
 using namespace std::string_view_literals;
 
-TEST(TextEncoding, is_told_by_a_mark_or_by_the_zeros_of_utf16) {
+TEST(TextEncoding, is_detected_by_a_byte_order_mark_or_utf16_zeros) {
   using enum TextEncoding;
   const auto is = [](std::string_view text, TextEncoding encoding, std::size_t mark_size) {
     const TextStart start = text_start(text);

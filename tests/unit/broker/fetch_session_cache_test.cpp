@@ -51,7 +51,7 @@ TEST_F(SessionCache, continues_only_for_the_same_caller_under_the_same_acls) {
   EXPECT_TRUE(session->advance(1, terms, opened_at));
 }
 
-TEST_F(SessionCache, a_closed_session_ends_for_those_who_still_hold_it) {
+TEST_F(SessionCache, a_closed_session_ends_for_requests_that_still_hold_it) {
   const Session first = open(1);
   const Session second = open(1);
   EXPECT_EQ(cache.close(first->id), first);

@@ -32,16 +32,16 @@ class FetchSessionTest : public testing::DataStage {
     next.topics.clear();
     next.max_wait_ms = max_wait_ms;
   }
-  auto ask_next() {
+  auto fetch_next() {
     ++next.session_epoch;
-    auto asked = ask(next);
+    auto pending = ask(next);
     next.topics.clear();
-    return asked;
+    return pending;
   }
   /// The names of the topics in the response.
-  std::vector<std::string> told(std::shared_ptr<std::optional<FetchResponse>> asked) {
+  std::vector<std::string> response_topics(std::shared_ptr<std::optional<FetchResponse>> pending) {
     std::vector<std::string> names;
-    last = response_to(std::move(asked));
+    last = response_to(std::move(pending));
     for (const auto& topic : last.responses) names.push_back(*node.table().name_of(topic.topic_id));
     return names;
   }
@@ -57,39 +57,39 @@ using Names = std::vector<std::string>;
 
 TEST_F(FetchSessionTest, wakes_for_a_partition_that_it_does_not_name) {
   open(follower);
-  EXPECT_EQ(told(ask_next()), Names{});
-  const auto asked = ask_next();
+  EXPECT_EQ(response_topics(fetch_next()), Names{});
+  const auto pending = fetch_next();
   run_for(100ms);
-  EXPECT_FALSE(asked->has_value());
+  EXPECT_FALSE(pending->has_value());
   ASSERT_EQ(node.append("b"), 0);
-  EXPECT_EQ(told(asked), Names{"b"});
+  EXPECT_EQ(response_topics(pending), Names{"b"});
   EXPECT_FALSE(last.responses[0].partitions[0].records->empty());
-  EXPECT_EQ(told(ask_next()), Names{"b"}) << "it did not ask for what comes behind";
+  EXPECT_EQ(response_topics(fetch_next()), Names{"b"}) << "it did not ask for what comes behind";
 }
 
-TEST_F(FetchSessionTest, tells_a_follower_once_what_is_committed) {
+TEST_F(FetchSessionTest, sends_a_new_high_watermark_to_a_follower_once) {
   open(follower);
   ASSERT_EQ(node.append("b"), 0);
   run_for(100ms);
   next.topics = question(2, "b").topics;
-  EXPECT_EQ(told(ask_next()), Names{"b"});
+  EXPECT_EQ(response_topics(fetch_next()), Names{"b"});
   EXPECT_EQ(last.responses[0].partitions[0].high_watermark, 2);
-  EXPECT_EQ(told(ask_next()), Names{});
+  EXPECT_EQ(response_topics(fetch_next()), Names{});
 }
 
-TEST_F(FetchSessionTest, tells_where_a_log_begins_that_retention_has_cut) {
+TEST_F(FetchSessionTest, reports_the_new_log_start_after_retention) {
   open(follower);
   ASSERT_EQ(node.append("b"), 0);
   ASSERT_TRUE(node.stage().run(node.find("b")->log().roll()));
   ASSERT_EQ(node.append("b"), 2);
   run_for(100ms);
   next.topics = question(4, "b").topics;
-  EXPECT_EQ(told(ask_next()), Names{"b"});
-  EXPECT_EQ(told(ask_next()), Names{});
+  EXPECT_EQ(response_topics(fetch_next()), Names{"b"});
+  EXPECT_EQ(response_topics(fetch_next()), Names{});
   node.stage().run(node.table().directories().apply_retention());
   const Offset start = node.find("b")->log().log_start();
   ASSERT_GT(start, Offset(0));
-  EXPECT_EQ(told(ask_next()), Names{"b"});
+  EXPECT_EQ(response_topics(fetch_next()), Names{"b"});
   EXPECT_EQ(last.responses[0].partitions[0].log_start_offset, start.value());
 }
 
@@ -98,55 +98,55 @@ TEST_F(FetchSessionTest, repeats_an_error_until_it_is_over) {
   next.topics = question(0, "c").topics;
   next.topics[0].partitions[0].current_leader_epoch = 1;
   for (int i = 0; i < 3; ++i) {
-    EXPECT_EQ(told(ask_next()), Names{"c"});
+    EXPECT_EQ(response_topics(fetch_next()), Names{"c"});
     EXPECT_EQ(last.responses[0].partitions[0].error_code, ErrorCode::unknown_leader_epoch);
   }
   node.elect_again("c");
   node.apply();
-  EXPECT_EQ(told(ask_next()), Names{"c"});
+  EXPECT_EQ(response_topics(fetch_next()), Names{"c"});
   EXPECT_EQ(last.responses[0].partitions[0].error_code, ErrorCode::none);
-  EXPECT_EQ(told(ask_next()), Names{});
+  EXPECT_EQ(response_topics(fetch_next()), Names{});
 }
 
-TEST_F(FetchSessionTest, says_at_once_that_another_leads) {
+TEST_F(FetchSessionTest, reports_a_leader_change_at_once) {
   open(-1, 5'000);
   next.topics = question(0, "a").topics;
   next.topics[0].partitions[0].current_leader_epoch = 0;
-  told(ask_next());
-  const auto asked = ask_next();
+  response_topics(fetch_next());
+  const auto pending = fetch_next();
   run_for(100ms);
-  EXPECT_FALSE(asked->has_value());
+  EXPECT_FALSE(pending->has_value());
   node.elect_again("a");
   node.apply();
   run_for(100ms);
-  ASSERT_TRUE(asked->has_value());
-  EXPECT_EQ(told(asked), Names{"a"});
+  ASSERT_TRUE(pending->has_value());
+  EXPECT_EQ(response_topics(pending), Names{"a"});
   EXPECT_EQ(last.responses[0].partitions[0].error_code, ErrorCode::fenced_leader_epoch);
 }
 
-TEST_F(FetchSessionTest, says_that_the_disk_has_failed) {
+TEST_F(FetchSessionTest, reports_a_disk_failure) {
   open(-1, 5'000);
-  const auto asked = ask_next();
+  const auto pending = fetch_next();
   run_for(100ms);
   node.find("a")->log().health().fail({ErrorCode::kafka_storage_error, "broken"}, "the test");
-  EXPECT_EQ(told(asked), (Names{"a", "b", "c"}));
+  EXPECT_EQ(response_topics(pending), (Names{"a", "b", "c"}));
   EXPECT_EQ(last.responses[0].partitions[0].error_code, ErrorCode::kafka_storage_error);
 }
 
-TEST_F(FetchSessionTest, finds_a_topic_that_was_made_anew) {
+TEST_F(FetchSessionTest, finds_a_recreated_topic) {
   next.session_id = 0;
   context.version = 12;  // by name
   open(-1);
-  EXPECT_EQ(told(ask_next()), Names{});
+  EXPECT_EQ(response_topics(fetch_next()), Names{});
   node.delete_topic("a");
   node.create_topic("a");
   node.apply();
   ASSERT_EQ(node.append("a"), 0);
   run_for(100ms);
-  const auto answer = response_to(ask_next());
-  ASSERT_EQ(answer.responses.size(), 1u);
-  EXPECT_EQ(answer.responses[0].topic, "a");
-  EXPECT_FALSE(answer.responses[0].partitions[0].records->empty());
+  const auto response = response_to(fetch_next());
+  ASSERT_EQ(response.responses.size(), 1u);
+  EXPECT_EQ(response.responses[0].topic, "a");
+  EXPECT_FALSE(response.responses[0].partitions[0].records->empty());
 }
 
 /// A follower has two sessions, and a partition goes from one to the other: a request of the first
@@ -156,7 +156,7 @@ TEST_F(FetchSessionTest, hears_again_where_a_follower_ends_after_a_late_request)
   ASSERT_EQ(node.append("b"), 0);
   run_for(100ms);
   next.topics = question(2, "b").topics;
-  for (int i = 0; i < 2; ++i) told(ask_next());
+  for (int i = 0; i < 2; ++i) response_topics(fetch_next());
   const auto end = [this] {
     return node.find("b")->leader_state()->follower(BrokerId(follower))->log_end();
   };
@@ -165,16 +165,16 @@ TEST_F(FetchSessionTest, hears_again_where_a_follower_ends_after_a_late_request)
   late.replica_state.replica_id = follower;
   response_to(ask(late));
   EXPECT_EQ(end(), Offset(0));
-  told(ask_next());
+  response_topics(fetch_next());
   EXPECT_EQ(end(), Offset(2));
 }
 
 /// Joining the ISR depends on the metadata, so its fetches count even if the log is unchanged.
 TEST_F(FetchSessionTest, counts_each_request_of_a_follower_that_is_not_in_sync) {
   open(follower);
-  told(ask_next());
+  response_topics(fetch_next());
   const Instant rested = last_fetch("a");
-  told(ask_next());
+  response_topics(fetch_next());
   EXPECT_EQ(last_fetch("a"), rested);
   protocol::PartitionChangeRecord change;
   change.topic_id = node.id_of("a");
@@ -184,19 +184,19 @@ TEST_F(FetchSessionTest, counts_each_request_of_a_follower_that_is_not_in_sync) 
   node.apply();
   for (int i = 0; i < 2; ++i) {
     const Instant before = last_fetch("a");
-    told(ask_next());
+    response_topics(fetch_next());
     EXPECT_GT(last_fetch("a"), before);
   }
 }
 
 TEST_F(FetchSessionTest, leaves_what_has_moved_to_the_request_that_overtook_another) {
   open(follower, 5'000);
-  const auto lost = ask_next();
+  const auto lost = fetch_next();
   run_for(100ms);
-  const auto asked = ask_next();
+  const auto pending = fetch_next();
   run_for(100ms);
   ASSERT_EQ(node.append("c"), 0);
-  EXPECT_EQ(told(asked), Names{"c"});
+  EXPECT_EQ(response_topics(pending), Names{"c"});
   EXPECT_EQ(response_to(lost).error_code, ErrorCode::invalid_fetch_session_epoch);
 }
 
@@ -206,7 +206,7 @@ TEST_F(FetchSessionTest, serves_partitions_in_turn_when_only_one_fits) {
   next.max_bytes = 1;
   Names served;
   for (int i = 0; i < 4; ++i) {
-    const Names names = told(ask_next());
+    const Names names = response_topics(fetch_next());
     for (std::size_t k = 0; k < names.size(); ++k) {
       if (!last.responses[k].partitions[0].records->empty()) served.push_back(names[k]);
     }

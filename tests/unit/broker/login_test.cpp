@@ -59,7 +59,7 @@ struct Logins : ::testing::Test {
     return login.can_bypass(frame, now);
   }
   template <class Response>
-  Response answer(const SaslSession::Step& step) {
+  Response decode_response(const SaslSession::Step& step) {
     const Bytes bytes = protocol::OutgoingFrame(*step.frame).contiguous();
     protocol::Reader reader(BytesView(bytes).subspan(4));
     EXPECT_TRUE(protocol::read_response_header(reader, Response::api_key, 1));
@@ -79,19 +79,19 @@ TEST_F(Logins, serve_requests_once_the_password_was_right) {
   EXPECT_FALSE(passes(metadata_key));
   EXPECT_EQ(login.max_request_bytes(), 1000u);
   const SaslSession::Step offered = take(handshake("PLAIN"));
-  EXPECT_EQ(offered.then, Then::answer);
-  EXPECT_EQ(answer<SaslHandshakeResponse>(offered).mechanisms.size(), 2u);
-  EXPECT_EQ(take(authenticate("alice", "one")).then, Then::answer);
+  EXPECT_EQ(offered.then, Then::respond);
+  EXPECT_EQ(decode_response<SaslHandshakeResponse>(offered).mechanisms.size(), 2u);
+  EXPECT_EQ(take(authenticate("alice", "one")).then, Then::respond);
   EXPECT_EQ(login.principal(), "User:alice");
   EXPECT_TRUE(passes(metadata_key));
   EXPECT_GT(login.max_request_bytes(), 1'000'000u);
 }
 
-TEST_F(Logins, end_late_after_a_refusal_that_says_why) {
+TEST_F(Logins, close_after_a_delay_and_a_rejection_with_the_cause) {
   take(handshake("PLAIN"));
   const SaslSession::Step refused = take(authenticate("alice", "two"));
   EXPECT_EQ(refused.then, Then::end_later);
-  EXPECT_EQ(answer<SaslAuthenticateResponse>(refused).error_code,
+  EXPECT_EQ(decode_response<SaslAuthenticateResponse>(refused).error_code,
             ErrorCode::sasl_authentication_failed);
   EXPECT_FALSE(passes(metadata_key));
 }
@@ -99,7 +99,7 @@ TEST_F(Logins, end_late_after_a_refusal_that_says_why) {
 TEST_F(Logins, name_the_mechanisms_there_are) {
   const SaslSession::Step refused = take(handshake("GSSAPI"));
   EXPECT_EQ(refused.then, Then::end_later);
-  EXPECT_EQ(answer<SaslHandshakeResponse>(refused).error_code,
+  EXPECT_EQ(decode_response<SaslHandshakeResponse>(refused).error_code,
             ErrorCode::unsupported_sasl_mechanism);
 }
 
@@ -111,9 +111,9 @@ TEST_F(Logins, end_at_once_with_any_other_request) {
 }
 
 TEST_F(Logins, of_old_clients_bring_a_token_without_a_header) {
-  EXPECT_EQ(take(handshake("PLAIN", 0)).then, Then::answer);
+  EXPECT_EQ(take(handshake("PLAIN", 0)).then, Then::respond);
   const SaslSession::Step done = take(plain_token("bob", "two"));
-  ASSERT_EQ(done.then, Then::answer);
+  ASSERT_EQ(done.then, Then::respond);
   EXPECT_EQ(protocol::OutgoingFrame(*done.frame).contiguous(), Bytes(4)) << "an empty frame";
   EXPECT_EQ(login.principal(), "User:bob");
 }
@@ -121,11 +121,12 @@ TEST_F(Logins, of_old_clients_bring_a_token_without_a_header) {
 TEST_F(Logins, run_out_and_are_renewed_by_the_same_user) {
   rules.longest_session[security::Mechanism::plain] = 10s;
   take(handshake("PLAIN"));
-  const auto response = answer<SaslAuthenticateResponse>(take(authenticate("alice", "one")));
+  const auto response =
+      decode_response<SaslAuthenticateResponse>(take(authenticate("alice", "one")));
   EXPECT_EQ(response.session_lifetime_ms, 10'000);
   now += 9s;
   EXPECT_TRUE(passes(metadata_key));
-  EXPECT_EQ(take(handshake("PLAIN")).then, Then::answer);
+  EXPECT_EQ(take(handshake("PLAIN")).then, Then::respond);
   EXPECT_FALSE(passes(metadata_key));
   EXPECT_EQ(take(authenticate("bob", "two")).then, Then::end_later);
 }
@@ -159,11 +160,11 @@ TEST_F(Logins, by_a_token_are_its_owners_until_it_expires) {
     SaslAuthenticateRequest request;
     take(handshake("SCRAM-SHA-256"));
     request.auth_bytes = client->first();
-    const auto asked = answer<SaslAuthenticateResponse>(take(frame_of(request, 1)));
-    request.auth_bytes = client->next(asked.auth_bytes)->value();
+    const auto challenge = decode_response<SaslAuthenticateResponse>(take(frame_of(request, 1)));
+    request.auth_bytes = client->next(challenge.auth_bytes)->value();
     return take(frame_of(request, 1));
   };
-  EXPECT_EQ(answer<SaslAuthenticateResponse>(try_it()).session_lifetime_ms, 5000);
+  EXPECT_EQ(decode_response<SaslAuthenticateResponse>(try_it()).session_lifetime_ms, 5000);
   EXPECT_EQ(login.principal(), "User:carol");
   EXPECT_TRUE(login.by_token());
   now += 5s;

@@ -17,7 +17,7 @@ int requests_until_move(ShardPreference& preference, const std::vector<int>& sha
   return -1;
 }
 
-TEST(ShardPreference, is_the_only_shard_that_is_asked) {
+TEST(ShardPreference, is_the_only_shard_that_is_queried) {
   ShardPreference preference;
   EXPECT_EQ(requests_until_move(preference, {2}, 100), 8);
   EXPECT_EQ(preference.better_than(here), 2);

@@ -88,7 +88,7 @@ TEST_F(Split, finds_partitions_by_the_id_of_their_topic) {
   EXPECT_EQ(count, std::size_t{partition_count});
 }
 
-TEST_F(Split, leaves_what_nobody_knows_to_the_shard_that_was_asked) {
+TEST_F(Split, keeps_unknown_topics_and_empty_requests_on_the_receiving_shard) {
   ProduceRequest request;
   auto& topic = request.topic_data.emplace_back();
   topic.topic_id = TopicId{1, 2};
@@ -116,7 +116,7 @@ TEST_F(Split, sends_groups_to_the_shard_of_their_partition) {
   EXPECT_EQ(one[0].shard, owners().of_group("a"));
 }
 
-TEST_F(Split, asks_all_for_what_each_has_some_of_its_own_shard_first) {
+TEST_F(Split, sends_node_wide_requests_to_all_shards_its_own_first) {
   const auto parts = split(ListGroupsRequest{}, owners(1));
   ASSERT_EQ(parts.size(), std::size_t{shards});
   EXPECT_EQ(parts[0].shard, 1);
@@ -127,18 +127,18 @@ TEST_F(Split, asks_all_for_what_each_has_some_of_its_own_shard_first) {
   EXPECT_EQ(whole.error_code, ErrorCode::coordinator_load_in_progress);
 }
 
-/// Clients look for the topic they asked for, and take the first they find.
-TEST_F(Split, joins_answers_to_one_entry_a_topic) {
+/// Clients look for the topic they requested, and take the first they find.
+TEST_F(Split, merges_responses_into_one_entry_per_topic) {
   ListOffsetsResponse whole;
   for (const auto& part : split(ends_of({"orders", "bills"}), owners())) {
-    ListOffsetsResponse answer;
+    ListOffsetsResponse response;
     for (const auto& topic : part.request.topics) {
-      answer.topics.emplace_back().name = topic.name;
+      response.topics.emplace_back().name = topic.name;
       for (const auto& one : topic.partitions) {
-        answer.topics.back().partitions.push_back({.partition_index = one.partition_index});
+        response.topics.back().partitions.push_back({.partition_index = one.partition_index});
       }
     }
-    merge(whole, std::move(answer));
+    merge(whole, std::move(response));
   }
   ASSERT_EQ(whole.topics.size(), 2u);
   EXPECT_EQ(whole.topics[0].partitions.size(), std::size_t{partition_count});
@@ -151,14 +151,14 @@ TEST_F(Split, restores_the_order_of_the_request) {
   const auto parts = split(request, owners());
   ListOffsetsResponse whole;
   for (const auto& part : parts) {
-    ListOffsetsResponse answer;
+    ListOffsetsResponse response;
     for (const auto& topic : part.request.topics) {
-      answer.topics.emplace_back().name = topic.name;
+      response.topics.emplace_back().name = topic.name;
       for (const auto& one : topic.partitions) {
-        answer.topics.back().partitions.push_back({.partition_index = one.partition_index});
+        response.topics.back().partitions.push_back({.partition_index = one.partition_index});
       }
     }
-    merge(whole, std::move(answer));
+    merge(whole, std::move(response));
   }
   restore_order(whole, parts.front().order);
   ASSERT_EQ(whole.topics.size(), 2u);

@@ -7,7 +7,7 @@
 namespace cairn::broker {
 namespace {
 
-TEST(TransactionErrors, name_a_transaction_that_ends_to_who_knows_of_that_V5_V14) {
+TEST(TransactionErrors, map_newer_codes_for_older_produce_versions_V5_V14) {
   constexpr ErrorCode ending = ErrorCode::concurrent_transactions;
   EXPECT_EQ(produce_error_for(ending, 12), ending);
   EXPECT_EQ(produce_error_for(ending, 11), ErrorCode::not_enough_replicas);
@@ -16,7 +16,7 @@ TEST(TransactionErrors, name_a_transaction_that_ends_to_who_knows_of_that_V5_V14
   EXPECT_EQ(produce_error_for(abortable, 10), ErrorCode::invalid_txn_state);
 }
 
-TEST(TransactionErrors, make_a_producer_repeat_when_the_coordinator_is_away_V6) {
+TEST(TransactionErrors, are_retriable_when_the_coordinator_is_unavailable_V6) {
   for (const ErrorCode away : {ErrorCode::network_exception, ErrorCode::request_timed_out,
                                ErrorCode::coordinator_load_in_progress, ErrorCode::not_coordinator,
                                ErrorCode::coordinator_not_available}) {
@@ -25,7 +25,7 @@ TEST(TransactionErrors, make_a_producer_repeat_when_the_coordinator_is_away_V6) 
   }
 }
 
-TEST(TransactionErrors, do_not_tell_the_oldest_committers_of_loading_V12) {
+TEST(TransactionErrors, hide_coordinator_loading_from_the_oldest_commit_versions_V12) {
   constexpr ErrorCode loading = ErrorCode::coordinator_load_in_progress;
   EXPECT_EQ(offset_commit_error_for(loading, 1), ErrorCode::coordinator_not_available);
   EXPECT_EQ(offset_commit_error_for(loading, 2), loading);

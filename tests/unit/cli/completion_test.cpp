@@ -58,7 +58,7 @@ TEST_F(Completion, offers_values_where_they_are_due) {
   EXPECT_TRUE(offers("cairn config get ", "group"));
 }
 
-TEST_F(Completion, says_which_names_the_cluster_is_to_be_asked_for) {
+TEST_F(Completion, reports_which_names_to_query_from_the_cluster) {
   EXPECT_EQ(at("cairn consume or").names, Names::topics);
   EXPECT_EQ(at("cairn consume or").begun, "or");
   EXPECT_EQ(at("cairn group describe ").names, Names::groups);

@@ -98,7 +98,7 @@ TEST(KafkaTools, are_known_by_their_names_at_any_path) {
   }
 }
 
-TEST(KafkaTools, have_options_that_can_be_told_apart) {
+TEST(KafkaTools, have_distinct_options) {
   for (const Tool* tool : tools()) {
     std::set<std::string_view> names = {"help", "version"};
     std::set<char> letters = {'h'};
@@ -132,7 +132,7 @@ TEST(KafkaLineReader, makes_records_of_headers_keys_and_values) {
                "No key separator found on line number 3: 'h:v\tonly'");
 }
 
-TEST(KafkaLineReader, takes_what_lacks_a_separator_as_the_value_if_told_to) {
+TEST(KafkaLineReader, takes_a_line_without_a_separator_as_the_value_if_configured) {
   const auto reader = LineReader::make({{"parse.key", "true"}, {"ignore.error", "true"}});
   ASSERT_TRUE(reader);
   client::ProducerRecord record;
@@ -142,7 +142,7 @@ TEST(KafkaLineReader, takes_what_lacks_a_separator_as_the_value_if_told_to) {
   EXPECT_EQ(as_text(*record.value), "no key");
 }
 
-TEST(KafkaLineReader, refuses_separators_that_cannot_be_told_apart) {
+TEST(KafkaLineReader, rejects_ambiguous_separators) {
   EXPECT_FALSE(LineReader::make({{"headers.separator", ":"}}));
   EXPECT_FALSE(LineReader::make({{"null.marker", "\t"}}));
   EXPECT_FALSE(LineReader::make({{"key.separator", ""}}));
@@ -159,7 +159,7 @@ std::string printed(const Properties& properties, const record::RecordView& reco
   return out;
 }
 
-TEST(KafkaRecordPrinter, prints_the_columns_that_are_asked_for) {
+TEST(KafkaRecordPrinter, prints_the_requested_columns) {
   record::RecordView record;
   record.offset = Offset(7);
   record.timestamp = 1000;

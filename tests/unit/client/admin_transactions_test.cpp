@@ -27,7 +27,7 @@ using testing::Reply;
 const TopicPartition partition{FakeCluster::topic, PartitionIndex(0)};
 
 /// Runs the function with an Admin connected to a scripted cluster.
-void ask(FakeCluster::Script script, const std::function<Task<>(Admin&)>& run) {
+void run_with_admin(FakeCluster::Script script, const std::function<Task<>(Admin&)>& run) {
   runtime::asio::run_until_done([&](Shard& shard) -> Task<> {
     FakeCluster cluster(shard, 2);
     cluster.script = script;
@@ -48,10 +48,10 @@ Reply two_brokers(std::int16_t version) {
 }
 
 TEST(AdminTransactions, are_listed_by_all_brokers_and_one_that_is_down_is_named) {
-  const auto script = [](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key == ApiKey::metadata) return two_brokers(asked.version);
-    if (asked.key != ApiKey::list_transactions) return std::nullopt;
-    if (asked.port == FakeCluster::port + 2) return testing::cut();
+  const auto script = [](const Asked& received) -> std::optional<Reply> {
+    if (received.key == ApiKey::metadata) return two_brokers(received.version);
+    if (received.key != ApiKey::list_transactions) return std::nullopt;
+    if (received.port == FakeCluster::port + 2) return testing::cut();
     protocol::ListTransactionsResponse response;
     for (const char* id : {"b", "a"}) {
       auto& listed = response.transaction_states.emplace_back();
@@ -59,9 +59,9 @@ TEST(AdminTransactions, are_listed_by_all_brokers_and_one_that_is_down_is_named)
       listed.producer_id = 7;
       listed.transaction_state = "Ongoing";
     }
-    return answer(response, asked.version);
+    return answer(response, received.version);
   };
-  ask(script, [](Admin& admin) -> Task<> {
+  run_with_admin(script, [](Admin& admin) -> Task<> {
     const auto found = co_await admin.list_transactions();
     EXPECT_TRUE(found) << found.error().message();
     if (!found) co_return;
@@ -76,27 +76,27 @@ TEST(AdminTransactions, are_listed_by_all_brokers_and_one_that_is_down_is_named)
 
 TEST(AdminTransactions, are_ended_although_the_coordinator_is_busy_with_them) {
   int tries = 0;
-  const auto script = [&](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key == ApiKey::find_coordinator) {
+  const auto script = [&](const Asked& received) -> std::optional<Reply> {
+    if (received.key == ApiKey::find_coordinator) {
       const auto request =
-          protocol::decode<protocol::FindCoordinatorRequest>(asked.body, asked.version);
+          protocol::decode<protocol::FindCoordinatorRequest>(received.body, received.version);
       EXPECT_EQ(request->key_type, 1);  // the transaction coordinator
       protocol::FindCoordinatorResponse response;
       response.coordinators.emplace_back().node_id = 1;
-      return answer(response, asked.version);
+      return answer(response, received.version);
     }
-    if (asked.key != ApiKey::init_producer_id) return std::nullopt;
+    if (received.key != ApiKey::init_producer_id) return std::nullopt;
     const auto request =
-        protocol::decode<protocol::InitProducerIdRequest>(asked.body, asked.version);
+        protocol::decode<protocol::InitProducerIdRequest>(received.body, received.version);
     EXPECT_EQ(request->transactional_id, "pay");
     EXPECT_EQ(request->producer_id, -1);  // so that every owner is fenced
     protocol::InitProducerIdResponse response;
     response.producer_id = 7;
     response.producer_epoch = 3;
     if (++tries < 3) response.error_code = ErrorCode::concurrent_transactions;
-    return answer(response, asked.version);
+    return answer(response, received.version);
   };
-  ask(script, [](Admin& admin) -> Task<> {
+  run_with_admin(script, [](Admin& admin) -> Task<> {
     const auto owner = co_await admin.end_transaction("pay");
     EXPECT_TRUE(owner) << owner.error().message();
     if (owner) EXPECT_EQ(owner->epoch, ProducerEpoch(3));
@@ -105,8 +105,9 @@ TEST(AdminTransactions, are_ended_although_the_coordinator_is_busy_with_them) {
 }
 
 /// Partition 0 ends at offset 9, with last stable offset 5; partition 1 is empty.
-Reply offsets_of(const Asked& asked, std::vector<std::size_t>& sizes) {
-  const auto request = protocol::decode<protocol::ListOffsetsRequest>(asked.body, asked.version);
+Reply offsets_of(const Asked& received, std::vector<std::size_t>& sizes) {
+  const auto request =
+      protocol::decode<protocol::ListOffsetsRequest>(received.body, received.version);
   const bool committed = request->isolation_level == 1;
   protocol::ListOffsetsResponse response;
   auto& topic = response.topics.emplace_back();
@@ -117,16 +118,16 @@ Reply offsets_of(const Asked& asked, std::vector<std::size_t>& sizes) {
     out.offset = wanted.partition_index == 1 ? 0 : committed ? 5 : 9;
   }
   sizes.push_back(topic.partitions.size());
-  return answer(response, asked.version);
+  return answer(response, received.version);
 }
 
 TEST(AdminTransactions, hold_up_partitions_that_are_found_by_two_questions_a_leader) {
   std::vector<std::size_t> sizes;
-  const auto script = [&](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key != ApiKey::list_offsets) return std::nullopt;
-    return offsets_of(asked, sizes);
+  const auto script = [&](const Asked& received) -> std::optional<Reply> {
+    if (received.key != ApiKey::list_offsets) return std::nullopt;
+    return offsets_of(received, sizes);
   };
-  ask(script, [](Admin& admin) -> Task<> {
+  run_with_admin(script, [](Admin& admin) -> Task<> {
     std::map<BrokerId, Partitions> where;
     where[BrokerId(1)] = {partition, {partition.topic, PartitionIndex(1)}};
     const auto undecided = co_await admin.undecided_offsets(std::move(where));
@@ -140,14 +141,14 @@ TEST(AdminTransactions, hold_up_partitions_that_are_found_by_two_questions_a_lea
 
 TEST(AdminTransactions, that_hang_are_aborted_with_their_own_epoch) {
   std::optional<protocol::WriteTxnMarkersRequest> seen;
-  const auto script = [&](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key != ApiKey::write_txn_markers) return std::nullopt;
-    seen = *protocol::decode<protocol::WriteTxnMarkersRequest>(asked.body, asked.version);
+  const auto script = [&](const Asked& received) -> std::optional<Reply> {
+    if (received.key != ApiKey::write_txn_markers) return std::nullopt;
+    seen = *protocol::decode<protocol::WriteTxnMarkersRequest>(received.body, received.version);
     protocol::WriteTxnMarkersResponse response;
     response.markers.emplace_back().topics.emplace_back().partitions.emplace_back();
-    return answer(response, asked.version);
+    return answer(response, received.version);
   };
-  ask(script, [](Admin& admin) -> Task<> {
+  run_with_admin(script, [](Admin& admin) -> Task<> {
     ActiveProducer producer;
     producer.id = ProducerId(7);
     producer.epoch = 4;

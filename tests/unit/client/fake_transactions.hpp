@@ -19,7 +19,7 @@ class FakeTransactions {
   /// `version`: the finalized transaction.version, 1 or 2.
   FakeTransactions(FakeCluster& cluster, std::int16_t version) : cluster_(cluster) {
     cluster.transaction_version = version;
-    cluster.script = [this](const Asked& asked) { return serve(asked); };
+    cluster.script = [this](const Asked& received) { return serve(received); };
   }
 
   /// Called with each request's note; returns an error to respond with instead of serving it.
@@ -50,54 +50,55 @@ class FakeTransactions {
  private:
   using Place = std::pair<std::int32_t, std::size_t>;
 
-  std::optional<Reply> serve(const Asked& asked) {
-    switch (asked.key) {
+  std::optional<Reply> serve(const Asked& received) {
+    switch (received.key) {
       case protocol::ApiKey::find_coordinator: {
         protocol::FindCoordinatorResponse response;
         response.coordinators.push_back(
             {.key = "any", .node_id = 1, .host = "memory", .port = FakeCluster::port});
-        return answer(response, asked.version);
+        return answer(response, received.version);
       }
       case protocol::ApiKey::init_producer_id:
-        return serve(asked, "init", &FakeTransactions::init);
+        return serve(received, "init", &FakeTransactions::init);
       case protocol::ApiKey::add_partitions_to_txn:
-        return serve(asked, "add", &FakeTransactions::add);
+        return serve(received, "add", &FakeTransactions::add);
       case protocol::ApiKey::add_offsets_to_txn:
-        return serve(asked, "add offsets", &FakeTransactions::add_offsets);
+        return serve(received, "add offsets", &FakeTransactions::add_offsets);
       case protocol::ApiKey::txn_offset_commit:
-        return serve(asked, "offsets", &FakeTransactions::commit_offsets);
+        return serve(received, "offsets", &FakeTransactions::commit_offsets);
       case protocol::ApiKey::end_txn: {
-        const auto request = protocol::decode<protocol::EndTxnRequest>(asked.body, asked.version);
-        return serve(asked, request->committed ? "end commit" : "end abort",
+        const auto request =
+            protocol::decode<protocol::EndTxnRequest>(received.body, received.version);
+        return serve(received, request->committed ? "end commit" : "end abort",
                      &FakeTransactions::end);
       }
       case protocol::ApiKey::produce:
-        return serve(asked, "produce", &FakeTransactions::produce);
+        return serve(received, "produce", &FakeTransactions::produce);
       default:
         return std::nullopt;
     }
   }
 
-  Reply serve(const Asked& asked, const std::string& what,
+  Reply serve(const Asked& received, const std::string& what,
               Reply (FakeTransactions::*serving)(const Asked&, ErrorCode)) {
-    notes.push_back(fmt::format("{}/{}", what, asked.version));
+    notes.push_back(fmt::format("{}/{}", what, received.version));
     const auto refused = refuse ? refuse(notes.back()) : std::nullopt;
-    auto reply = (this->*serving)(asked, refused.value_or(ErrorCode::none));
+    auto reply = (this->*serving)(received, refused.value_or(ErrorCode::none));
     return lose.erase(notes.back()) > 0 || (loses && loses()) ? cut() : reply;
   }
 
-  Reply init(const Asked& asked, ErrorCode error) {
+  Reply init(const Asked& received, ErrorCode error) {
     protocol::InitProducerIdResponse response;
     response.error_code = error;
     if (error == ErrorCode::none) bump();
     response.producer_id = 7;
     response.producer_epoch = epoch;
-    return answer(response, asked.version);
+    return answer(response, received.version);
   }
 
-  Reply add(const Asked& asked, ErrorCode error) {
+  Reply add(const Asked& received, ErrorCode error) {
     const auto request =
-        protocol::decode<protocol::AddPartitionsToTxnRequest>(asked.body, asked.version);
+        protocol::decode<protocol::AddPartitionsToTxnRequest>(received.body, received.version);
     protocol::AddPartitionsToTxnResponse response;
     for (const auto& topic : request->v3_and_below_topics) {
       auto& out = response.results_by_topic_v3_and_below.emplace_back();
@@ -107,19 +108,19 @@ class FakeTransactions {
       }
     }
     is_open_ = is_open_ || error == ErrorCode::none;
-    return answer(response, asked.version);
+    return answer(response, received.version);
   }
 
-  Reply add_offsets(const Asked& asked, ErrorCode error) {
+  Reply add_offsets(const Asked& received, ErrorCode error) {
     protocol::AddOffsetsToTxnResponse response;
     response.error_code = error;
     is_open_ = is_open_ || error == ErrorCode::none;
-    return answer(response, asked.version);
+    return answer(response, received.version);
   }
 
-  Reply commit_offsets(const Asked& asked, ErrorCode error) {
+  Reply commit_offsets(const Asked& received, ErrorCode error) {
     const auto request =
-        protocol::decode<protocol::TxnOffsetCommitRequest>(asked.body, asked.version);
+        protocol::decode<protocol::TxnOffsetCommitRequest>(received.body, received.version);
     if (request->producer_epoch != epoch) error = ErrorCode::invalid_producer_epoch;
     protocol::TxnOffsetCommitResponse response;
     for (const auto& topic : request->topics) {
@@ -133,11 +134,12 @@ class FakeTransactions {
         is_open_ = true;
       }
     }
-    return answer(response, asked.version);
+    return answer(response, received.version);
   }
 
-  Reply produce(const Asked& asked, ErrorCode error) {
-    const auto request = protocol::decode<protocol::ProduceRequest>(asked.body, asked.version);
+  Reply produce(const Asked& received, ErrorCode error) {
+    const auto request =
+        protocol::decode<protocol::ProduceRequest>(received.body, received.version);
     if (request->transactional_id != "id") error = ErrorCode::transactional_id_authorization_failed;
     protocol::ProduceResponse response;
     for (const auto& topic : request->topic_data) {
@@ -161,14 +163,14 @@ class FakeTransactions {
         is_open_ = true;
       }
     }
-    return answer(response, asked.version);
+    return answer(response, received.version);
   }
 
   /// Version 5 recognizes a retry by its epoch, and returns the next epoch.
-  Reply end(const Asked& asked, ErrorCode error) {
-    const auto request = protocol::decode<protocol::EndTxnRequest>(asked.body, asked.version);
+  Reply end(const Asked& received, ErrorCode error) {
+    const auto request = protocol::decode<protocol::EndTxnRequest>(received.body, received.version);
     protocol::EndTxnResponse response;
-    const bool is_v2 = asked.version >= 5;
+    const bool is_v2 = received.version >= 5;
     const bool repeats = is_v2 ? request->producer_epoch + 1 == epoch : !is_open_;
     if (error != ErrorCode::none) {
       response.error_code = error;
@@ -182,7 +184,7 @@ class FakeTransactions {
     }
     response.producer_id = 7;
     response.producer_epoch = epoch;
-    return answer(response, asked.version);
+    return answer(response, received.version);
   }
 
   void finish(bool commits) {

@@ -21,20 +21,20 @@ ConsumerOptions from_the_beginning() {
   return options;
 }
 
-Reply refuse_fetch(const Stage& stage, const Asked& asked, ErrorCode code) {
+Reply refuse_fetch(const Stage& stage, const Asked& received, ErrorCode code) {
   protocol::FetchResponse response;
   auto& topic = response.responses.emplace_back();
   topic.topic_id = stage.cluster.topic_id;
   topic.partitions.emplace_back().error_code = code;
-  return answer(response, asked.version);
+  return answer(response, received.version);
 }
 
 /// Fetches fail with the code while `refuses` holds.
 FakeCluster::Script refuse_fetches(const Stage& stage, ErrorCode code,
                                    std::function<bool()> refuses) {
-  return [&stage, code, refuses](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key != protocol::ApiKey::fetch || !refuses()) return std::nullopt;
-    return refuse_fetch(stage, asked, code);
+  return [&stage, code, refuses](const Asked& received) -> std::optional<Reply> {
+    if (received.key != protocol::ApiKey::fetch || !refuses()) return std::nullopt;
+    return refuse_fetch(stage, received, code);
   };
 }
 
@@ -56,7 +56,7 @@ Task<> damaged_records(Stage& stage) {
   EXPECT_TRUE(behind && behind->size() == 1);
   EXPECT_TRUE(co_await member.close());
 }
-TEST(RefusedReads, damaged_records_fail_the_poll_and_are_named) { on_stage(1, damaged_records); }
+TEST(RefusedReads, corrupt_records_fail_the_poll_and_are_named) { on_stage(1, damaged_records); }
 
 Task<> lasting_error(Stage& stage) {
   stage.group.put(0, 3);
@@ -73,7 +73,7 @@ Task<> lasting_error(Stage& stage) {
   EXPECT_TRUE(co_await stage.eventually([&] { return member.values.size() == 3; }, 5s));
   EXPECT_TRUE(co_await member.close());
 }
-TEST(RefusedReads, an_error_that_lasts_is_told_once) { on_stage(1, lasting_error); }
+TEST(RefusedReads, a_persistent_error_is_reported_once) { on_stage(1, lasting_error); }
 
 Task<> passing_errors(Stage& stage) {
   stage.group.put(0, 3);
@@ -91,27 +91,27 @@ Task<> passing_errors(Stage& stage) {
   }
   EXPECT_THAT(warnings.lines, IsEmpty());
 }
-TEST(RefusedReads, an_error_that_passes_is_not_told) { on_stage(1, passing_errors); }
+TEST(RefusedReads, a_transient_error_is_not_reported) { on_stage(1, passing_errors); }
 
 /// The leader of a new topic may learn of it later than other brokers.
 Task<> leader_is_behind(Stage& stage) {
   stage.group.put(0, 3);
   Member member(stage, from_the_beginning(), false);
   int refused = 0;
-  stage.cluster.script = [&](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key != protocol::ApiKey::list_offsets || ++refused > 3) return std::nullopt;
+  stage.cluster.script = [&](const Asked& received) -> std::optional<Reply> {
+    if (received.key != protocol::ApiKey::list_offsets || ++refused > 3) return std::nullopt;
     protocol::ListOffsetsResponse response;
     auto& topic = response.topics.emplace_back();
     topic.name = FakeCluster::topic;
     topic.partitions.emplace_back().error_code = ErrorCode::unknown_topic_or_partition;
-    return answer(response, asked.version);
+    return answer(response, received.version);
   };
   const auto ends = co_await member.consumer.end_offsets({part(0)});
   EXPECT_TRUE(ends && ends->at(part(0)).offset == Offset(3));
-  const Instant asked_at = stage.shard.clock().now();
+  const Instant requested_at = stage.shard.clock().now();
   const auto none = co_await member.consumer.end_offsets({{"typo", PartitionIndex(0)}});
   EXPECT_EQ(code_of(none), ErrorCode::unknown_topic_or_partition);
-  EXPECT_LT(stage.shard.clock().now() - asked_at, 5s);
+  EXPECT_LT(stage.shard.clock().now() - requested_at, 5s);
   EXPECT_TRUE(co_await member.close());
 }
 TEST(RefusedReads, a_new_topic_is_looked_up_again_and_a_wrong_name_soon_believed) {
@@ -126,9 +126,9 @@ Task<> coordinator_is_behind(Stage& stage) {
   EXPECT_TRUE(member.consumer.assign({part(0)}));
   EXPECT_TRUE(co_await member.consumer.poll(10s));
   int refused = 0;
-  stage.cluster.script = [&](const Asked& asked) -> std::optional<Reply> {
-    if (asked.key != protocol::ApiKey::offset_commit || ++refused > 2) return std::nullopt;
-    return refuse_commit(asked, ErrorCode::unknown_topic_or_partition);
+  stage.cluster.script = [&](const Asked& received) -> std::optional<Reply> {
+    if (received.key != protocol::ApiKey::offset_commit || ++refused > 2) return std::nullopt;
+    return refuse_commit(received, ErrorCode::unknown_topic_or_partition);
   };
   EXPECT_TRUE(co_await member.consumer.commit());
   EXPECT_EQ(stage.group.committed(0), 3);
@@ -138,14 +138,14 @@ TEST(RefusedReads, offsets_of_a_new_topic_are_committed_again) {
   on_stage(1, coordinator_is_behind);
 }
 
-/// Of ten records, the first `refusals` fetches at offset 6 fail with OFFSET_OUT_OF_RANGE.
-Task<> out_of_range(Stage& stage, int refusals, int read_from) {
+/// Of ten records, the first `rejections` fetches at offset 6 fail with OFFSET_OUT_OF_RANGE.
+Task<> out_of_range(Stage& stage, int rejections, int read_from) {
   stage.group.put(0, 10);
   Member member(stage, from_the_beginning(), false);
   EXPECT_TRUE(member.consumer.assign({part(0)}));
   member.consumer.seek(part(0), Offset(6));
   stage.cluster.script = refuse_fetches(stage, ErrorCode::offset_out_of_range,
-                                        [refusals]() mutable { return refusals-- > 0; });
+                                        [rejections]() mutable { return rejections-- > 0; });
   member.start();
   EXPECT_TRUE(co_await stage.eventually([&] { return !member.values.empty(); }));
   EXPECT_EQ(member.values, numbered(0, read_from, 10));

@@ -80,7 +80,7 @@ TEST(Transaction, takes_records_only_while_it_is_open) {
   EXPECT_TRUE(transaction.sends()) << "what was accepted before";
 }
 
-TEST(Transaction, a_commit_without_an_answer_is_followed_by_nothing_else) {
+TEST(Transaction, a_commit_without_a_response_is_followed_by_nothing_else) {
   auto transaction = open(Version::v2);
   transaction.touch();
   EXPECT_TRUE(transaction.end(End::commit));
@@ -117,7 +117,7 @@ TEST(Transaction, a_producer_that_was_fenced_stays_so) {
   EXPECT_EQ(code_of(transaction.end(End::abort)), producer_fenced);
 }
 
-TEST(Transaction, tells_the_coordinator_of_partitions_only_in_version_1) {
+TEST(Transaction, adds_partitions_at_the_coordinator_only_in_version_1) {
   auto newer = open(Version::v2);
   EXPECT_FALSE(newer.must_add(place));
   auto older = open(Version::v1);
@@ -144,7 +144,7 @@ TEST(Transaction, gets_a_new_epoch_in_version_1_where_an_old_request_may_come_la
     auto transaction = open(Version::v1);
     transaction.touch();
     EXPECT_TRUE(transaction.end(how));
-    if (doubled) transaction.end_unanswered();
+    if (doubled) transaction.note_end_without_response();
     transaction.ended(first, next);
     return transaction.state();
   };

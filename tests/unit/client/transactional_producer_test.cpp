@@ -133,7 +133,7 @@ Task<> empty(Scene& scene) {
 TEST(TransactionalProducer, does_not_speak_of_empty_transactions) { in_both(empty); }
 
 /// Loses the response, the request or, briefly, the coordinator.
-Task<> unanswered(Scene& scene) {
+Task<> lost_responses(Scene& scene) {
   scene.transactions.lose = {"end commit/4", "end commit/5"};
   EXPECT_TRUE(co_await scene.write("a"));
   int refused = 0;
@@ -145,7 +145,7 @@ Task<> unanswered(Scene& scene) {
   EXPECT_TRUE(co_await scene.write("c"));
   EXPECT_EQ(scene.transactions.committed(0), (Strings{"a", "b", "c"}));
 }
-TEST(TransactionalProducer, repeats_what_has_no_answer) { in_both(unanswered); }
+TEST(TransactionalProducer, retries_requests_without_a_response) { in_both(lost_responses); }
 
 /// Under any mix of lost responses, retriable errors and abortable errors, the committed records
 /// appear exactly once and in order, and no others appear.
@@ -207,7 +207,7 @@ Task<> unknown(Scene& scene) {
   EXPECT_TRUE(co_await scene.producer.commit());
   EXPECT_EQ(scene.transactions.committed(0), Strings{"a"});
 }
-TEST(TransactionalProducer, an_open_outcome_is_told_by_another_commit_alone) { in_both(unknown); }
+TEST(TransactionalProducer, only_another_commit_resolves_an_unknown_outcome) { in_both(unknown); }
 
 Task<> refused(Scene& scene) {
   EXPECT_TRUE(co_await scene.write("a"));
@@ -229,9 +229,9 @@ TEST(TransactionalProducer, a_record_that_fails_lets_its_transaction_only_be_abo
 }
 
 Task<> unclear_end(Scene& scene) {
-  int refusals = 2;
+  int rejections = 2;
   scene.transactions.refuse = [&](const std::string& note) -> std::optional<ErrorCode> {
-    if (!note.starts_with("end") || refusals-- <= 0) return std::nullopt;
+    if (!note.starts_with("end") || rejections-- <= 0) return std::nullopt;
     return ErrorCode::unknown_server_error;
   };
   EXPECT_TRUE(co_await scene.write("a"));

@@ -55,7 +55,7 @@ TEST(Placeholders, stand_for_what_kafkas_providers_find) {
   EXPECT_EQ(replaced("broker.rack", "${dir:/run/ids:rack}"), "r1");
 }
 
-TEST(Placeholders, that_stand_for_nothing_are_told_with_their_place) {
+TEST(Placeholders, that_are_unresolved_are_reported_with_their_location) {
   EXPECT_EQ(replaced("log.dirs", "${env:VOLUMES}"),
             "cairn.yaml:7: log.dirs: ${env:VOLUMES}: the environment variable VOLUMES is not set");
   const auto why = [](std::string value) { return replaced("broker.rack", std::move(value)); };

@@ -13,7 +13,7 @@ TEST(Leaderless, names_those_that_are_missing_and_how_many_are_needed) {
       "voters");
 }
 
-TEST(Leaderless, tells_an_election_from_a_leader_that_only_this_node_cannot_reach) {
+TEST(Leaderless, distinguishes_an_election_from_a_leader_that_only_this_node_cannot_reach) {
   EXPECT_EQ(why_leaderless({{BrokerId(1)}, {BrokerId(2)}, {BrokerId(3), "no response"}}),
             "no leader: controller 3 cannot be reached (no response); controllers 1 and 2 have not "
             "elected one yet");

@@ -44,7 +44,7 @@ void damage(Stage& stage, std::size_t from, std::size_t bytes) {
   stage.world().machine("node").damage(segment, std::move(content));
 }
 
-TEST(Rescue, a_damaged_log_loses_only_what_was_in_the_damaged_batches) {
+TEST(Rescue, a_corrupt_log_loses_only_its_corrupt_batches) {
   Stage stage;
   stage.serve();
   for (int i = 0; i < 10; ++i) ASSERT_EQ(stage.create("t" + std::to_string(i)), ErrorCode::none);

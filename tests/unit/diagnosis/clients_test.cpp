@@ -27,7 +27,7 @@ class ClientCauses : public Scene {
   }
 };
 
-TEST_F(ClientCauses, client_is_told_a_loopback_address) {
+TEST_F(ClientCauses, broker_advertises_a_loopback_address) {
   expect(of_shop(EventKind::disconnection, event_code::after_loopback_address, "localhost:9092"),
          Code::advertised_loopback_address);
   report(1).connections = {{.host = "10.0.0.9", .has_worked = true}};

@@ -24,9 +24,9 @@ struct Mixed : ConsumerWorld {
   RequestId send_join() {
     auto request = join_request("g", {.member_id = id});
     request.protocols[0].metadata = encode_subscription({.topics = {"t"}, .owned = owned});
-    const RequestId asked = next_id();
-    execute(machine.join(asked, {"client", "10.0.0.1", 9}, request, now, random));
-    return asked;
+    const RequestId request_id = next_id();
+    execute(machine.join(request_id, {"client", "10.0.0.1", 9}, request, now, random));
+    return request_id;
   }
   void rejoin() {
     const JoinGroupResponse reply = joined(send_join()).value();

@@ -234,7 +234,7 @@ TEST_F(NewerGroups, streams_member_learns_of_missing_tags_only_in_version_1_T2) 
   }
 }
 
-TEST_F(NewerGroups, streams_member_with_another_topology_is_told_the_remedy_T4) {
+TEST_F(NewerGroups, streams_member_with_another_topology_gets_the_remedy_T4) {
   Thread thread;
   streams("a", thread);
   StreamsProtocol::Request request = streams_request("b", {});

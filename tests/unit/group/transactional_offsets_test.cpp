@@ -94,16 +94,16 @@ TEST(TransactionalOffsets, do_not_come_back_once_they_were_deleted_O4) {
   EXPECT_EQ(world.offset("g"), -1);
 }
 
-TEST(TransactionalOffsets, are_named_to_those_who_ask_for_all_O5) {
+TEST(TransactionalOffsets, are_listed_when_all_offsets_are_requested_O5) {
   TransactionalWorld world;
   world.commit("g", {.topic = "u", .offset = 1});
   world.commit_in(producer, "g", {.offset = 5});
   protocol::OffsetFetchRequest::OffsetFetchRequestGroup all;
   all.group_id = "g";
   all.topics.reset();
-  const auto told = world.machine.fetch_offsets(all, behind_all, Stability::stable);
-  ASSERT_EQ(told.topics.size(), 2);
-  for (const auto& topic : told.topics) {
+  const auto fetched = world.machine.fetch_offsets(all, behind_all, Stability::stable);
+  ASSERT_EQ(fetched.topics.size(), 2);
+  for (const auto& topic : fetched.topics) {
     const bool pends = topic.name == "t";
     EXPECT_EQ(topic.partitions.at(0).error_code,
               pends ? ErrorCode::unstable_offset_commit : ErrorCode::none);

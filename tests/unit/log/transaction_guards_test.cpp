@@ -79,7 +79,7 @@ TEST_F(GuardedLog, takes_nothing_behind_the_end_of_the_transaction_V1) {
 }
 
 // [KAFKA-14884]
-TEST_F(GuardedLog, takes_no_answer_for_a_transaction_that_has_ended_meanwhile_V2) {
+TEST_F(GuardedLog, ignores_the_verification_of_a_transaction_that_has_ended_meanwhile_V2) {
   rule_ = EpochRule::kept;
   const Guard stale = begin(0);
   end(0);

@@ -150,9 +150,10 @@ TEST(Authorizer, without_rules_for_a_name_the_configuration_decides) {
 
 TEST(Authorizer, says_on_what_it_rests) {
   const Rules rules{{deny, "User:*", write, "se", prefixed}};
-  const AclCaller asker{"User:a", "10.0.0.1"};
-  const auto verdict = judge(rules.config, rules.image, asker, write, AclResource::topic, "secret");
-  EXPECT_EQ(explain(verdict, asker, write, AclResource::topic, "secret"),
+  const AclCaller caller{"User:a", "10.0.0.1"};
+  const auto verdict =
+      judge(rules.config, rules.image, caller, write, AclResource::topic, "secret");
+  EXPECT_EQ(explain(verdict, caller, write, AclResource::topic, "secret"),
             "User:a may not Write Topic:secret from 10.0.0.1: DENY Write for User:* from * on the "
             "prefix Topic:se");
 }

@@ -141,10 +141,10 @@ TEST(ClientQuotas, finds_the_rates_of_addresses_however_they_are_written) {
 
 TEST(ClientQuotas, hold_up_topics_one_by_one) {
   testing::Cluster cluster;
-  std::vector<std::size_t> asked;
+  std::vector<std::size_t> queried;
   const TakePartitions take = [&](std::size_t count) {
-    asked.push_back(count);
-    return asked.size() != 2;
+    queried.push_back(count);
+    return queried.size() != 2;
   };
   protocol::CreateTopicsRequest request;
   for (const char* name : {"a", "b", "c", "-/-"}) {
@@ -152,7 +152,7 @@ TEST(ClientQuotas, hold_up_topics_one_by_one) {
   }
   const auto decision = create_topics(cluster.image, request, cluster.server, cluster.random, take);
   const auto& topics = decision.response.topics;
-  EXPECT_EQ(asked, (std::vector<std::size_t>{3, 3, 3}));  // not for what is refused anyway
+  EXPECT_EQ(queried, (std::vector<std::size_t>{3, 3, 3}));  // not for what is refused anyway
   EXPECT_EQ(topics[0].error_code, ErrorCode::none);
   EXPECT_EQ(topics[1].error_code, ErrorCode::throttling_quota_exceeded);
   EXPECT_EQ(topics[2].error_code, ErrorCode::none);

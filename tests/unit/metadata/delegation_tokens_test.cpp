@@ -76,7 +76,7 @@ TEST_F(Tokens, last_a_day_and_may_be_renewed_for_a_week) {
   EXPECT_EQ(renew("User:alice", token()).expiry_timestamp_ms, made.max_timestamp_ms);
 }
 
-TEST_F(Tokens, live_no_longer_than_is_asked_for) {
+TEST_F(Tokens, live_no_longer_than_requested) {
   CreateDelegationTokenRequest request;
   request.max_lifetime_ms = hour;
   const auto made = create("User:alice", request);
@@ -84,7 +84,7 @@ TEST_F(Tokens, live_no_longer_than_is_asked_for) {
   EXPECT_EQ(made.max_timestamp_ms, 1'000'000 + hour);
 }
 
-TEST_F(Tokens, for_others_name_who_asked) {
+TEST_F(Tokens, for_others_name_the_requester) {
   CreateDelegationTokenRequest request;
   request.owner_principal_type = "User";
   request.owner_principal_name = "alice";

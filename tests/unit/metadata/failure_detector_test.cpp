@@ -14,13 +14,13 @@ class FailureDetection : public ::testing::Test {
  protected:
   explicit FailureDetection(int brokers = 3) {
     for (int id = 1; id <= brokers; ++id) nodes.emplace_back(id);
-    for (const BrokerId id : nodes) detector.answered(id, now);
+    for (const BrokerId id : nodes) detector.responded(id, now);
   }
 
   void look() {
     const auto orders = detector.look(nodes, now);
     next = orders.next;
-    for (const BrokerId id : orders.ask) asked.push_back(id.value());
+    for (const BrokerId id : orders.to_probe) probed.push_back(id.value());
     for (const auto& one : orders.lost) {
       lost.emplace(one.id.value(), now - began);
       why = one.why;
@@ -42,7 +42,7 @@ class FailureDetection : public ::testing::Test {
   Instant now = began, next = began;
   FailureDetector detector{BrokerId(1)};
   std::vector<BrokerId> nodes;
-  std::vector<int> asked;
+  std::vector<int> probed;
   std::map<int, Duration> lost;
   std::string_view why;
 };
@@ -58,10 +58,10 @@ TEST_F(FailureDetection, a_silent_process_is_lost_after_a_second) {
   EXPECT_GE(lost.at(2), 1s);
   EXPECT_LE(lost.at(2), 1100ms);
   EXPECT_EQ(why, "it has stopped sending requests and does not respond to probes");
-  EXPECT_EQ(std::ranges::count(asked, 3), 0) << "who speaks need not be asked";
+  EXPECT_EQ(std::ranges::count(probed, 3), 0) << "who speaks need not be asked";
 }
 
-TEST_F(FailureDetection, nobody_is_lost_who_waits_for_us) {
+TEST_F(FailureDetection, a_node_that_waits_for_this_one_is_not_lost) {
   detector.waits(BrokerId(2));
   pass(10s, {3});
   EXPECT_TRUE(lost.empty());
@@ -71,13 +71,13 @@ TEST_F(FailureDetection, nobody_is_lost_who_waits_for_us) {
 }
 
 /// For example, a node whose disk delays its fetches for seconds.
-TEST_F(FailureDetection, nobody_is_lost_whose_process_answers_L40) {
+TEST_F(FailureDetection, a_node_whose_process_responds_is_not_lost_L40) {
   for (int i = 0; i < 20; ++i) {
     pass(500ms, {3});
-    detector.answered(BrokerId(2), now);
+    detector.responded(BrokerId(2), now);
   }
   EXPECT_TRUE(lost.empty());
-  EXPECT_GE(std::ranges::count(asked, 2), 10);
+  EXPECT_GE(std::ranges::count(probed, 2), 10);
 }
 
 /// Its address was never reached, so it may be unroutable from here.
@@ -91,7 +91,7 @@ TEST_F(FailureDetection, silence_proves_nothing_where_no_question_ever_arrived) 
   EXPECT_TRUE(lost.contains(4));
 }
 
-TEST_F(FailureDetection, where_all_are_slow_nobody_is_lost_L40) {
+TEST_F(FailureDetection, no_node_is_lost_when_all_are_slow_L40) {
   for (int i = 0; i < 20; ++i) {
     pass(700ms, {});
     detector.heard(BrokerId(2), now);
@@ -128,7 +128,7 @@ TEST_F(FailureDetection, the_time_in_which_it_stood_still_itself_does_not_count_
 TEST_F(FailureDetection, a_process_whose_address_refuses_has_ended) {
   detector.miss(BrokerId(2), now, 200ms);
   look();
-  EXPECT_EQ(asked, std::vector{2});
+  EXPECT_EQ(probed, std::vector{2});
   detector.refused(BrokerId(2), now);
   now += 1ms;
   look();
@@ -167,12 +167,12 @@ TEST_F(FailureDetection, a_closed_connection_proves_nothing_of_one_that_comes_ba
 TEST_F(FailureDetection, a_successor_does_not_speak_for_the_process_before) {
   detector.ended(BrokerId(2), now);
   detector.heard(BrokerId(2), now);
-  detector.answered(BrokerId(2), now);
+  detector.responded(BrokerId(2), now);
   look();
   EXPECT_TRUE(lost.contains(2));
 }
 
-TEST_F(FailureDetection, tells_a_restart_from_a_crash) {
+TEST_F(FailureDetection, distinguishes_a_restart_from_a_crash) {
   detector.ended(BrokerId(2), now);
   detector.refused(BrokerId(3), now);
   const auto orders = detector.look(nodes, now);
@@ -193,10 +193,10 @@ TEST_F(FailureDetection, what_was_known_of_a_leader_before_counts_for_its_broker
 TEST_F(FailureDetection, a_node_that_may_pause_is_lost_only_when_its_process_has_ended) {
   detector.allow_pauses({BrokerId(3)});
   pass(8s, {2});
-  EXPECT_TRUE(asked.empty());
+  EXPECT_TRUE(probed.empty());
   detector.miss(BrokerId(3), now, 200ms);
   pass(8s, {2});
-  EXPECT_FALSE(asked.empty());
+  EXPECT_FALSE(probed.empty());
   EXPECT_TRUE(lost.empty());
   detector.refused(BrokerId(3), now);
   look();

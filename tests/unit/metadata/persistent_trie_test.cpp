@@ -63,7 +63,7 @@ TEST(PersistentTrie, agrees_with_a_plain_map_and_copies_see_no_later_changes) {
   EXPECT_TRUE(trie.empty());
 }
 
-TEST(PersistentTrie, ends_where_it_is_told_to) {
+TEST(PersistentTrie, stops_when_requested) {
   Trie trie;
   for (const char* key : {"a", "ab", "abc"}) trie.own(key) = 1;
   int seen = 0;

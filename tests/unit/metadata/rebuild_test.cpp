@@ -49,7 +49,7 @@ TEST(Rebuild, lets_no_lost_setting_delete_records) {
       << "a group's partition is a matter of their number";
 }
 
-TEST(Rebuild, takes_the_number_of_partitions_that_is_asked_for) {
+TEST(Rebuild, uses_the_requested_partition_count) {
   const Rebuilt made = rebuild({}, {on_disk("orders", 0, orders)}, {BrokerId(1), {{"orders", 12}}});
   EXPECT_EQ(made.image->topic("orders")->partition_count(), 12);
 }

@@ -50,7 +50,7 @@ TEST(MemoryLimit, is_known_of_version_1) {
   EXPECT_EQ(limit(membership, {{root + "/memory/memory.limit_in_bytes", "1073741824\n"}}), gib);
 }
 
-TEST(MemoryLimit, is_none_where_nobody_set_one) {
+TEST(MemoryLimit, is_none_when_unset) {
   EXPECT_EQ(limit("0::/a\n", {{root + "/a/memory.max", "max\n"}}), std::nullopt);
   EXPECT_EQ(limit("", {}), std::nullopt);
   EXPECT_EQ(limit("nonsense\n1:2", {}), std::nullopt);

@@ -63,7 +63,7 @@ TEST(SharedRate, owes_only_what_was_taken_when_a_shard_with_an_earlier_time_sets
   EXPECT_EQ(rate.wait(noon), 1s);
 }
 
-TEST(NamedRates, forgets_names_that_owe_nothing) {
+TEST(NamedRates, deletes_names_without_debt) {
   NamedRates rates;
   const Rate rate{.per_second = 10};
   for (int i = 0; i < 100'000; ++i) {

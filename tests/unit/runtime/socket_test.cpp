@@ -43,22 +43,22 @@ struct Pair {
     co_return got ? std::string(as_text(BytesView(buffer).first(*got))) : "(none)";
   }
 
-  Task<bool> is_readable(Duration patience = 20ms) {
-    co_return (co_await within(patience, stream->wait_readable())).has_value();
+  Task<bool> is_readable(Duration timeout = 20ms) {
+    co_return (co_await within(timeout, stream->wait_readable())).has_value();
   }
 
   template <class T>
-  Task<T> within(Duration patience, Task<T> read) {
+  Task<T> within(Duration timeout, Task<T> read) {
     Canceller watch;
-    tasks.spawn(interrupt_after(patience), watch);
+    tasks.spawn(interrupt_after(timeout), watch);
     T result = co_await std::move(read);
     watch.cancel();
     co_await tasks.join();
     co_return result;
   }
 
-  Task<> interrupt_after(Duration patience) {
-    if (co_await clock.sleep_for(patience)) stream->interrupt_read();
+  Task<> interrupt_after(Duration timeout) {
+    if (co_await clock.sleep_for(timeout)) stream->interrupt_read();
   }
 
   Clock& clock;

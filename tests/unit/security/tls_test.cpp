@@ -109,7 +109,7 @@ TEST(Tls, a_client_names_the_host_that_it_expected) {
             "client: the certificate is for broker.example, 127.0.0.1, not for 127.0.0.2");
 }
 
-TEST(Tls, a_client_refuses_an_unknown_authority) {
+TEST(Tls, a_client_rejects_an_unknown_ca) {
   const Authority another;
   TlsEngine server(context_of(TlsSide::server, settings_with(&of_server, nullptr)), "");
   TlsEngine client(context_of(TlsSide::client, settings_with(nullptr, &another)), "broker.example");
@@ -131,7 +131,7 @@ TEST(Tls, a_server_knows_a_client_by_its_certificate) {
 }
 
 TEST(Tls, a_server_shows_what_its_key_store_holds_and_nothing_of_its_trust_store) {
-  const auto first_answer = [](const TlsSettings& settings) {
+  const auto first_response = [](const TlsSettings& settings) {
     TlsEngine server(context_of(TlsSide::server, settings), "");
     TlsEngine client(context_of(TlsSide::client, settings_with(nullptr, &authority)), "127.0.0.1");
     client.shake_hands();
@@ -140,11 +140,11 @@ TEST(Tls, a_server_shows_what_its_key_store_holds_and_nothing_of_its_trust_store
     return static_cast<double>(server.take_output().size());
   };
   constexpr double of_a_signature = 8;  // bytes by which two may differ
-  const double alone = first_answer(settings_with(&of_server, nullptr));
+  const double alone = first_response(settings_with(&of_server, nullptr));
   TlsSettings settings = settings_with(&of_server, &authority);
-  EXPECT_NEAR(first_answer(settings), alone, of_a_signature);
+  EXPECT_NEAR(first_response(settings), alone, of_a_signature);
   settings.identity.certificates += authority.own.certificate;
-  EXPECT_GT(first_answer(settings), alone + 200);
+  EXPECT_GT(first_response(settings), alone + 200);
 }
 
 TEST(Tls, plain_text_is_no_handshake) {

@@ -136,7 +136,7 @@ TEST_F(JournalTest, a_replay_does_not_undo_a_truncation) {
 
 TEST_F(JournalTest, a_corrupt_header_does_not_bring_truncated_records_back) {
   for (const std::size_t copy : {std::size_t{0}, log::journal_header_slot}) {
-    commit(0);  // after a start, a log's first append does not ask for a journal
+    commit(0);  // after a start, a log's first append does not request a journal
     warm_up(1);
     const Offset end = log(0)->log_end();
     commit(0);

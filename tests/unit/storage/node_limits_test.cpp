@@ -130,7 +130,7 @@ TEST(NodeLimits, a_throttle_counts_what_another_shard_has_moved) {
   EXPECT_TRUE(one->has_value() && two->has_value());
 }
 
-TEST(NodeLimits, permits_go_to_the_shards_in_the_order_in_which_they_asked) {
+TEST(NodeLimits, permits_go_to_the_shards_in_request_order) {
   Stage stage;
   runtime::Shard& shard = stage.process().shard();
   runtime::Shard& home = stage.world().start("home").shard();

@@ -18,7 +18,7 @@ TEST(HangingTransaction, is_left_to_a_coordinator_that_has_its_partition) {
   }
 }
 
-TEST(HangingTransaction, is_aborted_if_nobody_knows_its_producer) {
+TEST(HangingTransaction, is_aborted_if_no_coordinator_knows_its_producer) {
   EXPECT_EQ(end_of_hanging(open, {}), Outcome::abort);
 }
 

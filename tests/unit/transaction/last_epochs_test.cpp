@@ -29,7 +29,7 @@ class LastEpochs : public ::testing::Test {
   World world;
 };
 
-TEST_F(LastEpochs, InitProducerId_gives_a_new_id_and_repeats_its_answer_C12) {
+TEST_F(LastEpochs, InitProducerId_gives_a_new_id_and_repeats_its_response_C12) {
   const Producer last = owner_at(32766);
   const Producer fresh = world.take_over(last).producer;
   EXPECT_EQ(fresh, (Producer{ProducerId(100), ProducerEpoch(0)}));
@@ -44,7 +44,7 @@ TEST_F(LastEpochs, EndTxn_gives_a_new_id_for_the_next_transaction_C11_C14) {
   const Producer fresh = world.end(last, Outcome::commit).producer;
   EXPECT_EQ(fresh, (Producer{ProducerId(100), ProducerEpoch(0)}));
   EXPECT_EQ(world.decided.at(0).marker.producer, in_epoch(last, 32767));
-  EXPECT_TRUE(world.waits(world.ask(AddPartitions{fresh, {t0}, EpochRule::raised})));
+  EXPECT_TRUE(world.waits(world.submit(AddPartitions{fresh, {t0}, EpochRule::raised})));
   world.crash();
   EXPECT_EQ(world.end(last, Outcome::commit).producer, fresh);
   world.mark_all();
@@ -67,9 +67,9 @@ TEST_F(LastEpochs, a_transaction_that_runs_out_of_time_leaves_a_way_on_C10) {
 
 TEST_F(LastEpochs, a_new_owner_of_an_open_transaction_gets_a_new_id_C9) {
   world.add(owner_at(32766));
-  const RequestId owner = world.ask(InitProducerId{.timeout = 60s});
+  const RequestId owner = world.submit(InitProducerId{.timeout = 60s});
   world.mark_all();
-  EXPECT_TRUE(std::holds_alternative<NeedsProducerId>(world.answers.at(owner)));
+  EXPECT_TRUE(std::holds_alternative<NeedsProducerId>(world.replies.at(owner)));
   EXPECT_EQ(world.take_over().producer, (Producer{ProducerId(100), ProducerEpoch(0)}));
 }
 
@@ -77,16 +77,17 @@ TEST_F(LastEpochs, a_producer_that_goes_on_in_mid_transaction_gets_a_new_id) {
   for (const int epoch : {32765, 32766}) {
     const Producer producer = owner_at(epoch);
     world.add(producer);
-    const RequestId owner = world.ask(InitProducerId{.timeout = 60s, .known = producer});
+    const RequestId owner = world.submit(InitProducerId{.timeout = 60s, .known = producer});
     world.mark_all();
     if (epoch == 32765) {  // the abort marker's epoch is the last that a client gets
-      EXPECT_EQ(world.told<Granted>(owner).producer, in_epoch(producer, 32766));
+      EXPECT_EQ(world.reply_to<Granted>(owner).producer, in_epoch(producer, 32766));
       continue;
     }
-    const auto needs = world.told<NeedsProducerId>(owner);
-    const RequestId again =
-        world.ask(InitProducerId{.timeout = 60s, .known = needs.known, .fresh = ProducerId(200)});
-    EXPECT_EQ(world.told<Granted>(again).producer, (Producer{ProducerId(200), ProducerEpoch(0)}));
+    const auto needs = world.reply_to<NeedsProducerId>(owner);
+    const RequestId again = world.submit(
+        InitProducerId{.timeout = 60s, .known = needs.known, .fresh = ProducerId(200)});
+    EXPECT_EQ(world.reply_to<Granted>(again).producer,
+              (Producer{ProducerId(200), ProducerEpoch(0)}));
   }
 }
 

@@ -82,7 +82,7 @@ TEST(TransactionRecords, leave_out_what_level_0_has_no_room_for_C19) {
   EXPECT_EQ((*read)->transaction->producer, used.producer);
 }
 
-TEST(TransactionRecords, of_other_kinds_are_passed_over_and_damage_is_told) {
+TEST(TransactionRecords, of_other_kinds_are_skipped_and_corruption_is_reported) {
   const Bytes unknown{std::byte{0}, std::byte{9}};
   EXPECT_FALSE(*parse_record(unknown, std::nullopt));
   const Record record = to_record("abc", sample(State::empty, 3), 2);

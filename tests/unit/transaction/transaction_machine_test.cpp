@@ -18,11 +18,11 @@ TEST(TransactionMachine, commits_and_writes_markers_once_the_decision_is_committ
   World world;
   const Producer producer = world.open();
   world.holds_commits = true;
-  const RequestId end = world.ask(End{producer, commit, EpochRule::raised, {}});
+  const RequestId end = world.submit(End{producer, commit, EpochRule::raised, {}});
   EXPECT_TRUE(world.waits(end));
   EXPECT_TRUE(world.decided.empty()) << "another coordinator could still decide otherwise";
   world.commit_all();
-  EXPECT_EQ(world.told<Granted>(end).producer, at(producer, 1));
+  EXPECT_EQ(world.reply_to<Granted>(end).producer, at(producer, 1));
   ASSERT_EQ(world.decided.size(), 1);
   EXPECT_EQ(world.decided[0].partitions, (Partitions{t0, t1}));
   EXPECT_EQ(
@@ -37,7 +37,7 @@ TEST(TransactionMachine, sends_no_marker_for_a_decision_above_the_high_watermark
   World world;
   const Producer producer = world.open();
   world.holds_commits = true;
-  world.ask(End{producer, commit, EpochRule::raised, {}});
+  world.submit(End{producer, commit, EpochRule::raised, {}});
   EXPECT_TRUE(world.machine.committed(world.log_end - 1, world.now).empty());
   EXPECT_EQ(world.machine.committed(world.log_end, world.now).size(), 1);
 }
@@ -80,26 +80,26 @@ TEST(TransactionMachine, takes_no_marker_of_an_earlier_transaction_for_this_one_
 TEST(TransactionMachine, lets_the_next_transaction_wait_for_the_markers) {
   World world;
   const Producer next = world.end(world.open(), commit).producer;
-  const RequestId add = world.ask(AddPartitions{next, {t0}, EpochRule::raised});
+  const RequestId add = world.submit(AddPartitions{next, {t0}, EpochRule::raised});
   EXPECT_TRUE(world.waits(add));
   world.mark_all();
-  EXPECT_EQ(world.told<Added>(add).error, none);
+  EXPECT_EQ(world.reply_to<Added>(add).error, none);
   EXPECT_EQ(world.state(), State::ongoing);
 }
 
-TEST(TransactionMachine, tells_a_waiting_client_to_come_back_after_a_while) {
+TEST(TransactionMachine, makes_a_waiting_client_retry_after_the_timeout) {
   World world;
   const Producer next = world.end(world.open(), commit).producer;
-  const RequestId add = world.ask(AddPartitions{next, {t0}, EpochRule::raised}, 1s);
-  const RequestId owner = world.ask(InitProducerId{.timeout = 60s}, 2s);
+  const RequestId add = world.submit(AddPartitions{next, {t0}, EpochRule::raised}, 1s);
+  const RequestId owner = world.submit(InitProducerId{.timeout = 60s}, 2s);
   world.advance(1s);
-  EXPECT_EQ(world.told<Added>(add).error, concurrent_transactions);
+  EXPECT_EQ(world.reply_to<Added>(add).error, concurrent_transactions);
   EXPECT_TRUE(world.waits(owner));
   world.advance(1s);
-  EXPECT_EQ(world.told<Granted>(owner).error, concurrent_transactions);
+  EXPECT_EQ(world.reply_to<Granted>(owner).error, concurrent_transactions);
 }
 
-TEST(TransactionMachine, answers_a_repeated_end_as_the_first_C33) {
+TEST(TransactionMachine, responds_to_a_repeated_end_as_to_the_first_C33) {
   World world;
   const Producer producer = world.open();
   const Granted first = world.end(producer, commit);
@@ -143,13 +143,13 @@ TEST(TransactionMachine, ends_nothing_that_was_not_begun) {
 TEST(TransactionMachine, lets_an_abort_of_the_next_transaction_wait_for_the_markers) {
   World world;
   const Producer next = world.end(world.open(), commit).producer;
-  const RequestId end = world.ask(End{next, abort, EpochRule::raised, {}});
+  const RequestId end = world.submit(End{next, abort, EpochRule::raised, {}});
   EXPECT_TRUE(world.waits(end));
   world.mark_all();
-  EXPECT_EQ(world.told<Granted>(end).producer, at(next, 2));
+  EXPECT_EQ(world.reply_to<Granted>(end).producer, at(next, 2));
 }
 
-TEST(TransactionMachine, knows_nobody_by_another_producer_id_or_epoch_C7_C37) {
+TEST(TransactionMachine, rejects_another_producer_id_or_epoch_C7_C37) {
   World world;
   EXPECT_EQ(world.add({ProducerId(1), ProducerEpoch(0)}), invalid_producer_id_mapping);
   EXPECT_EQ(world.add({}), invalid_producer_id_mapping);
@@ -175,15 +175,15 @@ TEST(TransactionMachine, fences_the_owner_before) {
 TEST(TransactionMachine, gives_an_id_to_its_new_owner_once_the_old_transaction_has_ended_C16) {
   World world;
   const Producer old = world.open();
-  const RequestId owner = world.ask(InitProducerId{.timeout = 60s});
+  const RequestId owner = world.submit(InitProducerId{.timeout = 60s});
   EXPECT_TRUE(world.waits(owner));
   EXPECT_EQ(world.state(), State::prepare_abort);
   // The old owner aborts too and begins a new transaction, which is served after the new owner.
   const Producer again = world.end(old, abort).producer;
-  const RequestId add = world.ask(AddPartitions{again, {t0}, EpochRule::raised});
+  const RequestId add = world.submit(AddPartitions{again, {t0}, EpochRule::raised});
   world.mark_all();
-  EXPECT_EQ(world.told<Granted>(owner).producer, at(old, 2));
-  EXPECT_EQ(world.told<Added>(add).error, producer_fenced);
+  EXPECT_EQ(world.reply_to<Granted>(owner).producer, at(old, 2));
+  EXPECT_EQ(world.reply_to<Added>(add).error, producer_fenced);
 }
 
 TEST(TransactionMachine, lets_a_producer_go_on_with_the_next_epoch) {
@@ -197,7 +197,7 @@ TEST(TransactionMachine, lets_a_producer_go_on_with_the_next_epoch) {
 }
 
 // [KAFKA-20357]
-TEST(TransactionMachine, answers_a_repeated_request_after_a_failover_as_well_C13) {
+TEST(TransactionMachine, responds_to_a_repeated_request_after_a_failover_C13) {
   World world;
   const Producer producer = world.take_over().producer;
   const Granted next = world.take_over(producer);
@@ -205,7 +205,7 @@ TEST(TransactionMachine, answers_a_repeated_request_after_a_failover_as_well_C13
   EXPECT_EQ(world.take_over(producer).producer, next.producer);
 }
 
-TEST(TransactionMachine, keeps_a_transaction_from_those_who_were_fenced_C15) {
+TEST(TransactionMachine, protects_a_transaction_from_fenced_producers_C15) {
   World world;
   const Producer old = world.take_over().producer;
   world.take_over();
@@ -242,7 +242,7 @@ TEST(TransactionMachine, burns_no_epoch_that_was_not_written_C8) {
   World world;
   const Producer producer = world.take_over().producer;
   world.refuses = true;
-  for (int i = 0; i < 5; ++i) world.ask(InitProducerId{.timeout = 60s});
+  for (int i = 0; i < 5; ++i) world.submit(InitProducerId{.timeout = 60s});
   world.refuses = false;
   EXPECT_EQ(world.take_over().producer, at(producer, 1));
 }
@@ -289,7 +289,7 @@ TEST(TransactionTimeout, counts_from_the_first_partition_also_after_a_failover_C
 TEST(TransactionTimeout, of_the_longest_time_never_comes) {
   World world;
   InitProducerId request{.timeout = Milliseconds(INT32_MAX), .fresh = ProducerId(1)};
-  const Producer producer = world.told<Granted>(world.ask(request)).producer;
+  const Producer producer = world.reply_to<Granted>(world.submit(request)).producer;
   world.add(producer);
   world.advance(std::chrono::days(60));
   EXPECT_EQ(world.state(), State::ongoing);
@@ -356,7 +356,7 @@ TEST(TransactionFailover, writes_the_end_once_the_log_takes_it_C20) {
 
 // ---- idle IDs
 
-TEST(TransactionExpiry, forgets_idle_ids_C35_P4) {
+TEST(TransactionExpiry, deletes_idle_ids_C35_P4) {
   World world;
   const Producer producer = world.take_over().producer;
   world.advance(std::chrono::days(7) + 1h);
@@ -371,7 +371,7 @@ TEST(TransactionExpiry, goes_on_past_an_id_whose_first_record_was_refused_C22) {
   world.log_end = Offset(1);
   world.crash();
   world.refuses = true;
-  world.ask(InitProducerId{.timeout = 60s, .fresh = ProducerId(1)});
+  world.submit(InitProducerId{.timeout = 60s, .fresh = ProducerId(1)});
   world.refuses = false;
   world.advance(2h);
   EXPECT_TRUE(world.machine.transactions().empty());
@@ -383,9 +383,9 @@ TEST(TransactionExpiry, lets_no_transaction_begin_behind_a_tombstone_under_way_C
   world.holds_commits = true;
   world.advance(std::chrono::days(7) + 1h);
   const std::size_t with_tombstone = world.log.size();
-  const RequestId add = world.ask(AddPartitions{producer, {t0}, EpochRule::raised});
+  const RequestId add = world.submit(AddPartitions{producer, {t0}, EpochRule::raised});
   world.commit_all();
-  EXPECT_EQ(world.told<Added>(add).error, invalid_producer_id_mapping);
+  EXPECT_EQ(world.reply_to<Added>(add).error, invalid_producer_id_mapping);
   EXPECT_EQ(world.log.size(), with_tombstone);
   world.crash();
   EXPECT_TRUE(world.machine.transactions().empty());
@@ -410,7 +410,7 @@ TEST(TransactionExpiry, of_very_many_ids_comes_in_parts_C21) {
 TEST(TransactionExpiry, never_takes_an_open_transaction) {
   World world;
   InitProducerId request{.timeout = Milliseconds(INT32_MAX), .fresh = ProducerId(1)};
-  world.add(world.told<Granted>(world.ask(request)).producer);
+  world.add(world.reply_to<Granted>(world.submit(request)).producer);
   world.advance(std::chrono::days(8));
   EXPECT_EQ(world.state(), State::ongoing);
 }
@@ -430,7 +430,7 @@ TEST(TransactionMachine, writes_times_that_never_go_back_C27) {
 TEST(TransactionMachine, verifies_what_is_part_of_the_open_transaction) {
   World world;
   const auto verify = [&](Producer producer) {
-    return world.told<Added>(world.ask(Verify{producer, {t0, t1}}));
+    return world.reply_to<Added>(world.submit(Verify{producer, {t0, t1}}));
   };
   EXPECT_EQ(verify({}).error, invalid_producer_id_mapping);
   const Producer producer = world.take_over().producer;
@@ -445,11 +445,11 @@ TEST(TransactionMachine, verifies_what_is_part_of_the_open_transaction) {
 TEST(TransactionMachine, lists_and_describes) {
   World world;
   const Producer producer = world.open();
-  const auto told = world.machine.describe(id);
-  EXPECT_EQ(told.transaction_state, "Ongoing");
-  EXPECT_EQ(told.producer_id, producer.id.value());
-  ASSERT_EQ(told.topics.size(), 1);
-  EXPECT_EQ(told.topics[0].partitions, (std::vector{0, 1}));
+  const auto described = world.machine.describe(id);
+  EXPECT_EQ(described.transaction_state, "Ongoing");
+  EXPECT_EQ(described.producer_id, producer.id.value());
+  ASSERT_EQ(described.topics.size(), 1);
+  EXPECT_EQ(described.topics[0].partitions, (std::vector{0, 1}));
   EXPECT_EQ(world.machine.describe("other").error_code, transactional_id_not_found);
   protocol::ListTransactionsRequest request;
   EXPECT_EQ(world.machine.list(request, world.now.wall).size(), 1);

@@ -26,40 +26,40 @@ class World {
   explicit World(Rules rules = {}) : rules(rules), machine(rules) { execute(machine.loaded(now)); }
 
   /// Returns the ID under which the response is stored.
-  RequestId ask(Request request, Duration patience = 1s) {
-    const RequestId asked{++last_id};
-    execute(machine.ask(asked, id, std::move(request), now, patience));
-    return asked;
+  RequestId submit(Request request, Duration timeout = 1s) {
+    const RequestId request_id{++last_id};
+    execute(machine.submit(request_id, id, std::move(request), now, timeout));
+    return request_id;
   }
   template <class R>
-  R told(RequestId asked) const {
-    const auto found = answers.find(asked);
-    EXPECT_NE(found, answers.end()) << "no answer yet";
-    return found == answers.end() ? R() : std::get<R>(found->second);
+  R reply_to(RequestId request_id) const {
+    const auto found = replies.find(request_id);
+    EXPECT_NE(found, replies.end()) << "no answer yet";
+    return found == replies.end() ? R() : std::get<R>(found->second);
   }
-  bool waits(RequestId asked) const { return !answers.contains(asked); }
+  bool waits(RequestId request_id) const { return !replies.contains(request_id); }
 
-  // ---- requests and their answers
+  // ---- requests and their responses
   Granted take_over(std::optional<Producer> known = {}) {
     InitProducerId request{.timeout = 60s, .known = known};
-    RequestId asked = ask(request);
-    if (!waits(asked) && std::holds_alternative<NeedsProducerId>(answers.at(asked))) {
+    RequestId request_id = submit(request);
+    if (!waits(request_id) && std::holds_alternative<NeedsProducerId>(replies.at(request_id))) {
       request.fresh = ProducerId(next_producer++);
-      asked = ask(request);
+      request_id = submit(request);
     }
-    return told<Granted>(asked);
+    return reply_to<Granted>(request_id);
   }
   ErrorCode add(Producer producer, std::vector<TopicPartition> partitions = {t0}) {
-    return told<Added>(ask(AddPartitions{producer, std::move(partitions), rule})).error;
+    return reply_to<Added>(submit(AddPartitions{producer, std::move(partitions), rule})).error;
   }
   Granted end(Producer producer, Outcome outcome) {
     End request{producer, outcome, rule, {}};
-    RequestId asked = ask(request);
-    if (std::holds_alternative<NeedsProducerId>(answers.at(asked))) {
+    RequestId request_id = submit(request);
+    if (std::holds_alternative<NeedsProducerId>(replies.at(request_id))) {
       request.fresh = ProducerId(next_producer++);
-      asked = ask(request);
+      request_id = submit(request);
     }
-    return told<Granted>(asked);
+    return reply_to<Granted>(request_id);
   }
   /// Every partition of every decided transaction takes its marker.
   void mark_all() {
@@ -92,14 +92,15 @@ class World {
     machine = TransactionMachine(rules);
     Offset at{0};
     for (const machine::Writes& batch : log) at = machine::apply_written(machine, batch, at) + 1;
-    answers.clear();
+    replies.clear();
     uncommitted.clear();
     decided.clear();
     execute(machine.loaded(now));
   }
   void commit_all() {
     for (Decided& one : machine.committed(log_end, now)) decided.push_back(std::move(one));
-    for (auto& answer : std::exchange(uncommitted, {})) answers.emplace(answer.to, answer.reply);
+    for (auto& response : std::exchange(uncommitted, {}))
+      replies.emplace(response.to, response.reply);
   }
 
   Rules rules;
@@ -111,7 +112,7 @@ class World {
   bool refuses = false;
   bool holds_commits = false;
   std::vector<Decided> decided;
-  std::map<RequestId, Reply> answers;
+  std::map<RequestId, Reply> replies;
   std::vector<machine::Answer<Reply>> uncommitted;
   std::int64_t next_producer = 100;
   std::uint64_t last_id = 0;
@@ -121,16 +122,16 @@ class World {
     if (refuses && decision.any()) {
       machine.refused(decision, ErrorCode::not_enough_replicas, now);
       std::erase_if(decision.answers,
-                    [](const auto& answer) { return answer.when == When::once_committed; });
+                    [](const auto& response) { return response.when == When::once_committed; });
     } else if (decision.any()) {
       log_end = machine::apply_written(machine, decision, log_end) + 1;
       log.push_back(decision);
     }
-    for (auto& answer : decision.answers) {
-      if (answer.when == When::once_committed) {
-        uncommitted.push_back(std::move(answer));
+    for (auto& response : decision.answers) {
+      if (response.when == When::once_committed) {
+        uncommitted.push_back(std::move(response));
       } else {
-        answers.emplace(answer.to, std::move(answer.reply));
+        replies.emplace(response.to, std::move(response.reply));
       }
     }
     if (!holds_commits) commit_all();

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A server.properties of one's own, formatted and started by Kafka's scripts, as people do with apache/kafka
-# who know them from the archive.
+# A mounted server.properties, written for apache/kafka. Kafka's scripts format the storage and start the
+# broker, as in an installation from the archive.
 services:
   kafka:
     image: ${CAIRN_IMAGE}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes, written for soldevelo/kafka: they are told where to begin, and the format command whom to
-# trust.
+# Three nodes, written for soldevelo/kafka. The settings give the quorum's bootstrap servers, and the initial
+# controllers for the format command.
 x-settings: &settings
   KAFKA_KRAFT_CLUSTER_ID: abcdefghijklmnopqrstuv
   KAFKA_INITIAL_CONTROLLERS: 0@kafka-0:9093:bcdefghijklmnopqrstuvw,1@kafka-1:9093:cdefghijklmnopqrstuvwx,2@kafka-2:9093:defghijklmnopqrstuvwxy
