@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn topic create|list|alter|delete; describe is in topic_describe.cpp.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <cairn/client/admin.hpp>
@@ -78,6 +80,27 @@ std::string why_no_name(const std::string& name, const TopicArguments& arguments
                      longest);
 }
 
+/// A broker learns of a topic after the controller has confirmed it, so the next command could miss
+/// it. The topics exist in any case, so a timeout or an error here is no failure.
+Task<> await_metadata(Session& session, Admin& admin,
+                      const std::vector<client::Answered>& created) {
+  using namespace std::chrono_literals;
+  std::vector<std::string> names;
+  for (const client::Answered& topic : created) {
+    if (topic.error == ErrorCode::none) names.push_back(topic.name);
+  }
+  const auto is_unknown = [](const client::TopicMetadata& topic) {
+    return topic.error == ErrorCode::unknown_topic_or_partition;
+  };
+  runtime::Clock& clock = session.shard.clock();
+  const Instant deadline = clock.now() + 5s;
+  while (!names.empty() && clock.now() < deadline) {
+    const auto topics = co_await admin.describe_topics(names);
+    if (!topics || std::ranges::none_of(*topics, is_unknown)) co_return;
+    if (!co_await clock.sleep_for(20ms)) co_return;
+  }
+}
+
 Task<int> create(Session& session, Globals globals, TopicArguments arguments) {
   std::vector<client::NewTopic> topics;
   for (const auto& name : arguments.names) {
@@ -92,6 +115,7 @@ Task<int> create(Session& session, Globals globals, TopicArguments arguments) {
   Admin admin(session.shard, session.network, globals.client_options());
   const auto effect = arguments.validate_only ? Admin::Effect::validate_only : Admin::Effect::real;
   auto answers = co_await admin.create_topics(std::move(topics), effect);
+  if (answers && !arguments.validate_only) co_await await_metadata(session, admin, *answers);
   co_await admin.stop();
   if (!answers) co_return report(globals, "create the topic", answers.error());
   const char* done = arguments.validate_only ? "would create" : "created";
