@@ -66,12 +66,12 @@ Task<> LeaderWatch::run(std::function<std::optional<BrokerId>()> leader,
 Task<> LeaderWatch::send_probe(BrokerId leader) {
   const auto note = [this, leader](Sign sign) {
     if (sign == Sign::accepted) detector_.accepted(leader);
-    if (sign == Sign::responded) detector_.responded(leader, now());
+    if (sign == Sign::answered) detector_.responded(leader, now());
   };
   std::vector<Task<>> questions;
   for (runtime::Endpoint& at : addresses_(leader)) {
     questions.push_back(
-        transport::probe_liveness(shard_, network_, std::move(at), leader_probe_timeout, note));
+        transport::ask_for_sign(shard_, network_, std::move(at), leader_probe_timeout, note));
   }
   co_await runtime::do_all(shard_.context(), std::move(questions));
 }

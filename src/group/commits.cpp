@@ -79,7 +79,7 @@ Decision GroupMachine::commit_offsets(RequestId id, std::int16_t version,
   if (request.retention_time_ms != -1) {
     common.expire_timestamp = common.commit_timestamp + request.retention_time_ms;
   }
-  auto reply = build_commit_response<protocol::OffsetCommitResponse>(
+  auto reply = answer_commit<protocol::OffsetCommitResponse>(
       request, [&](const auto& topic, const auto& partition) {
         return valid ? take_offset(out, request.group_id, topic, partition, common)
                      : valid.error().code;
@@ -103,7 +103,7 @@ Decision GroupMachine::commit_in_transaction(RequestId id, std::int16_t version,
     valid = fail(ErrorCode::illegal_generation, valid.error());
   }
   const CommittedOffset common{.commit_timestamp = to_timestamp(now.wall)};
-  auto reply = build_commit_response<protocol::TxnOffsetCommitResponse>(
+  auto reply = answer_commit<protocol::TxnOffsetCommitResponse>(
       request, [&](const auto& topic, const auto& partition) {
         return valid ? take_offset(out, request.group_id, topic, partition, common)
                      : valid.error().code;

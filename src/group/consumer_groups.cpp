@@ -113,7 +113,7 @@ Decision GroupMachine::describe_consumer(RequestId id, const std::string& group_
   return out;
 }
 
-GroupMachine::FetchedGroup GroupMachine::fetch_offsets(const OffsetTable::RequestedGroup& request,
+GroupMachine::FetchedGroup GroupMachine::fetch_offsets(const OffsetTable::AskedGroup& request,
                                                        Offset end, Stability wanted) const {
   const ConsumerGroup* group = find_consumer(request.group_id);
   auto allowed = group != nullptr ? consumer_.may_fetch(*group, request) : Result<>();

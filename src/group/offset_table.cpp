@@ -87,8 +87,7 @@ void OffsetTable::committed(Offset end) {
 
 // ---- fetching ----
 
-OffsetTable::FetchedGroup OffsetTable::build_fetched_group(const RequestedGroup& request,
-                                                           const Offsets& offsets) {
+OffsetTable::FetchedGroup OffsetTable::tell(const AskedGroup& request, const Offsets& offsets) {
   FetchedGroup reply;
   reply.group_id = request.group_id;
   const auto add = [](auto& partitions, PartitionIndex index, const CommittedOffset* offset) {
@@ -121,10 +120,10 @@ OffsetTable::FetchedGroup OffsetTable::build_fetched_group(const RequestedGroup&
   return reply;
 }
 
-OffsetTable::FetchedGroup OffsetTable::fetch(const RequestedGroup& request, Offset end,
+OffsetTable::FetchedGroup OffsetTable::fetch(const AskedGroup& request, Offset end,
                                              Stability wanted) const {
   if (changed_at(request.group_id) < end) {
-    FetchedGroup fetched = build_fetched_group(request, of(request.group_id));
+    FetchedGroup fetched = tell(request, of(request.group_id));
     if (wanted == Stability::stable) withhold_pending(fetched, request.topics.has_value());
     return fetched;
   }
@@ -133,7 +132,7 @@ OffsetTable::FetchedGroup OffsetTable::fetch(const RequestedGroup& request, Offs
     if (replaced.by < end) break;
     if (replaced.was.group == request.group_id) put(earlier, replaced.was);
   }
-  return build_fetched_group(request, earlier);
+  return tell(request, earlier);
 }
 
 /// A partition whose offset a transaction may change gets an error that consumers retry. A fetch of

@@ -238,13 +238,13 @@ Task<> BrokerWatch::ask(BrokerId id) {
   std::size_t refusals = 0;
   const auto note = [&](Sign sign) {
     if (sign == Sign::accepted) detector_.accepted(id);
-    if (sign == Sign::responded) detector_.responded(id, now());
+    if (sign == Sign::answered) detector_.responded(id, now());
     if (sign == Sign::refused && ++refusals == count) detector_.refused(id, now());
     if (sign == Sign::refused) look_now_.set();
   };
   const bool is_kafka =
       metadata::broker_implementation(*image_, id) == metadata::Implementation::kafka;
-  const auto probe = is_kafka ? transport::probe_address : transport::probe_liveness;
+  const auto probe = is_kafka ? transport::probe_address : transport::ask_for_sign;
   std::vector<Task<>> questions;
   for (runtime::Endpoint& at : addresses) {
     questions.push_back(probe(shard_, network_, std::move(at), question_patience, note));

@@ -46,7 +46,7 @@ Task<Result<>> SigningKeys::read() {
   };
   one_is_missed_ = false;
   requested_at_ = seams_.shard.clock().now();
-  auto response = co_await transport::call_provider(seams_, rules_.keys, std::nullopt);
+  auto response = co_await transport::ask_provider(seams_, rules_.keys, std::nullopt);
   if (!response) co_return unusable(response.error().message());
   if (response->status != response->ok)
     co_return unusable(fmt::format("HTTP {}", response->status));

@@ -110,7 +110,7 @@ Task<std::unique_ptr<runtime::Stream>> ConnectionHost::enter(std::unique_ptr<run
   const std::string client = to_string(peer);
   const Result<> agreed = co_await secured->shake_hands();
   if (!agreed) {
-    if (secured->received_probe()) co_return nullptr;
+    if (secured->was_asked_for_sign()) co_return nullptr;
     if (secured->has_received()) {  // port scans and TCP health checks send nothing
       record_close(shard_, event_code::tls_handshake, peer.host, agreed.error().message());
     }

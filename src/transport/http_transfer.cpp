@@ -140,7 +140,7 @@ HttpTransfer::~HttpTransfer() {
   curl().slist_free_all(headers_);
 }
 
-std::optional<Result<ProviderResponse>> HttpTransfer::poll() {
+std::optional<Result<ProviderAnswer>> HttpTransfer::poll() {
   if (refused_ != CURLE_OK) {
     return invalid(fmt::format("{} does not support a setting ({}); 7.85 or later is needed",
                                curl_file, curl().easy_strerror(refused_)));
@@ -159,7 +159,7 @@ std::optional<Result<ProviderResponse>> HttpTransfer::poll() {
   }
   long status = 0;
   curl().easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
-  return ProviderResponse{static_cast<unsigned>(status), std::move(body_)};
+  return ProviderAnswer{static_cast<unsigned>(status), std::move(body_)};
 }
 
 }  // namespace cairn::transport

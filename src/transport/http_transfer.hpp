@@ -29,7 +29,7 @@ class HttpTransfer {
   ~HttpTransfer();
 
   /// Does what can be done without waiting. Returns nothing until the transfer has ended.
-  std::optional<Result<ProviderResponse>> poll();
+  std::optional<Result<ProviderAnswer>> poll();
 
  private:
   template <class Value>

@@ -51,7 +51,7 @@ gss::Status acquire_for_listener(const security::KerberosRules& rules, gss::Cred
 }
 
 SaslStep refuse_ticket(std::string cause) {
-  return {.rejection =
+  return {.refusal =
               "Authentication failed during authentication due to invalid credentials with "
               "SASL mechanism GSSAPI",
           .cause = std::move(cause)};
@@ -87,13 +87,13 @@ class KerberosServer : public security::SaslServer {
     if (status.failed()) return refuse_ticket(status.text());
     principal_ = as_text(gss::view(name));
     if (gss::view(proof).empty()) return offer();
-    return {.response = to_bytes(gss::view(proof))};
+    return {.answer = to_bytes(gss::view(proof))};
   }
 
   SaslStep offer() {
     offered_ = true;
     Sealed layers = sign(context_, no_layer);
-    return layers ? SaslStep{.response = *std::move(layers)}
+    return layers ? SaslStep{.answer = *std::move(layers)}
                   : refuse_ticket(layers.error().message());
   }
 

@@ -45,7 +45,7 @@ Task<> send_probe(runtime::Network& network, runtime::Endpoint at, ProbeDepth de
     std::array<std::byte, 64> response{};
     if (co_await (*stream)->write(parts)) {
       const Result<std::size_t> read = co_await (*stream)->read_some(response);
-      if (read && *read > 0) on_sign(Sign::responded);
+      if (read && *read > 0) on_sign(Sign::answered);
     }
   } else if (!stream && runtime::is_refused(stream.error())) {
     on_sign(Sign::refused);
@@ -65,15 +65,15 @@ Task<> probe_within(runtime::Shard& shard, runtime::Network& network, runtime::E
 
 }  // namespace
 
-bool is_liveness_probe(BytesView begun) {
+bool asks_for_sign(BytesView begun) {
   const protocol::OutgoingFrame frame = question();
   std::vector<BytesView> parts;
   frame.append_chunks(parts);
   return std::ranges::equal(begun, std::views::join(parts));
 }
 
-Task<> probe_liveness(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
-                      Duration timeout, std::function<void(Sign)> on_sign) {
+Task<> ask_for_sign(runtime::Shard& shard, runtime::Network& network, runtime::Endpoint at,
+                    Duration timeout, std::function<void(Sign)> on_sign) {
   return probe_within(shard, network, std::move(at), ProbeDepth::request, timeout,
                       std::move(on_sign));
 }

@@ -79,11 +79,11 @@ Task<Result<security::IssuedToken>> Logins::new_token(const security::OAuthLogin
                 fmt::format("cannot get a token from {}: {}", url.text, why));
   };
   const ProviderSeams seams{shard_, plain_, disk};
-  const auto response = co_await call_provider(seams, login.tokens, token_request(login));
+  const auto response = co_await ask_provider(seams, login.tokens, token_request(login));
   if (!response) co_return none(!is_file, response.error().message());
   auto issued = is_file ? security::token_in_file(response->body)
-                        : security::token_in_response(response->body, shard_.clock().wall());
-  if (issued && response->status == ProviderResponse::ok) co_return *std::move(issued);
+                        : security::token_in_answer(response->body, shard_.clock().wall());
+  if (issued && response->status == ProviderAnswer::ok) co_return *std::move(issued);
   if (is_file) co_return none(false, issued.error().message());
   constexpr unsigned too_many_requests = 429, first_of_servers = 500;
   co_return none(response->status == too_many_requests || response->status >= first_of_servers,

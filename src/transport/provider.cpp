@@ -10,17 +10,17 @@ using runtime::Task;
 
 namespace {
 
-using ProviderResult = Result<ProviderResponse>;
+using ProviderResult = Result<ProviderAnswer>;
 
 constexpr Duration between_polls = std::chrono::milliseconds(2);
 
 }  // namespace
 
-Task<ProviderResult> call_provider(ProviderSeams seams, security::ProviderEndpoint endpoint,
-                                   std::optional<security::TokenRequest> request) {
+Task<ProviderResult> ask_provider(ProviderSeams seams, security::ProviderEndpoint endpoint,
+                                  std::optional<security::TokenRequest> request) {
   if (endpoint.url.scheme == security::Url::Scheme::file) {
     CO_TRY(const auto bytes, co_await runtime::read_file(seams.disk, endpoint.url.path));
-    co_return ProviderResponse{.body = std::string(as_text(bytes))};
+    co_return ProviderAnswer{.body = std::string(as_text(bytes))};
   }
   Result<> library;
   co_await seams.disk.compute([&library] { library = HttpTransfer::load_library(); });
@@ -29,7 +29,7 @@ Task<ProviderResult> call_provider(ProviderSeams seams, security::ProviderEndpoi
   const auto tls = co_await load_tls(seams.disk, security::TlsSide::client, endpoint.tls);
   if (!tls) co_return invalid(tls.error());
   runtime::Clock& clock = seams.shard.clock();
-  const Instant deadline = clock.now() + endpoint.timeout;
+  const Instant deadline = clock.now() + endpoint.patience;
   HttpTransfer transfer(endpoint, (*tls)->exported(), request);
   std::optional<ProviderResult> outcome;
   while (true) {

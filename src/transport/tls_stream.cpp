@@ -95,7 +95,7 @@ Task<Result<>> TlsStream::shake_hands() {
     const bool silent = engine_->output_size() == 0;
     const Result<> sent = co_await send_output();
     if (step == TlsEngine::Handshake::failed) {
-      received_probe_ = is_liveness_probe(last_read);
+      received_probe_ = asks_for_sign(last_read);
       if (silent) inner_->close_after(speaks_no_tls);
       co_return fail(ErrorCode::network_exception, "the TLS handshake failed", engine_->trouble());
     }

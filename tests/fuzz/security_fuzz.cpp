@@ -24,7 +24,7 @@ void log_in(std::string_view text) {
                                   [](const std::string&) { return std::optional(keys); });
   const auto cut = text.find('\n');
   const SaslStep first = server->take(as_bytes(text.substr(0, cut)));
-  if (!first.rejection.empty() || cut == text.npos) return;
+  if (!first.refusal.empty() || cut == text.npos) return;
   const SaslStep second = server->take(as_bytes(text.substr(cut + 1)));
   ASSERT(second.user.empty(), "a guess was let in");
 }
@@ -53,7 +53,7 @@ void show_token(std::string_view text) {
 
 void read_of_provider(std::string_view text) {
   static_cast<void>(KeySet::parse(text));
-  static_cast<void>(token_in_response(text, WallTime()));
+  static_cast<void>(token_in_answer(text, WallTime()));
   static_cast<void>(token_in_file(text));
   static_cast<void>(Url::parse(text));
 }

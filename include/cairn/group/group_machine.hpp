@@ -128,7 +128,7 @@ class GroupMachine {
   /// Null if there is none.
   const Group* find(std::string_view group) const;
   /// By the records below `end`, which lies behind all that were loaded or called committed().
-  FetchedGroup fetch_offsets(const OffsetTable::RequestedGroup& request, Offset end = behind_all,
+  FetchedGroup fetch_offsets(const OffsetTable::AskedGroup& request, Offset end = behind_all,
                              Stability wanted = Stability::committed) const;
   Offset offsets_changed_at(std::string_view group) const { return offsets_.changed_at(group); }
   DescribedGroup describe(const std::string& group, std::int16_t version) const;

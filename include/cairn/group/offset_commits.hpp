@@ -9,7 +9,7 @@ namespace cairn::group {
 
 /// `judge` gets the topic and the partition of the request.
 template <class Response, class Request, class Judge>
-Response build_commit_response(const Request& request, Judge judge) {
+Response answer_commit(const Request& request, Judge judge) {
   Response reply;
   for (const auto& topic : request.topics) {
     auto& topic_result = reply.topics.emplace_back();
@@ -26,7 +26,7 @@ Response build_commit_response(const Request& request, Judge judge) {
 
 template <class Response, class Request>
 Response refuse_commit(const Request& request, ErrorCode why) {
-  return build_commit_response<Response>(request, [why](const auto&, const auto&) { return why; });
+  return answer_commit<Response>(request, [why](const auto&, const auto&) { return why; });
 }
 
 }  // namespace cairn::group

@@ -29,7 +29,7 @@ inline constexpr Offset behind_all{std::numeric_limits<std::int64_t>::max()};
 
 class OffsetTable {
  public:
-  using RequestedGroup = protocol::OffsetFetchRequest::OffsetFetchRequestGroup;
+  using AskedGroup = protocol::OffsetFetchRequest::OffsetFetchRequestGroup;
   using FetchedGroup = protocol::OffsetFetchResponse::OffsetFetchResponseGroup;
   /// A group, and the time of its commit, ms since 1970.
   using Committed = std::pair<std::string, std::int64_t>;
@@ -48,7 +48,7 @@ class OffsetTable {
   void committed(Offset end);
 
   /// The state as of the records below `end`, which is after all loaded and committed() records.
-  FetchedGroup fetch(const RequestedGroup& request, Offset end, Stability wanted) const;
+  FetchedGroup fetch(const AskedGroup& request, Offset end, Stability wanted) const;
   /// The offset of the last record about the group's offsets, or a later one.
   Offset changed_at(std::string_view group) const;
   /// Null if there is none.
@@ -90,7 +90,7 @@ class OffsetTable {
   static const CommittedOffset* find_in(const Offsets& offsets, std::string_view topic,
                                         PartitionIndex partition);
   static void put(Offsets& offsets, const OffsetCommitted& one);
-  static FetchedGroup build_fetched_group(const RequestedGroup& request, const Offsets& offsets);
+  static FetchedGroup tell(const AskedGroup& request, const Offsets& offsets);
   /// `logged_at`: the record's offset. `counts_from`: the same, or the offset of its marker.
   void count(OffsetCommitted committed, Offset logged_at, Offset counts_from);
   void withhold_pending(FetchedGroup& fetched, bool by_topic) const;

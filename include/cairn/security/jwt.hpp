@@ -43,13 +43,13 @@ struct Bearer {
   WallTime ends;  // always later than the time of verification
 };
 
-struct TokenRejection {
+struct TokenRefusal {
   std::string why;         // for the log; quotes only the token's key ID and claims
   bool lacks_key = false;  // a refreshed key set may have the key
 };
 
-std::expected<Bearer, TokenRejection> verify_token(std::string_view token, const KeySet& keys,
-                                                   const TokenRules& rules, WallTime now);
+std::expected<Bearer, TokenRefusal> verify_token(std::string_view token, const KeySet& keys,
+                                                 const TokenRules& rules, WallTime now);
 /// The token's unverified expiry time, for the client that holds it. Nullopt if it is not a JWT or
 /// has no expiry.
 std::optional<WallTime> claimed_end(std::string_view token);

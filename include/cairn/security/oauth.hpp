@@ -25,7 +25,7 @@ namespace cairn::security {
 struct ProviderEndpoint {
   Url url;
   TlsSettings tls;  // by the ssl.* options of the login module
-  Duration timeout{};
+  Duration patience{};
 };
 
 /// How a listener validates tokens.
@@ -63,7 +63,7 @@ struct IssuedToken {
 };
 /// Extracts the token from a file's content or from a provider's response.
 Result<IssuedToken> token_in_file(std::string_view text);
-Result<IssuedToken> token_in_response(std::string_view json, WallTime now);
+Result<IssuedToken> token_in_answer(std::string_view json, WallTime now);
 
 /// An error gives the reason why the token is rejected.
 using VerifyToken = std::function<Result<Bearer>(std::string_view token)>;

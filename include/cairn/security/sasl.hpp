@@ -41,10 +41,10 @@ struct Credentials {
 
 /// The server's result for one client token.
 struct SaslStep {
-  Bytes response = {};
-  std::string user = {};       // the authenticated user; empty until the exchange succeeds
-  std::string rejection = {};  // the error for the client; empty unless authentication failed
-  bool by_token = false;       // `user` is the id of a delegation token
+  Bytes answer = {};
+  std::string user = {};     // the authenticated user; empty until the exchange succeeds
+  std::string refusal = {};  // the error for the client; empty unless authentication failed
+  bool by_token = false;     // `user` is the id of a delegation token
   std::optional<WallTime> ends = {};  // when the credential expires
   std::string cause = {};             // why it fails or will fail; not sent to the client
 };

@@ -22,7 +22,7 @@ struct ProviderSeams {
   runtime::Disk& disk;
 };
 
-struct ProviderResponse {
+struct ProviderAnswer {
   static constexpr unsigned ok = 200;
 
   unsigned status = ok;
@@ -30,8 +30,8 @@ struct ProviderResponse {
 };
 
 /// GET, or POST with `request`. Fails if there is no response within the endpoint's timeout.
-runtime::Task<Result<ProviderResponse>> call_provider(
-    ProviderSeams seams, security::ProviderEndpoint endpoint,
-    std::optional<security::TokenRequest> request);
+runtime::Task<Result<ProviderAnswer>> ask_provider(ProviderSeams seams,
+                                                   security::ProviderEndpoint endpoint,
+                                                   std::optional<security::TokenRequest> request);
 
 }  // namespace cairn::transport

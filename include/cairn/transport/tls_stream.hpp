@@ -23,7 +23,7 @@ class TlsStream : public runtime::Stream {
   /// Runs the handshake. Call once, before any other I/O. The error says why it failed.
   runtime::Task<Result<>> shake_hands();
   /// After a failed handshake: whether the peer sent a liveness probe (liveness_probe.hpp).
-  bool received_probe() const { return received_probe_; }
+  bool was_asked_for_sign() const { return received_probe_; }
   bool has_received() const { return has_received_; }
   /// After the handshake: the subject of the peer's certificate; empty if it presented none.
   std::string peer_subject() const { return engine_->peer_subject(); }

@@ -39,7 +39,7 @@ protocol::OutgoingFrame bare_frame(BytesView bytes) {
 /// The cause is reported once per login: OAUTHBEARER knows it one step before it fails.
 SaslSession::Step SaslSession::after(const security::SaslStep& step, Then then,
                                      std::optional<protocol::OutgoingFrame> frame) {
-  std::string why = step.cause.empty() ? step.rejection : step.cause;
+  std::string why = step.cause.empty() ? step.refusal : step.cause;
   if (!why.empty() && std::exchange(is_refused_, true)) why.clear();
   return {.then = then, .frame = std::move(frame), .why = std::move(why), .user = attempted_};
 }
@@ -176,7 +176,7 @@ security::SaslStep SaslSession::exchange(BytesView token, Instant now) {
     end = opened_ + metadata::time_left(token, opened_wall_);
   }
   if (!principal_.empty() && principal != principal_) {
-    return {.rejection =
+    return {.refusal =
                 fmt::format("Cannot change principals during re-authentication from {} to {}",
                             principal_, principal)};
   }
@@ -209,12 +209,12 @@ SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& heade
   if (!request) return {.then = Then::end, .why = request.error().why};
   security::SaslStep step = exchange(request->auth_bytes, now);
   protocol::SaslAuthenticateResponse response;
-  const bool refused = !step.rejection.empty();
+  const bool refused = !step.refusal.empty();
   if (refused) {
     response.error_code = ErrorCode::sasl_authentication_failed;
-    response.error_message = step.rejection;
+    response.error_message = step.refusal;
   }
-  response.auth_bytes = std::move(step.response);
+  response.auth_bytes = std::move(step.answer);
   if (is_done() && expires_) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*expires_ - now);
     response.session_lifetime_ms = std::max<std::int64_t>(left.count(), 1);  // 0 means no expiry
@@ -225,10 +225,10 @@ SaslSession::Step SaslSession::authenticate(const protocol::RequestHeader& heade
 
 SaslSession::Step SaslSession::take_bare_token(BytesView token, Instant now) {
   security::SaslStep step = exchange(token, now);
-  if (!step.rejection.empty()) return after(step, Then::end_later, std::nullopt);
+  if (!step.refusal.empty()) return after(step, Then::end_later, std::nullopt);
   // sends no response
   if (is_done() && mechanism_ == Mechanism::gssapi) return {.then = Then::respond};
-  return after(step, Then::respond, bare_frame(step.response));
+  return after(step, Then::respond, bare_frame(step.answer));
 }
 
 }  // namespace cairn::broker

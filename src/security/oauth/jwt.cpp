@@ -11,7 +11,7 @@
 namespace cairn::security {
 namespace {
 
-using Unverified = std::unexpected<TokenRejection>;
+using Unverified = std::unexpected<TokenRefusal>;
 
 constexpr std::size_t longest_token = 64 * 1024;
 
@@ -46,10 +46,10 @@ std::optional<WallTime> time_in(const Json& claims, const std::string& name) {
 
 template <class... Args>
 Unverified refuse_token(fmt::format_string<Args...> why, Args&&... args) {
-  return Unverified(TokenRejection{fmt::format(why, std::forward<Args>(args)...)});
+  return Unverified(TokenRefusal{fmt::format(why, std::forward<Args>(args)...)});
 }
 
-std::expected<void, TokenRejection> check_signature(const TokenParts& parts, const KeySet& keys) {
+std::expected<void, TokenRefusal> check_signature(const TokenParts& parts, const KeySet& keys) {
   const auto header = decode_part(parts.header);
   const auto signature = from_base64url(parts.signature);
   if (!header || !signature) return refuse_token("it is not a JSON Web Token");
@@ -64,7 +64,7 @@ std::expected<void, TokenRejection> check_signature(const TokenParts& parts, con
     if (has_signed(*key, algorithm, as_bytes(parts.signed_text), *signature)) return {};
     has_key = true;
   }
-  TokenRejection rejection{"its signature is invalid", /*lacks_key=*/!has_key || id.empty()};
+  TokenRefusal rejection{"its signature is invalid", /*lacks_key=*/!has_key || id.empty()};
   if (!has_key) rejection.why = fmt::format("its signing key '{:.100}' is not in the JWKS", id);
   return Unverified(std::move(rejection));
 }
@@ -80,8 +80,8 @@ bool is_for_one_of(const Json& claims, const std::vector<std::string>& audiences
 
 }  // namespace
 
-std::expected<Bearer, TokenRejection> verify_token(std::string_view token, const KeySet& keys,
-                                                   const TokenRules& rules, WallTime now) {
+std::expected<Bearer, TokenRefusal> verify_token(std::string_view token, const KeySet& keys,
+                                                 const TokenRules& rules, WallTime now) {
   const auto parts = split_token(token);
   if (!parts) return refuse_token("it is not a JSON Web Token");
   if (auto sound = check_signature(*parts, keys); !sound) return Unverified(sound.error());

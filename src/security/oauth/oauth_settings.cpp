@@ -32,8 +32,8 @@ Result<ProviderEndpoint> read_endpoint(const Keys& keys, const JaasEntry& entry,
   return ProviderEndpoint{
       .url = *std::move(url),
       .tls = *std::move(tls),
-      .timeout = milliseconds_of(keys, "sasl.login.connect.timeout.ms", usual_ms) +
-                 milliseconds_of(keys, "sasl.login.read.timeout.ms", usual_ms)};
+      .patience = milliseconds_of(keys, "sasl.login.connect.timeout.ms", usual_ms) +
+                  milliseconds_of(keys, "sasl.login.read.timeout.ms", usual_ms)};
 }
 
 /// A provider also signs tokens for other services. Without this key, those would be accepted too.
@@ -126,7 +126,7 @@ Result<IssuedToken> token_in_file(std::string_view text) {
   return IssuedToken{{std::move(token)}, ends};
 }
 
-Result<IssuedToken> token_in_response(std::string_view json, WallTime now) {
+Result<IssuedToken> token_in_answer(std::string_view json, WallTime now) {
   const auto response = parse_object(json);
   if (!response) return invalid("the response is not a JSON object");
   if (const std::string error = text_in(*response, "error"); !error.empty()) {

@@ -66,17 +66,17 @@ class BearerServer : public SaslServer {
 
   SaslStep take(BytesView bytes) override {
     // Kafka treats anything but ^A as another attempt, without limit.
-    if (refused_) return {.rejection = std::string(invalid_token)};
+    if (refused_) return {.refusal = std::string(invalid_token)};
     const auto message = parse_bearer_message(as_text(bytes));
-    if (!message) return {.rejection = "Invalid OAUTHBEARER client first message"};
+    if (!message) return {.refusal = "Invalid OAUTHBEARER client first message"};
     auto bearer = verify_(message->token);
     if (!bearer) {
       refused_ = true;
-      return {.response = to_bytes(invalid_token),
+      return {.answer = to_bytes(invalid_token),
               .cause = fmt::format("the token was rejected: {}", bearer.error().message())};
     }
     if (!message->authorized.empty() && message->authorized != bearer->subject) {
-      return {.rejection =
+      return {.refusal =
                   "Authentication failed: Client requested an authorization id that is "
                   "different from the token's principal name"};
     }

@@ -8,7 +8,7 @@
 namespace cairn::security {
 namespace {
 
-SaslStep refuse_plain(std::string why) { return {.rejection = std::move(why)}; }
+SaslStep refuse_plain(std::string why) { return {.refusal = std::move(why)}; }
 
 class PlainServer : public SaslServer {
  public:

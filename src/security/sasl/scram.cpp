@@ -135,9 +135,9 @@ class ScramServer : public SaslServer {
 
  private:
   SaslStep refuse() const {
-    return {.rejection = fmt::format("Authentication failed during authentication due to invalid "
-                                     "credentials with SASL mechanism {}",
-                                     to_string(mechanism_))};
+    return {.refusal = fmt::format("Authentication failed during authentication due to invalid "
+                                   "credentials with SASL mechanism {}",
+                                   to_string(mechanism_))};
   }
 
   SaslStep take_first(std::string_view message) {
@@ -145,12 +145,12 @@ class ScramServer : public SaslServer {
     if (!first) return refuse();
     first_ = *std::move(first);
     if (first_.by_token && !sources_.token) {
-      return {.rejection =
+      return {.refusal =
                   "Authentication failed: delegation tokens are not enabled "
                   "(delegation.token.secret.key)"};
     }
     if (!first_.authorized.empty() && first_.authorized != first_.user) {
-      return {.rejection =
+      return {.refusal =
                   "Authentication failed: Client requested an authorization id that is "
                   "different from username"};
     }
@@ -163,7 +163,7 @@ class ScramServer : public SaslServer {
     if (of_user && sources_.configured) configured_ = sources_.configured(first_.user, keys_);
     server_first_ = fmt::format("r={}{},s={},i={}", first_.nonce, nonce_, to_base64(keys_.salt),
                                 keys_.iterations);
-    return {.response = to_bytes(server_first_)};
+    return {.answer = to_bytes(server_first_)};
   }
 
   /// librdkafka before 2.6.1 repeats the client nonce before the combined nonce. Either form proves
@@ -191,7 +191,7 @@ class ScramServer : public SaslServer {
     if (!is_stored && !(configured_ && fits(*configured_))) return refuse();
     const Bytes own =
         hmac(digest, (is_stored ? keys_ : *configured_).server_key, as_bytes(exchanged));
-    return {.response = to_bytes("v=" + to_base64(own)),
+    return {.answer = to_bytes("v=" + to_base64(own)),
             .user = first_.user,
             .by_token = first_.by_token};
   }

@@ -64,7 +64,7 @@ TEST(ConsumerOffsets, are_fetched_with_an_older_epoch_under_the_rule_for_commits
     world.settle({&a, &b});
     const auto fetch = [&](std::optional<std::string> member, std::int32_t epoch,
                            std::int32_t partition) {
-      OffsetTable::RequestedGroup request{
+      OffsetTable::AskedGroup request{
           .group_id = "g", .member_id = std::move(member), .member_epoch = epoch};
       request.topics->push_back(
           {.name = "t", .topic_id = world.topics.topic("t")->id, .partition_indexes = {partition}});

@@ -35,7 +35,7 @@ bool takes_wrong_proof() {
         derive_scram_keys(Digest::sha_256, Secret{"right"}, as_bytes("salt"), 4096));
   });
   const auto client = log_in_as({Mechanism::scram_sha_256, "alice", Secret{"wrong"}}, "client");
-  const auto proof = client->next(server->take(client->first()).response);
+  const auto proof = client->next(server->take(client->first()).answer);
   return server->take(proof.value().value()).user == "alice";
 }
 

@@ -20,8 +20,8 @@ SaslStep log_in_by_token(Mechanism mechanism, const Secret& word, bool by_token)
   });
   const auto client = log_in_as({mechanism, token_id, word, by_token}, "client");
   const SaslStep challenge = server->take(client->first());
-  const auto proof = client->next(challenge.response);
-  return proof && *proof ? server->take(**proof) : SaslStep{.rejection = "no proof"};
+  const auto proof = client->next(challenge.answer);
+  return proof && *proof ? server->take(**proof) : SaslStep{.refusal = "no proof"};
 }
 
 }  // namespace delegation_tokens_test
@@ -40,8 +40,8 @@ TEST(DelegationToken, logs_in_by_either_digest) {
     const SaslStep done = log_in_by_token(mechanism, word, true);
     EXPECT_EQ(done.user, token_id);
     EXPECT_TRUE(done.by_token);
-    EXPECT_NE(log_in_by_token(mechanism, {"guess"}, true).rejection, "");
-    EXPECT_NE(log_in_by_token(mechanism, word, false).rejection, "") << "it is no user's name";
+    EXPECT_NE(log_in_by_token(mechanism, {"guess"}, true).refusal, "");
+    EXPECT_NE(log_in_by_token(mechanism, word, false).refusal, "") << "it is no user's name";
   }
 }
 

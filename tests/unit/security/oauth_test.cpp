@@ -222,7 +222,7 @@ TEST(OAuthBearer, logs_in_with_one_message) {
   const SaslStep step = server()->take(client->first());
   EXPECT_EQ(step.user, "a,b");
   EXPECT_EQ(step.ends, WallTime(5s));
-  EXPECT_EQ(client->next(step.response), std::nullopt);
+  EXPECT_EQ(client->next(step.answer), std::nullopt);
   EXPECT_EQ(step_at("n,a=a=2Cb,|host=x|auth=bEARER  good||").user, "a,b");
 }
 
@@ -230,13 +230,13 @@ TEST(OAuthBearer, refuses_in_two_trips_and_allows_no_second_attempt) {
   const auto serving = server();
   const auto client = log_in_by_token({"bad"}, {});
   const SaslStep first = serving->take(client->first());
-  EXPECT_EQ(as_text(first.response), R"({"status":"invalid_token"})");
-  EXPECT_EQ(first.user + first.rejection, "");
+  EXPECT_EQ(as_text(first.answer), R"({"status":"invalid_token"})");
+  EXPECT_EQ(first.user + first.refusal, "");
   EXPECT_THAT(first.cause, HasSubstr("it is bad"));
-  EXPECT_FALSE(client->next(first.response));
+  EXPECT_FALSE(client->next(first.answer));
   const SaslStep second = serving->take(log_in_by_token({"good"}, {})->first());
   EXPECT_EQ(second.user, "");
-  EXPECT_THAT(second.rejection, HasSubstr("invalid_token"));
+  EXPECT_THAT(second.refusal, HasSubstr("invalid_token"));
 }
 
 TEST(OAuthBearer, refuses_other_names_and_what_it_cannot_read) {
@@ -246,7 +246,7 @@ TEST(OAuthBearer, refuses_other_names_and_what_it_cannot_read) {
         "n,,|auth=Bearer bad|auth=Bearer good||"}) {
     const SaslStep step = step_at(message);
     EXPECT_EQ(step.user, "") << message;
-    EXPECT_NE(step.rejection, "") << message;
+    EXPECT_NE(step.refusal, "") << message;
   }
 }
 
@@ -290,12 +290,12 @@ TEST(OAuthSettings, of_a_client_make_its_request) {
 }
 
 TEST(IssuedTokens, are_parsed_from_responses_and_from_files) {
-  const auto issued = token_in_response(R"({"access_token":"abc","expires_in":60})", WallTime(5s));
+  const auto issued = token_in_answer(R"({"access_token":"abc","expires_in":60})", WallTime(5s));
   EXPECT_EQ(issued->token.value, "abc");
   EXPECT_EQ(issued->ends, WallTime(65s));
-  EXPECT_THAT(token_in_response(R"({"error":"invalid_client"})", {}).error().message(),
+  EXPECT_THAT(token_in_answer(R"({"error":"invalid_client"})", {}).error().message(),
               HasSubstr("invalid_client"));
-  EXPECT_FALSE(token_in_response("{\"access_token\":\"a\\u0001b\"}", {}));
+  EXPECT_FALSE(token_in_answer("{\"access_token\":\"a\\u0001b\"}", {}));
   for (const std::string& text : {"abc"s,
                                   "\xef\xbb\xbf"
                                   "abc\r\n\r\n"s,

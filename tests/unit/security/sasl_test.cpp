@@ -22,15 +22,15 @@ std::unique_ptr<SaslServer> server_of(Mechanism mechanism) {
   return serve_scram(mechanism, server_nonce, only_alice(mechanism));
 }
 
-std::string said(const SaslStep& step) { return std::string(as_text(step.response)); }
+std::string said(const SaslStep& step) { return std::string(as_text(step.answer)); }
 
 /// Runs both sides to completion. Returns the user, or "refused".
 std::string log_in(SaslServer& server, SaslClient& client) {
   Bytes token = client.first();
   for (;;) {
     const SaslStep step = server.take(token);
-    if (!step.rejection.empty()) return "refused";
-    const auto next = client.next(step.response);
+    if (!step.refusal.empty()) return "refused";
+    const auto next = client.next(step.answer);
     if (!next) return "the server is refused";
     if (!step.user.empty()) return *next ? "the client goes on" : step.user;
     token = **next;
@@ -73,7 +73,7 @@ TEST(Scram, refuses_a_proof_with_any_byte_changed) {
     changed[i] = changed[i] == 'A' ? 'B' : 'A';
     const auto server = server_of(Mechanism::scram_sha_256);
     server->take(as_bytes("n,,n=alice,r=cairnclient0001"));
-    EXPECT_FALSE(server->take(as_bytes(changed)).rejection.empty()) << changed;
+    EXPECT_FALSE(server->take(as_bytes(changed)).refusal.empty()) << changed;
   }
 }
 
@@ -84,7 +84,7 @@ TEST(Scram, refuses_a_nonce_that_is_not_the_servers) {
     server->take(as_bytes("n,,n=alice,r=cairnclient0001"));
     const auto step = server->take(
         as_bytes("c=biws,r=" + nonce + ",p=mrPiS8HpzmVaiJilVLySamDq5PrDF+AjIvhb7EPf/1s="));
-    EXPECT_FALSE(step.rejection.empty()) << nonce;
+    EXPECT_FALSE(step.refusal.empty()) << nonce;
   }
 }
 
@@ -103,7 +103,7 @@ TEST(Scram, refuses_what_it_cannot_read) {
        {"", "n", "n,", "n,,", "n,,n=,r=x", "n,,n=alice", "n,,r=x", "y,,n=alice,r=x",
         "p=tls,,n=alice,r=x", "n,,n=a=3,r=x", "n,bob,n=alice,r=x", "n,a=bob,n=alice,r=x",
         "n,,n=alice,r=x,tokenauth=true", "c=biws,r=x,p=AA=="}) {
-    EXPECT_FALSE(server_of(Mechanism::scram_sha_512)->take(as_bytes(message)).rejection.empty())
+    EXPECT_FALSE(server_of(Mechanism::scram_sha_512)->take(as_bytes(message)).refusal.empty())
         << message;
   }
 }
@@ -111,7 +111,7 @@ TEST(Scram, refuses_what_it_cannot_read) {
 TEST(Scram, takes_extensions_and_an_equal_authorization_id) {
   for (const std::string_view message :
        {"n,,n=alice,r=x,tokenauth=false", "n,a=alice,n=alice,r=x", "n,,n=alice,r=x,b=1,a=2"}) {
-    EXPECT_TRUE(server_of(Mechanism::scram_sha_256)->take(as_bytes(message)).rejection.empty())
+    EXPECT_TRUE(server_of(Mechanism::scram_sha_256)->take(as_bytes(message)).refusal.empty())
         << message;
   }
 }
@@ -146,7 +146,7 @@ TEST(Scram, a_client_refuses_a_server_without_the_password) {
 TEST(Plain, compares_user_and_password) {
   const Passwords users = {{"alice", Secret{"one"}}, {"bob", Secret{"two"}}};
   const auto rejection_of = [&](std::string_view token) {
-    return serve_plain(users)->take(as_bytes(token)).rejection;
+    return serve_plain(users)->take(as_bytes(token)).refusal;
   };
   using namespace std::string_view_literals;
   EXPECT_EQ(serve_plain(users)->take(as_bytes("\0alice\0one"sv)).user, "alice");
