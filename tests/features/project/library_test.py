@@ -6,22 +6,10 @@ import shutil
 import pytest
 
 from cairn_process import BUILD, ROOT, run
+from cmake_projects import build_against, build_project
 from needs import skip
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
-
-
-def cached(variable):
-    return re.search(rf"^{variable}:\w+=(.*)$", (BUILD / "CMakeCache.txt").read_text(), re.MULTILINE)[1]
-
-
-def build_project(source, name, *options):
-    build = BUILD / name  # a fixed path, so that ccache finds its objects again
-    launcher = "ccache" if shutil.which("ccache") else ""
-    run("cmake", "-G", "Ninja", "-S", source, "-B", build, f"-DCMAKE_CXX_COMPILER={cached('CMAKE_CXX_COMPILER')}",
-        f"-DCMAKE_CXX_COMPILER_LAUNCHER={launcher}", *options, seconds=300)
-    run("cmake", "--build", build, "--parallel", 2, seconds=1200)
-    return build
 
 
 @pytest.fixture(scope="module")
@@ -33,10 +21,8 @@ def installed():
 
 
 def test_the_examples_build_against_an_installation(installed):
-    # A program that links sanitized libraries needs the sanitizers' runtime.
-    sanitizers = "-fsanitize=address,undefined" if cached("CMAKE_BUILD_TYPE") == "Dev" else ""
-    build = build_project(installed / "share/doc/cairn/examples", "examples", f"-DCMAKE_PREFIX_PATH={installed}",
-                          f"-DCMAKE_EXE_LINKER_FLAGS={sanitizers}")
+    # The paths are fixed, so that ccache finds its objects again.
+    build = build_against(installed, installed / "share/doc/cairn/examples", BUILD / "examples")
     assert (build / "producer").exists()
 
 
@@ -55,7 +41,8 @@ def test_a_project_fetches_the_library_from_git(cli):
     if not (ROOT / ".git").exists():
         skip("no git history")
     commit = run("git", "-C", ROOT, "rev-parse", "HEAD").strip()
-    build = build_project(ROOT / "tests/library/project", "fetch_content", f"-DCAIRN_URL={ROOT.as_uri()}", f"-DCAIRN_TAG={commit}")
+    build = build_project(ROOT / "tests/library/project", BUILD / "fetch_content", f"-DCAIRN_URL={ROOT.as_uri()}",
+                          f"-DCAIRN_TAG={commit}")
     assert not list(build.rglob("libcairn_broker.a")), "the project built the server too"
     cli("topic", "create", "orders")
     run(build / "shop", cli.bootstrap, "orders", 10)

@@ -6,13 +6,13 @@ import collections
 import contextlib
 import os
 import pathlib
-import re
 import signal
 import subprocess
 
 import pytest
 
 from cairn_process import BUILD, CAIRN, CAIRND, ROOT, Cairn, run
+from cmake_projects import build_against
 from command_line import Cli
 from left_open import Producer
 from protection import cairn_as, write_properties
@@ -155,11 +155,6 @@ def test_examples_are_built_with_todays_library(folder, commit):
         return {(file.name, file.read_bytes()) for file in examples.glob("*.cpp")}
     examples = sources_of(commit) / "examples"
     if files_of(examples) <= files_of(ROOT / "examples"):
-        return  # installed_client_test builds the same text
+        return  # library_test.py builds the same text
     run("cmake", "--install", BUILD, "--prefix", folder / "installed")
-    cache = dict(re.findall(r"^(\w+):\w+=(.*)", (BUILD / "CMakeCache.txt").read_text(), re.M))
-    # A program that links sanitized libraries needs the sanitizers' runtime.
-    linker_flags = cache.get(f"CMAKE_EXE_LINKER_FLAGS_{cache['CMAKE_BUILD_TYPE'].upper()}", "")
-    run("cmake", "-G", "Ninja", "-S", examples, "-B", folder / "build", f"-DCMAKE_PREFIX_PATH={folder / 'installed'}",
-        f"-DCMAKE_CXX_COMPILER={cache['CMAKE_CXX_COMPILER']}", f"-DCMAKE_EXE_LINKER_FLAGS={linker_flags}")
-    run("cmake", "--build", folder / "build", seconds=900)
+    build_against(folder / "installed", examples, folder / "build")
