@@ -94,7 +94,7 @@ class ConsumerGroupRun : private ConsumerChoices, public GroupRun {
   explicit ConsumerGroupRun(const RunOptions& options)
       : GroupRun(options,
                  [this](Random& random) { return draw_consumer_group_plan(random, *this); }),
-        ownership_(plan_.expiry()) {}
+        ownership_(plan_.expiry(), plan_.rebalance_timeout) {}
 
  private:
   runtime::Task<> take_part(world::Process& process, const Member& member) override {

@@ -20,7 +20,7 @@ Ids ids_of(const std::vector<Violation>& violations) {
 
 /// Member 1 owns partition 0. Member 2 has a valid session 9 s and 10 s later.
 OwnershipChecker with_owner(std::optional<Duration> session_timeout = 10s) {
-  OwnershipChecker checker(session_timeout);
+  OwnershipChecker checker(session_timeout, 35s);
   checker.renew(1, began);
   checker.acquire(1, 0, began);
   checker.renew(2, began + 9s);
@@ -36,6 +36,16 @@ TEST(OwnershipChecker, permits_a_second_owner_only_after_a_session_timeout) {
   EXPECT_EQ(ids_of(late.violations()), Ids{});
   EXPECT_FALSE(late.is_complete(1));
   EXPECT_EQ(ids_of(strict.violations()), Ids{"I34"});
+}
+
+TEST(OwnershipChecker, permits_a_removal_if_responses_stopped_for_nearly_the_rebalance_timeout) {
+  OwnershipChecker short_gap = with_owner(), long_gap = with_owner();
+  short_gap.renew(1, began + 24s);
+  long_gap.renew(1, began + 25s);
+  EXPECT_FALSE(short_gap.may_be_removed(1, began + 26s));
+  EXPECT_TRUE(long_gap.may_be_removed(1, began + 26s));
+  long_gap.renew(1, began + 30s);
+  EXPECT_FALSE(long_gap.may_be_removed(1, began + 35s));
 }
 
 TEST(OwnershipChecker, trusts_a_member_that_rejoined_once_it_has_applied_its_assignment) {

@@ -51,7 +51,7 @@ GroupPlan draw_group_plan(Random& random, std::string_view type, std::int32_t pa
   if (cluster.unflushed) cluster.settings["log.flush.interval.messages"] = "9223372036854775807";
   plan.sessions_may_expire = random.chance(0.8);
   plan.session_timeout = plan.sessions_may_expire ? 1s * random.between(3, 8) : 45s;
-  // Longer than any pause of a member, so only the session timeout can remove one.
+  // Longer than any pause of a member, so a pause alone can only expire the session.
   plan.rebalance_timeout = plan.sessions_may_expire ? 2 * plan.session_timeout + 15s : 60s;
   if (!plan.sessions_may_expire) return plan;
   for (const char* bound : {"", "min."}) {

@@ -9,11 +9,18 @@ namespace cairn::simulation {
 
 void OwnershipChecker::renew(int member, Instant sent) {
   Instant& renewed = renewed_.try_emplace(member, sent).first->second;
+  // While the coordinator's log cannot commit, heartbeats keep the session alive but get no
+  // response. As in Kafka, the rebalance timeout of a revocation runs during that time.
+  if (session_timeout_ && sent - renewed >= rebalance_timeout_ - *session_timeout_) {
+    resumed_[member] = sent;
+  }
   renewed = std::max(renewed, sent);
 }
 
 bool OwnershipChecker::may_be_removed(int member, Instant now) const {
   if (!session_timeout_) return false;
+  const auto resumed = resumed_.find(member);
+  if (resumed != resumed_.end() && now < resumed->second + *session_timeout_) return true;
   const auto renewed = renewed_.find(member);
   return renewed == renewed_.end() || now >= renewed->second + *session_timeout_;
 }

@@ -17,8 +17,8 @@ namespace cairn::simulation {
 class OwnershipChecker {
  public:
   /// Without a session timeout, no session may expire.
-  explicit OwnershipChecker(std::optional<Duration> session_timeout)
-      : session_timeout_(session_timeout) {}
+  OwnershipChecker(std::optional<Duration> session_timeout, Duration rebalance_timeout)
+      : session_timeout_(session_timeout), rebalance_timeout_(rebalance_timeout) {}
 
   /// The coordinator has accepted a heartbeat that the member sent at `sent`.
   void renew(int member, Instant sent);
@@ -47,7 +47,9 @@ class OwnershipChecker {
   };
 
   std::optional<Duration> session_timeout_;
+  Duration rebalance_timeout_;
   std::map<int, Instant> renewed_;                  // by member
+  std::map<int, Instant> resumed_;                  // by member: the renewal that ended a long gap
   std::map<int, std::map<int, Holding>> holdings_;  // by partition and member
   std::vector<Violation> violations_;
 };

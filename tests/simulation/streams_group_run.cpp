@@ -55,7 +55,8 @@ runtime::Task<Result<StreamsResponse>> send_streams_heartbeat(client::Cluster& c
 class StreamsGroupRun : public GroupRun {
  public:
   explicit StreamsGroupRun(const RunOptions& options)
-      : GroupRun(options, draw_streams_group_plan), ownership_(plan_.expiry()) {}
+      : GroupRun(options, draw_streams_group_plan),
+        ownership_(plan_.expiry(), plan_.rebalance_timeout) {}
 
  private:
   runtime::Task<> take_part(world::Process& process, const Member& member) override {
