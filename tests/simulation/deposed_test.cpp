@@ -62,6 +62,12 @@ class Deposed : public ::testing::Test {
     EXPECT_TRUE(cluster().run_until([&] { return response.has_value(); }, 2min));
     return response.value();
   }
+  protocol::InitProducerIdResponse init_producer_at(int broker) {
+    protocol::InitProducerIdRequest request;
+    request.transactional_id = "a";
+    request.transaction_timeout_ms = 60'000;
+    return send_request(broker, std::move(request));
+  }
   ErrorCode stable_offsets_at(int broker) {
     protocol::OffsetFetchRequest request;
     request.require_stable = true;
@@ -153,10 +159,7 @@ TEST_F(Deposed, a_group_coordinator_expels_no_member_and_repeats_no_assignment_f
 TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
   start(2);
   const int old = leader(transactions_topic);
-  protocol::InitProducerIdRequest init;
-  init.transactional_id = "a";
-  init.transaction_timeout_ms = 60'000;
-  const auto granted = send_request(old, std::move(init));
+  const auto granted = init_producer_at(old);
   ASSERT_EQ(granted.error_code, ErrorCode::none);
   protocol::EndTxnRequest end;
   end.transactional_id = "a";
@@ -175,10 +178,7 @@ TEST_F(Deposed, a_transaction_coordinator_confirms_no_end_from_memory_T10) {
 TEST_F(Deposed, a_transaction_coordinator_rejects_no_producer_from_memory_T10) {
   start(2);
   const int old = leader(transactions_topic);
-  protocol::InitProducerIdRequest init;
-  init.transactional_id = "a";
-  init.transaction_timeout_ms = 60'000;
-  const auto granted = send_request(old, std::move(init));
+  const auto granted = init_producer_at(old);
   ASSERT_EQ(granted.error_code, ErrorCode::none);
   const auto commit = [&](const std::string& id, int epoch) {
     protocol::EndTxnRequest end;
