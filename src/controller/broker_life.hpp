@@ -15,21 +15,47 @@
 
 namespace cairn::controller {
 
-struct BrokerLife {
-  std::optional<LocalBroker> self;  // once it wants to be registered
-  BrokerEpoch epoch = no_broker_epoch;
-  bool want_fence = true;
-  bool want_shut_down = false;
-  std::vector<DirectoryId> failed_directories;  // of those it registered with
-  std::vector<DirectoryId> cordoned_directories;
-  bool fenced = true;  // as the last answer said
-  bool may_stop = false;
-  protocol::ApiRanges narrowed;  // as it was told
-  std::uint64_t answers = 0;     // to heartbeats
-  ErrorCode last_error = ErrorCode::none;
-  std::optional<BrokerId> controller;  // the active one
-  runtime::Event changed;              // also the way to the controller: do not wait any longer
-  runtime::Event answered;             // a heartbeat was
+class BrokerLife {
+ public:
+  explicit BrokerLife(Controller::Core& core) : core_(core) {}
+
+  // Controller documents these five.
+  runtime::Task<Result<BrokerEpoch>> register_own(LocalBroker self);
+  runtime::Task<Result<>> unfence();
+  void report_failed_directories(std::vector<DirectoryId> failed);
+  void report_cordoned_directories(std::vector<DirectoryId> cordoned);
+  runtime::Task<Result<>> leave();
+
+  void note_controller(std::optional<BrokerId> active);
+  /// Sends the next heartbeat at once.
+  void wake() { changed_.set(); }
+  /// Lets unfence() and leave() notice that the controller is stopping.
+  void interrupt() { answered_.set(); }
+
+ private:
+  protocol::BrokerRegistrationRequest registration() const;
+  bool wants_fence() const;
+  protocol::BrokerHeartbeatRequest heartbeat() const;
+  runtime::Task<> send_heartbeats();
+  runtime::Task<> compare_versions();
+  Duration heartbeat_pause(ErrorCode last) const;
+  runtime::Task<> wait_for_next_heartbeat(Duration pause);
+
+  Controller::Core& core_;
+  LocalBroker self_;
+  BrokerEpoch epoch_ = no_broker_epoch;
+  bool want_fence_ = true;
+  bool want_shut_down_ = false;
+  std::vector<DirectoryId> failed_directories_;  // of those it registered with
+  std::vector<DirectoryId> cordoned_directories_;
+  bool fenced_ = true;  // as the last answer said
+  bool may_stop_ = false;
+  protocol::ApiRanges narrowed_;  // as it was told
+  std::uint64_t answers_ = 0;     // to heartbeats
+  ErrorCode last_error_ = ErrorCode::none;
+  std::optional<BrokerId> controller_;  // the active one
+  runtime::Event changed_;              // also the way to the controller: do not wait any longer
+  runtime::Event answered_;             // a heartbeat was
 };
 
 }  // namespace cairn::controller

@@ -74,7 +74,7 @@ void Controller::subscribe(runtime::Shard& to, Deliver deliver, FirstImage first
   core_->publisher.subscribe(to, std::move(deliver), first);
 }
 
-Task<Result<std::string>> Controller::find_cluster() { return core_->find_cluster(); }
+Task<Result<std::string>> Controller::find_cluster() { return core_->formation.find_cluster(); }
 
 void Controller::belong_to(std::string cluster_id) {
   core_->identity.cluster_id = std::move(cluster_id);
@@ -95,8 +95,24 @@ Task<Result<>> Controller::start() {
 void Controller::give_up_starting() {
   core_->abandoned = true;
   core_->progress.set();
-  core_->broker.answered.set();
+  core_->broker.interrupt();
 }
+
+Task<Result<BrokerEpoch>> Controller::register_local(LocalBroker broker) {
+  return core_->broker.register_own(std::move(broker));
+}
+
+Task<Result<>> Controller::unfence_local() { return core_->broker.unfence(); }
+
+void Controller::report_failed_directories(std::vector<DirectoryId> failed) {
+  core_->broker.report_failed_directories(std::move(failed));
+}
+
+void Controller::report_cordoned_directories(std::vector<DirectoryId> cordoned) {
+  core_->broker.report_cordoned_directories(std::move(cordoned));
+}
+
+Task<Result<>> Controller::leave_local() { return core_->broker.leave(); }
 
 Task<> Controller::learn_latest(Duration limit) { return core_->learn_latest(limit); }
 

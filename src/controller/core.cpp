@@ -17,7 +17,7 @@ Controller::Core::Core(runtime::Shard& on, runtime::Disk& on_disk, runtime::Netw
       log(environment, health, identity.metadata_directory, server.metadata_log),
       publisher(on),
       heartbeats(server.controller.broker_session_timeout),
-      peers(on, on_network, server, [this] { broker.changed.set(); }),
+      peers(on, on_network, server, [this] { broker.wake(); }),
       link(on, peers,
            [this](QuorumAnswer answer) {
              if (answer.response) leader_watch.responded(answer.from);
@@ -25,10 +25,22 @@ Controller::Core::Core(runtime::Shard& on, runtime::Disk& on_disk, runtime::Netw
              work.set();
            }),
       leader_watch(on, on_network, server, [this](BrokerId id) { return addresses_of(id); }),
+      formation(*this),
+      broker(*this),
       snapshots(server.metadata_log),
       tasks(on.context()) {
   if (config.controller_role) elections.emplace(shard.metrics());
   log.on_waiting = [this] { resign_if_unheard(); };
+}
+
+std::unexpected<Error> Controller::Core::refuse_quorum(std::string why) {
+  refusal = std::move(why);
+  return fail(ErrorCode::inconsistent_cluster_id, "this node cannot join the metadata quorum");
+}
+
+Duration Controller::Core::heartbeat_timeout() const {
+  return std::min<Duration>(config.controller.broker_session_timeout,
+                            config.quorum.request_timeout);
 }
 
 std::vector<runtime::Endpoint> Controller::Core::addresses_of(BrokerId id) {

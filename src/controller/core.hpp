@@ -26,6 +26,7 @@
 #include "broker_life.hpp"
 #include "driver_input.hpp"
 #include "election_metrics.hpp"
+#include "formation.hpp"
 #include "leader_watch.hpp"
 #include "metadata_log.hpp"
 #include "metadata_timeline.hpp"
@@ -48,16 +49,9 @@ struct Controller::Core {
   runtime::Task<Result<>> start();
   runtime::Task<> hand_over();
   runtime::Task<> stop();
-  /// Of an empty node that belongs to a cluster of several controllers (formation.cpp).
-  runtime::Task<Result<std::string>> find_cluster();
-  /// Of one that has a cluster: makes sure that it is still there, where no vote will tell.
-  runtime::Task<Result<>> confirm_cluster(raft::VoterSet voters);
-  std::vector<BrokerId> configured_voters() const;
   /// What start() returns when this node must not take part; the line is for a person.
   std::unexpected<Error> refuse_quorum(std::string why);
-  std::vector<raft::ReplicaKey> known_voters() const;
   std::string rescue_command() const;
-  raft::VoterSet voters_of(const std::vector<raft::ReplicaKey>& keys) const;
   /// Asks the quorum node; nothing while there is none or when it stops.
   runtime::Task<std::shared_ptr<QuorumQuestion>> ask_node(raft::Request request);
 
@@ -77,6 +71,7 @@ struct Controller::Core {
   metadata::BrokerContext broker_context() const;
   std::vector<runtime::Endpoint> addresses_of(BrokerId id);
   config::ServerConfig effective_config() const;
+  Duration heartbeat_timeout() const;
 
   // core.cpp: what is decided becomes batches and waits.
   void enqueue(std::vector<metadata::Record> records);
@@ -142,16 +137,6 @@ struct Controller::Core {
   runtime::Task<> seek_vote();
   runtime::Task<> ask_for_vote(raft::VoteSeeker& seeker);
 
-  // broker_life.cpp
-  protocol::BrokerRegistrationRequest registration_of(const LocalBroker& self) const;
-  runtime::Task<Result<BrokerEpoch>> register_own(LocalBroker self);
-  bool wants_fence() const;
-  protocol::BrokerHeartbeatRequest own_heartbeat() const;
-  runtime::Task<> send_heartbeats();
-  runtime::Task<> compare_versions();
-  Duration heartbeat_pause(ErrorCode last) const;
-  Duration heartbeat_timeout() const;
-
   // startup.cpp
   raft::Settings quorum_settings() const;
   Result<> check_voters(const raft::VoterSet& voters) const;
@@ -181,6 +166,7 @@ struct Controller::Core {
   Peers peers;
   QuorumLink link;
   LeaderWatch leader_watch;
+  Formation formation;
   BrokerLife broker;
   std::optional<ElectionMetrics> elections;  // of a node with the controller role
 
@@ -194,7 +180,6 @@ struct Controller::Core {
   std::shared_ptr<const void> held;  // what the outputs' views point into
   std::set<BrokerId> strangers;      // they say that they are of another cluster
   std::string refusal;               // why this node must not take part
-  bool returns_alone = false;        // the only voter by its own log, which asks others first
   bool resign_wanted = false;
   MetadataTimeline timeline;
   std::vector<metadata::Record> bootstrap;

@@ -101,7 +101,7 @@ runtime::Task<DescribeQuorumResponse> Controller::describe_quorum(DescribeQuorum
           result.leader_id = node->leader().value_or(no_broker).value();
           result.leader_epoch = node->epoch().value();
         }
-        add_known_voters(core_->known_voters(), version, result.current_voters);
+        add_known_voters(core_->formation.known_voters(), version, result.current_voters);
       } else {
         result.leader_id = node->settings().self.id.value();
         result.leader_epoch = node->epoch().value();

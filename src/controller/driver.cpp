@@ -154,10 +154,7 @@ void Controller::Core::note_answer(const QuorumAnswer& answer) {
 runtime::Task<Result<>> Controller::Core::carry_out(raft::Output output) {
   if (!output.refusal.empty()) co_return refuse_quorum(std::move(output.refusal));
   const Instant began = now();
-  const auto note_leader = [this] {
-    const std::optional<BrokerId> leader = node->leader();
-    if (std::exchange(broker.controller, leader) != leader) broker.changed.set();
-  };
+  const auto note_leader = [this] { broker.note_controller(node->leader()); };
   if (output.leading != true) note_leader();  // the broker's heartbeat need not wait for the disk
   if (output.election) {
     CO_TRY(co_await log.write_election(*output.election, node->kraft_version(), node->voters()));

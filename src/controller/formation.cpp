@@ -4,6 +4,8 @@
 // raft::decide_return knows what to do (docs/adr/0005). It asks what any tool asks: DescribeQuorum
 // for voters and their directories, DescribeCluster for the cluster id, which is empty on a node
 // whose directories are.
+#include "formation.hpp"
+
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
@@ -111,15 +113,15 @@ class WaitingReport {
 }  // namespace
 
 /// Those of config, or of whoever told us, with the addresses of the configuration.
-raft::VoterSet Controller::Core::voters_of(const std::vector<raft::ReplicaKey>& keys) const {
-  const raft::VoterSet configured = static_voters();
+raft::VoterSet Formation::voters_of(const std::vector<raft::ReplicaKey>& keys) const {
+  const raft::VoterSet configured = core_.static_voters();
   std::vector<raft::Voter> voters;
   for (const raft::ReplicaKey& key : keys) {
     raft::Voter voter;
     if (const raft::Voter* known = configured.find(key.id)) {
       voter = *known;
-    } else if (key.id == config.node_id) {
-      voter = own_voter(key.directory);
+    } else if (key.id == core_.config.node_id) {
+      voter = core_.own_voter(key.directory);
     }
     voter.key = key;
     voters.push_back(std::move(voter));
@@ -129,62 +131,58 @@ raft::VoterSet Controller::Core::voters_of(const std::vector<raft::ReplicaKey>& 
 
 /// What this node answers to those that look: while it is empty those it is configured with, or
 /// itself where bootstrap servers are configured, its own directory alone known.
-std::vector<raft::ReplicaKey> Controller::Core::known_voters() const {
+std::vector<raft::ReplicaKey> Formation::known_voters() const {
   std::vector<raft::ReplicaKey> keys;
-  if (node) {
-    for (const raft::Voter& voter : node->voters().voters()) keys.push_back(voter.key);
-  } else if (returns_alone) {
-    keys.push_back({config.node_id, identity.directory});
-  } else if (identity.cluster_id.empty() && config.quorum.voters.empty()) {
-    keys.push_back({config.node_id, identity.directory});
-  } else if (identity.cluster_id.empty()) {
-    for (const config::VoterConfig& voter : config.quorum.voters) {
-      const bool own = voter.id == config.node_id;
-      keys.push_back({voter.id, own ? identity.directory : DirectoryId{}});
+  if (core_.node) {
+    for (const raft::Voter& voter : core_.node->voters().voters()) keys.push_back(voter.key);
+  } else if (returns_alone_) {
+    keys.push_back({core_.config.node_id, core_.identity.directory});
+  } else if (core_.identity.cluster_id.empty() && core_.config.quorum.voters.empty()) {
+    keys.push_back({core_.config.node_id, core_.identity.directory});
+  } else if (core_.identity.cluster_id.empty()) {
+    for (const config::VoterConfig& voter : core_.config.quorum.voters) {
+      const bool own = voter.id == core_.config.node_id;
+      keys.push_back({voter.id, own ? core_.identity.directory : DirectoryId{}});
     }
   }
   return keys;
 }
 
-std::vector<BrokerId> Controller::Core::configured_voters() const {
+std::vector<BrokerId> Formation::configured_voters() const {
   std::vector<BrokerId> ids;
-  for (const config::VoterConfig& voter : config.quorum.voters) ids.push_back(voter.id);
+  for (const config::VoterConfig& voter : core_.config.quorum.voters) ids.push_back(voter.id);
   std::ranges::sort(ids);
   return ids;
 }
 
-std::unexpected<Error> Controller::Core::refuse_quorum(std::string why) {
-  refusal = std::move(why);
-  return fail(ErrorCode::inconsistent_cluster_id, "this node cannot join the metadata quorum");
-}
-
-Task<Result<>> Controller::Core::confirm_cluster(raft::VoterSet voters) {
-  peers.learn(voters);
-  std::vector<BrokerId> everybody = peers.configured();
+Task<Result<>> Formation::confirm_cluster(raft::VoterSet voters) {
+  core_.peers.learn(voters);
+  std::vector<BrokerId> everybody = core_.peers.configured();
   for (const raft::Voter& voter : voters.voters()) {
     const bool known = std::ranges::find(everybody, voter.key.id) != everybody.end();
-    if (!known && voter.key.id != config.node_id) everybody.push_back(voter.key.id);
+    if (!known && voter.key.id != core_.config.node_id) everybody.push_back(voter.key.id);
   }
-  raft::ReturnView view{{config.node_id, identity.directory},
-                        identity.cluster_id,
-                        identity.metadata_directory,
+  raft::ReturnView view{{core_.config.node_id, core_.identity.directory},
+                        core_.identity.cluster_id,
+                        core_.identity.metadata_directory,
                         std::move(voters),
                         configured_voters(),
                         {}};
-  returns_alone = view.voters.is_only(view.self);
+  returns_alone_ = view.voters.is_only(view.self);
   WaitingReport report;
   std::string failures;
-  for (bool asked = false; !stopping && !abandoned; asked = true) {
+  for (bool asked = false; !core_.stopping && !core_.abandoned; asked = true) {
     raft::ReturnStep step = raft::decide_return(view);
     if (std::holds_alternative<raft::TakePart>(step)) co_return Result<>{};
     if (auto* refuse = std::get_if<raft::RefuseToStart>(&step)) {
-      co_return refuse_quorum(std::move(refuse->why));
+      co_return core_.refuse_quorum(std::move(refuse->why));
     }
     if (asked) {
-      report.say("not in the quorum yet", std::get<raft::WaitForOthers>(step).why, failures, now());
-      co_await progress.wait_until(shard.clock(), now() + ask_interval);
+      report.say("not in the quorum yet", std::get<raft::WaitForOthers>(step).why, failures,
+                 core_.now());
+      co_await core_.progress.wait_until(core_.shard.clock(), core_.now() + ask_interval);
     }
-    Answers answers = co_await ask_everybody(shard, peers, everybody);
+    Answers answers = co_await ask_everybody(core_.shard, core_.peers, everybody);
     view.reports = std::move(answers.reports);
     failures = std::move(answers.failures);
     if (co_await runtime::cancelled()) break;
@@ -209,45 +207,48 @@ bool bootstraps_itself(const config::ServerConfig& config) {
 
 }  // namespace
 
-Task<Result<std::string>> Controller::Core::find_cluster() {
-  const std::string& known = identity.cluster_id;  // by other directories, but its metadata is lost
-  const std::string& wanted = config.quorum.cluster_id;
+Task<Result<std::string>> Formation::find_cluster() {
+  const std::string& known =
+      core_.identity.cluster_id;  // by other directories, but its metadata is lost
+  const std::string& wanted = core_.config.quorum.cluster_id;
   WaitingReport report;
-  while (!stopping && !abandoned) {
-    raft::FormationView view{.self = {config.node_id, identity.directory},
-                             .controller = config.controller_role,
-                             .bootstraps_itself = bootstraps_itself(config),
+  while (!core_.stopping && !core_.abandoned) {
+    raft::FormationView view{.self = {core_.config.node_id, core_.identity.directory},
+                             .controller = core_.config.controller_role,
+                             .bootstraps_itself = bootstraps_itself(core_.config),
                              .configured = configured_voters(),
                              .reports = {}};
-    Answers answers = co_await ask_everybody(shard, peers, peers.configured());
+    Answers answers = co_await ask_everybody(core_.shard, core_.peers, core_.peers.configured());
     view.reports = std::move(answers.reports);
     // So it never forms its old cluster anew, beside partitions that would be unknown there.
-    if (!known.empty()) view.reports[config.node_id] = raft::FormationReport{known, {}};
-    if (stopping || abandoned || co_await runtime::cancelled()) break;
+    if (!known.empty()) view.reports[core_.config.node_id] = raft::FormationReport{known, {}};
+    if (core_.stopping || core_.abandoned || co_await runtime::cancelled()) break;
     raft::FormationStep step = raft::decide_formation(view);
     if (const auto* form = std::get_if<raft::FormCluster>(&step)) {
-      const std::string cluster_id = wanted.empty() ? Uuid::random(shard.random()).text() : wanted;
-      CO_TRY(co_await log.format({voters_of(form->voters), environment.now_ms()}));
+      const std::string cluster_id =
+          wanted.empty() ? Uuid::random(core_.shard.random()).text() : wanted;
+      CO_TRY(co_await core_.log.format({voters_of(form->voters), core_.environment.now_ms()}));
       logging::info("forming cluster {} with {} controllers", cluster_id, form->voters.size());
       co_return cluster_id;
     }
     if (const auto* join = std::get_if<raft::JoinCluster>(&step)) {
       if (!wanted.empty() && wanted != join->cluster_id) {
-        co_return refuse_quorum(
+        co_return core_.refuse_quorum(
             fmt::format("cairn.cluster.id is {}, but the controllers belong to cluster {}", wanted,
                         join->cluster_id));
       }
       if (!join->voters.empty()) {
-        CO_TRY(co_await log.format({voters_of(join->voters), environment.now_ms()}));
+        CO_TRY(co_await core_.log.format({voters_of(join->voters), core_.environment.now_ms()}));
       }
       logging::info("joining cluster {}", join->cluster_id);
       co_return join->cluster_id;
     }
     if (const auto* refuse = std::get_if<raft::RefuseToStart>(&step)) {
-      co_return refuse_quorum(refuse->why);
+      co_return core_.refuse_quorum(refuse->why);
     }
-    report.say("no cluster yet", std::get<raft::WaitForOthers>(step).why, answers.failures, now());
-    co_await progress.wait_until(shard.clock(), now() + ask_interval);
+    report.say("no cluster yet", std::get<raft::WaitForOthers>(step).why, answers.failures,
+               core_.now());
+    co_await core_.progress.wait_until(core_.shard.clock(), core_.now() + ask_interval);
   }
   co_return fail(ErrorCode::request_timed_out, "stopped before the cluster was formed");
 }

@@ -270,7 +270,7 @@ Task<> Controller::Core::ask_for_vote(raft::VoteSeeker& seeker) {
     request.timeout_ms = static_cast<std::int32_t>(config.quorum.request_timeout.count());
     request.voter_id = config.node_id.value();
     request.voter_directory_id = identity.directory;
-    const raft::VoterSet self = voters_of({{config.node_id, identity.directory}});
+    const raft::VoterSet self = formation.voters_of({{config.node_id, identity.directory}});
     for (const raft::Endpoint& endpoint : self.voters().front().endpoints) {
       request.listeners.push_back({endpoint.listener, endpoint.host, endpoint.port});
     }

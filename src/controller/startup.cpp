@@ -55,7 +55,7 @@ runtime::Task<Result<>> Controller::Core::start() {
   if (stopping) co_return fail(ErrorCode::request_timed_out, "stopped during startup");
   const raft::VoterSet& voters = loaded.startup.voters.back().second;
   CO_TRY(check_voters(voters));
-  CO_TRY(co_await confirm_cluster(voters));
+  CO_TRY(co_await formation.confirm_cluster(voters));
   if (identity.host_is_guessed) {
     keep_known_hosts(voters.find(config.node_id), identity.controller_endpoints);
   }
@@ -158,8 +158,8 @@ runtime::Task<> Controller::Core::hand_over() {
 
 runtime::Task<> Controller::Core::stop() {
   stopping = true;
-  broker.changed.set();
-  broker.answered.set();
+  broker.wake();
+  broker.interrupt();
   progress.set();
   log.stop_waiting();
   if (node) {

@@ -228,8 +228,9 @@ class Controller {
   /// Why this node must not take part in the quorum, in a line for a person; else empty.
   const std::string& refusal() const;
 
+  struct Core;  // defined in src/controller, whose classes share it
+
  private:
-  struct Core;
   runtime::Task<> keep_voter_current();
 
   std::unique_ptr<Core> core_;
