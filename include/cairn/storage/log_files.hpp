@@ -51,6 +51,9 @@ class LogFiles {
   /// Where the last cleaning ended; nothing if there never was one.
   std::optional<Offset> clean_point() const { return clean_point_; }
   void set_clean_point(Offset offset) { clean_point_ = offset; }
+  /// The files are being copied to another log directory.
+  bool moving() const { return moving_; }
+  void set_moving(bool moving) { moving_ = moving; }
 
   /// A segment whose files have not been created yet.
   std::shared_ptr<Segment> fresh_segment(Offset base) const;
@@ -105,6 +108,7 @@ class LogFiles {
   ProducerSnapshots snapshots_;
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
+  bool moving_ = false;
 };
 
 }  // namespace cairn::storage

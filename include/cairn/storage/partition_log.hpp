@@ -6,6 +6,7 @@
 // offline. Owner: LogDirectories (or the controller, for the metadata log); used on one shard.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include <cairn/storage/log_journal.hpp>
 #include <cairn/storage/log_operations.hpp>
 #include <cairn/storage/log_state.hpp>
 #include <cairn/storage/writer_turn.hpp>
@@ -51,7 +53,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// flushes.
   runtime::Task<Result<>> flush(FlushExtent extent = FlushExtent::all);
   /// The same up to durable(), through the journal where that suffices.
-  runtime::Task<Result<>> commit();
+  runtime::Task<Result<>> commit() { return journal_.commit(); }
+  LogJournal& journal() { return journal_; }
   /// A new leader's epoch begins at the log end. Saved no later than anything written in it.
   runtime::Task<Result<>> assign_epoch(Epoch epoch);
   /// Drops everything at and above `offset` (cut at the batch that holds it).
@@ -106,14 +109,6 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// A log without files will make them in `to`. False: it has some, and stays.
   runtime::Task<Result<bool>> relocate(DirectoryHealth& to);
 
-  // --- for the journal (log_journal.cpp) ---
-
-  void allow_journal() { journal().allowed = true; }
-  /// Taken before the file system is flushed, and handed back afterwards.
-  FlushMark flush_mark() const;
-  void note_flushed_to(const FlushMark& mark);
-  runtime::Task<Result<>> flush_batches_to(Offset end);
-
   // --- readers ---
 
   /// offset_out_of_range outside [log start, log end]; at or above the bound it reads nothing.
@@ -140,9 +135,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   std::string directory() const;
   bool on_disk() const { return on_disk_; }  // false: its directory was not made yet
   void prefetch() const;                     // what the checkpoints hold of it
-  const LogOptions& options() const {
-    return *files_.options();
-  }  // valid until the next configure()
+  const LogOptions& options() const { return *files_.options(); }  // until the next configure()
   const SharedLogOptions& shared_options() const { return files_.options(); }
   DirectoryHealth& health() const { return *health_; }
   Environment& environment() const { return environment_; }
@@ -154,7 +147,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   bool start_is_named() const;  // by the first segment's file, also after a power loss
   Offset log_end() const { return log_end_; }
   Offset flushed() const { return recovery_point_.flushed(); }
-  Offset durable() const { return recovery_point_.durable(); }
+  /// Below it every batch survives a crash, in its segment or in the journal.
+  Offset durable() const { return std::max(flushed(), journal_.committed()); }
   bool unsettled() const;  // close() has something to write or to flush
   Offset recovery_point() const { return recovery_point_.value(); }
   /// A checkpoint that says so is about to be written.
@@ -176,8 +170,8 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// Changes with every truncation: what was read or decided before it may no longer be so.
   std::uint64_t generation() const { return generation_; }
   /// A copy follows it into another directory, and would miss tombstones if it were cleaned.
-  bool moving() const { return moving_; }
-  void set_moving(bool moving) { moving_ = moving; }
+  bool moving() const { return files_.moving(); }
+  void set_moving(bool moving) { files_.set_moving(moving); }
   /// Where the last cleaning ended; nothing if it never was cleaned.
   std::optional<Offset> clean_point() const { return files_.clean_point(); }
   /// As a cleaning or the checkpoint says; beyond the log's end it means nothing.
@@ -186,7 +180,10 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   }
 
  private:
+  friend class LogJournal;
   friend class LogReader;
+  class Retention;   // log_retention.cpp
+  class Truncation;  // log_truncation.hpp
   struct PendingAppend;
   struct Run;
 
@@ -203,26 +200,15 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   void admit(PendingAppend& append, Run& run);
   Result<> check_admission(PendingAppend& append, const Run& run) const;
   runtime::Task<> write_run(Run& run);
-  void journal_run(const Run& run);
-  bool needs_only_batches() const;
-  runtime::Task<Result<>> release_journal(std::uint64_t record);
   runtime::Task<> undo_run(Run& run, Error error);
   runtime::Task<Result<>> make_files();
   runtime::Task<Result<>> roll_active(Offset base);
   runtime::Task<Result<>> flush_once(FlushExtent extent);
   runtime::Task<Result<>> sync_apart(std::shared_ptr<Segment> segment);
   runtime::Task<Result<>> make_durable(bool directory_changed);
-  runtime::Task<Result<>> make_cut_durable();
   runtime::Task<Result<>> settle(Durability durability);
   runtime::Task<Result<>> rebuild_producers(Offset end);
-  runtime::Task<Result<std::size_t>> retire_segments();
-  runtime::Task<Result<>> delete_oldest(std::size_t count, log::RetentionReason reason);
-  runtime::Task<Result<>> lower_recovery_point(Offset cut, RecoveryPoint::Cut& while_cut);
-  runtime::Task<Result<>> save_lowered(Offset start, std::optional<Offset> clean_point);
-  runtime::Task<Result<>> truncate_segments(Offset offset);
-  runtime::Task<Result<>> restart_at(Offset offset);
   void set_log_start(Offset offset);
-  JournalUse& journal() { return recovery_point_.journal; }
   Segment& active() const { return files_.active(); }
 
   Environment& environment_;
@@ -235,10 +221,11 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   Offset log_start_;
   Offset log_end_;
   RecoveryPoint recovery_point_;
+  LogJournal journal_;
   Offset high_watermark_;
   Settlement settlement_;
   DurableNames durable_;
-  bool poisoned_ = false, closed_ = false, moving_ = false, flushing_ = false, on_disk_ = true;
+  bool poisoned_ = false, closed_ = false, flushing_ = false, on_disk_ = true;
   bool spill_due_ = false;  // batches were written since spill_indexes()
   std::uint64_t generation_ = 0;
   WriterTurn writer_;

@@ -8,19 +8,8 @@
 #include <cstdint>
 
 #include <cairn/base/ids.hpp>
-#include <cairn/log/journal_format.hpp>
 
 namespace cairn::storage {
-
-/// What the journal of its directory holds of a log.
-struct JournalUse {
-  Offset committed{0};        // up to here the journal and the flushed segments have every batch
-  Offset unjournaled_end{0};  // of the last append that the journal does not have
-  std::uint64_t last_record = 0;
-  std::uint64_t last_record_of_rolled = 0;
-  log::BatchAnchor last_batch = {};  // if this process has written it
-  bool allowed = false;  // not for the copy of a move: a replay looks in the partition's directory
-};
 
 class RecoveryPoint {
  public:
@@ -29,20 +18,8 @@ class RecoveryPoint {
 
   Offset flushed() const { return flushed_; }
   void set_flushed(Offset end) { flushed_ = end; }
-  /// Below it every batch survives a crash, in its segment or in the journal.
-  Offset durable() const { return std::max(flushed_, journal.committed); }
-  /// The log was truncated to `end`. REQUIRES: the journal has released its records.
-  void cut_to(Offset end) {
-    flushed_ = std::min(flushed_, end);
-    journal = {.committed = std::min(journal.committed, end),
-               .unjournaled_end = std::min(journal.unjournaled_end, end),
-               .allowed = journal.allowed};
-  }
-  /// The log has other files now, which are flushed up to `end`. REQUIRES: the same.
-  void restart_at(Offset end) {
-    flushed_ = end;
-    journal = {.allowed = journal.allowed};
-  }
+  /// The log was truncated to `end`.
+  void cut_to(Offset end) { flushed_ = std::min(flushed_, end); }
   /// The value that may be checkpointed.
   Offset value() const { return std::min(flushed_, limit_); }
   /// Call before a checkpoint with this value is written.
@@ -64,8 +41,6 @@ class RecoveryPoint {
    private:
     RecoveryPoint& of_;
   };
-
-  JournalUse journal;
 
  private:
   static constexpr Offset no_limit{INT64_MAX};

@@ -169,7 +169,7 @@ Result<std::shared_ptr<PartitionLog>> LogDirectories::create(LogKey key, TopicPa
                   .topic_id = key.topic,
                   .options = std::move(options)};
   auto log = PartitionLog::unwritten(environment_, directory->health, std::move(request));
-  log->allow_journal();
+  log->journal().allow();
   ++directory->log_count;
   logs_[key] = log;
   const bool known_place = directory->id == wanted;

@@ -266,7 +266,7 @@ runtime::Task<Result<>> LogDirectories::load_log(LogDirectory& directory, Found&
     if (!co_await replaces(other, *opened, found.assigned)) co_return Result<>();
     --directory_of(*other)->log_count;
   }
-  (*opened)->allow_journal();
+  (*opened)->journal().allow();
   (*opened)->set_high_watermark(offset_of(Checkpoint::high_watermark));
   if (clean_point) (*opened)->set_clean_point(*clean_point);
   const bool void_point = clean_point > (*opened)->log_end();

@@ -275,14 +275,14 @@ runtime::Task<Result<>> Journal::checkpoint() {
 runtime::Task<Result<>> Journal::flush_logs(const Logs& logs) {
   std::vector<FlushMark> marks;
   marks.reserve(logs.size());
-  for (const auto& log : logs) marks.push_back(log->flush_mark());
+  for (const auto& log : logs) marks.push_back(log->journal().flush_mark());
   if (logs.size() > options_.logs_flushed_singly) {
     CO_TRY(const bool synced, co_await sync_all_());
-    for (std::size_t i = 0; synced && i < logs.size(); ++i) logs[i]->note_flushed_to(marks[i]);
+    for (std::size_t i = 0; synced && i < logs.size(); ++i) logs[i]->journal().note_flushed_to(marks[i]);
   }
   Result<> all;
   auto flush_one = [&](std::size_t index) -> runtime::Task<> {
-    const Result<> flushed = co_await logs[index]->flush_batches_to(marks[index].end.offset);
+    const Result<> flushed = co_await logs[index]->journal().flush_batches_to(marks[index].end.offset);
     if (!flushed) all = flushed;
   };
   const auto width = static_cast<std::size_t>(environment_.limits.flushes_per_directory);

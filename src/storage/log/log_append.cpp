@@ -387,11 +387,11 @@ runtime::Task<> PartitionLog::write_run(Run& run) {
   }
   settlement_ = Settlement::behind;
   spill_due_ = true;
-  journal_run(run);
+  journal_.add({run.parts.data(), run.parts.size()}, run.bytes, run.next_offset);
   const std::uint64_t size_before = segment.size;
   const auto last =
       segment.note_appended({run.parts.data(), run.parts.size()}, options().index_interval_bytes);
-  journal().last_batch = {static_cast<std::uint32_t>(last.size()), last.crc()};
+  journal_.note_last_batch(last);
   for (const auto& transaction : run.aborted) segment.note_aborted(transaction);
   log_end_ = run.next_offset;
   report_growth(*this, size_before, segment.size);

@@ -25,7 +25,9 @@ runtime::Task<Result<>> PartitionLog::replace_segments(LogFiles::Segments group,
                                                        std::shared_ptr<Segment> cleaned,
                                                        Condition unchanged, Step rename) {
   // Before the writer's turn, so that appends go on: these segments get no further records.
-  CO_TRY(co_await release_journal(MUTANT("J10") ? 0 : journal().last_record_of_rolled));
+  if (!MUTANT("J10")) {
+    CO_TRY(co_await journal_.release_rolled());
+  }
   const auto turn = co_await writer_.begin();
   CO_TRY(unchanged());
   const LogFiles::Segments& segments = files_.segments();
@@ -48,7 +50,9 @@ runtime::Task<Result<>> PartitionLog::replace_segments(LogFiles::Segments group,
 
 runtime::Task<Result<>> PartitionLog::while_standing_still(Step step) {
   const auto turn = co_await writer_.begin();
-  CO_TRY(co_await release_journal(MUTANT("J11") ? 0 : journal().last_record));
+  if (!MUTANT("J11")) {
+    CO_TRY(co_await journal_.release());
+  }
   while (flushing_) {
     if (!co_await flush_ended_.wait()) break;
   }
@@ -72,7 +76,8 @@ runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& origina
 void PartitionLog::adopt(PartitionLog& copy, std::string directory) {
   files_.adopt(copy.files_, std::move(directory));
   health_ = copy.health_;
-  recovery_point_.restart_at(log_end_);
+  recovery_point_.set_flushed(log_end_);
+  journal_.restart();
   note_checkpointed(copy.recovery_point_.checkpointed());  // a truncation must lower it first
   durable_ = {.directory = true, .partition_metadata = true};
   epochs_.note_saved();

@@ -37,11 +37,10 @@ PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health,
       log_start_(state.start),
       log_end_(state.end),
       recovery_point_(state.recovery_point),
+      journal_(*this, state.end),
       high_watermark_(state.start),
       settlement_(state.settlement),
-      durable_(state.durable) {
-  journal().unjournaled_end = log_end_;
-}
+      durable_(state.durable) {}
 
 PartitionLog::~PartitionLog() = default;
 
@@ -211,7 +210,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
   for (const auto& segment : dirty) segment->entry_synced = true;
   if (generation != generation_) co_return Result<>();
   recovery_point_.set_flushed(std::max(flushed(), end.offset));
-  if (end.offset >= journal().committed) files_.positions().flushed = end;
+  if (end.offset >= journal_.committed()) files_.positions().flushed = end;
   co_return Result<>();
 }
 
@@ -331,7 +330,7 @@ runtime::Task<Result<>> PartitionLog::roll_active(Offset base) {
   }
   old->rolled = true;
   if (const auto file = old->open_file()) old->zero_copy.version = file->modified();
-  journal().last_record_of_rolled = journal().last_record;
+  journal_.note_roll();
   if (!last_chance && flushed() >= base) {  // a flush beside this took it for the active one
     if (const auto kept = co_await old->sync_indexes(files_.directory()); !kept) {
       co_return poison(kept.error(), "roll");
@@ -450,7 +449,8 @@ runtime::Task<> PartitionLog::abandon() {
   closed_ = true;  // what is queued is refused from here on
   const auto turn = co_await writer_.begin();
   // A namesake with the same topic ID may follow, and must not get these batches.
-  const Result<> released = co_await release_journal(MUTANT("J8") ? 0 : journal().last_record);
+  Result<> released;
+  if (!MUTANT("J8")) released = co_await journal_.release();
   if (!released) health_->fail(released.error(), "journal");
   const auto no_flush = co_await flush_turn_.begin();
   files_.close();

@@ -8,6 +8,7 @@
 #include <cairn/log/checkpoint.hpp>
 
 #include "cleaner/cleaner_recovery.hpp"
+#include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
 
 namespace cairn::storage {
@@ -23,7 +24,8 @@ runtime::Task<Result<std::shared_ptr<PartitionLog>>> PartitionLog::open(Environm
   std::shared_ptr<PartitionLog> log(
       new PartitionLog(environment, health, std::move(partition), std::move(state)));
   if (log->log_start_ > log->log_end_) {
-    CO_TRY(co_await log->restart_at(log->log_start_));
+    Truncation truncation(*log);
+    CO_TRY(co_await truncation.restart_at(log->log_start_));
   }
   co_return log;
 }

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// A log's use of the write-ahead journal (ADR 0011): which of its batches the journal has, and when
+// the journal can replace a flush. The journal covers only batches of the active segment; names,
+// epochs and earlier segments are made durable by an ordinary flush. Owner: the log.
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include <cairn/log/journal_format.hpp>
+#include <cairn/record/batch.hpp>
+#include <cairn/storage/log_state.hpp>
+
+namespace cairn::storage {
+
+class LogJournal {
+ public:
+  LogJournal(PartitionLog& log, Offset log_end) : log_(log), use_{.unjournaled_end = log_end} {}
+
+  /// Not for the copy of a move: a replay looks in the partition's directory.
+  void allow() { allowed_ = true; }
+  /// Up to here the journal and the flushed segments have every batch.
+  Offset committed() const { return use_.committed; }
+  /// Makes the log durable up to its end, through the journal where that suffices.
+  runtime::Task<Result<>> commit();
+
+  // --- called by the log's writer ---
+
+  /// `parts` have been written behind the active segment's size, and are not counted yet.
+  void add(std::span<const BytesView> parts, std::uint64_t bytes, Offset next_offset);
+  void note_last_batch(const record::BatchView& batch) {
+    use_.last_batch = {static_cast<std::uint32_t>(batch.size()), batch.crc()};
+  }
+  void note_roll() { use_.last_record_of_rolled = use_.last_record; }
+  /// On return no replay writes to the log, or to its rolled segments.
+  runtime::Task<Result<>> release() { return release_to(use_.last_record); }
+  runtime::Task<Result<>> release_rolled() { return release_to(use_.last_record_of_rolled); }
+  /// The log was truncated to `end`. REQUIRES: release().
+  void cut_to(Offset end);
+  /// The log has other files now. REQUIRES: release().
+  void restart() { use_ = {}; }
+
+  // --- called by the journal's checkpoint ---
+
+  /// Taken before the file system is flushed, and handed back afterwards.
+  FlushMark flush_mark() const;
+  void note_flushed_to(const FlushMark& mark);
+  runtime::Task<Result<>> flush_batches_to(Offset end);
+
+ private:
+  struct Use {
+    Offset committed{0};
+    Offset unjournaled_end{0};  // of the last append that the journal does not have
+    std::uint64_t last_record = 0;
+    std::uint64_t last_record_of_rolled = 0;
+    log::BatchAnchor last_batch = {};  // if this process has written it
+  };
+
+  bool needs_only_batches() const;
+  runtime::Task<Result<>> release_to(std::uint64_t record);
+
+  PartitionLog& log_;
+  Use use_;
+  bool allowed_ = false;
+};
+
+}  // namespace cairn::storage

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// The operations that shorten a log from its start: advancing the log start offset, and retention.
+// Each holds the writer's turn from its first read to its last write (L32).
+#include <algorithm>
+
+#include <cairn/base/log.hpp>
+#include <cairn/storage/partition_log.hpp>
+
+#include "segment.hpp"
+
+namespace cairn::storage {
+
+/// One pass of retention: finds the expired segments, preserves the producer state, and deletes
+/// them. REQUIRES: the writer's turn.
+class PartitionLog::Retention {
+ public:
+  explicit Retention(PartitionLog& log) : log_(log) {}
+
+  /// Returns the number of deleted segments.
+  runtime::Task<Result<std::size_t>> retire_segments();
+
+ private:
+  runtime::Task<Result<>> delete_oldest(std::size_t count, log::RetentionReason reason);
+
+  PartitionLog& log_;
+};
+
+namespace {
+
+runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
+  constexpr std::int64_t unread = INT64_MAX;
+  std::vector<log::SegmentAge> ages;
+  for (const auto& segment : log.files().segments()) {
+    ages.push_back({.base_offset = segment->base_offset,
+                    .size = static_cast<std::int64_t>(segment->size),
+                    .largest_timestamp = segment->size > 0 ? unread : no_timestamp});
+  }
+  const auto judge = [&] {
+    return log::segments_to_delete(ages, log.log_start(), log.log_end(), log.high_watermark(),
+                                   log.options().retention, log.environment().now_ms(),
+                                   log.options().deletes_by_policy);
+  };
+  log::Retention retention = judge();
+  // After startup the segments' ages must be read from disk, which delays appends. So, as in Kafka,
+  // none is read beyond the first segment that is retained.
+  const bool by_age = log.options().retention.retention_ms >= 0 && log.options().deletes_by_policy;
+  for (std::size_t next = retention.segments;
+       by_age && next < ages.size() && ages[next].largest_timestamp == unread;
+       next = retention.segments) {
+    const std::int64_t kept_from =
+        log.environment().now_ms() - log.options().retention.retention_ms;
+    CO_TRY(const std::int64_t timestamp, co_await log.files().segments()[next]->age_timestamp(
+                                             log.files().directory(), kept_from));
+    ages[next].largest_timestamp = std::min(timestamp, unread - 1);
+    retention = judge();
+  }
+  co_return retention;
+}
+
+}  // namespace
+
+runtime::Task<Result<>> PartitionLog::advance_log_start(Offset offset) {
+  const auto turn = co_await writer_.begin();
+  CO_TRY(usable());
+  if (offset > high_watermark_) {
+    co_return fail(ErrorCode::offset_out_of_range, "the offset is above the high watermark");
+  }
+  if (offset > log_start_) set_log_start(offset);
+  co_return Result<>();
+}
+
+runtime::Task<Result<std::size_t>> PartitionLog::delete_old_segments() {
+  const auto turn = co_await writer_.begin();
+  CO_TRY(usable());
+  Retention retention(*this);
+  const Result<std::size_t> count = co_await retention.retire_segments();
+  if (count || !healthy() || runtime::is_no_space(count.error())) co_return count;
+  co_return poison(count.error(), "retention");
+}
+
+runtime::Task<Result<std::size_t>> PartitionLog::Retention::retire_segments() {
+  CO_TRY(log::Retention retention, co_await due_for_retention(log_));
+  if (retention.roll_active) {
+    const Result<> rolled = co_await log_.roll_active(log_.log_end_);
+    if (!rolled) {
+      const bool frees_room = retention.segments > 1 && runtime::is_no_space(rolled.error());
+      if (!frees_room) co_return std::unexpected(rolled.error());
+      --retention.segments;  // deleting the older ones frees space for the roll
+    }
+  }
+  CO_TRY(co_await delete_oldest(retention.segments, retention.reason));
+  co_return retention.segments;
+}
+
+runtime::Task<Result<>> PartitionLog::Retention::delete_oldest(std::size_t count,
+                                                               log::RetentionReason reason) {
+  if (count == 0) co_return Result<>();
+  const Offset start = log_.files_.segments()[count]->base_offset;
+  // A crash may bring a segment back, and a torn one would end the log before its successors.
+  if (log_.flushed() < start && log_.durable() > log_.flushed()) {
+    CO_TRY(co_await log_.journal_.flush_batches_to(start));
+  }
+  // Producer state outlives its batches (KIP-360), and needs a new snapshot: an older one may show
+  // a transaction as open whose marker is deleted now. On a full disk the state is lost instead.
+  CO_TRY(auto producers, co_await log_.files_.producers_at(start));
+  const Result<> settled = co_await log_.files_.settle_producers(std::move(producers), start);
+  if (!settled && !runtime::is_no_space(settled.error())) co_return settled;
+  // The segments are removed and the log start advances without a suspension in between, so readers
+  // get an out-of-range error. The files are removed afterwards.
+  LogFiles::Segments gone = log_.files_.take_first(count);
+  if (start > log_.log_start_) log_.set_log_start(start);
+  static constexpr const char* names[] = {"none", "time", "size", "log start"};
+  logging::info("retention deleted segments: partition={} segments={} reason={} log_start={}",
+                log_.partition_, count, names[static_cast<std::size_t>(reason)], log_.log_start_);
+  CO_TRY(co_await log_.files_.retire(std::move(gone)));
+  co_await log_.files_.drop_snapshots(Offset(0), start);
+  co_return Result<>();
+}
+
+}  // namespace cairn::storage

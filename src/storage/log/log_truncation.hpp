@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// One truncation of a log: releases the journal, lowers the checkpoints, removes the batches, and
+// rebuilds what was derived from them, in an order that survives a crash. Owner: the task that
+// holds the writer's turn, in its frame.
+#pragma once
+
+#include <cairn/storage/partition_log.hpp>
+
+namespace cairn::storage {
+
+class PartitionLog::Truncation {
+ public:
+  explicit Truncation(PartitionLog& log) : log_(log) {}
+
+  /// See truncate_to() and truncate_fully_and_start_at().
+  runtime::Task<Result<>> to(Offset offset);
+  runtime::Task<Result<>> fully(Offset offset);
+  /// The last step of fully(). It suffices for a log that is not in use yet.
+  runtime::Task<Result<>> restart_at(Offset offset);
+
+ private:
+  runtime::Task<Result<>> lower_recovery_point(Offset cut, RecoveryPoint::Cut& while_cut);
+  runtime::Task<Result<>> save_lowered(Offset start, std::optional<Offset> clean_point);
+  runtime::Task<Result<>> truncate_segments(Offset offset);
+  runtime::Task<Result<>> make_cut_durable();
+
+  PartitionLog& log_;
+};
+
+}  // namespace cairn::storage
