@@ -178,6 +178,9 @@ runtime::Task<Result<>> Controller::Core::carry_out(raft::Output output) {
     raft::Output next = node->flushed(end, generation, now());
     if (!next.empty()) outputs.push_front(std::move(next));
   }
+  if (output.recovered) {
+    CO_TRY(co_await log.recovery().end());
+  }
   if (!output.log.empty() && !is_alone()) peers.learn(node->voters());
   for (raft::Reply& answer : output.replies) {
     CO_TRY(co_await reply(std::move(answer)));
@@ -227,6 +230,8 @@ runtime::Task<Result<>> Controller::Core::reply(raft::Reply reply) {
     if (read) {
       part->size = read->size;
       question.records = protocol::Records::owning(std::move(read->bytes));
+    } else if (read.error().code == ErrorCode::corrupt_message) {
+      co_return std::unexpected(read.error());  // the next start recovers from it
     } else {
       part->error = read.error().code;
     }
@@ -356,11 +361,15 @@ runtime::Task<Result<>> Controller::Core::write_voters(raft::VoterSet voters) {
 
 runtime::Task<Result<>> Controller::Core::commit(Offset high_watermark) {
   const Offset before = committed()->offset + 1;
+  const std::int64_t producer_ids = committed()->next_producer_id;
   log.set_high_watermark(high_watermark);
   if (!timeline.commit(high_watermark)) {
     metadata::Replay replayed = timeline.committed();
     CO_TRY(co_await replay(replayed, high_watermark));
     timeline.set_committed(std::move(replayed));
+  }
+  if (committed()->next_producer_id > producer_ids) {
+    co_await commit_mark.record(std::min(high_watermark, log.log_end()), tasks);
   }
   // The next start judges a damaged log by the voters of the newest snapshot.
   const auto& voters = node->voters_below(committed()->offset + 1).voters();

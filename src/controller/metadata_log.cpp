@@ -4,6 +4,7 @@
 #include "metadata_log.hpp"
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/snapshot_file.hpp>
 #include <cairn/raft/quorum_state.hpp>
@@ -14,6 +15,21 @@ namespace {
 
 constexpr std::size_t read_portion = std::size_t{1} << 20;
 
+/// Whether `records` begin with the batch at `from`, and every whole batch is valid. No checksum
+/// covers a batch's offset and epoch, so they are compared with what the log expects.
+bool continues_log(BytesView records, Offset from, const log::EpochCache& epochs) {
+  record::BatchIterator batches(records, record::BatchIterator::Check::crc);
+  std::optional<Offset> next;
+  while (const auto batch = batches.next()) {
+    if (next ? batch->base_offset() != *next : batch->base_offset() > from) return false;
+    const auto epoch = epochs.epoch_of(batch->last_offset());
+    if (epoch && *epoch != batch->leader_epoch()) return false;
+    next = batch->next_offset();
+  }
+  const record::BatchFault fault = batches.fault();
+  return next > from && (fault == record::BatchFault::none || fault == record::BatchFault::cut);
+}
+
 }  // namespace
 
 MetadataLog::MetadataLog(storage::Environment& environment, storage::DirectoryHealth& health,
@@ -22,7 +38,8 @@ MetadataLog::MetadataLog(storage::Environment& environment, storage::DirectoryHe
       health_(health),
       metadata_directory_(std::move(metadata_directory)),
       directory_(fmt::format("{}/{}", metadata_directory_, log::metadata_log_directory)),
-      config_(config) {}
+      config_(config),
+      recovery_(environment, directory_) {}
 
 runtime::Task<Result<>> MetadataLog::close() {
   if (!log_) co_return Result<>{};
@@ -67,11 +84,8 @@ runtime::Task<Result<std::vector<MetadataLog::ReadBatch>>> MetadataLog::read(Off
                                                                              Offset end,
                                                                              Decode what) {
   std::vector<ReadBatch> found;
-  storage::LogRead request{from, read_portion, storage::ReadBound::log_end,
-                           storage::FirstBatch::always};
-  auto slice = co_await log_->read(request);
-  if (!slice) co_return std::unexpected(slice.error());
-  record::BatchIterator batches(slice->records.view(), record::BatchIterator::Check::crc);
+  CO_TRY(const protocol::Records records, co_await read_verified(from, read_portion));
+  record::BatchIterator batches(records.view());
   while (const auto batch = batches.next()) {
     if (batch->last_offset() < from) continue;
     if (batch->next_offset() > end) break;
@@ -82,10 +96,25 @@ runtime::Task<Result<std::vector<MetadataLog::ReadBatch>>> MetadataLog::read(Off
     found.push_back({std::move(decoded), batch->base_offset(), batch->next_offset(),
                      batch->leader_epoch(), batch->max_timestamp()});
   }
-  if (batches.fault() != record::BatchFault::none && batches.fault() != record::BatchFault::cut) {
-    co_return fail(ErrorCode::corrupt_message, "the metadata log contains a corrupt batch");
-  }
   co_return found;
+}
+
+runtime::Task<Result<protocol::Records>> MetadataLog::read_verified(Offset from,
+                                                                    std::size_t max_bytes) {
+  if (from >= log_->log_end()) co_return protocol::Records{};
+  storage::LogRead request{from, max_bytes, storage::ReadBound::log_end,
+                           storage::FirstBatch::always};
+  auto slice = co_await log_->read(request);
+  if (!slice && slice.error().code != ErrorCode::corrupt_message) {
+    co_return std::unexpected(slice.error());
+  }
+  if (slice && (continues_log(slice->records.view(), from, log_->epochs()) || MUTANT("D12"))) {
+    co_return std::move(slice->records);
+  }
+  logging::error("the metadata log in {} is corrupt at or after offset {}", directory_, from);
+  // A start takes a corrupt last batch for a torn write, and would not recover without the marker.
+  CO_TRY(co_await recovery_.mark_corruption());
+  co_return fail(ErrorCode::corrupt_message, "the metadata log contains a corrupt batch");
 }
 
 /// Writes `path`.part, syncs it, renames it: a snapshot exists whole or not at all.

@@ -21,6 +21,8 @@
 #include <cairn/raft/output.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "metadata_recovery.hpp"
+
 namespace cairn::controller {
 
 /// What the directory held.
@@ -55,10 +57,13 @@ class MetadataLog {
   MetadataLog(storage::Environment& environment, storage::DirectoryHealth& health,
               std::string metadata_directory, const config::MetadataLogConfig& config);
 
-  /// Formats an empty directory if voters are given, then loads. Fails where a controller lacks
-  /// what it had flushed: refusal() says then what, and what to do.
+  /// Formats an empty directory if voters are given, then loads. Corrupt files are moved aside, and
+  /// a controller is then recovering. The only voter fails instead, and refusal() gives the cause
+  /// and the remedy.
   runtime::Task<Result<LoadedMetadata>> open(std::optional<NewQuorum> quorum, Membership who);
   const std::string& refusal() const { return refusal_; }
+  MetadataRecovery& recovery() { return recovery_; }
+  const MetadataRecovery& recovery() const { return recovery_; }
   /// Writes the 0-0 checkpoint of a cluster that is being formed or joined, over what an attempt
   /// before may have left. Before open().
   runtime::Task<Result<>> format(NewQuorum quorum);
@@ -96,14 +101,15 @@ class MetadataLog {
   runtime::Task<Result<std::vector<ReadBatch>>> read(Offset from, Offset end,
                                                      Decode what = Decode::all);
 
-  /// The same as they lie on disk, for a follower; to the end of the log.
+  /// The same as they lie on disk, for a follower; to the end of the log. Both fail with
+  /// corrupt_message at a corrupt batch.
   runtime::Task<Result<protocol::Records>> read_raw(Offset from, std::size_t max_bytes);
 
   /// A snapshot that a leader sends: its bytes one after another, then install(), after which the
   /// log is empty and begins at the snapshot's end.
   runtime::Task<Result<>> store_chunk(raft::SnapshotId id, std::int64_t position, BytesView bytes);
   runtime::Task<Result<LoadedMetadata>> install(raft::SnapshotId id);
-  /// For a follower. snapshot_not_found, position_out_of_range.
+  /// For a follower. snapshot_not_found, position_out_of_range; corrupt_message at position 0.
   runtime::Task<Result<SnapshotPart>> read_part(raft::SnapshotId id, std::int64_t position,
                                                 std::size_t max_bytes);
 
@@ -133,14 +139,18 @@ class MetadataLog {
   enum class Room { enough, lacking };
   void note_room(Room room);
   runtime::Task<Result<bool>> is_empty();
+  runtime::Task<Result<LoadedMetadata>> load(Membership& who);
+  runtime::Task<Result<>> discard_corrupt_log(const Membership& who, std::string cause);
+  runtime::Task<Result<protocol::Records>> read_verified(Offset from, std::size_t max_bytes);
+  bool is_sole_voter(const Membership& who) const;
   runtime::Task<Result<>> find_snapshots();
   runtime::Task<Result<std::vector<std::string>>> load_newest_snapshot(LoadedMetadata& loaded);
   runtime::Task<Result<>> open_log(Membership who, Offset snapshot_end);
-  runtime::Task<Result<>> pass_over(std::vector<std::string> damaged, const Membership& who);
-  std::string remedy(const Membership& who) const;
+  runtime::Task<Result<>> pass_over(std::vector<std::string> damaged);
   runtime::Task<Result<>> load_snapshot(raft::SnapshotId id, LoadedMetadata& loaded);
   runtime::Task<Result<>> load_bootstrap(LoadedMetadata& loaded);
-  runtime::Task<Result<>> load_election(LoadedMetadata& loaded);
+  runtime::Task<Result<>> load_first_checkpoint(LoadedMetadata& loaded);
+  runtime::Task<Result<>> load_election(LoadedMetadata& loaded, const Membership& who);
   runtime::Task<Result<>> scan_control_records(Offset from, LoadedMetadata& loaded);
   runtime::Task<Result<>> write_new(std::string path, Bytes content);
   void remember_snapshot(raft::SnapshotId id);
@@ -156,6 +166,7 @@ class MetadataLog {
   std::string metadata_directory_;
   std::string directory_;
   const config::MetadataLogConfig& config_;
+  MetadataRecovery recovery_;
   std::shared_ptr<storage::PartitionLog> log_;
   std::vector<raft::SnapshotId> snapshots_;  // rising; without 0-0
   std::string refusal_;

@@ -32,6 +32,10 @@ std::function<Result<>(std::vector<metadata::Record>)> into(std::vector<metadata
   };
 }
 
+std::string sole_voter_remedy(const Membership& who) {
+  return ". Rebuild the metadata from the remaining data: " + who.rescue;
+}
+
 }  // namespace
 
 runtime::Task<Result<LoadedMetadata>> MetadataLog::open(std::optional<NewQuorum> quorum,
@@ -41,15 +45,71 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::open(std::optional<NewQuorum>
     CO_TRY(co_await format(*std::move(quorum)));
   }
   CO_TRY(co_await environment_.disk.create_directory(directory_));
+  CO_TRY(co_await recovery_.load());
+  Result<LoadedMetadata> loaded = co_await load(who);
+  const bool corrupt = !loaded && (loaded.error().code == ErrorCode::corrupt_message ||
+                                   loaded.error().code == ErrorCode::inconsistent_topic_id);
+  if (corrupt && !is_sole_voter(who)) {
+    std::string cause = std::exchange(refusal_, {});
+    if (cause.empty()) cause = fmt::format("{}: {}", directory_, loaded.error().message());
+    CO_TRY(co_await discard_corrupt_log(who, std::move(cause)));
+    loaded = co_await load(who);
+  }
+  if (!loaded) {
+    if (!refusal_.empty()) refusal_ += sole_voter_remedy(who);
+    co_return loaded;
+  }
+  CO_TRY(co_await recovery_.clear_corruption());
+  who.voters = loaded->startup.voters.back().second;
+  CO_TRY(co_await load_election(*loaded, who));
+  if (loaded->replay.image()->metadata_version() == 0) {
+    CO_TRY(co_await load_bootstrap(*loaded));
+  }
+  co_return loaded;
+}
+
+/// A crash at any point leaves the corruption marked, so the next start finishes the work.
+runtime::Task<Result<>> MetadataLog::discard_corrupt_log(const Membership& who, std::string cause) {
+  if (who.may_vote) {
+    CO_TRY(co_await recovery_.begin());
+  }
+  CO_TRY(co_await recovery_.mark_corruption());
+  if (log_) {
+    CO_TRY(co_await log_->close());
+    log_.reset();
+  }
+  snapshots_.clear();
+  const std::string checkpoint = log::snapshot_file_name(bootstrap_id);
+  CO_TRY(co_await recovery_.move_aside(checkpoint));
+  // The last known voters tell where to fetch from. Those of a static quorum are configured.
+  const auto is_static = [](const raft::Voter& voter) { return voter.key.directory.is_zero(); };
+  if (!who.voters.empty() && std::ranges::none_of(who.voters.voters(), is_static)) {
+    NewQuorum known{who.voters, environment_.now_ms()};
+    CO_TRY(co_await format(std::move(known)));
+  }
+  CO_TRY(const auto entries, co_await environment_.disk.list(directory_));
+  for (const runtime::DirectoryEntry& entry : entries) {
+    if (entry.name == checkpoint || entry.name == raft::quorum_state_file) continue;
+    CO_TRY(co_await recovery_.move_aside(entry.name));
+  }
+  CO_TRY(co_await recovery_.finish_moving(std::move(cause)));
+  co_return co_await recovery_.clear_corruption();
+}
+
+/// The snapshot and the log. Updates `who` with the voters that the snapshots name.
+runtime::Task<Result<LoadedMetadata>> MetadataLog::load(Membership& who) {
   CO_TRY(co_await find_snapshots());
   const Offset snapshot_end = snapshots_.empty() ? Offset(0) : snapshots_.back().end_offset;
 
   LoadedMetadata loaded;
-  CO_TRY(co_await load_election(loaded));
+  CO_TRY(co_await load_first_checkpoint(loaded));
   CO_TRY(std::vector<std::string> damaged, co_await load_newest_snapshot(loaded));
   if (!loaded.startup.voters.empty()) who.voters = loaded.startup.voters.back().second;
+  if (recovery_.is_marked_corrupt() && !is_sole_voter(who)) {
+    co_return fail(ErrorCode::corrupt_message, "the previous process found corruption");
+  }
   CO_TRY(co_await open_log(who, snapshot_end));
-  CO_TRY(co_await pass_over(std::move(damaged), who));
+  CO_TRY(co_await pass_over(std::move(damaged)));
   co_await set_headroom();
   // After a kill the end may not be on disk, and the next fetch vouches for it. A full disk refuses
   // only the checkpoints that follow the flush.
@@ -72,15 +132,12 @@ runtime::Task<Result<LoadedMetadata>> MetadataLog::open(std::optional<NewQuorum>
   CO_TRY(co_await scan_control_records(scan_from, loaded));
   if (loaded.startup.voters.empty()) {
     if (!refusal_.empty()) co_return fail(ErrorCode::corrupt_message, "no voter set found");
-    loaded.startup.voters = {{no_offset, std::move(who.voters)}};
+    loaded.startup.voters = {{no_offset, who.voters}};
   }
   refusal_.clear();
   loaded.startup.log_start = log_->log_start();
   loaded.startup.log_end = log_->log_end();
   loaded.startup.epochs = log_->epochs();
-  if (loaded.replay.image()->metadata_version() == 0) {
-    CO_TRY(co_await load_bootstrap(loaded));
-  }
   co_return loaded;
 }
 
@@ -135,21 +192,16 @@ runtime::Task<Result<std::vector<std::string>>> MetadataLog::load_newest_snapsho
   co_return damaged;
 }
 
-std::string MetadataLog::remedy(const Membership& who) const {
-  return ". Restore it from a backup, or " +
-         (who.voters.is_only(who.self)
-              ? "rebuild the metadata from the remaining data: " + who.rescue
-              : "empty " + metadata_directory_ +
-                    ": this node then replicates the metadata from the others and is no longer a "
-                    "voter");
+/// A recovering node had other voters, whatever the files that are left say.
+bool MetadataLog::is_sole_voter(const Membership& who) const {
+  return who.voters.is_only(who.self) && !recovery_.is_recovering();
 }
 
-/// Others count on what a voter has flushed: it does not go on without. Whether a controller votes
-/// may stand in the very log that is damaged. The only voter has nobody to learn from what is
-/// missing, so that is looked for as well.
+/// Fails at corruption of flushed records, without truncating them. The only voter has no leader
+/// that supplies missing records, so it also checks the log end.
 runtime::Task<Result<>> MetadataLog::open_log(Membership who, Offset snapshot_end) {
   std::string loss;
-  const bool alone = who.voters.is_only(who.self);
+  const bool alone = is_sole_voter(who);
   storage::OpenLog request;
   request.directory = directory_;
   request.partition = {std::string(log::metadata_topic_name), PartitionIndex(0)};
@@ -157,28 +209,24 @@ runtime::Task<Result<>> MetadataLog::open_log(Membership who, Offset snapshot_en
   request.options = options();
   request.only_copy = alone;
   if (alone) request.high_watermark = snapshot_end;
-  if (who.may_vote) request.loss = &loss;
+  request.loss = &loss;
   auto opened = co_await storage::PartitionLog::open(environment_, health_, std::move(request));
   if (opened) {
     log_ = *std::move(opened);
     co_return Result<>{};
   }
-  if (!loss.empty()) {
-    refusal_ = loss + remedy(who);
-  }
+  if (!loss.empty()) refusal_ = loss;
   co_return std::unexpected(opened.error());
 }
 
 /// The log makes up for damaged snapshots if it reaches back to the one that was loaded, or to the
 /// beginning.
-runtime::Task<Result<>> MetadataLog::pass_over(std::vector<std::string> damaged,
-                                               const Membership& who) {
+runtime::Task<Result<>> MetadataLog::pass_over(std::vector<std::string> damaged) {
   const Offset held = snapshots_.empty() ? Offset(0) : snapshots_.back().end_offset;
   if (log_->log_start() > held) {
     const std::string what =
         damaged.empty() ? directory_ + " has no snapshot" : damaged.front() + " is corrupt";
-    refusal_ = fmt::format("{}, and the metadata log starts at offset {}{}", what,
-                           log_->log_start(), remedy(who));
+    refusal_ = fmt::format("{}, and the metadata log starts at offset {}", what, log_->log_start());
     co_return fail(ErrorCode::corrupt_message, "a snapshot is missing");
   }
   for (const std::string& file : damaged) {
@@ -210,10 +258,8 @@ runtime::Task<Result<>> MetadataLog::load_snapshot(raft::SnapshotId id, LoadedMe
   co_return Result<>{};
 }
 
-/// quorum-state, and what the 0-0 checkpoint says of voters and first records. Neither need exist:
-/// before Kafka 4.4 a static quorum had no such checkpoint, and before the first election there is
-/// no state.
-runtime::Task<Result<>> MetadataLog::load_election(LoadedMetadata& loaded) {
+/// The voters and first records in the 0-0 checkpoint. Before Kafka 4.4 a static quorum had none.
+runtime::Task<Result<>> MetadataLog::load_first_checkpoint(LoadedMetadata& loaded) {
   runtime::Disk& disk = environment_.disk;
   loaded.startup.kraft_versions = {{no_offset, 0}};
   const std::string checkpoint = path(log::snapshot_file_name(bootstrap_id));
@@ -223,20 +269,37 @@ runtime::Task<Result<>> MetadataLog::load_election(LoadedMetadata& loaded) {
     auto read = metadata::read_snapshot(file, into(loaded.bootstrap));
     if (!read) {  // no harm once the log names the voters
       loaded.bootstrap.clear();
-      refusal_ = fmt::format("{} is corrupt. Restore it from a backup", checkpoint);
+      refusal_ = fmt::format("{} is corrupt", checkpoint);
     } else {
       loaded.startup.kraft_versions = {{no_offset, read->kraft_version.value_or(0)}};
       loaded.startup.voters_from_bootstrap = read->voters.has_value();
       if (read->voters) loaded.startup.voters = {{no_offset, *std::move(read->voters)}};
     }
   }
-  const std::string state = path(raft::quorum_state_file);
-  CO_TRY(const runtime::FileStatus has_state, co_await disk.stat(state));
-  if (has_state.exists) {
-    CO_TRY(const Bytes file, co_await runtime::read_file(disk, state));
-    CO_TRY(loaded.startup.election, raft::decode_quorum_state(as_text(file)));
-  }
   co_return Result<>{};
+}
+
+/// Before the first election there is no quorum-state.
+runtime::Task<Result<>> MetadataLog::load_election(LoadedMetadata& loaded, const Membership& who) {
+  const std::string state = path(raft::quorum_state_file);
+  CO_TRY(const runtime::FileStatus status, co_await environment_.disk.stat(state));
+  if (!status.exists) co_return Result<>{};
+  CO_TRY(const Bytes file, co_await runtime::read_file(environment_.disk, state));
+  const auto election = raft::decode_quorum_state(as_text(file));
+  if (election) {
+    loaded.startup.election = *election;
+    co_return Result<>{};
+  }
+  std::string cause = fmt::format("{} is corrupt: {}", state, election.error().message());
+  if (is_sole_voter(who)) {
+    refusal_ = cause + sole_voter_remedy(who);
+    co_return std::unexpected(election.error());
+  }
+  if (who.may_vote) {
+    CO_TRY(co_await recovery_.begin());
+  }
+  CO_TRY(co_await recovery_.move_aside(std::string(raft::quorum_state_file)));
+  co_return co_await recovery_.finish_moving(std::move(cause));
 }
 
 /// Voters and kraft.version rule from when they are appended, committed or not.

@@ -4,19 +4,33 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/runtime/disk.hpp>
 
 #include "metadata_log.hpp"
 
 namespace cairn::controller {
+namespace {
+
+/// Checks a whole snapshot: its pieces do not end at batch boundaries, so they cannot be checked.
+runtime::Task<Result<>> verify_snapshot(runtime::Disk& disk, std::string path) {
+  CO_TRY(const Bytes file, co_await runtime::read_file(disk, path));
+  bool valid = false;
+  std::function<void()> check = [&file, &valid] {
+    record::BatchIterator batches(file, record::BatchIterator::Check::crc);
+    while (const auto batch = batches.next()) valid = batch->is_control();  // the footer is last
+    valid = valid && batches.fault() == record::BatchFault::none;
+  };
+  co_await disk.compute(std::move(check));
+  if (valid) co_return Result<>{};
+  logging::error("a metadata snapshot is corrupt: file={}", path);
+  co_return fail(ErrorCode::corrupt_message, "a metadata snapshot is corrupt");
+}
+
+}  // namespace
 
 runtime::Task<Result<protocol::Records>> MetadataLog::read_raw(Offset from, std::size_t max_bytes) {
-  if (from >= log_->log_end()) co_return protocol::Records{};
-  storage::LogRead request{from, max_bytes, storage::ReadBound::log_end,
-                           storage::FirstBatch::always};
-  auto slice = co_await log_->read(request);
-  if (!slice) co_return std::unexpected(slice.error());
-  co_return std::move(slice->records);
+  return read_verified(from, max_bytes);
 }
 
 runtime::Task<Result<>> MetadataLog::store_chunk(raft::SnapshotId id, std::int64_t position,
@@ -68,6 +82,9 @@ runtime::Task<Result<SnapshotPart>> MetadataLog::read_part(raft::SnapshotId id,
                                                            std::size_t max_bytes) {
   if (std::ranges::find(snapshots_, id) == snapshots_.end()) {
     co_return fail(ErrorCode::snapshot_not_found, "snapshot not found");
+  }
+  if (position == 0 && !MUTANT("D12")) {
+    CO_TRY(co_await verify_snapshot(environment_.disk, path(log::snapshot_file_name(id))));
   }
   CO_TRY(
       std::unique_ptr<runtime::File> file,

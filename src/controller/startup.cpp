@@ -55,6 +55,7 @@ runtime::Task<Result<>> Controller::Core::start() {
   if (stopping) co_return fail(ErrorCode::request_timed_out, "stopped during startup");
   const raft::VoterSet& voters = loaded.startup.voters.back().second;
   CO_TRY(check_voters(voters));
+  CO_TRY(co_await check_rollback(loaded.startup));
   CO_TRY(co_await formation.confirm_cluster(voters));
   if (identity.host_is_guessed) {
     keep_known_hosts(voters.find(config.node_id), identity.controller_endpoints);
@@ -76,6 +77,7 @@ runtime::Task<Result<>> Controller::Core::start() {
   if (config.controller_role && config.tokens.enabled) tasks.spawn(remove_expired_tokens());
   if (config.controller_role && !is_alone()) tasks.spawn(keep_registered());
   if (config.controller_role && config.quorum.auto_join && !is_alone()) tasks.spawn(seek_vote());
+  if (log.recovery().is_recovering()) tasks.spawn(drive_recovery());
   publisher.start(tasks);
   while (!failed.is_set() && !stopping && !abandoned && !settled()) {
     CO_TRY(check_strangers());
@@ -91,7 +93,7 @@ runtime::Task<Result<>> Controller::Core::start() {
 }
 
 bool Controller::Core::settled() const {
-  if (!node) return false;
+  if (!node || log.recovery().is_recovering()) return false;
   if (active()) return timeline.committed_end() >= timeline.next_offset();
   return node->caught_up() && timeline.committed_end() >= node->high_watermark() &&
          committed()->metadata_version() > 0;
@@ -119,8 +121,8 @@ runtime::Task<Result<>> Controller::Core::check_new_cluster() {
   if (partition.empty()) co_return Result<>{};
   co_return refuse_quorum(fmt::format(
       "{}/{} contains no metadata, but {} contains a partition. Starting would create a new "
-      "cluster without that partition. Restore the metadata directory from a backup or another "
-      "node, or rebuild it from the partitions: {}. To create a new cluster, empty all log "
+      "cluster without that partition. Rebuild the metadata from the partitions, after "
+      "restoring a backup of it if there is one: {}. To create a new cluster, empty all log "
       "directories",
       identity.metadata_directory, log::metadata_log_directory, partition, rescue_command()));
 }
@@ -179,6 +181,7 @@ raft::Settings Controller::Core::quorum_settings() const {
   settings.cluster_id = identity.cluster_id;
   settings.endpoints = own_voter({}).endpoints;
   settings.may_vote = config.controller_role;
+  settings.recovering = log.recovery().is_recovering();
   settings.election_timeout = config.quorum.election_timeout;
   settings.fetch_timeout = config.quorum.fetch_timeout;
   settings.request_timeout = config.quorum.request_timeout;
@@ -203,7 +206,8 @@ raft::VoterSet Controller::Core::own_voter_set(DirectoryId directory) const {
 }
 
 bool Controller::Core::is_alone() const {
-  return node && node->voters().is_only({config.node_id, identity.directory});
+  return node && node->voters().is_only({config.node_id, identity.directory}) &&
+         !log.recovery().is_recovering();
 }
 
 /// controller.quorum.voters, which knows no directories.

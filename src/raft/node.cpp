@@ -6,11 +6,13 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/raft/node.hpp>
 
+#include "recovery.hpp"
+
 namespace cairn::raft {
 
 bool Output::empty() const {
   return !election && log.empty() && !flush && replies.empty() && sends.empty() &&
-         !high_watermark && !leading && refusal.empty();
+         !high_watermark && !leading && refusal.empty() && !recovered;
 }
 
 Node::Node(Settings settings, Startup startup, Random random, Instant now)
@@ -34,7 +36,7 @@ Node::Node(Settings settings, Startup startup, Random random, Instant now)
 /// A node goes on as it stopped, except that one that led has resigned (KIP-595).
 Output Node::start(Instant now) {
   const ElectionState stored = durable_;
-  const bool may_vote = settings_.may_vote && is_voter();
+  const bool may_vote = may_campaign();
   if (stored.epoch < last_epoch()) {
     become_unattached(last_epoch(), std::nullopt, std::nullopt, now);
   } else if (may_vote && stored.leader == settings_.self.id) {
@@ -54,9 +56,11 @@ Output Node::start(Instant now) {
   return take_output();
 }
 
+bool Node::may_campaign() const { return settings_.may_vote && is_voter() && !abstains(settings_); }
+
 /// A voter that is its own majority asks nobody.
 bool Node::maybe_elect_alone(Instant now) {
-  if (!settings_.may_vote || !is_only_voter() || is_leader()) return false;
+  if (!may_campaign() || !is_only_voter() || is_leader()) return false;
   if (!std::holds_alternative<Candidate>(role_)) become_candidate(now);
   if (!is_leader()) become_leader({settings_.self.id}, now);
   return true;

@@ -8,6 +8,8 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/raft/node.hpp>
 
+#include "recovery.hpp"
+
 namespace cairn::raft {
 
 namespace {
@@ -281,6 +283,7 @@ void Node::answered_fetch(const Pending& pending, const FetchResponse& response,
     return;
   }
   take_records(response);
+  advance_recovery(settings_, *follower, response, log_end_, output_);
   const Offset committed = std::min(response.high_watermark, log_end_);
   if (committed > high_watermark_) {
     high_watermark_ = committed;
@@ -363,7 +366,7 @@ void Node::answered_snapshot(const Pending& pending, const FetchSnapshotResponse
 void Node::send_fetch(BrokerId to, Instant now) {
   FetchRequest request;
   request.cluster_id = settings_.cluster_id;
-  request.replica = settings_.self;
+  request.replica = fetching_as(settings_);
   request.epoch = epoch_;
   request.fetch_offset = log_end_;
   request.last_fetched_epoch = last_epoch();
@@ -371,7 +374,8 @@ void Node::send_fetch(BrokerId to, Instant now) {
   // Who leads is told at once: only a leader that is followed may wait for news.
   const auto* follower = std::get_if<Follower>(&role_);
   const bool follows = follower != nullptr && follower->leader == to;
-  request.max_wait = follows ? settings_.fetch_max_wait : Duration::zero();
+  const bool seeks_end = follows && settings_.recovering && follower->leader_end == no_offset;
+  request.max_wait = follows && !seeks_end ? settings_.fetch_max_wait : Duration::zero();
   request.max_bytes = settings_.fetch_max_bytes;
   send(to, std::move(request), now);
 }
@@ -379,8 +383,9 @@ void Node::send_fetch(BrokerId to, Instant now) {
 void Node::send_snapshot_fetch(Instant now) {
   const auto& follower = std::get<Follower>(role_);
   send(follower.leader,
-       FetchSnapshotRequest{settings_.cluster_id, settings_.self, epoch_, *follower.downloading,
-                            follower.download_position, settings_.fetch_max_bytes},
+       FetchSnapshotRequest{settings_.cluster_id, fetching_as(settings_), epoch_,
+                            *follower.downloading, follower.download_position,
+                            settings_.fetch_max_bytes},
        now);
 }
 
@@ -414,13 +419,12 @@ void Node::poll(Instant now) {
     if (late) ask_another_ = entry.second.to == leader();
     return late;
   });
-  const bool may_campaign = settings_.may_vote && is_voter();
   if (auto* unattached = std::get_if<Unattached>(&role_)) {
-    if (may_campaign && now >= unattached->election_deadline) return become_prospective(now);
+    if (may_campaign() && now >= unattached->election_deadline) return become_prospective(now);
     ask_leader_or_bootstrap(now);
   } else if (auto* follower = std::get_if<Follower>(&role_)) {
-    if (may_campaign && now >= follower->fetch_deadline) return become_prospective(now);
-    if (!may_campaign && now >= follower->fetch_deadline) {
+    if (may_campaign() && now >= follower->fetch_deadline) return become_prospective(now);
+    if (!may_campaign() && now >= follower->fetch_deadline) {
       return become_unattached(epoch_, std::nullopt, follower->voted, now);
     }
     ask_leader_or_bootstrap(now);
@@ -450,10 +454,9 @@ std::optional<Instant> Node::deadline() const {
   const auto also = [&](Instant when) {
     if (!earliest || when < *earliest) earliest = when;
   };
-  const bool may_campaign = settings_.may_vote && is_voter();
   for (const auto& [number, pending] : pending_) also(pending.deadline);
   if (const auto* unattached = std::get_if<Unattached>(&role_)) {
-    if (may_campaign) also(unattached->election_deadline);
+    if (may_campaign()) also(unattached->election_deadline);
     if (!is_fetching()) also(retry_at_);
   } else if (const auto* follower = std::get_if<Follower>(&role_)) {
     also(follower->fetch_deadline);

@@ -123,6 +123,7 @@ void Node::forget_silent_observers(Instant now) {
 }
 
 void Node::note_progress(const FetchRequest& request, Instant now) {
+  if (request.replica.id == no_broker) return;  // not a replica, as in Kafka
   const bool voting = voters().contains(request.replica);
   Progress& progress = progress_of(request.replica);
   progress.key = request.replica;

@@ -7,6 +7,8 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/raft/node.hpp>
 
+#include "recovery.hpp"
+
 namespace cairn::raft {
 
 Output Node::step(std::uint64_t number, const Request& request, Instant now) {
@@ -33,7 +35,7 @@ ErrorCode Node::check_cluster(const std::optional<std::string>& cluster_id) cons
 
 bool Node::grants(const VoteRequest& request) const {
   const bool up_to_date = request.last >= last();
-  if (is_leader()) return false;
+  if (is_leader() || abstains(settings_)) return false;
   if (const auto* follower = std::get_if<Follower>(&role_)) {
     return request.pre_vote && up_to_date && !follower->has_fetched;
   }
@@ -220,6 +222,7 @@ FetchSnapshotResponse Node::on(const FetchSnapshotRequest& request, Instant now)
     response.error = ErrorCode::position_out_of_range;
   }
   if (response.error != ErrorCode::none) return response;
+  if (request.replica.id == no_broker) return response;
   Progress& progress = progress_of(request.replica);  // it downloads: it is there
   progress.key = request.replica;
   progress.last_fetch = now;

@@ -15,6 +15,8 @@
 //   Unattached | Prospective | Candidate --the leader is known--> Follower
 //   any --higher epoch--> Follower | Unattached
 //
+// A node that has lost votes or records (Settings::recovering) only follows; see recovery.hpp.
+//
 // Invariants: epochs never fall; at most one vote a (directory, epoch); the high watermark never
 // falls.
 #pragma once
@@ -117,6 +119,7 @@ class Node {
   bool maybe_elect_alone(Instant now);
   void persist();
   std::optional<ReplicaKey> voted() const;
+  bool may_campaign() const;
   bool is_voter() const { return voters().contains(settings_.self); }
   bool is_only_voter() const { return voters().is_only(settings_.self); }
   Instant election_deadline(Instant now);

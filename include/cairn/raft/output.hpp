@@ -28,6 +28,8 @@ struct Settings {
   Duration fetch_max_wait{};
   std::int32_t fetch_max_bytes = 1 << 20;
   std::vector<BrokerId> bootstrap;  // asked while no leader is known (negative ids: addresses)
+  /// The node has lost votes or records that others may count on, until Output::recovered.
+  bool recovering = false;
 };
 
 /// What was on disk.
@@ -93,6 +95,8 @@ struct Output {
   /// The leader has forgotten what was committed: this node must not follow it, and ends with this
   /// line. Whatever else stands here is not carried out.
   std::string refusal;
+  /// Once the log is flushed, it holds all that the node had lost: the next start is a normal one.
+  bool recovered = false;
 
   bool empty() const;
 };

@@ -28,6 +28,7 @@ struct Follower {
   std::optional<SnapshotId> downloading;
   std::int64_t download_position = 0;
   Offset leader_high_watermark = no_offset;  // as its last answer said
+  Offset leader_end = no_offset;  // of a recovering node: the first log end that the leader showed
 };
 struct Prospective {
   std::optional<BrokerId> leader;

@@ -210,7 +210,7 @@ struct LogAlone {
 };
 
 /// The record that gave it its vote may lie behind the damage.
-TEST(MetadataLog, of_a_controller_is_refused_when_damaged_though_no_snapshot_names_it_a_voter) {
+TEST(MetadataLog, of_a_controller_is_recovered_when_corrupt_though_no_snapshot_names_it_a_voter) {
   Stage stage;
   stage.serve();
   for (int i = 0; i < 10; ++i) ASSERT_EQ(stage.create("t" + std::to_string(i)), ErrorCode::none);
@@ -218,9 +218,10 @@ TEST(MetadataLog, of_a_controller_is_refused_when_damaged_though_no_snapshot_nam
   flip_a_bit(stage, "/data/__cluster_metadata-0/00000000000000000000.log");
   LogAlone alone(stage);
   MetadataLog& log = alone.log;
-  EXPECT_FALSE(stage.run(log.open(std::nullopt, {{BrokerId(3), Uuid{1, 3}}, {}, true})));
-  EXPECT_NE(log.refusal().find("or empty /data: this node then replicates"), std::string::npos)
-      << log.refusal();
+  ASSERT_TRUE(stage.run(log.open(std::nullopt, {{BrokerId(3), Uuid{1, 3}}, {}, true})));
+  EXPECT_TRUE(log.recovery().is_recovering());
+  EXPECT_EQ(log.log_end(), Offset(0));
+  ASSERT_TRUE(stage.run(log.close()));
 }
 
 std::vector<std::string> snapshots_of(Stage& stage) {

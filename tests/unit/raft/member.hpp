@@ -37,6 +37,7 @@ struct Member {
   ElectionState durable;
   Offset durable_end{0};
   Offset committed{0};
+  bool recovering = false;
   std::map<std::uint64_t, std::uint64_t> waiting;  // a request's number here -> the sender's packet
 };
 
@@ -50,6 +51,12 @@ inline Settings settings_of(const ReplicaKey& key) {
   settings.request_timeout = std::chrono::seconds(2);
   settings.retry_backoff = std::chrono::milliseconds(20);
   settings.fetch_max_wait = std::chrono::milliseconds(500);
+  return settings;
+}
+
+inline Settings settings_of(const Member& member) {
+  Settings settings = settings_of(member.key);
+  settings.recovering = member.recovering;
   return settings;
 }
 

@@ -48,7 +48,7 @@ class Quorum {
     }
     member.waiting.clear();
     member.node =
-        std::make_unique<Node>(settings_of(member.key), std::move(startup), random_.fork(), now_);
+        std::make_unique<Node>(settings_of(member), std::move(startup), random_.fork(), now_);
     carry_out(id, member.node->start(now_));
   }
   void stop(BrokerId id) { members_.at(id).node.reset(); }
@@ -150,12 +150,12 @@ class Quorum {
     for (const LogChange& change : output.log) change_log(member, change);
     if (output.flush) {
       member.durable_end = end_of(member);
-      const std::uint64_t generation = member.node->generation();
-      Output more = member.node->flushed(member.durable_end, generation, now_);
+      Output more = member.node->flushed(member.durable_end, member.node->generation(), now_);
       output.replies.insert(output.replies.end(), more.replies.begin(), more.replies.end());
       output.sends.insert(output.sends.end(), more.sends.begin(), more.sends.end());
       if (more.high_watermark) output.high_watermark = more.high_watermark;
     }
+    if (output.recovered) member.recovering = false;
     for (Reply& reply : output.replies) send_reply(member, reply);
     for (Send& send : output.sends) {
       packets_.push_back({next_id_++, id, send.to, send.number, send.request, {}, {}});
