@@ -57,6 +57,8 @@ const char* to_string(ScanFault fault) {
       return "offset outside the segment's range";
     case ScanFault::epoch_regress:
       return "the leader epoch decreases";
+    case ScanFault::misplaced:
+      return "corrupt base offset or leader epoch";
   }
   return "unknown fault";
 }

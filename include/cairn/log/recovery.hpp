@@ -18,6 +18,7 @@ enum class ScanFault : std::uint8_t {
   offset_gap,     // base offset below what came before, or last offset below base
   outside,        // an offset the segment cannot hold
   epoch_regress,  // a leader epoch below that of the batch before
+  misplaced,      // a base offset or epoch that the next batch or a checkpoint contradicts
 };
 const char* to_string(ScanFault fault);
 

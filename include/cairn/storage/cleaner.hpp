@@ -111,6 +111,7 @@ class Cleaner {
     std::weak_ptr<PartitionLog> log;
     Instant until;
     bool uncleanable;
+    bool awaits_repair = false;
   };
   struct Candidate {
     std::shared_ptr<PartitionLog> log;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <cairn/storage/environment.hpp>
+#include <cairn/storage/log_damage.hpp>
 #include <cairn/storage/log_options.hpp>
 #include <cairn/storage/position_cache.hpp>
 #include <cairn/storage/producer_snapshots.hpp>
@@ -51,6 +52,12 @@ class LogFiles {
   /// Where the last cleaning ended; nothing if there never was one.
   std::optional<Offset> clean_point() const { return clean_point_; }
   void set_clean_point(Offset offset) { clean_point_ = offset; }
+  /// Whether compaction may have removed records.
+  bool may_have_gaps() const {
+    return options_->cleaning.compact || clean_point_ || damage_.was_compacted();
+  }
+  LogDamage& damage() { return damage_; }
+  const LogDamage& damage() const { return damage_; }
   /// The files are being copied to another log directory.
   bool moving() const { return moving_; }
   void set_moving(bool moving) { moving_ = moving; }
@@ -108,6 +115,7 @@ class LogFiles {
   ProducerSnapshots snapshots_;
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
+  LogDamage damage_;
   bool moving_ = false;
 };
 

@@ -15,7 +15,16 @@ namespace cairn::storage {
 
 class LogJournal {
  public:
-  LogJournal(PartitionLog& log, Offset log_end) : log_(log), use_{.unjournaled_end = log_end} {}
+  /// The state that the log's own flushes keep.
+  struct Flushes {
+    RecoveryPoint& recovery_point;
+    const EpochCheckpoint& epochs;
+    const DurableNames& names;
+    runtime::Turn& turn;
+  };
+
+  LogJournal(PartitionLog& log, Flushes flushes, Offset log_end)
+      : log_(log), flushes_(flushes), use_{.unjournaled_end = log_end} {}
 
   /// Not for the copy of a move: a replay looks in the partition's directory.
   void allow() { allowed_ = true; }
@@ -60,6 +69,7 @@ class LogJournal {
   runtime::Task<Result<>> release_to(std::uint64_t record);
 
   PartitionLog& log_;
+  Flushes flushes_;
   Use use_;
   bool allowed_ = false;
 };

@@ -38,6 +38,7 @@ struct OpenLog {
   std::string* loss = nullptr;
   std::optional<Offset> clean_point = {};  // from the checkpoint; holes below it are the cleaner's
   bool clean_shutdown = false;
+  bool journal_corrupt = false;  // acknowledged batches may not have been replayed: marks a loss
   std::shared_ptr<RecoveryProgress> progress = nullptr;
 };
 
@@ -67,6 +68,8 @@ enum class FlushExtent : std::uint8_t { all, rolled };
 
 enum class ReadBound : std::uint8_t { log_end, high_watermark, last_stable };
 enum class FirstBatch : std::uint8_t { always, if_it_fits };
+/// What a read does at offsets that are missing from a log that was never compacted.
+enum class MissingOffsets : std::uint8_t { skip, fail };
 
 struct LogRead {
   Offset offset;
@@ -74,6 +77,7 @@ struct LogRead {
   ReadBound bound = ReadBound::high_watermark;
   FirstBatch first_batch = FirstBatch::always;  // even if it is larger than max_bytes
   bool may_stay_in_file = false;                // the caller accepts protocol::Records::in_file()
+  MissingOffsets missing = MissingOffsets::skip;
 };
 
 struct LogSlice {

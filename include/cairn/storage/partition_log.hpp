@@ -35,6 +35,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   PartitionLog(const PartitionLog&) = delete;
   PartitionLog& operator=(const PartitionLog&) = delete;
   ~PartitionLog();
+  class Patch;  // log_patch.hpp
 
   // --- the one writer ---
 
@@ -109,6 +110,16 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   /// A log without files will make them in `to`. False: it has some, and stays.
   runtime::Task<Result<bool>> relocate(DirectoryHealth& to);
 
+  // --- loss and corruption (log_loss.cpp) ---
+
+  LogDamage& damage() { return files_.damage(); }
+  const LogDamage& damage() const { return files_.damage(); }
+  runtime::Task<Result<>> clear_loss();  // also deletes the files that discard_from() kept
+  /// Marks a loss, keeps the bytes from `offset` on, and truncates. no_space changes nothing.
+  runtime::Task<Result<>> discard_from(Offset offset);
+  /// The next truncation leaves the bytes from `offset` on in *.damaged files; returns the first.
+  runtime::Task<Result<std::string>> save_from(Offset offset);
+
   // --- readers ---
 
   /// offset_out_of_range outside [log start, log end]; at or above the bound it reads nothing.
@@ -180,7 +191,6 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   }
 
  private:
-  friend class LogJournal;
   friend class LogReader;
   class Retention;   // log_retention.cpp
   class Truncation;  // log_truncation.hpp
@@ -194,7 +204,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   runtime::Task<> write_pending(std::span<PendingAppend* const> pending);
   bool fits(const PendingAppend& append, const Run& run) const;
   runtime::Task<Result<>> make_fit(const PendingAppend& append, Run& run);
-  runtime::Task<Result<>> make_room(std::uint64_t end, record::Origin origin);
+  runtime::Task<Result<>> make_room(std::uint64_t end, const PendingAppend& append);
   runtime::Task<Result<>> allocate(std::uint64_t end);
   log::RollReason roll_due(const PendingAppend& append, const Run& run) const;
   void admit(PendingAppend& append, Run& run);

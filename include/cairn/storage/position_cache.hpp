@@ -18,6 +18,7 @@ struct Position {
 struct PositionCache {
   Position high_watermark;
   Position flushed;
+  Position verified;            // where the last verification ended
   std::vector<Position> reads;  // where the last few ended
   std::uint8_t next_read = 0;
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Authorizes the data APIs: WRITE and READ on topics, and DESCRIBE for their offsets.
+#include <cairn/partition/repairs.hpp>
 #include <cairn/record/batch.hpp>
 
 #include "permits.hpp"
@@ -109,6 +110,11 @@ PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, s
     }
     return {.rejection = std::move(response)};
   }
+  // A broker that repairs its replica has ClusterAction, but may lack Read on the topic.
+  constexpr std::int32_t debugging = partition::debugging_replica_id;
+  const bool compares_replicas =
+      request.replica_id == debugging || request.replica_state.replica_id == debugging;
+  if (compares_replicas && access.might_on_cluster(AclOperation::cluster_action)) return {};
   constexpr std::int32_t without_session = -1;
   const bool goes_on = request.session_id != 0 && request.session_epoch > 0;
   const auto denied = take_out_topics(access, on_topic<FetchRequest>, request.topics,

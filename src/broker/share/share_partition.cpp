@@ -4,6 +4,7 @@
 
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/group_features.hpp>
+#include <cairn/partition/repairs.hpp>
 
 #include "dead_letters.hpp"
 
@@ -157,9 +158,11 @@ runtime::Task<Result<Offset>> SharePartition::initial_offset() {
   const Result<Offset> latest = partition_->latest_offset(committed);
   if (!age || !latest) co_return latest;
   const std::int64_t since = to_timestamp(broker_.shard.clock().wall()) - age->count();
-  CO_TRY(const auto found, co_await partition_->log().offset_for_timestamp(
-                               std::max<std::int64_t>(since, 0), committed));
-  co_return found ? found->offset : *latest;
+  const auto found =
+      co_await partition_->log().offset_for_timestamp(std::max<std::int64_t>(since, 0), committed);
+  if (!found)
+    co_return std::unexpected(partition::read_error_for_client(*partition_, found.error()));
+  co_return found->has_value() ? (*found)->offset : *latest;
 }
 
 runtime::Task<> SharePartition::store() {

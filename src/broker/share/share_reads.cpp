@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a share partition reads the log and acquires records for a member.
+#include <cairn/partition/repairs.hpp>
 #include <cairn/record/legacy.hpp>
 
 #include "share_partition.hpp"
@@ -66,12 +67,14 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
       .offset = from,
       .max_bytes = std::clamp<std::size_t>(read.max_bytes, 1, bytes_for(limit.records)),
       .bound = bound(),
-      .first_batch = read.is_first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits};
+      .first_batch = read.is_first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
+      .missing = partition::missing_offsets_for_client(*partition_)};
   auto slice = co_await partition_->log().read(request);
   CO_TRY(check());
   // Retention has passed the offset meanwhile; the next fetch starts behind it.
   if (code_of(slice) == ErrorCode::offset_out_of_range) co_return AcquiredBatches{};
-  if (!slice) co_return std::unexpected(slice.error());
+  if (!slice)
+    co_return std::unexpected(partition::read_error_for_client(*partition_, slice.error()));
   if (slice->records.empty() && (slice->first_batch_left_out || !read.is_first)) {
     if (request.max_bytes < read.max_bytes) batch_bytes_ *= 2;
     co_return AcquiredBatches{};

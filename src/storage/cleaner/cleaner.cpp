@@ -133,7 +133,9 @@ runtime::Task<bool> Cleaner::clean_one() {
 runtime::Task<Cleaner::Candidate> Cleaner::pick() {
   *last_run_ = environment_.clock.now();
   const std::size_t gone = std::erase_if(set_aside_, [&](const SetAside& each) {
-    return each.log.expired() || (!each.uncleanable && each.until <= environment_.clock.now());
+    const auto log = each.log.lock();
+    if (log && each.awaits_repair) return !log->damage().first_corrupt();
+    return !log || (!each.uncleanable && each.until <= environment_.clock.now());
   });
   if (gone > 0) show_uncleanable();
   Candidate dirtiest;
@@ -183,9 +185,10 @@ void Cleaner::judge(const std::shared_ptr<PartitionLog>& log, const Error& error
     set_aside_.push_back({log, environment_.clock.now() + space_retry, false});
     return;
   }
-  logging::error("log cleaner failed, skipping the partition until restart: partition={} cause={}",
-                 log->partition(), error.why);
-  set_aside_.push_back({log, Instant::max(), true});
+  const bool awaits_repair = log->damage().first_corrupt().has_value();
+  logging::error("log cleaner failed, skipping the partition until {}: partition={} cause={}",
+                 awaits_repair ? "it is repaired" : "restart", log->partition(), error.why);
+  set_aside_.push_back({log, Instant::max(), true, awaits_repair});
   show_uncleanable();
 }
 

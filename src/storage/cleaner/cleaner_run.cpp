@@ -6,6 +6,8 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/segment_inspection.hpp"
+
 namespace cairn::storage {
 
 namespace {
@@ -58,7 +60,8 @@ CleaningRun::CleaningRun(Environment& environment, std::shared_ptr<PartitionLog>
       options_(options),
       throttle_(throttle),
       directory_(log_->directory()),
-      generation_(log_->generation()) {}
+      generation_(log_->generation()),
+      patches_(log_->damage().patches()) {}
 
 runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& log) {
   const log::CleaningPolicy policy = log.options().cleaning;
@@ -93,7 +96,8 @@ runtime::Task<Result<log::CleaningRange>> CleaningRun::range_of(PartitionLog& lo
 
 Result<> CleaningRun::check_unchanged() const {
   const bool cut = log_->generation() != generation_ && !MUTANT("L32-cleaning");
-  if (!log_->usable() || cut || log_->moving() || !log_->options().cleaning.compact) {
+  const bool patched = log_->damage().patches() != patches_;
+  if (!log_->usable() || cut || patched || log_->moving() || !log_->options().cleaning.compact) {
     return fail(ErrorCode::operation_not_attempted, Cause::log_changed);
   }
   return {};
@@ -120,6 +124,10 @@ runtime::Task<Result<CleaningReport>> CleaningRun::run(log::CleaningRange range)
   }
   report_.took = environment_.clock.now() - began;
   if (done) co_return report_;
+  if (unreadable_) {
+    const Result<> recorded = co_await record_corruption();
+    if (!recorded) done = recorded;
+  }
   // What fails after the log has changed or closed says nothing of it.
   if (const Result<> same = check_unchanged(); !same) co_return std::unexpected(same.error());
   co_return failed(*log_, done.error());
@@ -135,7 +143,8 @@ std::unexpected<Error> CleaningRun::failed(PartitionLog& log, const Error& error
 
 /// Says where, for the operator who has to mend the log.
 std::unexpected<Error> CleaningRun::stopped(const Segment& segment, std::uint64_t position,
-                                            Offset offset, const Error& error) const {
+                                            Offset offset, const Error& error) {
+  unreadable_ = segment.base_offset;
   if (check_unchanged()) {
     logging::error("log cleaner cannot read a segment: file={} position={} offset={} cause={}",
                    segment.path(directory_, log::FileKind::segment), position, offset, error.why);
@@ -143,10 +152,17 @@ std::unexpected<Error> CleaningRun::stopped(const Segment& segment, std::uint64_
   return std::unexpected(error);
 }
 
-std::unexpected<Error> CleaningRun::ended_early(const Segment& segment,
-                                                const SegmentWalk& walk) const {
+std::unexpected<Error> CleaningRun::ended_early(const Segment& segment, const SegmentWalk& walk) {
   return stopped(segment, walk.position(), walk.next_offset(),
                  {ErrorCode::corrupt_message, damaged_reason});
+}
+
+runtime::Task<Result<>> CleaningRun::record_corruption() {
+  CO_TRY(check_unchanged());
+  const LogFiles& files = log_->files();
+  SegmentInspection check(*log_, files.segments()[files.index_of(*unreadable_)]);
+  CO_TRY(co_await check.run_whole());
+  co_return Result<>();
 }
 
 // ---- the keys of the dirty part ----

@@ -47,8 +47,9 @@ class CleaningRun {
   runtime::Task<Result<>> remove_old_files(const Segments& group);
 
   std::unexpected<Error> stopped(const Segment& segment, std::uint64_t position, Offset offset,
-                                 const Error& error) const;
-  std::unexpected<Error> ended_early(const Segment& segment, const SegmentWalk& walk) const;
+                                 const Error& error);
+  std::unexpected<Error> ended_early(const Segment& segment, const SegmentWalk& walk);
+  runtime::Task<Result<>> record_corruption();
 
   /// Still the log that the run began with.
   Result<> check_unchanged() const;
@@ -61,7 +62,9 @@ class CleaningRun {
   IoThrottle& throttle_;
   const std::string directory_;
   const std::uint64_t generation_;
-  Segments segments_;  // those that may be cleaned
+  const std::uint32_t patches_;
+  std::optional<Offset> unreadable_;  // the base offset of the segment that stopped the run
+  Segments segments_;                 // those that may be cleaned
   std::unique_ptr<log::OffsetMap> map_;
   log::CleanedTransactions transactions_;
   bool changed_ = false;  // the group at hand is not what it was

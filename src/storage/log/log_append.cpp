@@ -6,6 +6,7 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/metadata/topics.hpp>
 #include <cairn/record/legacy.hpp>
 
 #include "pending_append.hpp"
@@ -34,6 +35,20 @@ runtime::Task<Result<std::uint64_t>> clients_share(Environment& environment,
   }
   health.admit_clients(environment.clock.now());
   co_return room < space.wanted ? space.needed : space.wanted;
+}
+
+/// The same for replicated records, which may use half of the reserve.
+runtime::Task<Result<std::uint64_t>> replicas_share(Environment& environment,
+                                                    DirectoryHealth& health, Space space) {
+  const std::uint64_t room = co_await health.room_for_replication(environment.disk);
+  if (room < space.needed) {
+    health.refuse_clients(environment.clock.now());
+    co_return fail(ErrorCode::kafka_storage_error, Cause::no_space);
+  }
+  // A step beyond what is needed must not take from the reserve.
+  if (space.wanted == space.needed) co_return space.needed;
+  const std::uint64_t above_reserve = co_await health.room(environment.disk);
+  co_return above_reserve < space.wanted ? space.needed : space.wanted;
 }
 
 }  // namespace
@@ -113,9 +128,14 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
     next = batch->next_offset();
     end = all.position();
     pending.max_timestamp = std::max(pending.max_timestamp, batch->max_timestamp());
+    pending.replicates_records |= !batch->is_control();
   }
   CO_TRY(all.status());
   if (end == 0) co_return Appended{.log_start = log_start_};
+  if (metadata::is_internal_topic(partition_.topic) ||
+      partition_.topic == log::metadata_topic_name) {
+    pending.replicates_records = false;
+  }
   pending.follower_bytes = batches.first(end);
   pending.offsets = next - pending.first;
   Result<Appended> appended = co_await enqueue(pending);
@@ -222,9 +242,11 @@ bool PartitionLog::fits(const PendingAppend& append, const Run& run) const {
 
 runtime::Task<Result<>> PartitionLog::make_fit(const PendingAppend& append, Run& run) {
   if (!on_disk_) {
+    const Space space{.wanted = append.view().size(), .needed = append.view().size()};
     if (append.admission.origin == record::Origin::client) {
-      const std::uint64_t size = append.view().size();
-      CO_TRY(co_await clients_share(environment_, *health_, {.wanted = size, .needed = size}));
+      CO_TRY(co_await clients_share(environment_, *health_, space));
+    } else if (append.replicates_records) {
+      CO_TRY(co_await replicas_share(environment_, *health_, space));
     }
     CO_TRY(co_await make_files());
   }
@@ -247,11 +269,10 @@ runtime::Task<Result<>> PartitionLog::make_fit(const PendingAppend& append, Run&
         due == log::RollReason::time && append.admission.origin != record::Origin::client;
     if (!rolled && !(may_stay && runtime::is_no_space(rolled.error()))) co_return rolled;
   }
-  co_return co_await make_room(active().size + run.bytes + append.view().size(),
-                               append.admission.origin);
+  co_return co_await make_room(active().size + run.bytes + append.view().size(), append);
 }
 
-runtime::Task<Result<>> PartitionLog::make_room(std::uint64_t end, record::Origin origin) {
+runtime::Task<Result<>> PartitionLog::make_room(std::uint64_t end, const PendingAppend& append) {
   Segment& segment = active();
   if (end <= segment.allocated) co_return Result<>();
   // Steps grow with the segment: a partition with little in it holds little.
@@ -260,9 +281,12 @@ runtime::Task<Result<>> PartitionLog::make_room(std::uint64_t end, record::Origi
   std::uint64_t goal = whole_blocks(std::max(segment.size + step, end));
   goal = options().preallocate ? most : std::min(goal, most);
   goal = std::max(goal, end);
-  if (origin == record::Origin::client) {
-    const Space more{.wanted = goal - segment.allocated, .needed = end - segment.allocated};
+  const Space more{.wanted = goal - segment.allocated, .needed = end - segment.allocated};
+  if (append.admission.origin == record::Origin::client) {
     CO_TRY(const std::uint64_t share, co_await clients_share(environment_, *health_, more));
+    goal = segment.allocated + share;
+  } else if (append.replicates_records) {
+    CO_TRY(const std::uint64_t share, co_await replicas_share(environment_, *health_, more));
     goal = segment.allocated + share;
   }
   Result<> allocated = co_await allocate(goal);

@@ -6,6 +6,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "recovery/loss_marker.hpp"
 #include "segment.hpp"
 
 namespace cairn::storage {
@@ -69,6 +70,13 @@ runtime::Task<Result<>> PartitionLog::become_copy_of(const PartitionLog& origina
   set_high_watermark(original.high_watermark());
   if (log_start_ < original.log_start()) set_log_start(original.log_start());
   epochs_.replace(original.epochs());  // an epoch without batches is not in the copy
+  if (damage().loss()) {               // of the copy alone, or from an earlier attempt
+    CO_TRY(co_await clear_loss());
+  }
+  if (const auto loss = original.damage().loss()) {
+    CO_TRY(co_await write_loss_marker(environment_.disk, files_.directory(), *loss));
+    damage().set_loss(loss);
+  }
   CO_TRY(co_await flush());
   co_return co_await make_names_durable();
 }

@@ -4,6 +4,7 @@
 
 #include <cairn/storage/log_files.hpp>
 
+#include "recovery/set_aside.hpp"
 #include "segment.hpp"
 #include "segment_walk.hpp"
 
@@ -47,6 +48,7 @@ void LogFiles::add(std::shared_ptr<Segment> segment) {
 
 LogFiles::Segments LogFiles::begin_with(std::shared_ptr<Segment> first) {
   positions_.forget();
+  damage_.forget_from(no_offset);
   return std::exchange(segments_, {std::move(first)});
 }
 
@@ -86,10 +88,19 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
   CO_TRY(const auto indexes, co_await segment.indexes(directory_));
   CO_TRY(auto file, co_await segment.file(directory_));
   const log::OffsetPosition near = indexes->offsets.lookup(offset);
-  SegmentWalk walk(environment_, std::move(file), segment.base_offset, near.position, segment.size);
-  std::uint64_t cut = segment.size;
+  std::uint64_t begin = near.position, cut = segment.size;
   Offset end = offset;
   bool more = true;
+  // A walk cannot pass corrupt bytes, and a truncation inside them removes them all.
+  for (const CorruptRange& range : damage_.ranges()) {
+    if (range.segment != segment.base_offset || range.first > offset) continue;
+    begin = std::max(begin, range.to);
+    if (range.next <= offset) continue;
+    cut = range.from;
+    end = range.first;
+    more = false;
+  }
+  SegmentWalk walk(environment_, std::move(file), segment.base_offset, begin, segment.size);
   while (more && cut == segment.size) {
     while (const auto batch = walk.next()) {
       if (batch->next_offset() <= offset) continue;
@@ -103,12 +114,20 @@ runtime::Task<Result<Offset>> LogFiles::cut_from(Offset offset) {
   }
   CO_TRY(co_await segment.truncate(directory_, cut, end));
   positions_.forget();  // some cached positions were truncated
+  damage_.forget_from(end);
   if (clean_point_ && *clean_point_ > end) clean_point_ = end;
   co_return end;
 }
 
 runtime::Task<Result<>> LogFiles::discard(std::shared_ptr<Segment> segment) {
   segment->deleted = true;
+  if (segment->damage.kept_as != nullptr && segment->size > 0) {
+    const std::string name = segment->path(directory_, FileKind::segment);
+    CO_TRY(const std::string kept,
+           co_await free_name(environment_.disk, name + segment->damage.kept_as));
+    const Result<> renamed = co_await environment_.disk.rename(name, kept);
+    if (!renamed && !runtime::is_not_found(renamed.error())) co_return renamed;
+  }
   for (const FileKind kind : segment_files) {
     std::string name = segment->path(directory_, kind);
     const Result<> removed = co_await environment_.disk.remove(std::move(name));
@@ -180,6 +199,8 @@ runtime::Task<Result<>> LogFiles::remove_retired_files() {
 
 runtime::Task<> LogFiles::replace(Segments group, std::shared_ptr<Segment> cleaned) {
   const auto first = std::ranges::find(segments_, group.front());
+  damage_.forget(group.front()->base_offset,
+                 first[static_cast<std::ptrdiff_t>(group.size())]->base_offset);
   *first = std::move(cleaned);
   segments_.erase(first + 1, first + static_cast<std::ptrdiff_t>(group.size()));
   positions_.forget();
@@ -198,6 +219,8 @@ void LogFiles::adopt(LogFiles& copy, std::string directory) {
   snapshots_.adopt(copy.snapshots_);
   directory_ = std::move(directory);
   positions_.forget();
+  damage_.forget_from(no_offset);
+  if (clean_point_) damage_.note_compacted();
   clean_point_.reset();
 }
 

@@ -36,7 +36,7 @@ runtime::Task<Result<>> sync_segments(const LogFiles& files, Offset from) {
 
 void LogJournal::add(std::span<const BytesView> parts, std::uint64_t bytes, Offset next_offset) {
   Journal* const journal = log_.health().journal;
-  const bool is_anchored = log_.active().size == 0 || use_.last_batch.size > 0;
+  const bool is_anchored = log_.files().active().size == 0 || use_.last_batch.size > 0;
   std::uint64_t record = 0;
   if (journal != nullptr && allowed_ && is_anchored && log_.options().flush_before_ack()) {
     record = journal->add(log_, use_.last_record, entry_of(log_, use_.last_batch, bytes), parts);
@@ -47,11 +47,11 @@ void LogJournal::add(std::span<const BytesView> parts, std::uint64_t bytes, Offs
 
 /// Whether everything but the active segment's latest batches survives a crash already.
 bool LogJournal::needs_only_batches() const {
-  const Segment& segment = log_.active();
+  const Segment& segment = log_.files().active();
   if (MUTANT("J7")) return true;
   return log_.flushed() >= segment.base_offset && segment.entry_synced &&
-         segment.cuts == segment.cuts_synced && log_.durable_.directory &&
-         log_.durable_.partition_metadata && !log_.epochs_.is_due();
+         segment.cuts == segment.cuts_synced && flushes_.names.directory &&
+         flushes_.names.partition_metadata && !flushes_.epochs.is_due();
 }
 
 runtime::Task<Result<>> LogJournal::commit() {
@@ -60,7 +60,7 @@ runtime::Task<Result<>> LogJournal::commit() {
     co_return co_await log_.flush();
   }
   CO_TRY(log_.usable());
-  const Position end{log_.log_end(), log_.active().base_offset, log_.active().size};
+  const Position end{log_.log_end(), log_.files().active().base_offset, log_.files().active().size};
   const std::uint64_t generation = log_.generation();
   if (!co_await log_.health().journal->wait_durable(use_.last_record)) {
     co_return co_await log_.flush();
@@ -82,14 +82,15 @@ void LogJournal::cut_to(Offset end) {
 }
 
 FlushMark LogJournal::flush_mark() const {
-  return {{log_.log_end(), log_.active().base_offset, log_.active().size}, needs_only_batches()};
+  return {{log_.log_end(), log_.files().active().base_offset, log_.files().active().size},
+          needs_only_batches()};
 }
 
 /// The log cannot have been truncated meanwhile: that waits for the journal's checkpoint.
 void LogJournal::note_flushed_to(const FlushMark& mark) {
   if (!mark.needs_only_batches || !log_.healthy()) return;
-  if (log_.active().base_offset != mark.end.segment) return;
-  log_.recovery_point_.set_flushed(std::max(log_.flushed(), mark.end.offset));
+  if (log_.files().active().base_offset != mark.end.segment) return;
+  flushes_.recovery_point.set_flushed(std::max(log_.flushed(), mark.end.offset));
 }
 
 /// Unlike flush() it needs no free space, so a full disk does not keep a topic from being deleted,
@@ -98,7 +99,7 @@ runtime::Task<Result<>> LogJournal::flush_batches_to(Offset end) {
   if (log_.flushed() >= end) co_return Result<>();
   const Result<> flushed_all = co_await log_.flush();
   if (flushed_all || !log_.healthy()) co_return flushed_all;
-  const auto turn = co_await log_.flush_turn_.begin();
+  const auto turn = co_await flushes_.turn.begin();
   if (!log_.healthy()) co_return log_.usable();
   const Result<> synced = co_await sync_segments(log_.files(), log_.flushed());
   if (!synced && !runtime::is_no_descriptor(synced.error())) {

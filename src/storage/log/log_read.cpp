@@ -2,83 +2,27 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
-#include <cairn/record/legacy.hpp>
 #include <cairn/record/record.hpp>
 
 #include "log_reader.hpp"
-#include "segment_walk.hpp"
+#include "segment_inspection.hpp"
 
 namespace cairn::storage {
 
 namespace {
 
-/// Whole batches of a buffer that a read may return.
-struct Cut {
-  std::size_t skip = 0;    // bytes of batches that end below the offset asked for
-  std::size_t length = 0;  // of what follows
-  Offset next_offset = no_offset;
-  std::size_t needed = 0;  // size of the first batch, if it is not whole
-  bool at_bound = false;
-};
-
-/// A batch of magic 2, or a message of magic 0 or 1: clients read those too, so they are served as
-/// they lie there, as Kafka does.
-std::optional<std::size_t> stored_size(BytesView front) {
-  const auto size = record::batch_size_from_front(front);
-  return size ? size : record::legacy_size_from_front(front);
-}
-
-/// How far what is about to be served is looked at. What was just written came through validation a
-/// moment ago; a rolled segment, or what was there at the start, may have lain on the disk for
-/// years.
-enum class Scrutiny : std::uint8_t { framing, checksums };
-
-/// Base and next offset of a batch or message that may be served; nothing if it is damaged.
-std::optional<std::pair<Offset, Offset>> offsets_of(BytesView stored, Offset from, Offset after,
-                                                    Offset end, Scrutiny scrutiny) {
-  const auto batch = record::BatchView::trusted(stored);
-  const Offset base = batch.base_offset();
-  if (base < after || base >= end) return std::nullopt;
-  if (load_big_endian<std::int8_t>(stored.data() + record::layout::magic) != record::magic_v2) {
-    if (!record::legacy_crc_matches(stored)) return std::nullopt;
-    return std::pair(base, base + 1);  // a message has the offset of the last in it
-  }
-  if (batch.last_offset_delta() < 0) return std::nullopt;
-  const bool wanted = batch.next_offset() > from;
-  if (wanted && scrutiny == Scrutiny::checksums && !batch.crc_matches()) return std::nullopt;
-  return std::pair(base, batch.next_offset());
-}
-
-/// `base` and `end`: of the segment the bytes are from.
-Cut cut_batches(BytesView bytes, Offset base, Offset end, Offset from, Offset bound,
-                Scrutiny scrutiny) {
-  Cut cut;
-  std::size_t position = 0;
-  Offset after = base;
-  std::optional<std::size_t> size;
-  for (;; position += *size) {
-    const BytesView rest = bytes.subspan(position);
-    size = stored_size(rest);
-    if (!size || *size > rest.size()) break;
-    const auto offsets = offsets_of(rest.first(*size), from, after, end, scrutiny);
-    if (!offsets || offsets->second > end) return cut;
-    if (offsets->first >= bound) {
-      cut.at_bound = true;
-      return cut;
+/// The first record of the batch at or above `start` with at least this timestamp.
+Result<std::optional<TimestampHit>> first_in(const record::BatchView& batch, std::int64_t timestamp,
+                                             Offset start) {
+  if (batch.max_timestamp() < timestamp || batch.next_offset() <= start) return std::nullopt;
+  TRY(record::RecordReader records,
+      record::RecordReader::open(batch, record::DecompressionLimit::stored()));
+  while (const auto record = records.next()) {
+    if (record->timestamp >= timestamp && record->offset >= start) {
+      return TimestampHit{record->timestamp, record->offset, batch.leader_epoch()};
     }
-    after = offsets->second;
-    if (after <= from) {
-      cut.skip = position + *size;
-      continue;
-    }
-    cut.length = position + *size - cut.skip;
-    cut.next_offset = after;
   }
-  const std::size_t left = bytes.size() - position;
-  if (cut.length == 0 && left > 0) {
-    cut.needed = left < record::batch_front_size ? record::batch_header_size : size.value_or(0);
-  }
-  return cut;
+  return std::nullopt;
 }
 
 /// Repeats `read` while the log's segments change under it.
@@ -99,26 +43,23 @@ std::invoke_result_t<Read, LogReader&> until_unchanged(PartitionLog& log, Read r
 /// Where a walk for `offset` may begin: at the batch that holds it, or a little before.
 runtime::Task<Result<>> LogReader::find_position(Span& span, Offset offset) {
   const Segment& segment = *span.segment;
-  if (offset <= segment.base_offset || span.segment == walked_whole_) co_return Result<>();
+  span.start = {.lowest = segment.base_offset, .is_exact = true};
+  if (span.segment == examined_) {
+    span.from = examined_start_.at;
+    span.start = {.lowest = examined_start_.offset, .is_checked = true};
+    co_return Result<>();
+  }
+  if (offset <= segment.base_offset) co_return Result<>();
   if (const Position* recent = files_.positions().of_read(offset);
       recent != nullptr && recent->segment == segment.base_offset && recent->at <= segment.size) {
     span.from = recent->at;
+    span.start.lowest = offset;
     co_return Result<>();
   }
   CO_TRY(const auto indexes, co_await span.segment->indexes(files_.directory()));
   const log::OffsetPosition entry = indexes->offsets.lookup(offset);
   span.from = entry.position;
-  if (entry.position > 0) span.indexed = entry.offset;
-  co_return Result<>();
-}
-
-/// An index led to no batch, or too far: it is made anew. That of the segment being written is the
-/// writer's; this read goes without.
-runtime::Task<Result<>> LogReader::distrust_index(std::shared_ptr<Segment> segment) {
-  logging::error("corrupt offset index: file={}",
-                 segment->path(files_.directory(), log::FileKind::offset_index));
-  walked_whole_ = segment;
-  if (segment->rolled) co_return co_await segment->renew_indexes(files_.directory());
+  if (entry.position > 0) span.start = {.lowest = segment.base_offset, .indexed = entry.offset};
   co_return Result<>();
 }
 
@@ -128,6 +69,9 @@ runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset b
   span.segment = files_.segments()[files_.index_of(offset)];
   span.bound = bound;
   CO_TRY(co_await find_position(span, offset));
+  if (span.segment->damage.needs_check) {
+    CO_TRY(co_await check_whole(span.segment));
+  }
   if (cut_meanwhile()) co_return fail(ErrorCode::offset_not_available, "cut");
   const Segment& active = files_.active();
   const Offset base = span.segment->base_offset;
@@ -148,101 +92,119 @@ runtime::Task<Result<LogReader::Span>> LogReader::locate(Offset offset, Offset b
   co_return span;
 }
 
-/// Nothing behind damage is served: who reads there is told, and the log says where it is.
-std::unexpected<Error> LogReader::damaged(Segment& segment, std::uint64_t position, Offset offset) {
-  segment.zero_copy.verified.forget_below(segment.size);
-  if (std::exchange(segment.damage_reported, position) != position) {
-    logging::error("corrupt batch, not served: file={} position={} reading offset {}",
-                   segment.path(files_.directory(), log::FileKind::segment), position, offset);
-  }
-  return fail(ErrorCode::corrupt_message, "the segment is corrupt");
+/// Unless the segment is known to be corrupt already.
+runtime::Task<Result<>> LogReader::check_whole(std::shared_ptr<Segment> segment) {
+  const bool was_due = std::exchange(segment->damage.needs_check, false);
+  if (!was_due && log_.damage().has_corrupt_bytes(segment->base_offset)) co_return Result<>();
+  SegmentInspection check(log_, std::move(segment));
+  CO_TRY(co_await check.run_whole());
+  co_return Result<>();
 }
 
-/// The cleaner leaves gaps, and nobody else. What follows is served, as by Kafka.
-void LogReader::report_gap(Segment& segment, Offset from, Offset end) const {
-  if (log_.options().cleaning.compact || log_.clean_point()) return;
-  if (!log::reaches(segment.base_offset, end - 1)) return;  // in the log that this one is a copy of
-  if (std::exchange(segment.damage_reported, segment.size) == segment.size) return;
-  logging::error("offsets {} to {} are missing: file={}", from, end - 1,
-                 segment.path(files_.directory(), log::FileKind::segment));
+/// The segment gave no batch for `offset`. Records any corruption, and finds the first valid batch
+/// from there on, at which the next attempt begins.
+runtime::Task<Result<>> LogReader::examine(std::shared_ptr<Segment> segment, Offset offset,
+                                           Found found) {
+  SegmentInspection check(log_, segment);
+  CO_TRY(const SegmentInspection::Outcome outcome, co_await check.run(offset, 1));
+  examined_ = segment;
+  examined_start_ = outcome.first_valid;
+  if (found != Found::no_indexed_batch || outcome.found_corruption) co_return Result<>();
+  logging::error("corrupt offset index: file={}",
+                 segment->path(files_.directory(), log::FileKind::offset_index));
+  // The index of the active segment is the writer's.
+  if (segment->rolled) co_return co_await segment->renew_indexes(files_.directory());
+  co_return Result<>();
 }
 
-/// True: done. False: this segment holds nothing at or above the offset.
-runtime::Task<Result<bool>> LogReader::read_span(const LogRead& request, const Span& span,
-                                                 LogSlice& slice) {
-  if (span.from >= span.to) co_return false;
-  std::shared_ptr<runtime::File> file = span.segment->open_file();
+runtime::Task<Result<LogReader::Found>> LogReader::read_span(const LogRead& request,
+                                                             const Span& span, LogSlice& slice) {
+  if (span.from >= span.to) co_return Found::nothing;
+  Segment& segment = *span.segment;
+  std::shared_ptr<runtime::File> file = segment.open_file();
   if (!file) {
-    CO_TRY(file, co_await span.segment->file(files_.directory()));
+    CO_TRY(file, co_await segment.file(files_.directory()));
   }
   if (may_leave_in_file(request, span, *file)) {
     CO_TRY(const bool done, co_await leave_in_file(request, span, *file, slice));
-    if (done) co_return true;
+    if (done) co_return Found::batches;
   }
   const Offset bound = span.exact ? Offset(INT64_MAX) : span.bound;
+  BatchSelection selection(log_, span.start, {request.offset, bound, span.end});
   std::uint64_t from = span.from;
   std::size_t wanted = std::max(request.max_bytes, record::batch_header_size);
   for (;;) {
     wanted = static_cast<std::size_t>(std::min<std::uint64_t>(wanted, span.to - from));
     const BufferPool::Lent buffer = environment_.buffers->lend(wanted);
     CO_TRY(const std::size_t got, co_await file->read_once(from, buffer.bytes));
-    if (cut_meanwhile() || span.segment->gone())
-      co_return fail(ErrorCode::offset_not_available, "cut");
+    if (cut_meanwhile() || segment.gone()) co_return fail(ErrorCode::offset_not_available, "cut");
     const BytesView bytes = BytesView(buffer.bytes).first(got);
-    const bool by_index = span.indexed && from == span.from;
+    const bool by_index = span.start.indexed && from == span.from;
     if (by_index && got >= sizeof(std::int64_t) &&
-        Offset(load_big_endian<std::int64_t>(bytes.data())) > *span.indexed) {
-      co_return fail(ErrorCode::corrupt_message, "the index is corrupt");
+        Offset(load_big_endian<std::int64_t>(bytes.data())) > *span.start.indexed) {
+      co_return Found::no_indexed_batch;
     }
-    const bool is_fresh =
-        !span.segment->rolled && span.segment->zero_copy.verified.was_written_here(from);
-    const Cut cut = cut_batches(bytes, span.segment->base_offset, span.end, request.offset, bound,
-                                is_fresh ? Scrutiny::framing : Scrutiny::checksums);
+    const Instant now = environment_.clock.now();
+    const bool is_fresh = !segment.rolled && segment.zero_copy.verified.was_just_written(from, now);
+    const Cut cut =
+        selection.cut(bytes, span.to - from, is_fresh ? Scrutiny::framing : Scrutiny::everything);
+    from += cut.skip;
+    const std::size_t size = std::max(cut.length, cut.needed);
+    const bool is_short = got < wanted || cut.needed > span.to - from;
+    if (cut.length > 0 && !is_fresh) {
+      segment.zero_copy.verified.note_checksummed(from, from + cut.length, now);
+    }
+    if (size > request.max_bytes && request.first_batch == FirstBatch::if_it_fits &&
+        (cut.length > 0 || !is_short)) {
+      slice.first_batch_left_out = true;
+      co_return Found::batches;
+    }
     if (cut.length > 0) {
-      if (!is_fresh) {
-        span.segment->zero_copy.verified.note_checksummed(from + cut.skip,
-                                                          from + cut.skip + cut.length);
-      }
-      const bool too_large = cut.length > request.max_bytes;
-      if (too_large && request.first_batch == FirstBatch::if_it_fits) {
-        slice.first_batch_left_out = true;
-        co_return true;
-      }
       slice.records = protocol::Records(bytes.subspan(cut.skip, cut.length), buffer.owner);
       slice.next_offset = cut.next_offset;
-      files_.positions().note_read(
-          {cut.next_offset, span.segment->base_offset, from + cut.skip + cut.length});
-      co_return true;
+      files_.positions().note_read({cut.next_offset, segment.base_offset, from + cut.length});
+      co_return Found::batches;
     }
-    if (cut.at_bound) co_return true;
-    from += cut.skip;
-    if (from >= span.to) co_return false;
-    if (cut.needed == 0) {
-      if (cut.skip == 0 && by_index) {
-        co_return fail(ErrorCode::corrupt_message, "the index or the segment is corrupt");
-      }
-      if (cut.skip == 0) co_return damaged(*span.segment, from, request.offset);
-      wanted = std::max(request.max_bytes, record::batch_header_size);
-      continue;
+    if (cut.at_bound) co_return Found::batches;
+    if (from >= span.to) co_return Found::nothing;
+    if (cut.is_misplaced) co_return Found::suspect_batch;
+    if (is_short || (cut.needed == 0 && cut.skip == 0)) {
+      co_return by_index&& cut.skip == 0 ? Found::no_indexed_batch : Found::suspect_batch;
     }
-    if (cut.needed > span.to - from && by_index) {
-      co_return fail(ErrorCode::corrupt_message, "the index or the segment is corrupt");
-    }
-    if (cut.needed > span.to - from) {
-      co_return damaged(*span.segment, from, request.offset);
-    }
-    if (cut.needed > request.max_bytes && request.first_batch == FirstBatch::if_it_fits) {
-      slice.first_batch_left_out = true;
-      co_return true;
-    }
-    wanted = std::max(request.max_bytes, cut.needed);
+    wanted = std::max(
+        {request.max_bytes, record::batch_header_size, cut.needed + BatchSelection::lookahead});
   }
+}
+
+/// For a segment that gave no batch. Returns the offset at which the read continues.
+runtime::Task<Result<Offset>> LogReader::continue_after(const LogRead& request, const Span& span,
+                                                        Offset offset, Found found) {
+  const bool is_last = span.segment == files_.segments().back();
+  const bool is_expected = is_last || span.ends_at_bound || files_.may_have_gaps() ||
+                           !log::reaches(span.segment->base_offset, span.end - 1);
+  const auto range = log_.damage().range_at(offset);
+  const bool is_suspect = found != Found::nothing;
+  const bool is_known = range && range->is_missing() != is_suspect;
+  if (span.segment != examined_ && !is_known && (is_suspect || !is_expected)) {
+    CO_TRY(co_await examine(span.segment, offset, found));
+    const auto now = log_.damage().range_at(offset);
+    if (!now || now->is_missing()) co_return offset;
+    co_return fail(ErrorCode::corrupt_message, "the segment is corrupt");
+  }
+  if (is_suspect || (range && !range->is_missing())) {
+    co_return fail(ErrorCode::corrupt_message, "the segment is corrupt");
+  }
+  if (range && request.missing == MissingOffsets::fail) {
+    co_return fail(ErrorCode::corrupt_message, "records are missing from the log");
+  }
+  co_return is_last ? span.bound : span.end;
 }
 
 runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
   for (;;) {
     CO_TRY(log_.usable());
     generation_ = log_.generation();
+    examined_.reset();
     LogSlice slice;
     slice.next_offset = request.offset;
     slice.log_start = log_.log_start();
@@ -253,39 +215,22 @@ runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
       co_return fail(ErrorCode::offset_out_of_range, "the offset is outside the log's range");
     }
     const Offset bound = log_.bound_of(request.bound);
-    Offset offset = request.offset;
-    bool again = false;
-    while (offset < bound) {
-      auto span = co_await locate(offset, bound, request.bound);
-      Result<bool> done = false;
-      if (span) {
-        done = co_await read_span(request, *span, slice);
-      } else {
-        done = std::unexpected(span.error());
-      }
+    for (Offset offset = request.offset;;) {
+      if (offset >= bound) co_return slice;
+      const auto span = co_await locate(offset, bound, request.bound);
+      if (!span && !cut_meanwhile() && !look_again(span.error())) co_return failed(span.error());
+      if (!span) break;
+      const Result<Found> found = co_await read_span(request, *span, slice);
       // Cut, or retention or the cleaner took the segment: look again at what there is then.
-      again = cut_meanwhile() || (span ? span->segment->gone() : look_again(span.error()));
-      if (again) {
-        co_await await_change();
-        break;
-      }
-      if (!done && span && span->indexed && walked_whole_ != span->segment &&
-          done.error().code == ErrorCode::corrupt_message) {
-        CO_TRY(co_await distrust_index(span->segment));
-        again = true;  // at once: whoever reads may have the writer's turn (LogMove)
-        break;
-      }
-      if (!done) {
-        co_return failed(done.error());
-      }
-      if (*done) break;
-      const std::size_t next = files_.index_of(offset) + 1;
-      if (next >= files_.segments().size()) break;
-      const Offset behind = files_.segments()[next]->base_offset;
-      report_gap(*span->segment, offset, behind);
-      offset = behind;
+      if (cut_meanwhile() || span->segment->gone()) break;
+      if (!found) co_return failed(found.error());
+      if (*found == Found::batches) co_return slice;
+      const Result<Offset> next = co_await continue_after(request, *span, offset, *found);
+      if (cut_meanwhile() || (!next && look_again(next.error()))) break;
+      if (!next) co_return failed(next.error());
+      offset = *next;
     }
-    if (!again) co_return slice;
+    co_await await_change();
   }
 }
 
@@ -329,23 +274,32 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::search(
   const std::uint64_t from = indexes->offsets.lookup(near.offset).position;
   CO_TRY(auto file, co_await segment->file(files_.directory()));
   SegmentWalk walk(environment_, std::move(file), segment->base_offset, from, segment->size);
-  bool more = true;
-  while (more) {
-    while (const auto batch = walk.next()) {
-      if (batch->base_offset() >= bound) co_return std::nullopt;
-      if (batch->max_timestamp() < timestamp || batch->next_offset() <= log_.log_start()) continue;
-      CO_TRY(record::RecordReader records,
-             record::RecordReader::open(*batch, record::DecompressionLimit::stored()));
-      while (const auto record = records.next()) {
-        if (record->timestamp >= timestamp && record->offset >= log_.log_start()) {
-          if (record->offset >= bound) co_return std::nullopt;
-          co_return TimestampHit{record->timestamp, record->offset, batch->leader_epoch()};
-        }
-      }
+  const std::uint32_t patches = log_.damage().patches();
+  std::optional<TimestampHit> hit;
+  bool is_suspect = segment->damage.needs_check || segment->damage.was_indexed;
+  for (bool is_first = true; !hit; is_first = false) {
+    const Offset expected = walk.next_offset();
+    CO_TRY(const auto batch, co_await walk.next_whole());
+    if (!batch || !batch->crc_matches()) {
+      is_suspect = is_suspect || batch || !walk.is_complete();
+      break;
     }
-    CO_TRY(more, co_await walk.fill());
+    const bool follows_gap = (!is_first || from == 0) && batch->base_offset() != expected;
+    is_suspect = is_suspect || (follows_gap && !files_.may_have_gaps()) ||
+                 contradicts_epochs(log_, batch->last_offset(), batch->leader_epoch());
+    if (batch->base_offset() >= bound) break;
+    CO_TRY(hit, first_in(*batch, timestamp, log_.log_start()));
   }
-  co_return std::nullopt;
+  if (is_suspect) {
+    CO_TRY(co_await check_whole(segment));
+    if (patches != log_.damage().patches())
+      co_return fail(ErrorCode::offset_not_available, "patch");
+    if (log_.damage().has_corrupt_bytes(segment->base_offset)) {
+      co_return fail(ErrorCode::corrupt_message, "the segment is corrupt");
+    }
+  }
+  if (hit && hit->offset >= bound) co_return std::nullopt;
+  co_return hit;
 }
 
 runtime::Task<Result<std::optional<TimestampHit>>> LogReader::first_at(std::int64_t timestamp,
@@ -355,7 +309,8 @@ runtime::Task<Result<std::optional<TimestampHit>>> LogReader::first_at(std::int6
     if (segment->base_offset >= bound && segment->base_offset > log_.log_start()) break;
     if (segment->gone()) co_return fail(ErrorCode::offset_not_available, "segment was removed");
     const auto largest = co_await segment->largest_timestamp(files_.directory());
-    if (largest && (largest->timestamp < timestamp || segment->size == 0)) continue;
+    const bool is_earlier = largest && (largest->timestamp < timestamp || segment->size == 0);
+    if (is_earlier && !segment->damage.was_indexed) continue;
     auto hit = co_await search(segment, timestamp, bound);
     if (!hit || *hit) co_return hit;
   }

@@ -52,14 +52,15 @@ bool LogReader::may_leave_in_file(const LogRead& request, const Span& span, runt
   if (segment.rolled) {
     const WallTime version = file.modified();
     if (std::exchange(segment.zero_copy.version, version) != version && !MUTANT("Z2")) {
-      segment.zero_copy.verified.forget_below(segment.size);
+      segment.zero_copy.verified.forget();
     }
   }
   const std::uint64_t middle = span.from + size / 2;  // the exact range is not known yet
-  if (!segment.zero_copy.verified.covers(middle, middle + 1)) return false;
+  if (!segment.zero_copy.verified.covers(middle, middle + 1, environment_.clock.now()))
+    return false;
   if (file.is_cached(span.from, static_cast<std::size_t>(size))) return true;
   // The disk is read next, and its read-ahead brings later pages into the cache unchecked.
-  if (!MUTANT("Z3")) segment.zero_copy.verified.forget_below(segment.size);
+  if (!MUTANT("Z3")) segment.zero_copy.verified.forget();
   return false;
 }
 
@@ -103,19 +104,23 @@ runtime::Task<Result<bool>> LogReader::leave_in_file(const LogRead& request, con
   Walk walk{.file = file,
             .position = span.from,
             .next_offset = segment.base_offset,
-            .indexed = span.indexed};
+            .indexed = span.start.indexed};
+  bool skips_offsets = false;
   auto is_too_early = [&](const record::BatchView& batch, std::uint64_t) {
+    skips_offsets = batch.base_offset() > std::max(request.offset, segment.base_offset);
     return batch.next_offset() <= request.offset;
   };
   CO_TRY(const bool has_begin, co_await walk.pass(span, is_too_early));
   const std::uint64_t from = walk.position;
   if (!has_begin || from == span.to) co_return false;
+  if (skips_offsets && !files_.may_have_gaps()) co_return false;
   const std::uint64_t limit = from + std::min<std::uint64_t>(span.to - from, request.max_bytes);
   CO_TRY(const bool has_end, co_await find_end(span, limit, walk));
   const bool may_change = cut_meanwhile() || segment.gone() ||
                           segment.zero_copy.is_being_truncated ||
                           walk.next_offset > log_.high_watermark();
-  if (!has_end || may_change || !segment.zero_copy.verified.covers(from, walk.position))
+  if (!has_end || may_change ||
+      !segment.zero_copy.verified.covers(from, walk.position, environment_.clock.now()))
     co_return false;
   auto region = file.region(from, static_cast<std::size_t>(walk.position - from));
   if (!region) co_return false;

@@ -5,6 +5,7 @@
 
 #include <cairn/storage/partition_log.hpp>
 
+#include "batch_selection.hpp"
 #include "segment.hpp"
 
 namespace cairn::storage {
@@ -37,20 +38,25 @@ class LogReader {
     std::shared_ptr<Segment> segment;
     std::uint64_t from = 0;
     std::uint64_t to = 0;
-    Offset end;                  // no offset of the segment lies at or above it
-    Offset bound;                // batches at or above it are cut off
-    bool exact = false;          // `to` is the bound's position: nothing is to be cut off
-    bool ends_at_bound = false;  // and that lies before the end of the segment
-    /// Where the index said to begin: the batch there begins at or below this offset, or the index
-    /// is wrong.
-    std::optional<Offset> indexed = {};
+    Offset end;                        // no offset of the segment lies at or above it
+    Offset bound;                      // batches at or above it are cut off
+    bool exact = false;                // `to` is the bound's position: nothing is to be cut off
+    bool ends_at_bound = false;        // and that lies before the end of the segment
+    BatchSelection::Start start = {};  // of the batch at `from`
+  };
+  enum class Found : std::uint8_t {
+    batches,           // or the bound: the read is complete
+    nothing,           // the segment ends below the offset
+    suspect_batch,     // it may be corrupt
+    no_indexed_batch,  // the batch or the index is corrupt
   };
 
   bool cut_meanwhile() const { return generation_ != log_.generation(); }
-  std::unexpected<Error> damaged(Segment& segment, std::uint64_t position, Offset offset);
-  void report_gap(Segment& segment, Offset from, Offset end) const;
   runtime::Task<Result<>> find_position(Span& span, Offset offset);
-  runtime::Task<Result<>> distrust_index(std::shared_ptr<Segment> segment);
+  runtime::Task<Result<>> check_whole(std::shared_ptr<Segment> segment);
+  runtime::Task<Result<>> examine(std::shared_ptr<Segment> segment, Offset offset, Found found);
+  runtime::Task<Result<Offset>> continue_after(const LogRead& request, const Span& span,
+                                               Offset offset, Found found);
   runtime::Task<Result<Span>> locate(Offset offset, Offset bound, ReadBound kind);
   // log_read_in_file.cpp
   struct Walk;
@@ -59,14 +65,15 @@ class LogReader {
                                             runtime::File& file, LogSlice& slice);
   runtime::Task<Result<bool>> find_end(const Span& span, std::uint64_t limit, Walk& walk);
 
-  runtime::Task<Result<bool>> read_span(const LogRead& request, const Span& span, LogSlice& slice);
+  runtime::Task<Result<Found>> read_span(const LogRead& request, const Span& span, LogSlice& slice);
   runtime::Task<Result<std::optional<TimestampHit>>> search(std::shared_ptr<Segment> segment,
                                                             std::int64_t timestamp, Offset bound);
 
   PartitionLog& log_;
   Environment& environment_;
   LogFiles& files_;
-  std::shared_ptr<Segment> walked_whole_;  // its index was found wrong
+  std::shared_ptr<Segment> examined_;  // by this read, which continues at `examined_start_`
+  Position examined_start_;
   std::uint64_t generation_;
 };
 

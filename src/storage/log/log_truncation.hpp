@@ -10,7 +10,10 @@ namespace cairn::storage {
 
 class PartitionLog::Truncation {
  public:
-  explicit Truncation(PartitionLog& log) : log_(log) {}
+  explicit Truncation(PartitionLog& log) : log_(log) { log_.damage().pause(); }
+  Truncation(const Truncation&) = delete;
+  Truncation& operator=(const Truncation&) = delete;
+  ~Truncation() { log_.damage().resume(); }
 
   /// See truncate_to() and truncate_fully_and_start_at().
   runtime::Task<Result<>> to(Offset offset);

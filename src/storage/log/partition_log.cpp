@@ -37,7 +37,7 @@ PartitionLog::PartitionLog(Environment& environment, DirectoryHealth& health,
       log_start_(state.start),
       log_end_(state.end),
       recovery_point_(state.recovery_point),
-      journal_(*this, state.end),
+      journal_(*this, {recovery_point_, epochs_, durable_, flush_turn_}, state.end),
       high_watermark_(state.start),
       settlement_(state.settlement),
       durable_(state.durable) {}
@@ -109,6 +109,7 @@ void PartitionLog::set_log_start(Offset offset) {
   log_start_ = offset;
   if (high_watermark_ < offset) high_watermark_ = offset;
   epochs_.cut_below(offset);
+  damage().forget(no_offset, offset);
   producers_.on_log_start(offset);
   settlement_ = Settlement::behind;
 }

@@ -91,14 +91,16 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::rebuild_indexes(
   Segment scratch(environment_, base_offset, size);
   scratch.indexes_ = std::make_shared<SegmentIndexes>(base_offset);
   SegmentWalk walk(environment_, log_file, base_offset, 0, size);
-  bool more = true;
+  bool more = true, is_valid = true;
   while (more) {
     while (const auto batch = walk.next()) {
+      is_valid = is_valid && batch->crc_matches();
       scratch.note_batch(*batch, walk.batch_position(), default_index_interval);
     }
     CO_TRY(more, co_await walk.fill());
   }
-  walk.report_damage(path(directory, FileKind::segment));
+  damage.was_indexed = !is_valid || !walk.is_complete();
+  damage.needs_check = damage.needs_check || damage.was_indexed;
   scratch.finish_time_index();
   // The transaction index needs producer state to rebuild: recovery does that. What the file holds
   // is kept as long as it reads.
@@ -119,6 +121,18 @@ runtime::Task<Result<>> Segment::renew_indexes(const std::string& directory) {
   if (gone()) co_return replaced();
   indexes_ = std::move(fresh);
   co_return Result<>();
+}
+
+runtime::Task<Result<>> Segment::reindex_after_patch(const std::string& directory) {
+  CO_TRY(const auto before, co_await indexes(directory));
+  CO_TRY(auto fresh, co_await rebuild_indexes(directory));
+  // The active segment's latest aborts are only in memory.
+  fresh->aborted = before->aborted;
+  fresh->aborted_written = before->aborted_written;
+  max_timestamp = fresh->times.last();
+  indexes_ = std::move(fresh);
+  stale_index_files = true;
+  co_return co_await spill(directory, Durability::synced);
 }
 
 runtime::Task<Result<>> Segment::spill_one(std::string path, std::uint64_t offset, Bytes more,
@@ -219,6 +233,7 @@ void Segment::note_batch(const record::BatchView& batch, std::uint64_t position,
 }
 
 record::BatchView Segment::note_appended(std::span<const BytesView> parts, std::uint32_t interval) {
+  zero_copy.verified.note_written(size, environment_.clock.now());
   std::optional<record::BatchView> last;
   for (const BytesView part : parts) {
     record::BatchIterator batches(part);
@@ -251,7 +266,7 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
   CO_TRY(co_await log_file->sync());
   size = to;
   allocated = to;
-  if (!zero_copy.verified.was_written_here(0)) zero_copy.verified.forget_below(to);
+  zero_copy.verified.forget();
   indexes_->offsets.truncate_to(end);
   indexes_->offsets.truncate_to_position(static_cast<std::uint32_t>(to));
   indexes_->times.truncate_to(end);
@@ -316,7 +331,7 @@ runtime::Task<Result<>> Segment::detach_from_sockets(const std::string& director
   close_file();
   allocated = size;
   zero_copy.sent_to = no_offset;
-  zero_copy.verified.forget_below(size);
+  zero_copy.verified.forget();
   co_return co_await environment_.disk.sync_directory(directory);
 }
 

@@ -48,6 +48,13 @@ struct SegmentIndexes {
   }
 };
 
+struct SegmentDamage {
+  bool needs_check = false;  // it was found corrupt where the log's damage was out of reach
+  bool was_indexed = false;  // the indexes were rebuilt from corrupt bytes
+  /// If set, a truncation renames the file to its name plus this suffix instead of deleting it.
+  const char* kept_as = nullptr;
+};
+
 class Segment {
  public:
   Segment(Environment& environment, Offset base_offset, std::uint64_t size)
@@ -69,6 +76,8 @@ class Segment {
   runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> indexes(const std::string& directory);
   /// Makes them anew from the batches, whatever the files say. REQUIRES: rolled.
   runtime::Task<Result<>> renew_indexes(const std::string& directory);
+  /// The same for any segment, with its largest timestamp. REQUIRES: the writer's turn.
+  runtime::Task<Result<>> reindex_after_patch(const std::string& directory);
   bool has_indexes() const { return indexes_ != nullptr; }
   const SegmentIndexes* indexes_in_memory() const { return indexes_.get(); }
   void set_indexes(std::shared_ptr<SegmentIndexes> indexes) { indexes_ = std::move(indexes); }
@@ -137,7 +146,7 @@ class Segment {
   bool has_transaction_index = false;
   bool transactions_lost = false;  // it was damaged: PartitionLog::rebuild_aborted() is due
   std::uint32_t bytes_since_index = 0;
-  std::optional<std::uint64_t> damage_reported;  // where, so that it is said once
+  SegmentDamage damage;
   /// Ends that were cut off, and how many a sync has made durable: until they agree a power loss
   /// may bring one back.
   std::uint32_t cuts = 0, cuts_synced = 0;

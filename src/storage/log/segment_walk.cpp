@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include <cairn/base/log.hpp>
-
 namespace cairn::storage {
 
 std::optional<record::BatchView> SegmentWalk::next() {
@@ -39,7 +37,8 @@ std::optional<record::BatchView> SegmentWalk::next() {
     } else {
       ended_ = true;
     }
-    if (batch && log::check_offsets(*batch, base_, next_offset_) != log::ScanFault::none) {
+    const Offset lowest = allows_overlaps_ ? base_ : next_offset_;
+    if (batch && log::check_offsets(*batch, base_, lowest) != log::ScanFault::none) {
       ended_ = true;
       return std::nullopt;
     }
@@ -79,12 +78,6 @@ runtime::Task<Result<std::optional<record::BatchView>>> SegmentWalk::next_whole(
     batch = next();
   }
   co_return batch;
-}
-
-void SegmentWalk::report_damage(const std::string& file) const {
-  if (position_ == end_) return;
-  logging::error("corrupt segment, skipping the rest: file={} position={} of {}", file, position_,
-                 end_);
 }
 
 runtime::Task<Result<Offset>> end_of_segment(Environment& environment, std::string file,

@@ -32,6 +32,8 @@ class SegmentWalk {
 
   /// Reads as somebody far behind does: others go first, and keep the page cache.
   void read_behind() { behind_ = true; }
+  /// Returns also a batch that begins below its predecessor's end.
+  void allow_overlaps() { allows_overlaps_ = true; }
   /// What is converted goes into another file.
   void read_to_store() { converted_to_ = record::ConvertedTo::store; }
 
@@ -48,8 +50,8 @@ class SegmentWalk {
   /// Its first offset, and that behind its last.
   Offset batch_offset() const { return batch_offset_; }
   Offset next_offset() const { return next_offset_; }
-  /// After the end: says so in the log if it came before all was read.
-  void report_damage(const std::string& file) const;
+  /// After the end: false if it came before all was read.
+  bool is_complete() const { return position_ == end_; }
 
  private:
   static constexpr std::size_t chunk = std::size_t{256} << 10;
@@ -70,6 +72,7 @@ class SegmentWalk {
   std::size_t filled_ = 0;
   std::size_t wanted_ = 0;
   bool behind_ = false;
+  bool allows_overlaps_ = false;
   bool ended_ = false;
 };
 

@@ -11,29 +11,51 @@
 
 namespace cairn::storage {
 
-/// The bytes that this process wrote or scanned, and one range that reads have checksummed.
+/// The bytes that this process has just written, and one range that reads have just checksummed.
+/// Both expire, because the file or its cached pages may be corrupted at any time.
 class VerifiedBytes {
  public:
-  /// Nothing is known of the bytes below `position`; later ones are valid.
-  void forget_below(std::uint64_t position) {
-    written_from_ = position;
-    checked_from_ = checked_to_ = 0;
+  static constexpr Duration lifetime = std::chrono::seconds(1);
+
+  void forget() { *this = {}; }
+  /// Batches were appended at `position`.
+  void note_written(std::uint64_t position, Instant now) {
+    if (now + lifetime / 2 < newer_.expiry) return;
+    older_ = newer_;
+    newer_ = {.from = position, .expiry = now + lifetime};
   }
-  void note_checksummed(std::uint64_t from, std::uint64_t to) {
-    const bool touches = from <= checked_to_ && to >= checked_from_;
-    checked_from_ = touches ? std::min(from, checked_from_) : from;
-    checked_to_ = touches ? std::max(to, checked_to_) : to;
+  void note_checksummed(std::uint64_t from, std::uint64_t to, Instant now) {
+    if (now < checked_.expiry && from <= checked_to_ && to >= checked_.from) {
+      checked_.from = std::min(from, checked_.from);
+      checked_to_ = std::max(to, checked_to_);
+    } else {
+      checked_ = {.from = from, .expiry = now + lifetime};
+      checked_to_ = to;
+    }
   }
 
-  bool was_written_here(std::uint64_t position) const { return position >= written_from_; }
-  bool covers(std::uint64_t from, std::uint64_t to) const {
-    return was_written_here(from) ||
-           (from >= checked_from_ && std::min(to, written_from_) <= checked_to_);
+  bool was_just_written(std::uint64_t position, Instant now) const {
+    return position >= written_from(now);
+  }
+  bool covers(std::uint64_t from, std::uint64_t to, Instant now) const {
+    if (was_just_written(from, now)) return true;
+    return now < checked_.expiry && from >= checked_.from &&
+           std::min(to, written_from(now)) <= checked_to_;
   }
 
  private:
-  std::uint64_t written_from_ = 0;
-  std::uint64_t checked_from_ = 0;
+  struct Trusted {
+    std::uint64_t from = 0;
+    Instant expiry = Instant::min();
+  };
+
+  std::uint64_t written_from(Instant now) const {
+    if (now < older_.expiry) return older_.from;
+    return now < newer_.expiry ? newer_.from : UINT64_MAX;
+  }
+
+  Trusted older_, newer_;  // two generations, so that the tail never expires as a whole
+  Trusted checked_;
   std::uint64_t checked_to_ = 0;
 };
 

@@ -4,12 +4,14 @@
 
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/index.hpp>
+#include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/log/producer_snapshot.hpp>
 #include <cairn/storage/meta_properties.hpp>
 #include <cairn/storage/verify.hpp>
 
 #include "log/segment_walk.hpp"
+#include "recovery/loss_marker.hpp"
 #include "recovery/set_aside.hpp"
 #include "verify_segment.hpp"
 
@@ -125,6 +127,11 @@ void PartitionCheck::sort_names() {
                          snapshot;
       if (name.ends_with(unfinished_suffix)) {
         say(name, Severity::note, "is left over from an interrupted run");
+      } else if (parse_loss_marker(name)) {
+        say(name, Severity::note,
+            "records may be missing: the replica must catch up with a leader");
+      } else if (is_discarded_file(name)) {
+        say(name, Severity::note, "is kept until the replica has been rebuilt");
       } else if (!known) {
         say(name, Severity::note, "is not a known log file");
       }
@@ -461,7 +468,7 @@ runtime::Task<Result<DirectoryFindings>> verify_log_directory(Environment& envir
   co_await check.check_identity();
   for (const runtime::DirectoryEntry& entry : entries) {
     if (!entry.is_directory || entry.name == "remote-log-index-cache" ||
-        entry.name == "lost+found") {
+        entry.name == "lost+found" || entry.name == log::journal_marker) {
       continue;
     }
     const auto name = log::parse_directory_name(entry.name);

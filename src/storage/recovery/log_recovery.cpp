@@ -10,6 +10,7 @@
 #include "cleaner/cleaner_recovery.hpp"
 #include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
+#include "recovery_checks.hpp"
 
 namespace cairn::storage {
 
@@ -41,6 +42,7 @@ LogRecovery::LogRecovery(Environment& environment, OpenLog request)
 runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_directory());
   CO_TRY(co_await read_partition_metadata());
+  read_loss_marker(names_, files_.damage());
   CO_TRY(co_await read_segments());
   CO_TRY(co_await read_epochs());
   known_end_ = known_end();
@@ -62,6 +64,9 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   const bool durable = clean && found_.end > Offset(0) && !made_;
   found_.durable = {.directory = durable, .partition_metadata = durable};
   CO_TRY(check_end());
+  if (request_.journal_corrupt || known_end_ > std::max(found_.end, found_.start)) {
+    CO_TRY(co_await mark_loss(environment_.disk, request_, files_));
+  }
   if (found_.start > found_.end) co_return std::move(found_);
   epochs_.truncate_from_end(found_.end + 1);
   epochs_.truncate_from_start(found_.start);
@@ -237,7 +242,6 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       segment->created_ms = to_timestamp(status.modified);
       segment->jitter_ms = log::roll_jitter(request_.options->roll, environment_.random());
       segment->entry_synced = request_.clean_shutdown;
-      segment->zero_copy.verified.forget_below(status.size);
       segment->rolled = true;
       segment->has_transaction_index = has_file(file->offset, FileKind::transaction_index);
       files_.add(std::move(segment));
@@ -374,7 +378,7 @@ runtime::Task<Result<>> LogRecovery::rebuild_epochs() {
       CO_TRY(more, co_await walk.fill());
     }
     if (segment != files_.segments().back()) {
-      walk.report_damage(segment->path(files_.directory(), FileKind::segment));
+      segment->damage.needs_check = !walk.is_complete();
       segment->close_file();
     }
   }
@@ -423,7 +427,8 @@ runtime::Task<Result<>> LogRecovery::rebuild_missing_indexes() {
       continue;
     }
     CO_TRY(co_await segment->indexes(files_.directory()));
-    CO_TRY(co_await segment->spill(files_.directory(), Durability::synced));
+    const Result<> spilled = co_await segment->spill(files_.directory(), Durability::synced);
+    if (!spilled && !runtime::is_no_space(spilled.error())) co_return spilled;
     segment->drop_written_indexes();
   }
   co_return Result<>();

@@ -9,6 +9,7 @@
 
 #include "log/segment_walk.hpp"
 #include "log_recovery.hpp"
+#include "recovery_checks.hpp"
 #include "set_aside.hpp"
 
 namespace cairn::storage {
@@ -178,7 +179,7 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
     CO_TRY(co_await restore_times(segment, start.position));
   }
   segment->indexes_synced = false;
-  segment->zero_copy.verified.forget_below(start.position);
+  segment->max_timestamp_known = true;
   log::SegmentScan scan(segment->base_offset, next_offset_, epoch_);
   if (request_.loss != nullptr) scan.allow_no_gaps();
   CO_TRY(auto file, co_await segment->file(files_.directory()));
@@ -187,6 +188,17 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
   bool more = true;
   while (more) {
     while (const auto batch = walk.next()) {
+      const ScannedBatch scanned{*batch, walk.position(),
+                                 std::max(next_offset_, segment->base_offset), epoch_};
+      if (needs_placement_check(request_, scanned)) {
+        CO_TRY(const bool bad, co_await is_misplaced(request_, saved_epochs_, *file, scanned));
+        if (bad) {
+          CO_TRY(co_await cut(segment, walk.batch_position(), log::ScanFault::misplaced));
+          co_return false;
+        }
+      }
+      next_offset_ = scan.next_offset();
+      epoch_ = scan.epoch();
       segment->note_batch(*batch, walk.batch_position(), request_.options->index_interval_bytes);
       note_epoch(*batch);
       if (const auto aborted = found_.producers.apply(*batch)) segment->note_aborted(*aborted);
@@ -195,8 +207,6 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
     CO_TRY(more, co_await walk.fill());
   }
   next_offset_ = std::max(scan.next_offset(), next_offset_);
-  epoch_ = scan.epoch();
-  segment->max_timestamp_known = true;
   if (walk.position() == segment->size) co_return true;
   CO_TRY(co_await cut(segment, walk.position(), scan.fault()));
   co_return false;
@@ -252,13 +262,14 @@ runtime::Task<Result<>> LogRecovery::cut(std::shared_ptr<Segment> segment, std::
   const ScanFrom before{segment->base_offset, next_offset_};
   CO_TRY(const std::uint64_t sound,
          co_await find_sound_batch(environment_, file, position, segment->size, before));
-  if (request_.loss != nullptr) {
-    CO_TRY(const bool flushed, co_await was_flushed(file, position, sound, segment->size));
-    if (flushed) {
-      *request_.loss = fmt::format("{} is corrupt at byte {} (offset {}): {}", name, position,
-                                   next_offset_, log::to_string(fault));
-      co_return fail(ErrorCode::corrupt_message, "records are corrupt");
-    }
+  CO_TRY(const bool flushed, co_await was_flushed(file, position, sound, segment->size));
+  if (flushed && request_.loss != nullptr) {
+    *request_.loss = fmt::format("{} is corrupt at byte {} (offset {}): {}", name, position,
+                                 next_offset_, log::to_string(fault));
+    co_return fail(ErrorCode::corrupt_message, "records are corrupt");
+  }
+  if (flushed || fault == log::ScanFault::misplaced) {  // before the evidence is removed
+    CO_TRY(co_await mark_loss(environment_.disk, request_, files_));
   }
   if (sound < segment->size) {
     logging::error(

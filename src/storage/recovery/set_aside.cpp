@@ -12,15 +12,6 @@ namespace {
 
 constexpr std::size_t set_aside_at_once = std::size_t{1} << 20;
 
-runtime::Task<Result<std::string>> free_name(runtime::Disk& disk, std::string wanted) {
-  std::string name = wanted;
-  for (int number = 2;; ++number) {
-    CO_TRY(const runtime::FileStatus status, co_await disk.stat(name));
-    if (!status.exists) co_return name;
-    name = fmt::format("{}.{}", wanted, number);
-  }
-}
-
 runtime::Task<Result<>> copy_tail(runtime::Disk& disk, std::string file, std::uint64_t from,
                                   std::string to) {
   CO_TRY(const auto source, co_await disk.open(std::move(file), runtime::OpenMode::read));
@@ -31,6 +22,15 @@ runtime::Task<Result<>> copy_tail(runtime::Disk& disk, std::string file, std::ui
 }
 
 }  // namespace
+
+runtime::Task<Result<std::string>> free_name(runtime::Disk& disk, std::string wanted) {
+  std::string name = wanted;
+  for (int number = 2;; ++number) {
+    CO_TRY(const runtime::FileStatus status, co_await disk.stat(name));
+    if (!status.exists) co_return name;
+    name = fmt::format("{}.{}", wanted, number);
+  }
+}
 
 runtime::Task<Result<std::string>> name_for_tail(runtime::Disk& disk, std::string file,
                                                  std::uint64_t from) {

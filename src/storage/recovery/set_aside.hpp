@@ -15,6 +15,8 @@ namespace cairn::storage {
 /// by a run that was cut off.
 inline constexpr std::string_view unfinished_suffix = ".tmp";
 
+/// `wanted`, with a number behind it if that exists.
+runtime::Task<Result<std::string>> free_name(runtime::Disk& disk, std::string wanted);
 /// Where the bytes of `file` from `from` on are to lie; free now.
 runtime::Task<Result<std::string>> name_for_tail(runtime::Disk& disk, std::string file,
                                                  std::uint64_t from);

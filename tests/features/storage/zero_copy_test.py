@@ -31,6 +31,10 @@ def fill(node, topic, **settings):
 def begin_fetch(node, topic):
     """Returns once the node has begun its response, which the client does not read yet."""
     client = wire.Client(node.bootstrap, 60)
+    # Only bytes that were written or checksummed in the last second are sent from the file. Once the written ones have
+    # expired, one fetch checksums them all.
+    time.sleep(1.1)
+    assert client.fetch(topic, 0, 0, EVERYTHING)[0] == 0
     partition = struct.pack(">iqi", 0, 0, EVERYTHING)
     client.send(wire.FETCH, 4, struct.pack(">iiiib", -1, 100, 1, EVERYTHING, 0) +
                 wire.array([wire.string(topic) + wire.array([partition])]))

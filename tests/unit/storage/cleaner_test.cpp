@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/log_directories.hpp>
+#include <cairn/storage/log_verification.hpp>
 
 #include "cleaner_stage.hpp"
 #include "cleaning_model.hpp"
@@ -411,6 +412,22 @@ TEST(Cleaner, sets_a_damaged_log_aside_and_goes_on_with_others_L33) {
   EXPECT_EQ(bad->segment_count(), 4);
   EXPECT_EQ(cluster.cleaner().uncleanable_count(), 1);
   EXPECT_EQ(cluster.metric("kafka_log_logcleanermanager_uncleanable_partitions_count"), 1);
+}
+
+TEST(Cleaner, records_corruption_and_retries_the_log_after_its_repair) {
+  Cluster cluster;
+  const auto log = cluster.log("one");
+  fill(cluster.stage, log);
+  const std::string file = "/data/one-0/00000000000000000002.log";
+  cluster.stage.machine().flip_bit(file, 70, 0);
+  EXPECT_TRUE(cluster.clean_one());
+  EXPECT_EQ(log->damage().first_corrupt(), Offset(2));
+  EXPECT_FALSE(cluster.clean_one());
+  cluster.stage.machine().flip_bit(file, 70, 0);
+  ASSERT_TRUE(cluster.stage.run(verify_batches(*log, Offset(2), 1)));
+  EXPECT_TRUE(cluster.clean_one());
+  EXPECT_EQ(log->clean_point(), Offset(6));
+  EXPECT_EQ(cluster.cleaner().uncleanable_count(), 0);
 }
 
 }  // namespace

@@ -115,7 +115,7 @@ TEST_F(ZeroCopyTest, a_rolled_segment_that_was_modified_is_checksummed_again) {
   commit(60);
   ASSERT_TRUE(stage.run(log().roll()));
   ASSERT_TRUE(stays_in_file(0));
-  stage.world().run_for(1s);
+  stage.world().run_for(100ms);  // the bytes are still trusted
   corrupt_the_first_batch();
   ASSERT_TRUE(stage.run(
       stage.process().disk().set_modified(first_segment, stage.process().clock().wall())));

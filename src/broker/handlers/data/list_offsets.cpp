@@ -6,6 +6,7 @@
 #include <set>
 
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/partition/repairs.hpp>
 
 #include "data.hpp"
 
@@ -78,7 +79,9 @@ runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition
   const auto found = timestamp == max_timestamp
                          ? co_await partition->log().offset_of_max_timestamp()
                          : co_await partition->log().offset_for_timestamp(timestamp, bound);
-  CO_TRY(auto hit, found);
+  if (!found)
+    co_return std::unexpected(partition::read_error_for_client(*partition, found.error()));
+  const std::optional<TimestampHit>& hit = *found;
   if (hit && hit->offset < partition->log().bound_of(bound)) co_return *hit;
   // Nothing is certain while "latest" has no answer: a consumer could go back (L11).
   CO_TRY(latest_before);

@@ -5,6 +5,7 @@
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/partition/repairs.hpp>
 
 #include "near_replica.hpp"
 
@@ -142,9 +143,13 @@ runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_
        .max_bytes = static_cast<std::size_t>(most),
        .bound = MUTANT("L14") && one.at_end ? ReadBound::log_end : bound_,
        .first_batch = first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
-       .may_stay_in_file = context_.resources.sends_files});
+       .may_stay_in_file = context_.resources.sends_files,
+       // A replica that repairs itself asks which offsets exist.
+       .missing = replica_ == partition::debugging_replica_id
+                      ? storage::MissingOffsets::skip
+                      : partition::missing_offsets_for_client(*one.partition)});
   if (!slice) {
-    one.error = slice.error();
+    one.error = partition::read_error_for_client(*one.partition, slice.error());
     co_return;
   }
   data.high_watermark = slice->high_watermark.value();

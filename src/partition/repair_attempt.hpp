@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// One attempt to repair a replica: fetches the offsets of its corrupt ranges from the other
+// replicas, and patches them or finds that the replica must be rebuilt. Each replica may have other
+// corrupt batches, so a patch may combine several. Owner: Repairs, in a task's frame; close() ends
+// it.
+#pragma once
+
+#include <variant>
+#include <vector>
+
+#include <cairn/partition/repairs.hpp>
+#include <cairn/storage/log_patch.hpp>
+#include <cairn/transport/peer.hpp>
+
+namespace cairn::partition {
+
+class RepairAttempt {
+ public:
+  struct Patched {
+    Offset next;  // a large range is patched in several steps
+  };
+  /// The range is valid by now, or it is a gap that the other replicas have too.
+  struct NotCorrupt {};
+  struct NeedsRebuild {
+    Offset from;
+  };
+  using Outcome = std::variant<Patched, NotCorrupt, NeedsRebuild>;
+
+  RepairAttempt(runtime::Shard& shard, runtime::Network& network,
+                const config::ServerConfig& config, const metadata::Image& image,
+                Partition& partition);
+
+  /// Repairs the range that holds `offset`.
+  runtime::Task<Result<Outcome>> repair(Offset offset);
+  runtime::Task<> close();
+
+ private:
+  struct Source {
+    std::unique_ptr<transport::Peer> peer;  // null: it has no address, or was unreachable
+    bool is_in_sync = false;
+  };
+
+  runtime::Task<Result<Outcome>> patch(storage::CorruptRange range);
+  runtime::Task<Result<Outcome>> compare_gap(storage::CorruptRange range);
+  runtime::Task<Result<Bytes>> fetch(Source& source, Offset offset);
+  NeedsRebuild rebuild_from(Offset offset) const;
+
+  runtime::Shard& shard_;
+  Partition& partition_;
+  storage::PartitionLog& log_;
+  std::int16_t version_;
+  std::vector<Source> sources_;  // the leader, the ISR, the others
+};
+
+}  // namespace cairn::partition

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decisions of a recovery that need no scan state: whether the log has lost records, and whether a
+// batch with a valid checksum has a corrupt base offset or leader epoch.
+#pragma once
+
+#include <set>
+
+#include <cairn/storage/log_files.hpp>
+#include <cairn/storage/log_operations.hpp>
+
+#include "log/segment.hpp"
+
+namespace cairn::storage {
+
+/// Takes over a loss that an earlier process has marked.
+void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage& damage);
+/// Does nothing for the metadata log or an only copy, which no other replica can replace.
+runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, LogFiles& files);
+
+/// A batch that a scan has read, with what came before it.
+struct ScannedBatch {
+  record::BatchView batch;
+  std::uint64_t end = 0;  // its end position in the segment
+  Offset expected;        // the end of its predecessor
+  Epoch previous_epoch;
+};
+
+/// Whether the batch raises the epoch or follows a gap, as a flipped bit would make it do.
+bool needs_placement_check(const OpenLog& request, const ScannedBatch& scanned);
+/// Whether the next batch, or what the checkpoints say, shows that the offset or epoch is corrupt.
+/// Such a batch would make the log look more complete than the other replicas.
+runtime::Task<Result<bool>> is_misplaced(const OpenLog& request, const log::EpochCache& saved,
+                                         runtime::File& file, ScannedBatch scanned);
+
+}  // namespace cairn::storage

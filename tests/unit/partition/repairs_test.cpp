@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+// A replica repairs its log from other brokers, which the test plays on the simulated network.
+#include <set>
+
+#include <cairn/partition/repairs.hpp>
+#include <cairn/protocol/messages/fetch.hpp>
+#include <cairn/transport/peer.hpp>
+
+#include "../storage/corruption_stage.hpp"
+
+namespace cairn::partition::repairs_test {
+
+using namespace std::chrono_literals;
+using runtime::Task;
+using storage::testing::CorruptibleLog;
+
+/// Serves one batch of a CorruptibleLog for each Fetch.
+struct OtherReplica {
+  protocol::FetchResponse fetch(const protocol::FetchRequest& request) {
+    ++fetches;
+    EXPECT_EQ(request.replica_id, debugging_replica_id);
+    auto number = static_cast<int>(request.topics.at(0).partitions.at(0).fetch_offset / 2);
+    while (missing.contains(number)) ++number;
+    protocol::FetchResponse response;
+    auto& served = response.responses.emplace_back().partitions.emplace_back();
+    if (corrupt.contains(number)) {
+      served.error_code = ErrorCode::kafka_storage_error;
+    } else {
+      served.records = protocol::Records::owning(CorruptibleLog::batch(number, fill));
+    }
+    return response;
+  }
+
+  Bytes respond(BytesView frame) {
+    protocol::Reader reader(frame);
+    const auto header = protocol::read_request_header(reader).value();
+    const std::int16_t version = header.request_api_version;
+    const auto key = static_cast<protocol::ApiKey>(header.request_api_key);
+    Bytes reply(4);
+    store_big_endian<std::int32_t>(reply.data(), header.correlation_id);
+    if (key == protocol::FetchRequest::api_key) {
+      reply.push_back(std::byte{0});  // no tagged fields
+      const BytesView body = reader.rest();
+      append(reply,
+             protocol::encode(
+                 fetch(protocol::decode<protocol::FetchRequest>(body, version).value()), version));
+    } else {
+      protocol::ApiVersionsResponse versions;
+      versions.api_keys.push_back({.api_key = 1, .min_version = 4, .max_version = 18});
+      append(reply, protocol::encode(versions, version));
+    }
+    return reply;
+  }
+
+  Task<> serve(runtime::Network& network, runtime::Endpoint at) {
+    const auto listener = co_await network.listen(std::move(at));
+    for (;;) {
+      const auto stream = co_await listener.value()->accept();
+      if (!stream) co_return;
+      co_await serve_connection(**stream);
+    }
+  }
+
+  Task<> serve_connection(runtime::Stream& stream) {
+    transport::FrameBuffer frames(std::size_t{1} << 20);
+    for (;;) {
+      const auto got = co_await stream.read_some(frames.space());
+      if (!got || *got == 0) co_return;
+      frames.filled(*got);
+      while (const auto frame = frames.next().value()) {
+        const Bytes reply = respond(frame->bytes);
+        Bytes length(4);
+        store_big_endian<std::int32_t>(length.data(), static_cast<std::int32_t>(reply.size()));
+        const BytesView parts[] = {length, reply};
+        if (!co_await stream.write(parts)) co_return;
+      }
+    }
+  }
+
+  std::set<int> corrupt, missing;  // numbers of batches
+  char fill = 'v';
+  int fetches = 0;
+};
+
+/// The other replicas outlive the simulated world, whose tasks refer to them.
+struct OtherReplicas {
+  OtherReplica leader, follower;
+};
+
+class RepairsTest : public ::testing::Test, protected OtherReplicas, protected CorruptibleLog {
+ protected:
+  void TearDown() override {
+    if (!repairs) return;
+    stage.run(repairs->stop());
+    stage.run(partition->stop());
+  }
+
+  /// This is broker 1, and broker 2 leads.
+  void start(std::vector<BrokerId> replicas = {BrokerId(1), BrokerId(2), BrokerId(3)}) {
+    config.node_id = BrokerId(1);
+    partition = std::make_shared<Partition>(stage.process().shard(), Uuid{77, 78}, stage.log());
+    repairs =
+        std::make_unique<Repairs>(stage.process().shard(), stage.process().network(), config,
+                                  [this](const std::shared_ptr<Partition>& which, Offset from) {
+                                    rebuilt_from.push_back(from);
+                                    return which->log().discard_from(from);
+                                  });
+    stage.environment().on_corruption = [this](storage::PartitionLog&) {
+      repairs->submit(partition);
+    };
+    for (const auto& [host, replica] : {std::pair("b2", &leader), std::pair("b3", &follower)}) {
+      world::Process& process = stage.world().start(host);
+      process.shard().tasks().spawn(replica->serve(process.network(), {host, 9092}));
+    }
+    stage.world().run_for(10ms);
+    assign(std::move(replicas));
+  }
+  void assign(std::vector<BrokerId> replicas) {
+    auto image = std::make_shared<metadata::Image>();
+    for (const BrokerId id : replicas) {
+      metadata::Broker broker;
+      broker.id = id;
+      broker.endpoints = {{.listener = config.inter_broker_listener_name,
+                           .host = fmt::format("b{}", id),
+                           .port = 9092}};
+      image->brokers.set(id, broker);
+    }
+    metadata::Partition state;
+    state.replicas = state.isr = std::move(replicas);
+    state.leader = BrokerId(2);
+    auto topic = std::make_shared<metadata::Topic>();
+    topic->partitions.set(PartitionIndex(0), state);
+    image->topics.set(partition->topic_id(), topic);
+    repairs->adopt(image);
+  }
+  void scrub_and_wait() {
+    scrub();
+    stage.world().run_for(30s);
+  }
+  double metric(std::string_view name, const Labels& labels = {}) {
+    for (const Sample& sample : stage.process().shard().metrics().samples()) {
+      if (sample.name == name && sample.labels == labels) return sample.value;
+    }
+    return -1;
+  }
+  double counted(const char* result) {
+    return metric("cairn_log_repairs_total", {{"result", result}});
+  }
+
+  config::ServerConfig config{};
+  std::shared_ptr<Partition> partition;
+  std::unique_ptr<Repairs> repairs;
+  std::vector<Offset> rebuilt_from;
+};
+
+TEST_F(RepairsTest, patches_from_replicas_that_have_other_corrupt_batches) {
+  fill();
+  start();
+  leader.corrupt = {2};
+  follower.corrupt = {1, 9};
+  for (const int number : {1, 2, 9}) flip(number);
+  scrub_and_wait();
+  EXPECT_EQ(served(), batches(0, 12));
+  EXPECT_TRUE(rebuilt_from.empty());
+  EXPECT_EQ(follower.fetches, 1) << "the leader is asked first";
+  EXPECT_EQ(metric("cairn_log_corrupt_batches_total"), 2);
+  EXPECT_EQ(counted("patched"), 2);
+  EXPECT_EQ(metric("cairn_log_corrupt_replicas"), 0);
+}
+
+TEST_F(RepairsTest, discards_nothing_and_retries_while_no_replica_has_the_batch) {
+  fill();
+  start();
+  leader.corrupt = follower.corrupt = {5};
+  flip(5);
+  scrub_and_wait();
+  EXPECT_TRUE(rebuilt_from.empty());
+  EXPECT_GT(counted("failed"), 1);
+  EXPECT_LT(leader.fetches, 15);
+  EXPECT_EQ(metric("cairn_log_corrupt_replicas"), 1);
+  follower.corrupt.clear();
+  stage.world().run_for(30s);
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
+TEST_F(RepairsTest, rebuilds_a_differently_compacted_log_from_its_start_D7) {
+  stage.options.cleaning.compact = true;
+  fill();
+  start();
+  leader.fill = follower.fill = 'x';
+  flip(5);
+  scrub_and_wait();
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(0)});
+  EXPECT_EQ(counted("rebuilt"), 1);
+}
+
+TEST_F(RepairsTest, rebuilds_from_missing_offsets_that_an_in_sync_replica_has) {
+  fill();
+  shorten_first_segment();
+  start();
+  leader.missing = {3};
+  scrub_and_wait();
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(6)});
+}
+
+TEST_F(RepairsTest, accepts_a_gap_that_all_replicas_have) {
+  fill();
+  shorten_first_segment();
+  start();
+  leader.missing = follower.missing = {3};
+  scrub_and_wait();
+  EXPECT_TRUE(rebuilt_from.empty());
+  EXPECT_TRUE(scrub().empty());
+}
+
+TEST_F(RepairsTest, an_only_replica_is_repaired_once_it_has_others) {
+  fill();
+  start({BrokerId(1)});
+  flip(5);
+  scrub_and_wait();
+  EXPECT_EQ(counted("failed"), 0);
+  EXPECT_EQ(metric("cairn_log_corrupt_replicas"), 1);
+  assign({BrokerId(1), BrokerId(2)});
+  stage.world().run_for(30s);
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
+TEST_F(RepairsTest, clients_get_a_retriable_error_unless_the_replica_is_the_only_one) {
+  fill();
+  start();
+  const Error corrupt{ErrorCode::corrupt_message, "corrupt"};
+  const BrokerId self(1);
+  ASSERT_TRUE(stage.run(partition->lead({.self = self,
+                                         .leader_epoch = Epoch(5),
+                                         .partition_epoch = 1,
+                                         .replicas = {self},
+                                         .isr = {self}})));
+  EXPECT_EQ(read_error_for_client(*partition, corrupt).code, ErrorCode::corrupt_message);
+  EXPECT_EQ(missing_offsets_for_client(*partition), storage::MissingOffsets::skip);
+  ASSERT_TRUE(stage.run(partition->lead({.self = self,
+                                         .leader_epoch = Epoch(6),
+                                         .partition_epoch = 2,
+                                         .replicas = {self, BrokerId(2)},
+                                         .isr = {self}})));
+  EXPECT_EQ(read_error_for_client(*partition, corrupt).code, ErrorCode::kafka_storage_error);
+  EXPECT_EQ(missing_offsets_for_client(*partition), storage::MissingOffsets::fail);
+}
+
+}  // namespace cairn::partition::repairs_test

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+// A log remembers that it may lack records, and keeps the committed bytes that it truncates.
+#include <cairn/record/control.hpp>
+
+#include "corruption_stage.hpp"
+
+namespace cairn::storage::testing::loss_marker_test {
+
+class LossMarkerTest : public ::testing::Test, protected CorruptibleLog {
+ protected:
+  void TearDown() override { stage.machine().faults() = {}; }
+
+  /// As after a crash with these offsets in the checkpoints.
+  OpenLog checkpointed(std::int64_t offset) const {
+    OpenLog request = stage.request();
+    request.recovery_point = request.high_watermark = Offset(offset);
+    return request;
+  }
+  void restart(OpenLog request) {
+    stage.crash();
+    stage.boot();
+    stage.log() =
+        stage.run(PartitionLog::open(stage.environment(), stage.health(), std::move(request)))
+            .value();
+  }
+  std::optional<Bytes> content(const std::string& path) { return stage.machine().content(path); }
+};
+
+TEST_F(LossMarkerTest, a_log_that_ends_early_has_a_loss_until_it_is_cleared_D8) {
+  fill();
+  flip(11);
+  restart(checkpointed(24));
+  EXPECT_EQ(log().log_end(), Offset(22));
+  EXPECT_EQ(log().damage().loss(), Offset(24));
+  restart(checkpointed(22));
+  EXPECT_EQ(log().damage().loss(), Offset(24));
+  ASSERT_TRUE(stage.run(log().clear_loss()));
+  restart(checkpointed(22));
+  EXPECT_EQ(log().damage().loss(), std::nullopt);
+}
+
+TEST_F(LossMarkerTest, corruption_before_valid_batches_is_a_loss_without_a_checkpoint_D8) {
+  fill();
+  flip(9);
+  restart(checkpointed(0));
+  EXPECT_EQ(log().damage().loss(), Offset(0));
+}
+
+TEST_F(LossMarkerTest, a_torn_tail_is_no_loss) {
+  fill();
+  Bytes torn = batches(8, 13);
+  torn.resize(torn.size() - 50);
+  stage.machine().damage(file_of(8), torn);
+  restart(checkpointed(24));
+  EXPECT_EQ(log().log_end(), Offset(24));
+  EXPECT_EQ(log().damage().loss(), std::nullopt);
+}
+
+TEST_F(LossMarkerTest, a_corrupt_journal_is_a_loss_except_for_an_only_copy_or_the_metadata_D8) {
+  fill();
+  OpenLog request = checkpointed(24);
+  request.journal_corrupt = true;
+  OpenLog only_copy = request, metadata = request;
+  only_copy.only_copy = true;
+  metadata.partition.topic = log::metadata_topic_name;
+  for (const OpenLog& exempt : {only_copy, metadata}) {
+    restart(exempt);
+    EXPECT_EQ(log().damage().loss(), std::nullopt);
+  }
+  restart(request);
+  EXPECT_EQ(log().damage().loss(), Offset(24));
+}
+
+// Otherwise the log would look more complete than those of the other replicas.
+TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_offset_or_epoch) {
+  fill();
+  for (const int number : {9, 11}) {
+    for (const std::size_t byte :
+         {record::layout::base_offset + 6, record::layout::leader_epoch + 2}) {
+      SCOPED_TRACE(fmt::format("batch {}, byte {}", number, byte));
+      flip(number, byte);
+      restart(checkpointed(24));
+      ASSERT_EQ(log().log_end(), Offset(2 * number));
+      EXPECT_EQ(log().epochs().latest()->epoch, Epoch(4));
+      EXPECT_EQ(log().damage().loss(), Offset(24));
+      const Bytes rest = batches(number, 12);
+      ASSERT_TRUE(stage.run(log().append_as_follower(rest)));
+      ASSERT_TRUE(stage.run(log().flush()));
+      ASSERT_TRUE(stage.run(log().clear_loss()));
+    }
+  }
+}
+
+TEST_F(LossMarkerTest, a_copy_for_a_move_takes_over_the_loss) {
+  fill();
+  ASSERT_TRUE(stage.run(log().discard_from(Offset(0))));
+  OpenLog beside = stage.request();
+  beside.directory = "/data/copy";
+  const auto copy =
+      stage.run(PartitionLog::open(stage.environment(), stage.health(), beside)).value();
+  ASSERT_TRUE(stage.run(copy->become_copy_of(log())));
+  EXPECT_TRUE(content("/data/copy/00000000000000000024.loss"));
+}
+
+TEST_F(LossMarkerTest, discarded_bytes_are_kept_until_the_loss_is_cleared) {
+  fill();
+  flip(5, record::layout::magic, 6);
+  const Bytes corrupt = content(file_of(5)).value();
+  const std::string tail = fmt::format("{}.discarded-at-{}", file_of(5), batch_size());
+  ASSERT_TRUE(stage.run(log().discard_from(Offset(10))));
+  EXPECT_EQ(log().damage().first_corrupt(), std::nullopt);
+  restart(checkpointed(0));
+  EXPECT_EQ(log().damage().loss(), Offset(24));
+  EXPECT_EQ(served(), batches(0, 5));
+  EXPECT_EQ(content(tail), to_bytes(BytesView(corrupt).subspan(batch_size())));
+  EXPECT_EQ(content(file_of(8) + ".discarded"), batches(8, 12));
+  ASSERT_TRUE(stage.run(log().clear_loss()));
+  EXPECT_FALSE(content(tail));
+  EXPECT_FALSE(content(file_of(8) + ".discarded"));
+}
+
+TEST_F(LossMarkerTest, discarding_everything_restarts_the_log_at_its_start) {
+  fill();
+  ASSERT_TRUE(stage.run(log().advance_log_start(Offset(4))));
+  ASSERT_TRUE(stage.run(log().discard_from(Offset(2))));
+  EXPECT_EQ(log().log_start(), Offset(4));
+  EXPECT_EQ(log().log_end(), Offset(4));
+  EXPECT_EQ(content(file_of(0) + ".discarded"), batches(0, 4));
+}
+
+TEST_F(LossMarkerTest, nothing_is_discarded_or_saved_without_space) {
+  fill();
+  stage.machine().faults().space = stage.machine().used() + 100;
+  const auto discarded = stage.run(log().discard_from(Offset(10)));
+  ASSERT_TRUE(!discarded && runtime::is_no_space(discarded.error()));
+  const auto saved = stage.run(log().save_from(Offset(10)));
+  ASSERT_TRUE(!saved && runtime::is_no_space(saved.error()));
+  EXPECT_EQ(log().damage().loss(), std::nullopt);
+  EXPECT_FALSE(stage.exists("00000000000000000024.loss"));
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
+TEST_F(LossMarkerTest, saved_bytes_outlive_the_truncation) {
+  fill();
+  const std::string first = stage.run(log().save_from(Offset(10))).value();
+  EXPECT_EQ(served(), batches(0, 12));
+  ASSERT_TRUE(stage.run(log().truncate_to(Offset(10))));
+  restart(checkpointed(0));
+  EXPECT_EQ(content(first), batches(5, 8));
+  EXPECT_EQ(content(file_of(8) + ".damaged"), batches(8, 12));
+  EXPECT_EQ(log().damage().loss(), std::nullopt);
+}
+
+TEST(ReplicationReserve, replicated_records_use_half_of_it_and_markers_the_rest) {
+  Stage stage;
+  stage.limits = {.reserved_space = 200'000, .reserved_part = 1};
+  stage.kill();
+  stage.boot();
+  ASSERT_TRUE(stage.open());
+  const auto replicate = [&](Bytes batch) {
+    record::stamp_base_offset(batch, stage.log()->log_end());
+    record::stamp_leader_epoch(batch, Epoch(1));
+    return stage.run(stage.log()->append_as_follower(batch));
+  };
+  stage.machine().faults().space = stage.machine().used() + 200'000;
+  ASSERT_TRUE(replicate(make_batch({.value_size = 80'000})));
+  const auto rejected = replicate(make_batch({.value_size = 40'000}));
+  ASSERT_TRUE(!rejected && runtime::is_no_space(rejected.error()));
+  EXPECT_TRUE(stage.health().refuses_clients());
+  stage.machine().faults().space = stage.machine().used() + 50'000;
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(replicate(record::build_marker_batch({record::ControlType::commit, 1},
+                                                     ProducerId(5), ProducerEpoch(0), 1'000)));
+  }
+}
+
+}  // namespace cairn::storage::testing::loss_marker_test
