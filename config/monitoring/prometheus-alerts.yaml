@@ -94,6 +94,42 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects produce requests because {{ $labels.dir }} is full."
           action: "Free disk space. Run: cairn doctor"
+      - alert: CairnDiskFullSoon
+        expr: cairn_log_directory_seconds_until_full < 3600
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.dir }} on {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}."
+          action: "Free disk space, or enlarge the disk. Run: cairn doctor"
+      - alert: CairnDiskStalled
+        expr: cairn_log_directory_state{state="stalled"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.dir }} on {{ $labels.instance }} does not respond."
+          action: "Check the device and the kernel's log. Run: cairn doctor"
+      - alert: CairnDiskSlow
+        expr: cairn_log_directory_state{state="slow"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.dir }} on {{ $labels.instance }} flushes much more slowly than the others."
+          action: "Check the device and its I/O limits. Run: cairn doctor"
+      - alert: CairnReplicasCorrupt
+        expr: cairn_log_corrupt_replicas > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} corrupt replicas that are not repaired."
+          action: "Run: cairn doctor"
+      # The second operand covers a truncation before the first scrape of a restarted node.
+      - alert: CairnCommittedRecordsTruncated
+        expr: >-
+          increase(cairn_replica_committed_truncations_total[10m]) > 0
+          or (cairn_replica_committed_truncations_total > 0 and on (job, instance) time() - process_start_time_seconds < 600)
+        labels: {severity: critical}
+        annotations:
+          summary: "A follower on {{ $labels.instance }} has truncated committed records."
+          action: "The finding names the file with the saved records. Run: cairn doctor"
       - alert: CairnLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: {severity: critical}

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The overview, findings, events and brokers.
+#include <cairn/base/event_codes.hpp>
 #include <cairn/config/option.hpp>
 
 #include "api.hpp"
@@ -13,7 +14,8 @@ constexpr std::size_t most_findings = 100;
 
 /// A few fetches fail whenever a topic is created or a leader changes.
 bool is_brief_fetch_failure(const ReportedEvent& event) {
-  return event.kind == EventKind::replication && event.last - event.first < std::chrono::seconds(2);
+  return event.code == event_code::fetch_failed &&
+         event.last - event.first < std::chrono::seconds(2);
 }
 
 void write_event(Json& json, const ReportedEvent& event) {
@@ -129,6 +131,9 @@ void write_broker(Json& json, const Facts& facts, const client::BrokerNode& brok
     write_exact(json, "total_bytes", directory.total_bytes);
     write_exact(json, "usable_bytes", directory.usable_bytes);
     write_exact(json, "log_bytes", directory.log_bytes);
+    const status::Directory* const health = known.health_of(directory.path);
+    write_text(json, "health", health == nullptr ? "" : to_string(health->state));
+    write_id(json, "seconds_until_full", health == nullptr ? -1 : health->seconds_left);
     json.end_object();
   }
   json.end_array().end_object();

@@ -36,6 +36,10 @@ void add_no_controller(Examination& exam, const Problem& problem) {
 /// The problems of nodes that `cairn cluster health` reports too.
 void add_node_problem(Examination& exam, const Problem& problem) {
   using enum Problem::Kind;
+  const bool follows_from_stall = problem.kind == lagging_voter || problem.kind == fenced_broker ||
+                                  problem.kind == silent_broker;
+  if (follows_from_stall && exam.storage.find(problem.node, log::DiskState::stalled) != nullptr)
+    return;
   Finding finding{.subject = broker_subject(problem.node),
                   .summary = problem.subject + " " + problem.what,
                   .next_command = "cairn cluster quorum"};

@@ -48,13 +48,17 @@ void explain_usage(const Facts& facts, BrokerId id, const DirectoryFacts& direct
   finding.evidence.push_back(fmt::format("logs take {} of the {} in use",
                                          human_bytes(static_cast<double>(directory.log_bytes)),
                                          human_bytes(static_cast<double>(used))));
-  if (grows) {
+  const status::Directory* const health = facts.broker(id)->health_of(directory.path);
+  // The broker's own estimate covers a longer time, and all files on the disk.
+  if (grows && (health == nullptr || !health->is_filling())) {
     constexpr double longest_s = 1e9;
     const double seconds =
         std::min(static_cast<double>(directory.usable_bytes) / facts.rate(total_growth), longest_s);
     finding.evidence.push_back(
         "at this rate, the disk is full in " +
         human_duration(std::chrono::seconds(static_cast<std::int64_t>(seconds))));
+  }
+  if (grows) {
     finding.cause = fmt::format("the logs grow, most of all {}", fmt::join(parts, ", "));
   } else if (parts.empty() || directory.log_bytes < used / 2) {
     finding.cause = "files other than this directory's logs take most of the disk";
@@ -127,7 +131,9 @@ void examine_directory(Examination& exam, BrokerId id, const DirectoryFacts& dir
                      .next_command = "cairn cluster health"});
   }
   const bool is_full = exam.facts.broker(id)->is_full(directory.path);
-  if (!is_full && !directory.is_low()) return;
+  const status::Directory* const health = exam.facts.broker(id)->health_of(directory.path);
+  const bool is_filling = !is_full && health != nullptr && health->is_filling();
+  if (!is_full && !is_filling && !directory.is_low()) return;
   Finding finding{
       .code = is_full ? Code::disk_full : Code::disk_filling,
       .subject = broker_subject(id),
@@ -137,8 +143,17 @@ void examine_directory(Examination& exam, BrokerId id, const DirectoryFacts& dir
                                        human_bytes(static_cast<double>(directory.total_bytes))),
       .next_command = "cairn topic list"};
   explain_usage(exam.facts, id, directory, finding);
+  if (is_filling) {
+    finding.summary = fmt::format("{} is filling: {}", name, describe_space(*health));
+    finding.evidence.push_back("at this rate, the disk is full in " +
+                               human_duration(std::chrono::seconds(health->seconds_left)));
+  }
   if (!finding.related.empty())
     finding.next_command = command_on("cairn config get topic", finding.related.front().topic());
+  if (health != nullptr && health->state == log::DiskState::full) {
+    explain_disk_fault(exam, *health, finding);
+    finding.cause += "; free space, or enlarge the disk";
+  }
   const std::string_view subject = exam.question.subject.topic();
   const auto holds = [subject](const auto& log) { return log.first.topic == subject; };
   if (is_full && std::ranges::any_of(directory.sizes, holds))

@@ -32,7 +32,27 @@ std::string describe_replicas(const ReportedEvent& event) {
   if (event.code == event_code::leader_elected) text = "broker {} became the leader of {}";
   if (event.code == event_code::leader_lost)
     text = "broker {} stopped leading {}, and no other replica was eligible";
-  return fmt::format(fmt::runtime(text), event.broker, where);
+  const std::string sentence = fmt::format(fmt::runtime(text), event.broker, where);
+  return event.topic.empty() || event.detail.empty() ? sentence : sentence + ": " + event.detail;
+}
+
+std::string describe_replication(const ReportedEvent& event) {
+  constexpr std::pair<std::string_view, const char*> texts[] = {
+      {event_code::corruption_found, "broker {} found corrupt records in {}"},
+      {event_code::replica_repaired, "broker {} repaired its replica of {}"},
+      {event_code::repair_failed, "broker {} failed to repair its replica of {}"},
+      {event_code::records_lost, "broker {} may have lost records of {}"},
+      {event_code::committed_truncated, "broker {} truncated committed records of {}"},
+      {event_code::epoch_behind_log,
+       "broker {} does not serve {}, whose log is newer than the metadata"}};
+  for (const auto& [code, text] : texts) {
+    if (event.code != code) continue;
+    const std::string sentence =
+        fmt::format(fmt::runtime(text), event.reported_by, partitions_of_event(event));
+    return event.detail.empty() ? sentence : sentence + ": " + event.detail;
+  }
+  return fmt::format("broker {} failed to replicate {}from broker {}: {}", event.reported_by,
+                     event.topic.empty() ? "" : event.topic + " ", event.broker, event.detail);
 }
 
 std::string describe_node(const ReportedEvent& event) {
@@ -121,8 +141,7 @@ std::string describe(const ReportedEvent& event) {
       return fmt::format("{} took over transactional ID {} in {}", client, event.transactional_id,
                          event.detail);
     case EventKind::replication:
-      return fmt::format("broker {} failed to replicate {}from broker {}: {}", broker,
-                         event.topic.empty() ? "" : event.topic + " ", event.broker, event.detail);
+      return describe_replication(event);
     case EventKind::node:
       break;
   }

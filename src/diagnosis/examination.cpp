@@ -34,6 +34,32 @@ bool Examination::is_fenced(BrokerId id) const {
   return std::ranges::count(facts.status.cluster.brokers, id, &client::BrokerNode::id) == 0;
 }
 
+const status::Directory* Examination::disk_fault(BrokerId id,
+                                                 const TopicPartition& partition) const {
+  // A broker with a stalled disk withdraws from all its partitions.
+  if (const auto* stalled = storage.find(id, log::DiskState::stalled)) return stalled;
+  for (const status::Directory& directory : storage.directories) {
+    if (directory.state == log::DiskState::healthy || directory.broker != id) continue;
+    if (may_hold(directory, partition)) return &directory;
+  }
+  return nullptr;
+}
+
+bool Examination::may_hold(const status::Directory& directory,
+                           const TopicPartition& partition) const {
+  if (!directory.holds_partitions) return false;
+  const BrokerFacts* const broker = facts.broker(directory.broker);
+  if (broker == nullptr || broker->directories.size() < 2) return true;
+  const auto found = std::ranges::find(broker->directories, directory.path, &DirectoryFacts::path);
+  return found == broker->directories.end() || found->sizes.contains(partition);
+}
+
+StorageStatus storage_of(const Facts& facts) {
+  std::map<BrokerId, const status::Report*> reports;
+  for (const auto& [id, broker] : facts.brokers) reports[id] = &broker.report;
+  return merge_storage(facts.status.cluster, reports);
+}
+
 std::optional<std::int64_t> throttle_of(const Facts& facts, std::span<const BrokerId> brokers) {
   std::int64_t lowest = INT64_MAX;
   for (const BrokerId id : brokers) {
@@ -87,6 +113,16 @@ std::string partition_names(std::span<const TopicPartition> partitions) {
   }
   return fmt::format("{} and {} more partitions", fmt::join(partitions.first(most_named), ", "),
                      human_count(static_cast<std::int64_t>(partitions.size() - most_named)));
+}
+
+void put_user_topics_first(std::vector<TopicPartition>& partitions) {
+  std::ranges::sort(partitions, {}, [](const TopicPartition& id) {
+    return std::pair<bool, const TopicPartition&>(id.topic.starts_with("__"), id);
+  });
+}
+
+std::string milliseconds_text(double ms) {
+  return human_duration(std::chrono::microseconds(static_cast<std::int64_t>(ms * 1000)));
 }
 
 std::string with_detail(std::string_view text, std::string_view detail) {

@@ -14,6 +14,8 @@
 
 namespace cairn::diagnosis {
 
+StorageStatus storage_of(const Facts& facts);
+
 struct Examination {
   /// An event that is older says nothing about the present.
   static constexpr std::chrono::minutes recent{5};
@@ -21,6 +23,7 @@ struct Examination {
   const Facts& facts;
   const Question& question;
   std::vector<Finding> findings = {};
+  StorageStatus storage = storage_of(facts);
 
   void add(Finding finding) { findings.push_back(std::move(finding)); }
   /// False if the question is about another topic or partition, or a group that does not read it.
@@ -33,17 +36,26 @@ struct Examination {
   /// Empty if the broker has reported nothing.
   const status::Report& report(BrokerId id) const;
   bool is_fenced(BrokerId id) const;
+  /// The unhealthy directory that affects the broker's replica; null if there is none.
+  const status::Directory* disk_fault(BrokerId id, const TopicPartition& partition) const;
+  /// False if the directory is known not to have the replica that its broker has.
+  bool may_hold(const status::Directory& directory, const TopicPartition& partition) const;
 };
 
 void examine_cluster(Examination& exam);
 void examine_partitions(Examination& exam);
 void examine_traffic(Examination& exam);
 void examine_disks(Examination& exam);
+void examine_disk_health(Examination& exam);
+void examine_damage(Examination& exam);
 void examine_lag(Examination& exam);
 void examine_membership(Examination& exam);
 void examine_clients(Examination& exam);
 void examine_risks(Examination& exam);
 
+/// Adds the evidence of an unhealthy directory: its measurement, and what became of its replicas.
+void explain_disk_fault(const Examination& exam, const status::Directory& directory,
+                        Finding& finding);
 /// The broker that takes most of the cluster's produced bytes, if one does.
 std::optional<BrokerId> hot_broker(const Facts& facts);
 /// Whether the first unread record is older than the question allows.
@@ -63,6 +75,9 @@ std::string client_name(const HistoryEvent& event);
 std::string member_name(std::string_view client_id, std::string_view host);
 /// "orders-2", "orders-2 and orders-3", "orders-0, orders-1, orders-2 and 53 more partitions".
 std::string partition_names(std::span<const TopicPartition> partitions);
+/// Users look for their own topics first.
+void put_user_topics_first(std::vector<TopicPartition>& partitions);
+std::string milliseconds_text(double ms);
 /// "text (detail)", or the text alone.
 std::string with_detail(std::string_view text, std::string_view detail);
 /// The sentence of the event, with its time and repetitions.

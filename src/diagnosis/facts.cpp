@@ -32,7 +32,14 @@ std::optional<std::int64_t> number_in(const Settings& settings, std::string_view
 }
 
 bool BrokerFacts::is_full(std::string_view directory) const {
+  const status::Directory* const health = health_of(directory);
+  if (health != nullptr && health->state == log::DiskState::full) return true;
   return std::ranges::count(report.full_directories, directory, &status::FullDirectory::path) > 0;
+}
+
+const status::Directory* BrokerFacts::health_of(std::string_view directory) const {
+  const auto found = std::ranges::find(report.directories, directory, &status::Directory::path);
+  return found == report.directories.end() ? nullptr : &*found;
 }
 
 const GroupOffset* GroupFacts::offset(const TopicPartition& partition) const {

@@ -46,7 +46,8 @@ bool has_late_offset(const Facts& facts, const GroupFacts& group, const Question
 
 bool has_low_disk(const Facts& facts) {
   return std::ranges::any_of(facts.brokers, [](const auto& broker) {
-    return std::ranges::any_of(broker.second.directories, &DirectoryFacts::is_low);
+    return std::ranges::any_of(broker.second.directories, &DirectoryFacts::is_low) ||
+           std::ranges::any_of(broker.second.report.directories, &status::Directory::is_filling);
   });
 }
 
@@ -102,8 +103,9 @@ std::string_view Subject::topic() const {
 
 std::vector<Finding> diagnose(const Facts& facts, const Question& question) {
   Examination exam{facts, question};
-  for (const auto examine : {examine_cluster, examine_partitions, examine_traffic, examine_disks,
-                             examine_lag, examine_membership, examine_clients, examine_risks}) {
+  for (const auto examine :
+       {examine_cluster, examine_partitions, examine_traffic, examine_disks, examine_disk_health,
+        examine_damage, examine_lag, examine_membership, examine_clients, examine_risks}) {
     examine(exam);
   }
   std::erase_if(exam.findings,

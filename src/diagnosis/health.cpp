@@ -6,6 +6,8 @@
 
 #include <cairn/diagnosis/health.hpp>
 
+#include "examination.hpp"
+
 namespace cairn::diagnosis {
 
 namespace {
@@ -64,6 +66,35 @@ void judge_quorum(const Result<client::QuorumDescription>& quorum, std::vector<P
                                                   static_cast<double>(behind_ms) / 1000);
     problems.push_back(
         on_node(Kind::lagging_voter, fmt::format("voter {}", voter.id), since, voter.id));
+  }
+}
+
+void judge_storage(const StorageStatus& storage, std::vector<Problem>& problems) {
+  for (const status::Directory& directory : storage.directories) {
+    if (directory.state == log::DiskState::healthy) continue;
+    const std::string what =
+        fmt::format("has a {} {}", to_string(directory.state), directory_name(directory));
+    problems.push_back(on_node(Kind::unhealthy_disk, fmt::format("broker {}", directory.broker),
+                               with_detail(what, describe_fault(directory)), directory.broker));
+    problems.back().directory = directory;
+  }
+  for (const auto& [broker, replicas] : storage.damaged) {
+    std::vector<TopicPartition> corrupt, ahead;
+    for (const auto& [id, replica] : replicas) {
+      if (replica.first_corrupt != no_offset) corrupt.push_back(id);
+      if (replica.is_ahead_of_metadata) ahead.push_back(id);
+    }
+    const auto add = [&](Kind kind, std::vector<TopicPartition>& partitions, const char* text) {
+      if (partitions.empty()) return;
+      put_user_topics_first(partitions);
+      problems.push_back(on_node(kind, fmt::format("broker {}", broker),
+                                 fmt::format(fmt::runtime(text), partition_names(partitions)),
+                                 broker));
+      problems.back().replicas = partitions;
+    };
+    add(Kind::corrupt_replica, corrupt, "has corrupt records in {}");
+    add(Kind::epoch_behind_log, ahead,
+        "does not serve {}: the metadata is older than the log; see 'cairn log rescue'");
   }
 }
 
@@ -228,6 +259,7 @@ bool under_min_isr(const client::PartitionMetadata& partition, std::int32_t min_
 std::vector<Problem> judge(const ClusterStatus& status) {
   std::vector<Problem> problems;
   judge_quorum(status.quorum, problems);
+  judge_storage(status.storage, problems);
   for (const auto& broker : status.cluster.fenced) {
     problems.push_back(
         on_node(Kind::fenced_broker, fmt::format("broker {}", broker.id),

@@ -14,6 +14,11 @@ bool is_among(const std::vector<BrokerId>& brokers, BrokerId id) {
   return std::ranges::count(brokers, id) > 0;
 }
 
+std::string unclean_election(const TopicPartition& id) {
+  return fmt::format("cairn cluster elect unclean --topic {} --partition {}", shell_word(id.topic),
+                     id.partition);
+}
+
 /// Indexes the replicas of the reports, so that the rules stay linear in the number of partitions.
 class ReplicaIndex {
  public:
@@ -22,8 +27,10 @@ class ReplicaIndex {
     for (const auto& [id, broker] : facts->brokers) {
       for (const auto& replica : broker.report.replicas)
         replicas_[{replica.partition, id}] = &replica;
-      for (const auto& one : broker.report.candidates)
+      for (const auto& one : broker.report.candidates) {
         candidates_[one.partition][one.broker] = one.lost_directory;
+        if (one.needs_evidence) need_evidence_.insert(one.broker);
+      }
     }
   }
 
@@ -36,10 +43,12 @@ class ReplicaIndex {
     const auto found = candidates_.find(partition);
     return found == candidates_.end() ? std::map<BrokerId, bool>() : found->second;
   }
+  bool needs_evidence(BrokerId candidate) const { return need_evidence_.contains(candidate); }
 
  private:
   std::map<std::pair<TopicPartition, BrokerId>, const status::Replica*> replicas_;
   std::map<TopicPartition, std::map<BrokerId, bool>> candidates_;
+  std::set<BrokerId> need_evidence_;
 };
 
 class PartitionRules {
@@ -71,6 +80,7 @@ class PartitionRules {
     std::string cause = {};
     std::string evidence = {};
     std::string next_command = "cairn cluster health --wait 300";
+    bool has_own_finding = false;  // that of the disk or the log, which names the partitions
   };
   struct Bundle {
     Reason reason;
@@ -88,7 +98,7 @@ class PartitionRules {
     for (const BrokerId follower : missing) {
       Reason reason = why_out_of_sync(id, partition, follower);
       causes.push_back(reason.cause);
-      if (!rejects) note(id, {follower}, std::move(reason));
+      if (!rejects && !reason.has_own_finding) note(id, {follower}, std::move(reason));
     }
     if (rejects && !missing.empty()) {
       const bool is_unreachable_value =
@@ -119,6 +129,8 @@ class PartitionRules {
     Reason reason{
         .code = Code::partition_offline,
         .evidence = fmt::format("{} has the replicas {}", id, fmt::join(partition.replicas, ","))};
+    if (explain_wait(id, partition, intact, reason))
+      return note(id, partition.replicas, std::move(reason));
     if (!intact.empty()) {
       reason.cause =
           fmt::format("only {} had all committed records and can become the leader; restore {}",
@@ -129,16 +141,59 @@ class PartitionRules {
           "only {} had all committed records, and that log directory has failed or was replaced; "
           "an unclean election may lose records",
           name_all("broker", replaced));
-      reason.next_command = fmt::format("cairn cluster elect unclean --topic {} --partition {}",
-                                        shell_word(id.topic), id.partition);
+      reason.next_command = unclean_election(id);
     } else {
       reason.cause = "unknown: the cluster does not name a replica that was last in sync";
     }
     note(id, partition.replicas, std::move(reason));
   }
 
+  /// False unless an eligible replica runs, and the controller waits for another one (ADR 0015).
+  bool explain_wait(const TopicPartition& id, const PartitionMetadata& partition,
+                    const std::vector<BrokerId>& eligible, Reason& reason) const {
+    std::vector<BrokerId> running, absent;
+    for (const BrokerId broker : eligible) {
+      if (exam_.is_fenced(broker)) {
+        absent.push_back(broker);
+      } else if (replicas_.needs_evidence(broker) && !is_among(partition.offline, broker)) {
+        running.push_back(broker);
+      }
+    }
+    if (running.empty() || absent.empty()) return false;
+    reason.cause = fmt::format(
+        "{} may have lost committed records in a crash, so the controller waits for a second "
+        "eligible replica to compare the logs; start {}{}",
+        name_all("broker", running), absent.size() == 1 ? "" : "one of ",
+        name_all("broker", absent));
+    reason.evidence += fmt::format(
+        "; to end the wait without that replica, run `{}`, which loses any acknowledged records "
+        "that the running replicas lack",
+        unclean_election(id));
+    return true;
+  }
+
+  /// The disk or the log of the follower, or the stalled disk of its leader.
+  std::optional<Reason> storage_reason(const TopicPartition& id, BrokerId leader,
+                                       BrokerId follower) const {
+    const auto reason = [](BrokerId broker, std::string_view what) {
+      return Reason{.cause = fmt::format("broker {} {}", broker, what), .has_own_finding = true};
+    };
+    const status::Directory* const disk = exam_.disk_fault(follower, id);
+    const log::DiskState state = disk == nullptr ? log::DiskState::healthy : disk->state;
+    if (state == log::DiskState::stalled) return reason(follower, "has a stalled disk");
+    if (exam_.is_fenced(follower)) return std::nullopt;
+    if (state == log::DiskState::slow) return reason(follower, "has a slow disk");
+    if (state != log::DiskState::healthy) return std::nullopt;
+    if (exam_.storage.find(leader, log::DiskState::stalled) != nullptr)
+      return reason(leader, "leads, and has a stalled disk");
+    const status::DamagedReplica* const damage = exam_.storage.damage(follower, id);
+    if (damage == nullptr || !damage->is_ahead_of_metadata) return std::nullopt;
+    return reason(follower, "has a log that is newer than the metadata");
+  }
+
   Reason why_out_of_sync(const TopicPartition& id, const PartitionMetadata& partition,
                          BrokerId follower) const {
+    if (auto found = storage_reason(id, partition.leader, follower)) return *std::move(found);
     const status::Report& report = exam_.report(follower);
     const auto reason = [&](Code code, std::string_view what, std::string evidence = {}) {
       return Reason{.code = code,
@@ -158,6 +213,7 @@ class PartitionRules {
     if (const auto full = full_directory(follower))
       return reason(Code::follower_disk_full, "has a full disk", *full + " is full");
     for (const ReportedEvent* failure : fetch_failures_) {
+      if (failure->code != event_code::fetch_failed) continue;
       if (failure->reported_by != follower || failure->broker != partition.leader) continue;
       // A few fetches fail whenever a leader changes.
       if (failure->last - failure->first < std::chrono::seconds(2)) continue;
@@ -224,6 +280,9 @@ class PartitionRules {
 
   std::optional<std::string> full_directory(BrokerId id) const {
     const BrokerFacts* const broker = facts_.broker(id);
+    const status::Directory* const full = exam_.storage.find(id, log::DiskState::full);
+    if (full != nullptr && full->holds_partitions)
+      return full->path.empty() ? "the " + directory_name(*full) : full->path;
     if (broker == nullptr) return std::nullopt;
     for (const DirectoryFacts& directory : broker->directories) {
       if (broker->is_full(directory.path) || directory.usable_bytes == 0) return directory.path;
@@ -272,6 +331,7 @@ class PartitionRules {
     for (const ReportedEvent& event : facts_.events) {
       const bool is_loss = event.code == event_code::follower_lagged ||
                            event.code == event_code::follower_unavailable ||
+                           event.code == event_code::follower_disk_unhealthy ||
                            event.code == event_code::leader_lost;
       const bool fits = event.topic.empty() ||
                         (event.topic == first.topic &&
@@ -282,10 +342,7 @@ class PartitionRules {
   }
 
   void finish(Bundle& bundle) {
-    // Users look for their own topics first.
-    std::ranges::sort(bundle.partitions, {}, [](const TopicPartition& id) {
-      return std::pair<bool, const TopicPartition&>(id.topic.starts_with("__"), id);
-    });
+    put_user_topics_first(bundle.partitions);
     const TopicPartition& first = bundle.partitions.front();
     Finding finding{.code = bundle.reason.code,
                     .subject = bundle.partitions.size() == 1

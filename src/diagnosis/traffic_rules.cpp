@@ -20,15 +20,15 @@ double highest(std::span<const status::Traffic> points, double status::Traffic::
   return points.empty() ? 0 : std::ranges::max(points, {}, value).*value;
 }
 
-std::string milliseconds_text(double ms) {
-  return human_duration(std::chrono::microseconds(static_cast<std::int64_t>(ms * 1000)));
-}
-
 std::string why_flapping(const Examination& exam, BrokerId id, Duration window) {
   for (const ReportedEvent* event : exam.events(EventKind::node, window)) {
     if (event->code != event_code::stalled || event->reported_by != id) continue;
     return fmt::format("the broker's process pauses: it stalled {}, most recently for {}",
                        counted(event->count, "time"), event->detail);
+  }
+  for (const ReportedEvent* event : exam.events(EventKind::isr_change, window)) {
+    if (event->code == event_code::follower_disk_unhealthy && event->broker == id)
+      return "its disk is unhealthy at times; check the device and its free space";
   }
   const double flush_ms = highest(exam.report(id).traffic, &status::Traffic::flush_p99_ms);
   if (flush_ms >= slow_ms)
@@ -130,6 +130,11 @@ void examine_latency(Examination& exam, BrokerId id) {
                                 milliseconds_text(p99_ms));
   finding.since = from_timestamp(std::ranges::find_if(points, is_slow)->time);
   explain_slow_produce(exam, id, p99_ms, finding);
+  // A stalled disk completes no flush, so no latency shows it. It has a finding of its own.
+  const auto is_stalled = [](const auto& one) { return one.state == log::DiskState::stalled; };
+  if (finding.code == Code::produce_slow &&
+      std::ranges::any_of(exam.storage.directories, is_stalled))
+    return;
   exam.add(std::move(finding));
 }
 

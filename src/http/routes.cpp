@@ -6,19 +6,6 @@ namespace cairn::http {
 
 namespace {
 
-// Coroutines take values: what they need is copied in, so that nothing captured can die under them.
-runtime::Task<Response> answer_metrics(MetricsSource source) {
-  const auto samples = co_await source.gather();
-  MetricsText text;
-  write_samples(text, samples, source.write_topics);
-  if (source.write_partitions) {
-    auto writing = source.write_partitions(text);
-    co_await std::move(writing);
-  }
-  co_return Response{.content_type = "text/plain; version=0.0.4; charset=utf-8",
-                     .body = text.take()};
-}
-
 runtime::Task<Response> answer_live() { co_return Response{.body = "live\n"}; }
 
 runtime::Task<Response> answer_ready(runtime::Task<Readiness> asked) {
@@ -49,6 +36,19 @@ std::string Routes::index() const {
   std::string lines = application_ ? prefix_ + "/\n" : "";
   for (const auto& [path, handler] : handlers_) lines += path + "\n";
   return lines;
+}
+
+// Coroutines take values: what they need is copied in, so that nothing captured can die under them.
+runtime::Task<Response> answer_metrics(MetricsSource source) {
+  const auto samples = co_await source.gather();
+  MetricsText text;
+  write_samples(text, samples, source.write_topics);
+  if (source.write_partitions) {
+    auto writing = source.write_partitions(text);
+    co_await std::move(writing);
+  }
+  co_return Response{.content_type = "text/plain; version=0.0.4; charset=utf-8",
+                     .body = text.take()};
 }
 
 void add_metrics_route(Routes& routes, MetricsSource source) {

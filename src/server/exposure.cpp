@@ -5,6 +5,8 @@
 
 #include <cairn/broker/request_metrics.hpp>
 
+#include "disk_exposure.hpp"
+
 namespace cairn::server {
 namespace {
 
@@ -196,6 +198,11 @@ Task<std::vector<Sample>> gather(Exposed exposed, std::shared_ptr<Remembered> re
   remembered->control.narrow(more, now);
   std::ranges::move(more, std::back_inserter(all));
   broker::add_all_fetches(all);
+  if (exposed.disks != nullptr) {
+    auto read_disks = [&disks = *exposed.disks] { return disks.statuses(); };
+    const auto disks = co_await runtime::call_on(exposed.data, exposed.control, read_disks);
+    add_disk_metrics(disks, all);
+  }
   if (exposed.controller == nullptr) co_return all;
   auto look = [&controller = *exposed.controller] { return view_of(controller); };
   const ControllerView view = co_await runtime::call_on(exposed.data, exposed.control, look);
@@ -237,26 +244,97 @@ Task<http::Readiness> readiness_of(Exposed exposed) {
   co_return readiness;
 }
 
-}  // namespace
-
-http::Routes make_routes(Exposed exposed) {
-  http::Routes routes;
+http::MetricsSource all_metrics_of(const Exposed& exposed) {
   auto remembered =
       std::make_shared<Remembered>(Remembered{.counts = {},
                                               .idleness = Idleness(exposed.data.clock().now()),
                                               .data = {},
                                               .control = {},
                                               .topics = {}});
-  http::add_metrics_route(
-      routes, {.gather = [exposed, remembered] { return gather(exposed, remembered); },
-               .write_partitions =
-                   [exposed](MetricsText& text) { return write_each_partition(exposed, text); },
-               .write_topics =
-                   [remembered](MetricsText& text, std::string_view family) {
-                     write_topics(text, family, remembered->topics);
-                   }});
-  http::add_health_routes(routes, [exposed] { return readiness_of(exposed); });
+  return {.gather = [exposed, remembered] { return gather(exposed, remembered); },
+          .write_partitions =
+              [exposed](MetricsText& text) { return write_each_partition(exposed, text); },
+          .write_topics =
+              [remembered](MetricsText& text, std::string_view family) {
+                write_topics(text, family, remembered->topics);
+              }};
+}
+
+}  // namespace
+
+Exposure::Exposure(Exposed exposed)
+    : exposed_(std::move(exposed)),
+      all_metrics_(all_metrics_of(exposed_)),
+      data_shards_(exposed_.control,
+                   [this] {
+                     return runtime::call_on(exposed_.control, exposed_.data,
+                                             [this] { return readiness_of(exposed_); });
+                   }),
+      tasks_(exposed_.control.context()) {}
+
+http::Routes Exposure::start() {
+  tasks_.spawn(await_running());
+  http::Routes routes;
+  routes.add("/metrics", [this](const http::Request&) { return metrics(); });
+  http::add_health_routes(routes, [this] { return readiness(); });
   return routes;
+}
+
+Task<> Exposure::stop() {
+  tasks_.cancel();
+  co_await tasks_.join();
+  co_await data_shards_.stop();
+}
+
+Task<> Exposure::await_running() {
+  auto is_starting = [this] { return exposed_.state == NodeState::starting; };
+  while (co_await runtime::call_on(exposed_.control, exposed_.data, is_starting)) {
+    if (!co_await exposed_.control.clock().sleep_for(std::chrono::milliseconds(100))) co_return;
+  }
+  // The first data shard assigns these only while the node starts.
+  controller_ = exposed_.controller.get();
+  disks_ = exposed_.disks.get();
+}
+
+Task<http::Readiness> Exposure::readiness() {
+  constexpr std::chrono::seconds timeout(3);
+  http::Readiness of_disks{.ready = true, .why = ""};
+  if (disks_ != nullptr) of_disks = disk_readiness(disks_->statuses());
+  if (!of_disks.ready) co_return of_disks;
+  if (controller_ != nullptr && controller_->is_withdrawn())
+    co_return http::Readiness{.why = "the broker has withdrawn after a disk stalled"};
+  std::optional<http::Readiness> of_shards = co_await data_shards_.check(timeout);
+  if (!of_shards) {
+    co_return http::Readiness{
+        .why = fmt::format("a data shard has not responded within {} s", timeout.count())};
+  }
+  if (of_shards->ready && !of_disks.why.empty())
+    of_shards->why = of_disks.why + (of_shards->why.empty() ? "" : "; ") + of_shards->why;
+  co_return *std::move(of_shards);
+}
+
+Task<http::Response> Exposure::metrics() {
+  if (disks_ != nullptr && !disk_readiness(disks_->statuses()).ready) {
+    const auto responded = co_await data_shards_.check(std::chrono::seconds(1));
+    if (!responded) {
+      http::MetricsSource source{.gather = [this] { return control_samples(); },
+                                 .write_partitions = {}};
+      co_return co_await http::answer_metrics(std::move(source));
+    }
+  }
+  auto respond = [this] { return http::answer_metrics(all_metrics_); };
+  co_return co_await runtime::call_on(exposed_.control, exposed_.data, respond);
+}
+
+/// Includes the quorum and the cluster, whose absence would raise false alerts.
+Task<std::vector<Sample>> Exposure::control_samples() {
+  std::vector<Sample> samples;
+  add_disk_metrics(disks_->statuses(), samples);
+  if (controller_ == nullptr) co_return samples;
+  const ControllerView view = view_of(*controller_);
+  add_quorum(view.quorum, view.image->offset, samples);
+  if (exposed_.config.controller_role) add_cluster(count(view.image), view.active ? 1 : 0, samples);
+  co_return samples;
 }
 
 }  // namespace cairn::server

@@ -21,6 +21,19 @@ StorageCondition condition_of(DataSide& side) {
           .full_directories = side.directories.full_paths()};
 }
 
+status::Directory as_reported(BrokerId broker, const log::DiskStatus& disk) {
+  return {.broker = broker,
+          .id = disk.id.text(),
+          .path = disk.path,
+          .state = disk.state,
+          .holds_partitions = disk.holds_partitions,
+          .since = to_timestamp(disk.since),
+          .flush_ms = to_seconds(disk.flush_latency) * 1'000,
+          .free_bytes = static_cast<std::int64_t>(disk.free_bytes),
+          .total_bytes = static_cast<std::int64_t>(disk.total_bytes),
+          .seconds_left = disk.time_left ? *disk.time_left / std::chrono::seconds(1) : -1};
+}
+
 double quantile_ms(Histogram now, const Histogram& before, double quantile) {
   now.forget(before);
   return now.quantile(quantile) * 1'000;
@@ -29,10 +42,11 @@ double quantile_ms(Histogram now, const Histogram& before, double quantile) {
 }  // namespace
 
 Vitals::Vitals(const Seams& seams, const std::vector<std::unique_ptr<DataSide>>& shards,
-               const NodeSecurity& security)
+               const NodeSecurity& security, const DiskMonitor& disks)
     : seams_(seams),
       shards_(shards),
       security_(security),
+      disks_(disks),
       shard_(shards.front()->shard()),
       started_(shard_.clock().wall()) {}
 
@@ -100,6 +114,10 @@ runtime::Task<> Vitals::describe(status::Report& report) {
     return controller.quorum_status();
   };
   const controller::QuorumStatus quorum = co_await runtime::call_on(shard_, seams_.control, query);
+  auto read_disks = [this] { return disks_.statuses(); };
+  const auto disks = co_await runtime::call_on(shard_, seams_.control, read_disks);
+  for (const log::DiskStatus& disk : disks)
+    report.directories.push_back(as_reported(shards_.front()->config.node_id, disk));
   status::Node node{.version = std::string(version()),
                     .now = to_timestamp(shard_.clock().wall()),
                     .started = to_timestamp(started_),

@@ -9,6 +9,7 @@
 #include <cairn/status/report.hpp>
 
 #include "data_side.hpp"
+#include "disk_monitor.hpp"
 #include "node_security.hpp"
 
 namespace cairn::server {
@@ -17,7 +18,7 @@ class Vitals {
  public:
   /// All arguments outlive this. REQUIRES: the shards have their brokers.
   Vitals(const Seams& seams, const std::vector<std::unique_ptr<DataSide>>& shards,
-         const NodeSecurity& security);
+         const NodeSecurity& security, const DiskMonitor& disks);
 
   /// Until the task is cancelled.
   runtime::Task<> sample_traffic();
@@ -36,6 +37,7 @@ class Vitals {
   const Seams& seams_;
   const std::vector<std::unique_ptr<DataSide>>& shards_;
   const NodeSecurity& security_;
+  const DiskMonitor& disks_;  // used on the controller's shard
   runtime::Shard& shard_;
   WallTime started_;
   std::deque<status::Traffic> traffic_;

@@ -18,7 +18,8 @@ WebSide::WebSide(Exposed exposed, const std::optional<DataSeams>& seams, NodeSec
     : exposed_(std::move(exposed)),
       seams_(seams),
       security_(security),
-      settings_(std::move(settings)) {
+      settings_(std::move(settings)),
+      control_tasks_(exposed_.control.context()) {
   if (!seams_ || !exposed_.config.broker_role) return;
   lag_ = std::make_unique<LagMetrics>(seams_->shard, seams_->network, exposed_.config.node_id);
   exposed_.write_lag = [this](http::MetricsText& text) { return write_lag(text); };
@@ -27,11 +28,12 @@ WebSide::WebSide(Exposed exposed, const std::optional<DataSeams>& seams, NodeSec
                                                   settings_);
 }
 
-void WebSide::add_console(http::Routes& routes) {
+void WebSide::add_console(http::Routes& routes, runtime::Shard& shard) {
   const std::string prefix(console::path_prefix);
   if (console_ != nullptr) {
-    routes.mount(prefix,
-                 [this](http::Request request) { return serve_console(std::move(request)); });
+    routes.mount(prefix, [this, &shard](http::Request request) {
+      return forward_to_console(shard, std::move(request));
+    });
     const http::Response redirect{
         .status = 302, .body = "", .headers = {{"Location", prefix.substr(1) + "/"}}};
     routes.add("/", [redirect](const http::Request&) { return respond_with(redirect); });
@@ -42,51 +44,79 @@ void WebSide::add_console(http::Routes& routes) {
   }
 }
 
-std::unique_ptr<http::Server> WebSide::make_server(http::Routes routes) {
-  const bool offers_tls = settings_.requires_tls && routes.has_application();
-  auto server = std::make_unique<http::Server>(
-      exposed_.data, exposed_.shards.front()->seams.network, std::move(routes));
-  if (offers_tls) server->offer_tls([this] { return security_.tls_of(settings_.listener); });
-  return server;
-}
-
 Task<std::expected<void, std::string>> WebSide::start() {
   const config::HttpConfig& shared = exposed_.config.http;
-  const bool is_separate = console_ != nullptr && settings_.own_address;
   const auto cannot_listen = [](const runtime::Endpoint& at, const char* key, const Error& error) {
     return fmt::format("cannot listen on {} (key {}): {}", to_string(at), key, error.why);
   };
+  std::optional<runtime::Endpoint> console_address;
   if (shared.enabled) {
-    http::Routes routes = make_routes(exposed_);
-    if (!is_separate) add_console(routes);
-    servers_.push_back(make_server(std::move(routes)));
-    const runtime::Endpoint at{shared.host, shared.port};
-    if (const Result<> listening = co_await servers_.back()->listen(at); !listening) {
-      servers_.pop_back();
-      const std::string why = cannot_listen(at, "cairn.http.listener", listening.error());
+    exposure_ = std::make_unique<Exposure>(exposed_);
+    if (settings_.requires_tls) shared_tls_ = security_.tls_of(settings_.listener);
+    auto listen = [this] { return start_shared(); };
+    const auto local = co_await runtime::call_on(exposed_.data, exposed_.control, listen);
+    if (local) {
+      console_address = *local;
+    } else {
+      const std::string why =
+          cannot_listen({shared.host, shared.port}, "cairn.http.listener", local.error());
       if (shared.configured) co_return std::unexpected(why);
       logging::warn("metrics and health checks are disabled: {}", why);
     }
   }
-  if (is_separate) {
+  if (has_separate_console()) {
     http::Routes routes;
-    add_console(routes);
-    servers_.push_back(make_server(std::move(routes)));
+    add_console(routes, exposed_.data);
+    separate_ = std::make_unique<http::Server>(
+        exposed_.data, exposed_.shards.front()->seams.network, std::move(routes));
+    if (settings_.requires_tls)
+      separate_->offer_tls([this] { return security_.tls_of(settings_.listener); });
     const runtime::Endpoint at{settings_.own_address->host, settings_.own_address->port};
-    const Result<> listening = co_await servers_.back()->listen(at);
+    const Result<> listening = co_await separate_->listen(at);
     if (!listening)
       co_return std::unexpected(
           cannot_listen(at, "cairn.console.http.listener", listening.error()));
+    console_address = separate_->local();
   }
-  if (console_ != nullptr && !servers_.empty()) {
+  if (console_ != nullptr && console_address) {
     logging::info("web console at {}://{}{}/", settings_.requires_tls ? "https" : "http",
-                  to_string(servers_.back()->local()), console::path_prefix);
+                  to_string(*console_address), console::path_prefix);
   }
   co_return std::expected<void, std::string>{};
 }
 
+Task<Result<runtime::Endpoint>> WebSide::start_shared() {
+  http::Routes routes = exposure_->start();
+  if (!has_separate_console()) add_console(routes, exposed_.control);
+  const bool offers_tls = settings_.requires_tls && routes.has_application();
+  shared_ =
+      std::make_unique<http::Server>(exposed_.control, exposed_.control_network, std::move(routes));
+  if (offers_tls) shared_->offer_tls([this] { return shared_tls_; });
+  const runtime::Endpoint at{exposed_.config.http.host, exposed_.config.http.port};
+  CO_TRY(co_await shared_->listen(at));
+  if (offers_tls) control_tasks_.spawn(follow_certificate());
+  co_return shared_->local();
+}
+
+/// The certificates belong to the first data shard, for which a new connection must not wait.
+Task<> WebSide::follow_certificate() {
+  auto current = [this] { return security_.tls_of(settings_.listener); };
+  while (co_await exposed_.control.clock().sleep_for(std::chrono::seconds(1)))
+    shared_tls_ = co_await runtime::call_on(exposed_.control, exposed_.data, current);
+}
+
+Task<> WebSide::stop_shared() {
+  if (shared_ != nullptr) co_await shared_->stop();
+  shared_.reset();
+  control_tasks_.cancel();
+  co_await control_tasks_.join();
+  co_await exposure_->stop();
+}
+
 Task<> WebSide::stop() {
-  for (const auto& server : servers_) co_await server->stop();
+  auto stop_server = [this] { return stop_shared(); };
+  if (exposure_ != nullptr) co_await runtime::call_on(exposed_.data, exposed_.control, stop_server);
+  if (separate_ != nullptr) co_await separate_->stop();
   auto stop_console = [this] { return console_->stop(); };
   if (console_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_console);
   auto stop_lag = [this] { return lag_->stop(); };
@@ -95,6 +125,11 @@ Task<> WebSide::stop() {
 
 std::shared_ptr<const metadata::Image> WebSide::running_image() const {
   return exposed_.state == NodeState::running ? exposed_.shards.front()->broker->image() : nullptr;
+}
+
+Task<http::Response> WebSide::forward_to_console(runtime::Shard& from, http::Request request) {
+  auto serve = [this, &request] { return serve_console(std::move(request)); };
+  co_return co_await runtime::call_on(from, exposed_.data, serve);
 }
 
 Task<http::Response> WebSide::serve_console(http::Request request) {

@@ -23,6 +23,17 @@ void fields(Is<Node> auto& node, auto& field) {
   field("metadata_disk_full", node.metadata_disk_full);
 }
 void fields(Is<FullDirectory> auto& directory, auto& field) { field("path", directory.path); }
+void fields(Is<Directory> auto& one, auto& field) {
+  field("broker", one.broker)("id", one.id)("path", one.path)("state", one.state);
+  field("holds_partitions", one.holds_partitions)("since", one.since)("flush_ms", one.flush_ms);
+  field("free_bytes", one.free_bytes)("total_bytes", one.total_bytes);
+  field("seconds_left", one.seconds_left);
+}
+void fields(Is<DamagedReplica> auto& replica, auto& field) {
+  fields(replica.partition, field);
+  field("first_corrupt", replica.first_corrupt)("loss", replica.loss);
+  field("is_ahead_of_metadata", replica.is_ahead_of_metadata);
+}
 void fields(Is<ForeignVoter> auto& voter, auto& field) { field("id", voter.id); }
 void fields(Is<Certificate> auto& certificate, auto& field) {
   field("subject", certificate.subject)("expires", certificate.expires);
@@ -60,6 +71,7 @@ void fields(Is<Replica> auto& replica, auto& field) {
 void fields(Is<Candidate> auto& candidate, auto& field) {
   fields(candidate.partition, field);
   field("broker", candidate.broker)("lost_directory", candidate.lost_directory);
+  field("needs_evidence", candidate.needs_evidence);
 }
 void fields(Is<Reader> auto& reader, auto& field) {
   fields(reader.partition, field);
@@ -78,6 +90,9 @@ void fields(Is<AwaitedMember> auto& one, auto& field) {
 void lists(Is<Report> auto& report, auto list) {
   list("node", report.nodes);
   list("full_directory", report.full_directories);
+  list("directory", report.directories);
+  list("published_directory", report.published_directories);
+  list("damaged_replica", report.damaged_replicas);
   list("foreign_voter", report.foreign_voters);
   list("certificate", report.certificates);
   list("traffic", report.traffic);
@@ -96,7 +111,7 @@ struct FieldWriter {
   FieldWriter& operator()(const char* name, const T& value) {
     if constexpr (std::same_as<T, std::string>) {
       if (!value.empty()) json.field(name, value);
-    } else if constexpr (std::same_as<T, EventKind>) {
+    } else if constexpr (std::same_as<T, EventKind> || std::same_as<T, log::DiskState>) {
       json.field(name, to_string(value));
     } else if constexpr (std::same_as<T, WallTime>) {
       json.field(name, to_timestamp(value));
@@ -123,6 +138,10 @@ struct FieldReader {
     } else if constexpr (std::same_as<T, EventKind>) {
       if (!found->is_string()) return *this;
       value = event_kind_named(found->template get<std::string>()).value_or(value);
+    } else if constexpr (std::same_as<T, log::DiskState>) {
+      for (const log::DiskState state : disk_states) {
+        if (*found == std::string(to_string(state))) value = state;
+      }
     } else if constexpr (std::same_as<T, bool>) {
       value = *found == true;
     } else if constexpr (std::same_as<T, double>) {

@@ -108,7 +108,10 @@ Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
                                         .is_online = result.error_code == ErrorCode::none,
                                         .total_bytes = result.total_bytes,
                                         .usable_bytes = result.usable_bytes};
-    const bool needs_sizes = directory.is_low() || facts.is_full(directory.path);
+    const status::Directory* const health = facts.health_of(directory.path);
+    const bool needs_sizes =
+        directory.is_low() || facts.is_full(directory.path) ||
+        (health != nullptr && (health->is_filling() || health->state != log::DiskState::healthy));
     for (const auto& listed : result.topics) {
       const client::TopicMetadata* const topic = inquiry.facts.topic(listed.name);
       for (const auto& one : listed.partitions) {

@@ -9,6 +9,7 @@ namespace cairn::event_code {
 // isr_change and leader_change
 inline constexpr char follower_lagged[] = "follower_lagged";
 inline constexpr char follower_unavailable[] = "follower_unavailable";
+inline constexpr char follower_disk_unhealthy[] = "follower_disk_unhealthy";
 inline constexpr char follower_joined[] = "follower_joined";
 inline constexpr char leader_elected[] = "leader_elected";
 inline constexpr char leader_lost[] = "leader_lost";
@@ -45,6 +46,12 @@ inline constexpr char after_loopback_address[] = "after_loopback_address";
 
 // replication
 inline constexpr char fetch_failed[] = "fetch_failed";
+inline constexpr char corruption_found[] = "corruption_found";
+inline constexpr char replica_repaired[] = "replica_repaired";
+inline constexpr char repair_failed[] = "repair_failed";
+inline constexpr char records_lost[] = "records_lost";
+inline constexpr char committed_truncated[] = "committed_truncated";
+inline constexpr char epoch_behind_log[] = "epoch_behind_log";
 
 // node
 inline constexpr char broker_fenced[] = "broker_fenced";

@@ -14,6 +14,8 @@ enum class Code : std::uint8_t {
   foreign_cluster_id,
   no_controller,
   metadata_disk_full,
+  epoch_behind_log,
+  disk_stalled,
   replica_disk_replaced,
   partition_offline,
   disk_full,
@@ -22,7 +24,12 @@ enum class Code : std::uint8_t {
   transaction_hanging,
   broker_unreachable,
   security_problem,
+  replica_unrepairable,
+  committed_truncated,
   // warning
+  disk_slow,
+  replica_corrupt,
+  replica_lost_records,
   follower_fenced,
   follower_recovering,
   follower_directory_failed,
@@ -91,6 +98,7 @@ enum class Code : std::uint8_t {
   offsets_reset,
   offsets_expired,
   idle_members,
+  replica_repaired,
   single_replica,
   single_rack,
   throttle_forgotten,
@@ -100,7 +108,7 @@ enum class Code : std::uint8_t {
 enum class Severity : std::uint8_t { critical, warning, info };
 
 constexpr Severity severity_of(Code code) {
-  if (code < Code::follower_fenced) return Severity::critical;
+  if (code < Code::disk_slow) return Severity::critical;
   return code < Code::offsets_reset ? Severity::warning : Severity::info;
 }
 

@@ -30,7 +30,8 @@ struct DirectoryFacts {
   std::string path = {};
   bool is_online = true;
   std::int64_t total_bytes = -1, usable_bytes = -1, log_bytes = 0;
-  std::map<TopicPartition, std::int64_t> sizes = {};  // only if it is low on space or full
+  std::map<TopicPartition, std::int64_t> sizes =
+      {};  // only if it is unhealthy, low on space or filling
 
   /// Less than a tenth is free.
   bool is_low() const { return total_bytes > 0 && usable_bytes < total_bytes / 10; }
@@ -45,6 +46,8 @@ struct BrokerFacts {
   bool is_loading_groups = false;
 
   bool is_full(std::string_view directory) const;
+  /// Null if the broker does not report the health of its disks.
+  const status::Directory* health_of(std::string_view directory) const;
 };
 
 struct GroupOffset {

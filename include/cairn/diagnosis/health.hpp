@@ -10,6 +10,7 @@
 
 #include <cairn/client/admin.hpp>
 #include <cairn/diagnosis/open_transaction.hpp>
+#include <cairn/diagnosis/storage_status.hpp>
 
 namespace cairn::diagnosis {
 
@@ -42,6 +43,7 @@ struct ClusterStatus {
   Silent silent;
   std::multimap<BrokerId, std::string> security_problems;
   std::vector<std::string> disabled_group_features;  // as "share.version=2"; not a problem
+  StorageStatus storage;
 
   bool is_as_last_known() const;
 };
@@ -60,6 +62,9 @@ std::string name_all(const char* noun, const std::vector<BrokerId>& ids);
 struct Problem {
   enum class Kind : std::uint8_t {
     no_quorum_leader,
+    unhealthy_disk,
+    epoch_behind_log,  // the broker does not serve replicas that are newer than the metadata
+    corrupt_replica,
     lagging_voter,
     voteless_controller,
     fenced_broker,
@@ -78,7 +83,9 @@ struct Problem {
   TopicPartition partition;            // of the last four kinds
   client::PartitionMetadata metadata;  // for the three kinds that concern replicas
   std::vector<BrokerId> missing;
-  std::optional<OpenTransaction> open;  // of the last kind
+  std::optional<OpenTransaction> open;         // of the last kind
+  std::optional<status::Directory> directory;  // of unhealthy_disk
+  std::vector<TopicPartition> replicas;        // of epoch_behind_log and corrupt_replica
 };
 
 /// Worst first; empty: healthy.

@@ -75,6 +75,7 @@ struct MetricsSource {
   AddToFamily write_topics = {};
 };
 
+runtime::Task<Response> answer_metrics(MetricsSource source);
 /// Adds /metrics.
 void add_metrics_route(Routes& routes, MetricsSource source);
 

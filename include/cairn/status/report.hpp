@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <cairn/base/history.hpp>
+#include <cairn/log/disk_state.hpp>
 
 namespace cairn::status {
 
@@ -28,6 +29,35 @@ struct Node {
 /// A log directory that rejects produce requests for lack of space.
 struct FullDirectory {
   std::string path = {};
+};
+
+inline constexpr log::DiskState disk_states[] = {log::DiskState::healthy, log::DiskState::slow,
+                                                 log::DiskState::stalled, log::DiskState::full,
+                                                 log::DiskState::failed};
+
+/// The disk under a directory. The metadata has only the broker, the ID, the state and the latency.
+struct Directory {
+  BrokerId broker = no_broker;
+  std::string id = {}, path = {};
+  log::DiskState state = log::DiskState::healthy;
+  bool holds_partitions = true;  // false for a separate metadata.log.dir
+  std::int64_t since = no_timestamp;
+  double flush_ms = 0;
+  std::int64_t free_bytes = 0, total_bytes = 0;  // a total of 0: unknown
+  std::int64_t seconds_left = -1;                // until it is full; -1: it is not filling
+
+  /// It is not full yet, but will be within an hour.
+  bool is_filling() const {
+    return state != log::DiskState::full && seconds_left >= 0 && seconds_left < 3'600;
+  }
+};
+
+/// A replica on this broker whose log is corrupt, incomplete, or newer than the metadata.
+struct DamagedReplica {
+  TopicPartition partition = {};
+  Offset first_corrupt = no_offset;
+  Offset loss = no_offset;  // the high watermark that was known when records were lost
+  bool is_ahead_of_metadata = false;
 };
 
 /// A voter that has responded to this node with another cluster ID.
@@ -78,6 +108,7 @@ struct Candidate {
   TopicPartition partition = {};
   BrokerId broker = no_broker;
   bool lost_directory = false;  // the broker no longer has the directory of the replica
+  bool needs_evidence = false;  // after a crash, it leads only once its log was compared (ADR 0015)
 };
 
 /// Hashes, so that a partition needs no memory for names.
@@ -115,6 +146,9 @@ struct AwaitedMember {
 struct Report {
   std::vector<Node> nodes;  // at most one
   std::vector<FullDirectory> full_directories;
+  std::vector<Directory> directories;            // of this node
+  std::vector<Directory> published_directories;  // the unhealthy ones of all brokers
+  std::vector<DamagedReplica> damaged_replicas;
   std::vector<ForeignVoter> foreign_voters;
   std::vector<Certificate> certificates;
   std::vector<Traffic> traffic;  // oldest first

@@ -5,6 +5,7 @@
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/broker/activity.hpp>
+#include <cairn/metadata/disk_conditions.hpp>
 
 namespace cairn::broker {
 namespace {
@@ -17,16 +18,21 @@ class PartitionChanges {
 
   void compare(const metadata::Topic& topic, PartitionIndex index,
                const metadata::Partition& before, const metadata::Partition& after) {
-    const auto add = [&](EventKind kind, std::string_view code, BrokerId broker) {
-      alike_[{kind, code, broker}].push_back({&topic, index});
+    const auto add = [&](EventKind kind, std::string_view code, BrokerId broker,
+                         std::string cause = {}) {
+      alike_[{kind, code, broker, std::move(cause)}].push_back({&topic, index});
     };
     if (after.leader != before.leader) {
       const bool is_lost = after.leader == no_broker;
       add(EventKind::leader_change, is_lost ? event_code::leader_lost : event_code::leader_elected,
-          is_lost ? before.leader : after.leader);
+          is_lost ? before.leader : after.leader, disk_fault(before, before.leader));
     }
     for (const BrokerId id : before.isr) {
       if (after.in_isr(id) || !after.has_replica(id)) continue;
+      if (std::string fault = disk_fault(before, id); !fault.empty()) {
+        add(EventKind::isr_change, event_code::follower_disk_unhealthy, id, std::move(fault));
+        continue;
+      }
       const bool lagged = image_.is_active(id) && after.leader == before.leader;
       add(EventKind::isr_change,
           lagged ? event_code::follower_lagged : event_code::follower_unavailable, id);
@@ -39,7 +45,7 @@ class PartitionChanges {
   void record(runtime::Shard& shard) const {
     constexpr std::size_t most_events = 16;
     for (const auto& [change, partitions] : alike_) {
-      const auto& [kind, code, broker] = change;
+      const auto& [kind, code, broker, cause] = change;
       std::vector<HistoryEvent> events;
       for (const auto& [topic, index] : partitions) {
         const bool by_topic = partitions.size() > most_events;
@@ -48,12 +54,14 @@ class PartitionChanges {
                           .code = std::string(code),
                           .topic = topic->name,
                           .partition = by_topic ? -1 : index.value(),
-                          .broker = broker});
+                          .broker = broker,
+                          .detail = cause});
         if (events.size() <= most_events) continue;
         events = {{.kind = kind,
                    .code = std::string(code),
                    .broker = broker,
-                   .detail = fmt::format("{} partitions", partitions.size())}};
+                   .detail = fmt::format("{} partitions{}{}", partitions.size(),
+                                         cause.empty() ? "" : ": ", cause)}};
         break;
       }
       for (HistoryEvent& event : events) shard.record(std::move(event));
@@ -61,7 +69,16 @@ class PartitionChanges {
   }
 
  private:
-  using Change = std::tuple<EventKind, std::string_view, BrokerId>;
+  using Change = std::tuple<EventKind, std::string_view, BrokerId, std::string>;
+
+  /// Empty if the replica's disk is healthy. A stall is the only fault that fences a broker.
+  std::string disk_fault(const metadata::Partition& partition, BrokerId id) const {
+    if (id == no_broker) return {};
+    const log::DiskState state = metadata::disk_condition(image_, partition, id).state;
+    if (state == log::DiskState::healthy) return {};
+    if (!image_.is_active(id) && state != log::DiskState::stalled) return {};
+    return fmt::format("the disk of broker {} is {}", id, to_string(state));
+  }
 
   const metadata::Image& image_;
   std::map<Change, std::vector<std::pair<const metadata::Topic*, PartitionIndex>>> alike_;

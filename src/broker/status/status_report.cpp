@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <set>
 
+#include <cairn/base/event_codes.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
+#include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/partition/partition_table.hpp>
 
 #include "authorization/access.hpp"
@@ -68,11 +70,49 @@ void add_topic_traffic(const Broker& broker, status::Report& report) {
   });
 }
 
+void add_if_damaged(const partition::Partition& partition, status::Report& report) {
+  const auto& damage = partition.log().damage();
+  const bool is_ahead = partition.is_ahead_of_metadata();
+  if (!damage.first_corrupt() && !damage.loss() && !is_ahead) return;
+  report.damaged_replicas.push_back({.partition = partition.id(),
+                                     .first_corrupt = damage.first_corrupt().value_or(no_offset),
+                                     .loss = damage.loss().value_or(no_offset),
+                                     .is_ahead_of_metadata = is_ahead});
+}
+
+/// The history names the replicas that may be damaged, which saves a pass over all partitions.
+void add_damaged_replicas(Broker& broker, status::Report& report) {
+  std::set<TopicPartition> suspects;
+  for (const HistoryEvent& event : broker.shard.history().events()) {
+    if (event.kind != EventKind::replication || event.code == event_code::fetch_failed) continue;
+    if (event.partition >= 0) suspects.insert({event.topic, PartitionIndex(event.partition)});
+  }
+  for (const TopicPartition& id : suspects) {
+    const auto partition = broker.partitions.find(id.topic, id.partition);
+    if (partition != nullptr) add_if_damaged(*partition, report);
+  }
+}
+
+/// A broker with a stalled disk closes its client connections, so the others report for it.
+void add_published_directories(const metadata::Image& image, status::Report& report) {
+  for (const auto& [id, broker] : image.brokers) {
+    for (const auto& [directory, condition] : metadata::disk_conditions(broker)) {
+      if (condition.state == log::DiskState::healthy) continue;
+      report.published_directories.push_back(
+          {.broker = id,
+           .id = directory.text(),
+           .state = condition.state,
+           .flush_ms = static_cast<double>(condition.latency.count())});
+    }
+  }
+}
+
 void add_replicas(Broker& broker, const metadata::Topic& topic, status::Report& report) {
   for (const auto& [index, unused] : topic.partitions) {
     const auto partition = broker.partitions.find(topic.id, index);
     if (partition == nullptr) continue;
     if (report.replicas.size() >= most_items || report.readers.size() >= most_items) return;
+    add_if_damaged(*partition, report);
     const storage::PartitionLog& log = partition->log();
     const partition::ThrottledAs throttled = partition->throttled();
     report.replicas.push_back(
@@ -104,7 +144,8 @@ void add_candidates(const metadata::Image& image, const metadata::Topic& topic,
           {.partition = {topic.name, index},
            .broker = id,
            .lost_directory =
-               broker != nullptr && !broker->has_directory(partition.directory_of(id))});
+               broker != nullptr && !broker->has_directory(partition.directory_of(id)),
+           .needs_evidence = partition.replicas.size() > 1 && metadata::reports_disks(image, id)});
     }
   }
 }
@@ -165,6 +206,8 @@ status::Report report_of_shard(Broker& broker, const Wanted& wanted) {
   if (wanted.events) report.events = broker.shard.history().events();
   if (wanted.connections) add_connections(broker, report);
   const auto image = broker.image();
+  if (wanted.node) add_damaged_replicas(broker, report);
+  if (wanted.node && broker.share.is_first()) add_published_directories(*image, report);
   for (const std::string& name : wanted.topics) {
     const metadata::Topic* const topic = image->topic(name);
     if (topic == nullptr) continue;
@@ -190,6 +233,7 @@ void omit_forbidden(const Access& access, status::Report& report) {
            hides(AclResource::transactional_id, event.transactional_id);
   });
   std::erase_if(report.replicas, hides_partition);
+  std::erase_if(report.damaged_replicas, hides_partition);
   std::erase_if(report.candidates, hides_partition);
   std::erase_if(report.readers, hides_partition);
   std::erase_if(report.progress, hides_partition);

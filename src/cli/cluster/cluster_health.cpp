@@ -63,6 +63,10 @@ Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
 Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
   auto seen = co_await look_at(session, globals, admin);
   if (seen) co_await add_ending_certificates(session, admin, *seen);
+  if (seen && !seen->is_as_last_known()) {
+    auto query = query_storage(session, globals.client_options(), seen->cluster);
+    seen->storage = co_await std::move(query);
+  }
   if (seen) co_await add_security_problems(session, std::move(globals), *seen);
   if (seen && judge(*seen).empty()) co_await add_open_transactions(admin, *seen);
   co_return seen;

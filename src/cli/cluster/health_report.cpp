@@ -34,6 +34,12 @@ const char* name_of(Problem::Kind kind) {
   switch (kind) {
     case Kind::no_quorum_leader:
       return "no_quorum_leader";
+    case Kind::unhealthy_disk:
+      return "unhealthy_disk";
+    case Kind::epoch_behind_log:
+      return "epoch_behind_log";
+    case Kind::corrupt_replica:
+      return "corrupt_replica";
     case Kind::lagging_voter:
       return "lagging_voter";
     case Kind::voteless_controller:
@@ -63,6 +69,40 @@ void add_open(Json& json, const OpenTransaction& open) {
   json.field("producer_id", open.producer.id.value()).key("transactional_id");
   open.owner ? json.value(open.owner->id) : json.null();
   json.field("last_write", open.producer.last_write);
+}
+
+void add_directory(Json& json, const status::Directory& directory) {
+  json.key("directory");
+  directory.path.empty() ? json.null() : json.value(directory.path);
+  json.field("directory_id", directory.id).field("state", to_string(directory.state));
+  if (directory.total_bytes <= 0) return;
+  json.field("free_bytes", directory.free_bytes).field("total_bytes", directory.total_bytes);
+  if (directory.is_filling()) json.field("seconds_until_full", directory.seconds_left);
+}
+
+void add_storage_fields(Json& json, const Problem& problem) {
+  if (problem.directory) add_directory(json, *problem.directory);
+  if (problem.replicas.empty()) return;
+  json.key("partitions").begin_array();
+  for (const TopicPartition& id : problem.replicas) {
+    json.begin_object()
+        .field("topic", id.topic)
+        .field("partition", id.partition.value())
+        .end_object();
+  }
+  json.end_array();
+}
+
+/// Adds nothing if no directory is filling.
+void add_filling_directories(Json& json, const std::vector<status::Directory>& directories) {
+  if (std::ranges::none_of(directories, &status::Directory::is_filling)) return;
+  json.key("filling_directories").begin_array();
+  for (const status::Directory& directory : directories) {
+    if (!directory.is_filling()) continue;
+    add_directory(json.begin_object().field("node", directory.broker.value()), directory);
+    json.end_object();
+  }
+  json.end_array();
 }
 
 bool is_about_node(const Problem& problem) { return problem.kind < Kind::unknown_topic; }
@@ -117,6 +157,11 @@ std::string health_as_text(const ClusterStatus& status, const std::vector<Proble
     out += fmt::format("  broker {}: certificate {} expires on {:%F %R} UTC\n", broker,
                        facts.subject, facts.expires);
   }
+  for (const status::Directory& directory : status.storage.directories) {
+    if (!directory.is_filling()) continue;
+    out += fmt::format("  broker {}: {} has {}\n", directory.broker,
+                       diagnosis::directory_name(directory), diagnosis::describe_space(directory));
+  }
   if (!status.disabled_group_features.empty()) {
     out += fmt::format(
         "  Some group types are disabled. Once all nodes are upgraded, run `cairn feature upgrade "
@@ -154,10 +199,12 @@ std::string health_as_json(const ClusterStatus& status, const std::vector<Proble
     json.end_object();
   }
   json.end_array();
+  add_filling_directories(json, status.storage.directories);
   json.key("problems").begin_array();
   for (const auto& problem : problems) {
     json.begin_object().field("kind", name_of(problem.kind));
     if (problem.node != no_broker) json.field("node", problem.node.value());
+    add_storage_fields(json, problem);
     if (problem.kind == Kind::unknown_topic) json.field("topic", problem.subject);
     if (problem.kind >= Kind::offline) {
       json.field("topic", problem.partition.topic);

@@ -151,6 +151,7 @@ def test_a_followers_disk_is_full(scene):
     disk.fill()
     scene.keep_writing("orders", size=500_000, acks=1)
     cairn.expect("topic orders", "follower_disk_full", "broker 3", after=["disk_full"])
+    assert "those writes are not affected" in str(cairn.expect("topic orders", "disk_full")["evidence"])
     cairn("cluster", "reassign", "--topic", "moved", "--partition", 0, "--replicas", "1,2,3")
     cairn.expect("topic moved", "move_target_full", "broker 3", after=["disk_full"])
 
@@ -216,22 +217,36 @@ def test_a_throttle_is_below_the_inflow(scene):
 
 # ---- latency and load ----
 
-def slow_disk_on(scene, id_, code, cause):
+def slow_disk_on(scene, id_, replicas, code, cause):
+    """The partition needs all its replicas, so Cairn cannot move it away from the slow disk."""
     disk, cairn = scene.faulty_disk(id_), start(scene)
-    cairn("topic", "create", "orders", "--assign", "1,2")
+    cairn("topic", "create", "orders", "--assign", ",".join(map(str, replicas)), "--config", f"min.insync.replicas={len(replicas)}")
     disk.set(sync_delay_us=400_000)
     scene.keep_writing("orders")
-    cairn.expect("topic orders", code, cause)
+    cairn.expect("topic orders", code, cause, after=["disk_slow"])
 
 
 @pytest.mark.cluster(replica_lag_time_max_ms=30_000)
 def test_the_leader_flushes_slowly(scene):
-    slow_disk_on(scene, 1, "produce_slow_flush", "its own disk")
+    slow_disk_on(scene, 1, [1], "produce_slow_flush", "its own disk")
 
 
 @pytest.mark.cluster(replica_lag_time_max_ms=30_000)
 def test_a_follower_flushes_slowly(scene):
-    slow_disk_on(scene, 2, "produce_slow_follower", "broker 2")
+    slow_disk_on(scene, 2, [1, 2], "produce_slow_follower", "broker 2")
+
+
+@pytest.mark.cluster(replica_lag_time_max_ms=30_000)
+def test_a_slow_disk_is_the_only_finding_about_its_excluded_replica(scene):
+    disk, cairn = scene.faulty_disk(3), start(scene)
+    cairn("topic", "create", "orders", "--assign", "1,2,3")
+    disk.set(sync_delay_us=400_000)
+    scene.keep_writing("orders")
+    result = cairn.await_diagnosis("topic orders", lambda found: "not affected" in str(found), "an excluded replica")
+    codes = [finding["code"] for finding in result["findings"] if not finding["code"].startswith("produce_slow")]
+    assert codes == ["disk_slow"], result
+    health = cairn.attempt("cluster", "health")
+    assert health.returncode == 1 and f"broker 3 has a slow log directory {disk.root}" in health.stdout, health
 
 
 @pytest.mark.cluster(size=1, queued_max_request_bytes=MIB, socket_request_max_bytes=MIB)

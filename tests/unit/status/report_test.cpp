@@ -46,4 +46,32 @@ TEST(StatusReport, ignores_what_another_version_adds_and_what_is_no_item) {
   EXPECT_EQ(report.node()->now, no_timestamp);
 }
 
+TEST(StatusReport, carries_disks_and_damaged_replicas) {
+  const TopicPartition partition{"orders", PartitionIndex(2)};
+  Report sent, received;
+  sent.directories = {
+      {.broker = BrokerId(1), .path = "/data", .state = log::DiskState::full, .seconds_left = 7}};
+  sent.published_directories = {
+      {.broker = BrokerId(2), .id = "x", .state = log::DiskState::stalled}};
+  sent.damaged_replicas = {{partition, Offset(0), Offset(9), true}};
+  sent.candidates = {{.partition = partition, .needs_evidence = true}};
+  for (const std::string& item : encode(sent)) decode(item, received);
+  EXPECT_EQ(encode(received), encode(sent));
+  EXPECT_EQ(received.directories.at(0).seconds_left, 7);
+  EXPECT_EQ(received.published_directories.at(0).state, log::DiskState::stalled);
+  EXPECT_EQ(received.damaged_replicas.at(0).first_corrupt, Offset(0));
+  EXPECT_TRUE(received.candidates.at(0).needs_evidence);
+}
+
+TEST(StatusReport, ignores_a_disk_state_of_another_version) {
+  Report report;
+  decode(R"({"type":"directory","state":"future"})", report);
+  decode(R"({"type":"directory","state":200})", report);
+  ASSERT_EQ(report.directories.size(), 2U);
+  for (const Directory& directory : report.directories) {
+    EXPECT_EQ(directory.state, log::DiskState::healthy);
+    EXPECT_FALSE(directory.is_filling());
+  }
+}
+
 }  // namespace cairn::status

@@ -90,6 +90,8 @@ export interface Disk {
   total_bytes: Int64 | null;
   usable_bytes: Int64 | null;
   log_bytes: Int64;
+  health: "healthy" | "slow" | "stalled" | "full" | "failed" | null;
+  seconds_until_full: number | null;
 }
 
 export interface Broker {

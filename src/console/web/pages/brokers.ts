@@ -5,7 +5,7 @@ import { changeButton } from "../changes/confirm";
 import { electLeaders } from "../changes/proposals";
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
-import { age, ago, byteRate, bytes, count, sentence, UNKNOWN } from "../core/format";
+import { age, ago, byteRate, bytes, count, duration, sentence, UNKNOWN } from "../core/format";
 import type { Scope } from "../core/scope";
 import { configListing } from "../ui/configs";
 import { ALL_KINDS, eventListing } from "../ui/events";
@@ -128,18 +128,25 @@ function diskTable({ disks }: Broker): HTMLElement {
     key: (disk) => disk.path,
     columns: [
       { title: "Log directory", kind: "wide", cell: ({ path }) => h("code", {}, path) },
-      { title: "State", cell: stateBadge },
+      { title: "State", cell: diskBadge },
       { title: "Logs", kind: "number", cell: ({ log_bytes }) => bytes(log_bytes) },
       { title: "Capacity", kind: "number", cell: ({ total_bytes }) => bytes(total_bytes) },
       { title: "Usage", cell: usage },
+      { title: "Full in", kind: "number", cell: (disk) => duration(disk.seconds_until_full) },
     ],
   }, disks));
 }
 
+function diskBadge(disk: Disk): HTMLElement {
+  const { state, health } = disk;
+  if (state !== "online" || (health !== "slow" && health !== "stalled")) return stateBadge(disk);
+  return badge(sentence(health), health === "slow" ? "warning" : "critical");
+}
+
 function usage(disk: Disk): HTMLElement {
   const { path, state, total_bytes: total, usable_bytes: usable } = disk;
-  if (state === "offline" || usable === null || !Number(total)) {
-    return h("div", { title: path }, stateBadge(disk));
+  if (state === "offline" || disk.health === "stalled" || usable === null || !Number(total)) {
+    return h("div", { title: path }, diskBadge(disk));
   }
   const used = 1 - Number(usable) / Number(total);
   const tone = state === "full" ? "critical" : used > 0.85 ? "warning" : "good";
