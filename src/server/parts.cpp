@@ -65,12 +65,13 @@ struct DescriptorShares {
   std::size_t connections = transport::ConnectionCaps::none;  // with those of other nodes
 };
 
-Node::Parts::Parts(Seams with, config::ServerConfig configured)
+Node::Parts::Parts(const Seams& with, config::ServerConfig configured)
     : Parts(with, std::move(configured), DescriptorShares(with.descriptors)) {}
 
-Node::Parts::Parts(Seams with, config::ServerConfig configured, const DescriptorShares& shares)
-    : seams(with),
-      config(std::move(configured)),
+Node::Parts::Parts(const Seams& with, config::ServerConfig configured,
+                   const DescriptorShares& shares)
+    : config(std::move(configured)),
+      seams(watched.watch(with, config)),
       descriptors{.for_clients = shares.clients, .for_all = shares.connections},
       shards(make_shards(seams, config, shares.files)),
       data(*shards.front()),
@@ -80,10 +81,10 @@ Node::Parts::Parts(Seams with, config::ServerConfig configured, const Descriptor
 }
 
 Task<StartResult> Node::Parts::start() {
-  starting = true;
+  startup.under_way = true;
   StartResult started = co_await take_steps();
-  starting = !started.has_value();  // what comes after a refusal has no more to say
-  if (!started && !given_up.empty()) started = std::unexpected(given_up);
+  startup.under_way = !started.has_value();  // what comes after a refusal has no more to say
+  if (!started && !startup.given_up.empty()) started = std::unexpected(startup.given_up);
   co_return started;
 }
 
@@ -96,9 +97,13 @@ Task<StartResult> Node::Parts::take_steps() {
     co_await on_each_shard([](DataSide& side) { side.directories.read_ahead(); });
   }
   if (auto done = co_await bind_listeners(); !done) co_return done;
+  const DirectoryId metadata_id =
+      (co_await metadata_identity()).directory_id.value_or(DirectoryId{});
+  disks = co_await watched.start_monitor(seams, shards, bound.for_clients, metadata_id);
   if (auto done = co_await start_http(*std::move(console_settings)); !done) co_return done;
   tasks.spawn(watch_directories());
   if (auto done = co_await make_controller(); !done) co_return done;
+  connect_monitor(*disks, *controller);
   tasks.spawn(watch_metadata_log());
   if (auto done = co_await find_cluster(); !done) co_return done;
   if (auto done = co_await start_controller(); !done) co_return done;
@@ -171,7 +176,9 @@ Task<StartResult> Node::Parts::start_http(console::Settings settings) {
   Exposed exposed{.data = data.seams.shard,
                   .shards = shards,
                   .control = seams.control,
+                  .control_network = seams.control_network,
                   .controller = controller,
+                  .disks = disks,
                   .config = config,
                   .state = state,
                   .process_usage = seams.process_usage};
@@ -182,7 +189,7 @@ Task<StartResult> Node::Parts::start_http(console::Settings settings) {
 /// A simulated node is not a process, and has no vitals.
 void Node::Parts::start_vitals() {
   if (!seams.process_usage) return;
-  const auto vitals = std::make_shared<Vitals>(seams, shards, protection);
+  const auto vitals = std::make_shared<Vitals>(seams, shards, protection, *disks);
   data.broker->activity.describe_process = [vitals](status::Report& report) {
     return vitals->describe(report);
   };
@@ -232,8 +239,8 @@ Task<> Node::Parts::watch_metadata_log() {
 
 /// Also while it starts: it would wait for ever for what cannot come. Then start() says why.
 void Node::Parts::give_up(std::string_view why) {
-  if (starting) {
-    given_up = why;
+  if (startup.under_way) {
+    startup.given_up = why;
   } else {
     logging::error("stopping: {}", why);
   }
@@ -267,8 +274,17 @@ Task<> Node::Parts::stop(Duration patience) {
   const Duration left = deadline - data.seams.shard.clock().now();
   auto end = [this, left] { return stop_control(left); };
   co_await runtime::call_on(data.seams.shard, seams.control, end);
+  co_await close_logs();
+}
+
+/// The broker epoch in the clean shutdown marker vouches for the logs at the next start. A log that
+/// was never confirmed in this process must not gain that trust from a restart.
+Task<> Node::Parts::close_logs() {
   co_await on_each_shard([](DataSide& side) { return side.stop_partitions(); });
-  co_await data.directories.stop(broker_epoch);
+  const std::vector<int> unproven =
+      co_await on_each_shard([](DataSide& side) { return side.partitions.is_proven() ? 0 : 1; });
+  const bool proven = std::ranges::find(unproven, 1) == unproven.end();
+  co_await data.directories.stop(proven ? broker_epoch : no_broker_epoch);
 }
 
 /// On the controller's shard. The quorum hears of it before its questions go unanswered.
@@ -276,11 +292,13 @@ Task<> Node::Parts::stop_control(Duration patience) {
   if (controller_runs) co_await controller->hand_over();
   if (control != nullptr) co_await control->stop(patience);
   bound.for_controllers.clear();
+  if (disks != nullptr) disks->cancel();
   if (controller != nullptr) co_await controller->stop();
+  if (disks != nullptr) co_await disks->join();
 }
 
 void Node::Parts::interrupt() {
-  interrupted = true;
+  startup.interrupted = true;
   if (controller == nullptr) return;
   runtime::post(seams.control, [this] { controller->give_up_starting(); });
 }

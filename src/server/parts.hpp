@@ -12,8 +12,10 @@
 
 #include "control_side.hpp"
 #include "data_side.hpp"
+#include "disk_monitor.hpp"
 #include "exposure.hpp"
 #include "node_security.hpp"
+#include "watched_disks.hpp"
 #include "web_side.hpp"
 
 namespace cairn::server {
@@ -23,19 +25,21 @@ using StartResult = std::expected<void, std::string>;
 struct DescriptorShares;
 
 struct Node::Parts {
-  Parts(Seams with, config::ServerConfig configured);
+  Parts(const Seams& with, config::ServerConfig configured);
 
   runtime::Task<StartResult> start();
   void interrupt();
   runtime::Task<> stop(Duration patience);
 
-  Seams seams;
   config::ServerConfig config;
+  WatchedDisks watched;
+  Seams seams;  // with the watched disks
   transport::ConnectionDescriptors descriptors;
   std::vector<std::unique_ptr<DataSide>> shards;
   DataSide& data;  // the first of them, on whose shard the node itself runs
   NodeSecurity protection;
   std::unique_ptr<controller::Controller> controller;
+  std::unique_ptr<DiskMonitor> disks;
   std::unique_ptr<ControlSide> control;  // of a node with the controller role
   std::unique_ptr<broker::InitialUsers> initial_users;
   metadata::Image
@@ -53,15 +57,18 @@ struct Node::Parts {
   BrokerEpoch broker_epoch = no_broker_epoch;
   std::vector<DirectoryId> registered_directories;
   bool controller_runs = false;
-  bool interrupted = false;
   std::string cluster_id;
   bool lacks_metadata = false;  // it lay on a disk that is new, beside others that are not
-  bool starting = false;
-  std::string given_up;  // why, if that was while it started
+  struct Startup {
+    bool under_way = false;
+    bool interrupted = false;
+    std::string given_up;  // why, if that was while it started
+  };
+  Startup startup;
   runtime::TaskGroup tasks;
 
  private:
-  Parts(Seams with, config::ServerConfig configured, const DescriptorShares& shares);
+  Parts(const Seams& with, config::ServerConfig configured, const DescriptorShares& shares);
   runtime::Task<StartResult> take_steps();
   runtime::Task<StartResult> lock_and_format();
   runtime::Task<storage::MetaProperties> metadata_identity();
@@ -77,6 +84,7 @@ struct Node::Parts {
   void start_accepting();
   runtime::Task<StartResult> start_http(console::Settings settings);
   void start_vitals();
+  runtime::Task<> close_logs();
   /// All at the same time, each on its shard.
   template <class Work>
   auto on_each_shard(Work work) {

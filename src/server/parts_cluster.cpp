@@ -181,7 +181,7 @@ Task<Result<>> Node::Parts::start_in_cluster() {
 /// An empty node gets its cluster; its directories are formatted for it before anybody is told. So
 /// does one that lacks only its metadata, for it is not the voter any more that it was.
 Task<StartResult> Node::Parts::find_cluster() {
-  if (interrupted) co_return std::unexpected("stopped during startup");
+  if (startup.interrupted) co_return std::unexpected("stopped during startup");
   if (!cluster_id.empty() && !lacks_metadata) co_return StartResult{};
   auto find = [this] { return controller->find_cluster(); };
   Result<std::string> found = co_await runtime::call_on(data.seams.shard, seams.control, find);
@@ -265,6 +265,7 @@ Task<StartResult> Node::Parts::join_cluster() {
   if (auto applied = co_await protection.catch_up(); !applied) {
     co_return std::unexpected(applied.error().message());
   }
+  co_await on_each_shard([](DataSide& side) { return side.partitions.report_logs(); });
   // Before it leads: followers and clients that hear of it sooner than this node wait a moment,
   // instead of being refused. They are answered by an image in which this broker serves.
   if (auto open = open_listeners(); !open) co_return open;

@@ -47,6 +47,7 @@ protocol::AssignReplicasToDirsRequest request_of(
 /// told with heartbeats.
 void Node::Parts::report_failed_directories() {
   const std::vector<DirectoryId> online = data.directories.directory_ids();
+  runtime::post(seams.control, [this, online] { disks->set_online(online); });
   std::vector<DirectoryId> lost;
   std::ranges::copy_if(registered_directories, std::back_inserter(lost), [&](const auto& id) {
     return std::ranges::find(online, id) == online.end();

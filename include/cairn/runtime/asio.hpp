@@ -43,6 +43,8 @@ class Pool {
 
 std::unique_ptr<Clock> make_clock(Context& context);
 
+struct Placement;
+
 /// A Disk whose operations resume on `context`. They wait for a file descriptor while the process
 /// has none left. Once StopSignals has told of a stop, they do so no longer than `patience` and
 /// fail with is_no_descriptor.
@@ -64,12 +66,14 @@ class Disk : public runtime::Disk {
   Task<Result<Space>> free_space(std::string path) override;
   Task<> compute(std::function<void()> function) override;
   Task<> prefetch(std::vector<std::string> paths, bool (*wanted)(std::string_view)) override;
+  std::unique_ptr<runtime::Disk> isolate(const Isolation& isolation) override;
 
  private:
   Context& context_;
   Clock& clock_;
   Pool& pool_;
   Duration patience_;
+  std::shared_ptr<const Placement> placement_;  // shared with its files
 };
 
 /// Of listeners, and of the connections they accept.

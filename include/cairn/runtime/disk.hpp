@@ -121,6 +121,14 @@ class DirectoryLock {
   virtual bool can_sync_all() const = 0;
 };
 
+/// Keeps a device that hangs from blocking a shard, or the operations on other devices.
+struct Isolation {
+  /// Disks with the same number share their threads. 0: the threads of the original Disk.
+  std::size_t pool = 0;
+  /// Called before each operation that would run inline. True: it runs on the pool.
+  std::function<bool()> needs_pool = {};
+};
+
 class Disk {
  public:
   virtual ~Disk() = default;
@@ -154,6 +162,9 @@ class Disk {
                           bool (* /*wanted*/)(std::string_view)) {
     co_return;
   }
+  /// Another Disk on the same shard, for one directory. This Disk outlives it, and it outlives its
+  /// files. Null if operations never block a thread.
+  virtual std::unique_ptr<Disk> isolate(const Isolation& /*isolation*/) { return nullptr; }
 };
 
 /// written: it survives the process, and a crash only where all of the file system is flushed

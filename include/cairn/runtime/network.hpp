@@ -79,6 +79,21 @@ inline bool is_interrupted(const Error& error) { return has_cause(error, Cause::
 /// other failure says nothing of the process.
 inline bool is_refused(const Error& error) { return has_cause(error, Cause::refused); }
 
+/// Closes the connections of a listener from any thread, even if the shards that serve them are
+/// blocked. It may outlive the listener.
+class ConnectionCloser {
+ public:
+  virtual ~ConnectionCloser() = default;
+
+  /// Ends every connection that was accepted, and those that wait to be accepted. The peers notice
+  /// at once, and each stream fails when it is next used.
+  virtual void close_connections() = 0;
+  /// Until resume(), accept() closes each new connection. A connect() still succeeds, because a
+  /// refusal would tell other nodes that the process has ended.
+  virtual void suspend() = 0;
+  virtual void resume() = 0;
+};
+
 class Listener {
  public:
   virtual ~Listener() = default;
@@ -91,6 +106,8 @@ class Listener {
   /// With the port that was really bound.
   virtual Endpoint local() const = 0;
   virtual void close() = 0;
+  /// Covers the connections that are accepted after the first call. Null if it is not supported.
+  virtual std::shared_ptr<ConnectionCloser> closer() { return nullptr; }
 };
 
 class Network {

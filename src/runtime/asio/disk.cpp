@@ -200,38 +200,10 @@ int sync_directory_now(const std::string& path) {
   return error;
 }
 
-}  // namespace
-
-void note_stop() { stopping = true; }
-
-Disk::Disk(Context& context, Pool& pool, Duration patience)
-    : context_(context), clock_(clock_of(context)), pool_(pool), patience_(patience) {}
-Disk::~Disk() = default;
-
-Task<Result<std::unique_ptr<File>>> Disk::open(std::string path, OpenMode mode) {
-  int descriptor = -1;
-  const auto attempt = [&]() -> Task<int> {
-    const mode_t rights = mode == OpenMode::create_private ? 0600 : 0644;
-    descriptor = ::open(path.c_str(), flags_of(mode) | O_CLOEXEC, rights);
-    co_return descriptor < 0 ? errno : 0;
-  };
-  const int error = co_await with_descriptor(clock_, patience_, path, attempt);
-  if (error != 0) co_return disk_fault("open", path, error);
-  // Else the first read after an append changes the inode. Others' files refuse it, which is no
-  // harm.
-  ::fcntl(descriptor, F_SETFL, O_NOATIME);
-  co_return std::make_unique<SystemFile>(context_, pool_.state(), std::move(path), descriptor);
-}
-
-Task<Result<std::vector<DirectoryEntry>>> Disk::list(std::string directory) {
-  DIR* stream = nullptr;
-  const auto attempt = [&]() -> Task<int> {
-    stream = ::opendir(directory.c_str());
-    co_return stream == nullptr ? errno : 0;
-  };
-  int error = co_await with_descriptor(clock_, patience_, directory, attempt);
-  if (error != 0) co_return disk_fault("list", directory, error);
-  std::vector<DirectoryEntry> entries;
+int list_now(const std::string& directory, std::vector<DirectoryEntry>& entries) {
+  DIR* const stream = ::opendir(directory.c_str());
+  if (stream == nullptr) return errno;
+  entries.clear();
   errno = 0;
   while (const dirent* entry = ::readdir(stream)) {
     const std::string_view name = entry->d_name;
@@ -239,17 +211,65 @@ Task<Result<std::vector<DirectoryEntry>>> Disk::list(std::string directory) {
     entries.push_back({std::string(name), is_directory(directory, *entry)});
     errno = 0;
   }
-  error = errno;
+  const int error = errno;
   ::closedir(stream);
+  return error;
+}
+
+}  // namespace
+
+void note_stop() { stopping = true; }
+
+Disk::Disk(Context& context, Pool& pool, Duration patience)
+    : context_(context),
+      clock_(clock_of(context)),
+      pool_(pool),
+      patience_(patience),
+      placement_(std::make_shared<const Placement>(Placement{context, pool.state()})) {}
+Disk::~Disk() = default;
+
+std::unique_ptr<runtime::Disk> Disk::isolate(const Isolation& isolation) {
+  auto disk = std::make_unique<Disk>(context_, pool_, patience_);
+  disk->placement_ = std::make_shared<const Placement>(
+      Placement{context_, pool_.state().sibling(isolation.pool), isolation.needs_pool});
+  return disk;
+}
+
+Task<Result<std::unique_ptr<File>>> Disk::open(std::string path, OpenMode mode) {
+  int descriptor = -1;
+  auto call = [&] {
+    const mode_t rights = mode == OpenMode::create_private ? 0600 : 0644;
+    descriptor = ::open(path.c_str(), flags_of(mode) | O_CLOEXEC, rights);
+    if (descriptor < 0) return errno;
+    // Else the first read after an append changes the inode. Others' files refuse it, which is no
+    // harm.
+    ::fcntl(descriptor, F_SETFL, O_NOATIME);
+    return 0;
+  };
+  const auto attempt = [&] { return run_promptly(*placement_, call); };
+  const int error = co_await with_descriptor(clock_, patience_, path, attempt);
+  if (error != 0) co_return disk_fault("open", path, error);
+  co_return std::make_unique<SystemFile>(placement_, std::move(path), descriptor);
+}
+
+Task<Result<std::vector<DirectoryEntry>>> Disk::list(std::string directory) {
+  std::vector<DirectoryEntry> entries;
+  auto call = [&] { return list_now(directory, entries); };
+  const auto attempt = [&] { return run_promptly(*placement_, call); };
+  const int error = co_await with_descriptor(clock_, patience_, directory, attempt);
   if (error != 0) co_return disk_fault("list", directory, error);
   std::ranges::sort(entries);
   co_return entries;
 }
 
 Task<Result<>> Disk::rename(std::string from, std::string to) {
-  const int replaced = ::open(to.c_str(), O_PATH | O_CLOEXEC);
-  const int error = ::rename(from.c_str(), to.c_str()) == 0 ? 0 : errno;
-  if (replaced >= 0) close_descriptor(replaced, pool_.state());
+  auto call = [&] {
+    const int replaced = ::open(to.c_str(), O_PATH | O_CLOEXEC);
+    const int error = ::rename(from.c_str(), to.c_str()) == 0 ? 0 : errno;
+    if (replaced >= 0) close_descriptor(replaced, placement_->pool);
+    return error;
+  };
+  const int error = co_await run_promptly(*placement_, call);
   if (error != 0) co_return disk_fault("rename", from, error);
   co_return Result<>{};
 }
@@ -257,7 +277,7 @@ Task<Result<>> Disk::rename(std::string from, std::string to) {
 Task<Result<>> Disk::remove(std::string path) {
   // Freeing the blocks of a large file takes milliseconds.
   auto unlink = [&path] { return ::remove(path.c_str()) == 0 ? 0 : errno; };
-  const int error = co_await run_on_pool(context_, pool_.state(), JobKind::prompt, unlink);
+  const int error = co_await run_on_pool(context_, placement_->pool, JobKind::prompt, unlink);
   if (error != 0) co_return disk_fault("remove", path, error);
   co_return Result<>{};
 }
@@ -269,7 +289,7 @@ Task<Result<>> Disk::remove_all(std::string path) {
     return error.value();
   };
   const auto attempt = [&] {
-    return run_on_pool(context_, pool_.state(), JobKind::prompt, remove);
+    return run_on_pool(context_, placement_->pool, JobKind::prompt, remove);
   };
   const int error = co_await with_descriptor(clock_, patience_, path, attempt);
   if (error != 0) co_return disk_fault("remove_all", path, error);
@@ -277,15 +297,20 @@ Task<Result<>> Disk::remove_all(std::string path) {
 }
 
 Task<Result<>> Disk::create_directory(std::string path) {
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
-  if (error) co_return refusal("mkdir", path, error.value());
-  co_return Result<>{};
+  auto call = [&path]() -> Result<> {
+    std::error_code error;
+    std::filesystem::create_directories(path, error);
+    if (error) return refusal("mkdir", path, error.value());
+    return {};
+  };
+  co_return co_await run_promptly(*placement_, call);
 }
 
 Task<Result<>> Disk::sync_directory(std::string path) {
   auto sync = [&path] { return sync_directory_now(path); };
-  const auto attempt = [&] { return run_on_pool(context_, pool_.state(), JobKind::flush, sync); };
+  const auto attempt = [&] {
+    return run_on_pool(context_, placement_->pool, JobKind::flush, sync);
+  };
   const int error = co_await with_descriptor(clock_, patience_, path, attempt);
   if (error != 0) co_return disk_fault("fsync", path, error);
   co_return Result<>{};
@@ -293,10 +318,10 @@ Task<Result<>> Disk::sync_directory(std::string path) {
 
 Task<Result<FileStatus>> Disk::stat(std::string path) {
   struct stat status{};
-  if (::stat(path.c_str(), &status) != 0) {
-    if (errno == ENOENT || errno == ENOTDIR) co_return FileStatus{};
-    co_return disk_fault("stat", path, errno);
-  }
+  auto call = [&] { return ::stat(path.c_str(), &status) == 0 ? 0 : errno; };
+  const int error = co_await run_promptly(*placement_, call);
+  if (error == ENOENT || error == ENOTDIR) co_return FileStatus{};
+  if (error != 0) co_return disk_fault("stat", path, error);
   const std::int64_t modified_ms =
       static_cast<std::int64_t>(status.st_mtim.tv_sec) * 1000 + status.st_mtim.tv_nsec / 1'000'000;
   co_return FileStatus{.exists = true,
@@ -311,19 +336,22 @@ Task<Result<>> Disk::set_modified(std::string path, WallTime time) {
   times[0].tv_nsec = UTIME_OMIT;
   times[1].tv_sec = ms / 1000;
   times[1].tv_nsec = (ms % 1000) * 1'000'000;
-  if (::utimensat(AT_FDCWD, path.c_str(), times, 0) != 0) {
-    co_return disk_fault("utimensat", path, errno);
-  }
+  auto call = [&] { return ::utimensat(AT_FDCWD, path.c_str(), times, 0) == 0 ? 0 : errno; };
+  const int error = co_await run_promptly(*placement_, call);
+  if (error != 0) co_return disk_fault("utimensat", path, error);
   co_return Result<>{};
 }
 
 Task<Result<std::unique_ptr<DirectoryLock>>> Disk::lock(std::string path) {
-  co_return take_lock(context_, pool_.state(), path);
+  auto call = [&] { return take_lock(context_, placement_->pool, path); };
+  co_return co_await run_promptly(*placement_, call);
 }
 
 Task<Result<Space>> Disk::free_space(std::string path) {
   struct statvfs status{};
-  if (::statvfs(path.c_str(), &status) != 0) co_return disk_fault("statvfs", path, errno);
+  auto call = [&] { return ::statvfs(path.c_str(), &status) == 0 ? 0 : errno; };
+  const int error = co_await run_promptly(*placement_, call);
+  if (error != 0) co_return disk_fault("statvfs", path, error);
   // A tmpfs without a limit and many a FUSE file system know no sizes, and say 0.
   if (status.f_blocks == 0) co_return Space{.free = unknown_space, .total = unknown_space};
   co_return Space{.free = status.f_bavail * status.f_frsize,
@@ -335,7 +363,7 @@ Task<> Disk::compute(std::function<void()> function) {
     function();
     return 0;
   };
-  co_await run_on_pool(context_, pool_.state(), JobKind::compute, call);
+  co_await run_on_pool(context_, placement_->pool, JobKind::compute, call);
 }
 
 }  // namespace cairn::runtime::asio

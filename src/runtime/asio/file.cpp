@@ -51,6 +51,18 @@ int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView>
   return 0;
 }
 
+void close_on_pool(int descriptor, Pool::State& pool) {
+  struct Closing final : Job {
+    explicit Closing(int descriptor) : of(descriptor) {}
+    void run() override {
+      ::close(of);
+      delete this;  // nobody waits
+    }
+    int of;
+  };
+  pool.submit(*new Closing(descriptor), JobKind::prompt);
+}
+
 }  // namespace
 
 Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int flags) {
@@ -62,8 +74,6 @@ Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int fla
     if (n == 0) break;
     if (n > 0) {
       done.bytes += static_cast<std::size_t>(n);
-    } else if (errno == EOPNOTSUPP && flags != 0) {
-      flags = 0;  // a file system without RWF_NOWAIT is one in memory, or none to hurry
     } else if (errno != EINTR) {
       done.error = errno;
       break;
@@ -92,26 +102,48 @@ std::unexpected<Error> disk_fault(const char* operation, const std::string& path
 }
 
 void close_descriptor(int descriptor, Pool::State& pool) {
-  struct Closing final : Job {
-    explicit Closing(int descriptor) : of(descriptor) {}
-    void run() override {
-      ::close(of);
-      delete this;  // nobody waits
-    }
-    int of;
-  };
   struct stat status{};
   if (::fstat(descriptor, &status) != 0 || status.st_nlink > 0) {
     ::close(descriptor);
   } else {
-    pool.submit(*new Closing(descriptor), JobKind::prompt);
+    close_on_pool(descriptor, pool);
   }
 }
 
-SystemFile::SystemFile(Context& context, Pool::State& pool, std::string path, int descriptor)
-    : context_(context), pool_(pool), path_(std::move(path)), descriptor_(descriptor) {}
+SystemFile::SystemFile(std::shared_ptr<const Placement> placement, std::string path, int descriptor)
+    : placement_(std::move(placement)),
+      context_(placement_->context),
+      pool_(placement_->pool),
+      path_(std::move(path)),
+      descriptor_(descriptor) {}
 
-SystemFile::~SystemFile() { close_descriptor(descriptor_, pool_); }
+SystemFile::~SystemFile() {
+  if (placement_->allows_inline()) {
+    close_descriptor(descriptor_, pool_);
+  } else {
+    close_on_pool(descriptor_, pool_);
+  }
+}
+
+/// On the pool.
+FileSystem SystemFile::file_system() {
+  if (file_system_ == FileSystem::unidentified) file_system_ = file_system_of(descriptor_);
+  return file_system_;
+}
+
+/// What can be read on the shard; EAGAIN: the pool must read the rest.
+Done SystemFile::read_without_waiting(std::uint64_t offset, MutableBytes into) {
+  if (has_nowait_) {
+    const Done done = read_fully(descriptor_, offset, into, RWF_NOWAIT);
+    if (done.error != EOPNOTSUPP) return done;
+    has_nowait_ = false;
+  }
+  if (!placement_->allows_inline()) return {.error = EAGAIN};
+  const FileSystem kind = file_system_;
+  const bool in_memory =
+      kind == FileSystem::memory || (kind == FileSystem::overlay && is_cached(offset, into.size()));
+  return in_memory ? read_fully(descriptor_, offset, into, 0) : Done{.error = EAGAIN};
+}
 
 Result<> SystemFile::checked(const char* operation, int error) const {
   if (error != 0) return disk_fault(operation, path_, error);
@@ -119,10 +151,11 @@ Result<> SystemFile::checked(const char* operation, int error) const {
 }
 
 Task<Result<std::size_t>> SystemFile::read_at(std::uint64_t offset, MutableBytes into) {
-  Done done = read_fully(descriptor_, offset, into, RWF_NOWAIT);
+  Done done = read_without_waiting(offset, into);
   if (done.error == EAGAIN) {
     const std::size_t cached = done.bytes;
-    auto read_rest = [this, offset, into, cached] {
+    auto read_rest = [this, offset, into, cached, identify = !has_nowait_] {
+      if (identify) file_system();
       return read_fully(descriptor_, offset + cached, into.subspan(cached), 0);
     };
     done = co_await run_on_pool(context_, pool_, JobKind::prompt, read_rest);
@@ -138,7 +171,8 @@ Task<Result<std::size_t>> SystemFile::read_once(std::uint64_t offset, MutableByt
   if (done.error == EAGAIN) {
     const std::size_t cached = done.bytes;
     behind_.note_read(offset, into.size());
-    auto read_rest = [&, past_cache = !behind_.several()] {
+    auto read_rest = [&, past_cache = !behind_.several(), identify = !has_nowait_] {
+      if (identify) file_system();
       return read_between_flushes(offset + cached, into.subspan(cached), past_cache);
     };
     done = co_await run_on_pool(context_, pool_, JobKind::bulk, read_rest);
@@ -155,7 +189,7 @@ Task<Done> SystemFile::read_cached(std::uint64_t offset, MutableBytes into) {
   std::size_t most = first_look;
   while (done.bytes < into.size()) {
     const MutableBytes part = into.subspan(done.bytes, std::min(into.size() - done.bytes, most));
-    const Done piece = read_fully(descriptor_, offset + done.bytes, part, RWF_NOWAIT);
+    const Done piece = read_without_waiting(offset + done.bytes, part);
     done.bytes += piece.bytes;
     done.error = piece.error;
     if (piece.error != 0 || piece.bytes < part.size()) break;
@@ -189,7 +223,7 @@ Task<Result<>> SystemFile::write_at(std::uint64_t offset, std::span<const BytesV
   auto write = [this, offset, parts] { return write_fully(descriptor_, offset, parts); };
   // The kernel makes a write to pages under write-back wait: not on the shard.
   const int error =
-      flushing_ > 0 ? co_await run_on_pool(context_, pool_, JobKind::prompt, write) : write();
+      writes_inline() ? write() : co_await run_on_pool(context_, pool_, JobKind::prompt, write);
   co_return checked("write", error);
 }
 
@@ -227,6 +261,7 @@ int SystemFile::write_through(std::uint64_t offset, BytesView bytes) {
   }
   if (direct_ == Direct::on) {
     const int error = write_fully(descriptor_, offset, {&bytes, 1}, RWF_DSYNC);
+    if (error == 0 && file_system() == FileSystem::other) return flush();
     if (error != EINVAL && error != EOPNOTSUPP) return error;
     ::fcntl(descriptor_, F_SETFL, 0);
     direct_ = Direct::off;
@@ -241,18 +276,22 @@ Task<Result<>> SystemFile::write_durably(std::uint64_t offset, BytesView bytes) 
 }
 
 Task<Result<>> SystemFile::truncate(std::uint64_t size) {
-  struct stat now{};
-  if (::fstat(descriptor_, &now) == 0 && static_cast<std::uint64_t>(now.st_size) == size &&
-      static_cast<std::uint64_t>(now.st_blocks) * 512 < size + page) {
-    co_return Result<>{};  // nothing to cut or to free, and the file system would journal it
-  }
-  const int error = ::ftruncate(descriptor_, static_cast<off_t>(size)) == 0 ? 0 : errno;
-  co_return checked("truncate", error);
+  auto call = [this, size] {
+    struct stat now{};
+    if (::fstat(descriptor_, &now) == 0 && static_cast<std::uint64_t>(now.st_size) == size &&
+        static_cast<std::uint64_t>(now.st_blocks) * 512 < size + page) {
+      return 0;  // nothing to cut or to free, and the file system would journal it
+    }
+    return ::ftruncate(descriptor_, static_cast<off_t>(size)) == 0 ? 0 : errno;
+  };
+  co_return checked("truncate", co_await run_promptly(*placement_, call));
 }
 
 Task<Result<std::uint64_t>> SystemFile::size() {
   struct stat status{};
-  if (::fstat(descriptor_, &status) != 0) co_return disk_fault("fstat", path_, errno);
+  auto call = [&] { return ::fstat(descriptor_, &status) == 0 ? 0 : errno; };
+  const int error = co_await run_promptly(*placement_, call);
+  if (error != 0) co_return disk_fault("fstat", path_, error);
   co_return static_cast<std::uint64_t>(status.st_size);
 }
 
@@ -266,7 +305,7 @@ Task<Result<>> SystemFile::allocate(std::uint64_t from, std::uint64_t length) {
     return failed == 0 || errno == EOPNOTSUPP ? 0 : errno;
   };
   const int error =
-      flushing_ > 0 ? co_await run_on_pool(context_, pool_, JobKind::prompt, reserve) : reserve();
+      writes_inline() ? reserve() : co_await run_on_pool(context_, pool_, JobKind::prompt, reserve);
   co_return checked("fallocate", error);
 }
 

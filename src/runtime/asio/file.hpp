@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // A file of the operating system. What the page cache answers is done inline on the shard; reads
-// that miss it, flushes, and writes while a flush runs go to the pool. Owner: whoever opened it; it
-// outlives its operations.
+// that miss it, flushes, and writes while a flush runs go to the pool. So does everything else that
+// may block, if the Placement requires it. Owner: whoever opened it; it outlives its operations.
 #pragma once
 
+#include <atomic>
+#include <memory>
 #include <string>
 
 #include <cairn/runtime/disk.hpp>
 
 #include "far_behind.hpp"
+#include "file_system.hpp"
 #include "pool.hpp"
 #include "system_region.hpp"
 
@@ -31,11 +34,12 @@ struct Done {
 };
 
 /// Reads until `into` is full, the file ends, or (RWF_NOWAIT) the page cache has no more.
+/// EOPNOTSUPP: the file system does not support the flags.
 Done read_fully(int descriptor, std::uint64_t offset, MutableBytes into, int flags);
 
 class SystemFile : public File {
  public:
-  SystemFile(Context& context, Pool::State& pool, std::string path, int descriptor);
+  SystemFile(std::shared_ptr<const Placement> placement, std::string path, int descriptor);
   ~SystemFile() override;
 
   Task<Result<std::size_t>> read_at(std::uint64_t offset, MutableBytes into) override;
@@ -52,18 +56,24 @@ class SystemFile : public File {
   std::shared_ptr<const FileRegion> region(std::uint64_t offset, std::size_t size) override;
 
  private:
+  FileSystem file_system();
+  Done read_without_waiting(std::uint64_t offset, MutableBytes into);
+  bool writes_inline() const { return flushing_ == 0 && placement_->allows_inline(); }
   int flush();
   int write_through(std::uint64_t offset, BytesView bytes);
   Result<> checked(const char* operation, int error) const;
   Task<Done> read_cached(std::uint64_t offset, MutableBytes into);
   Done read_between_flushes(std::uint64_t offset, MutableBytes into, bool past_cache);
 
+  std::shared_ptr<const Placement> placement_;
   Context& context_;
   Pool::State& pool_;
   std::string path_;
   int descriptor_;
   int flushing_ = 0;  // flushes that run
   enum class Direct : unsigned char { untried, on, off } direct_ = Direct::untried;
+  bool has_nowait_ = true;  // until RWF_NOWAIT is rejected
+  std::atomic<FileSystem> file_system_ = FileSystem::unidentified;
   FarBehind behind_;
   std::weak_ptr<RegionDescriptor> of_regions_;
 };

@@ -35,6 +35,8 @@ class TcpListener : public Listener {
     local_ = to_endpoint(acceptor_.local_endpoint(ignored));
   }
 
+  ~TcpListener() override { TcpListener::close(); }
+
   Result<> open() override {
     boost::system::error_code error;
     acceptor_.listen(options_.backlog, error);
@@ -49,8 +51,9 @@ class TcpListener : public Listener {
       boost::system::error_code error;
       co_await acceptor_.async_accept(socket, boost::asio::redirect_error(use_task, error));
       if (!error) {
+        if (accepted_ && accepted_->is_suspended()) continue;  // which closes the socket
         set_buffers(socket, options_);
-        co_return std::make_unique<TcpStream>(std::move(socket));
+        co_return std::make_unique<TcpStream>(std::move(socket), accepted_);
       }
       if (error == boost::asio::error::operation_aborted) break;
       // A lack of descriptors, or a fault of the connection that was next (see accept(2)).
@@ -62,8 +65,17 @@ class TcpListener : public Listener {
 
   Endpoint local() const override { return local_; }
   void close() override {
+    if (accepted_) accepted_->forget_listener();
     boost::system::error_code ignored;
     acceptor_.close(ignored);
+  }
+
+  std::shared_ptr<ConnectionCloser> closer() override {
+    if (accepted_) return accepted_;
+    boost::system::error_code error;
+    acceptor_.native_non_blocking(true, error);
+    if (!error) accepted_ = std::make_shared<AcceptedSockets>(acceptor_.native_handle());
+    return accepted_;
   }
 
  private:
@@ -71,6 +83,7 @@ class TcpListener : public Listener {
   Acceptor acceptor_;
   SocketOptions options_;
   Endpoint local_;
+  std::shared_ptr<AcceptedSockets> accepted_;  // null until closer() is called
 };
 
 /// The addresses of a host, those of IPv4 first: as in Java, who listens at localhost listens at

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pool.hpp"
 
+#include <system_error>
+
 #include <signal.h>
 
 namespace cairn::runtime::asio {
@@ -8,19 +10,20 @@ namespace cairn::runtime::asio {
 Pool::Pool(int flushes, int bulk_reads) : state_(std::make_unique<State>(flushes, bulk_reads)) {}
 Pool::~Pool() = default;
 
-Pool::State::State(int flushes, int bulk_reads)
+Pool::State::State(int flushes, int bulk_reads, Threads threads)
     : prompt_{.most = flushes + bulk_reads + 1},
       commits_{.most = flushes},
       flushes_{.most = flushes},
-      bulk_{.most = bulk_reads} {
-  const int threads = prompt_.most + commits_.most + compute_.most;
-  threads_.reserve(static_cast<std::size_t>(threads));
+      bulk_{.most = bulk_reads},
+      most_threads_(static_cast<std::size_t>(prompt_.most + commits_.most + compute_.most)) {
+  threads_.reserve(most_threads_);
+  const std::size_t first_threads = threads == Threads::at_once ? most_threads_ : 1;
   // Signals are for the main thread.
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, &before);
-  for (int i = 0; i < threads; ++i) threads_.emplace_back([this] { work(); });
+  while (threads_.size() < first_threads) start_thread();
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
@@ -32,6 +35,29 @@ Pool::State::~State() {
   arrived_.notify_all();
   flushed_.notify_all();
   for (std::thread& thread : threads_) thread.join();
+}
+
+Pool::State& Pool::State::sibling(std::size_t number) {
+  if (number == 0) return *this;
+  const std::lock_guard lock(mutex_);
+  std::unique_ptr<State>& found = siblings_[number];
+  if (!found) found = std::make_unique<State>(flushes_.most, bulk_.most, Threads::on_demand);
+  return *found;
+}
+
+void Pool::State::start_thread() {
+  threads_.emplace_back([this] { work(); });
+}
+
+/// The pool's threads start one another, so a shard never pays for it, and the signal mask is kept.
+void Pool::State::keep_spare_thread() {
+  if (stopping_ || busy_threads_ < threads_.size() || threads_.size() >= most_threads_) return;
+  try {
+    start_thread();
+  } catch (const std::system_error& error) {
+    most_threads_ = threads_.size();
+    logging::warn("cannot start another thread for a log directory: {}", error.what());
+  }
 }
 
 void Pool::State::submit(Job& job, JobKind kind) {
@@ -102,6 +128,8 @@ void Pool::State::work() {
     Job& job = *line->jobs.front();
     line->jobs.pop_front();
     ++line->running;
+    ++busy_threads_;
+    keep_spare_thread();
     note_start(*line);
     if (next_line() != nullptr) arrived_.notify_one();
     lock.unlock();
@@ -111,6 +139,7 @@ void Pool::State::work() {
     if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
     lock.lock();
     --line->running;
+    --busy_threads_;
     if ((line == &flushes_ || line == &commits_) && !is_flushing()) flushed_.notify_all();
   }
 }

@@ -12,6 +12,9 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
+#include <functional>
+#include <map>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -35,8 +38,13 @@ struct Job {
 
 class Pool::State {
  public:
-  State(int flushes, int bulk_reads);
+  enum class Threads { at_once, on_demand };
+
+  State(int flushes, int bulk_reads, Threads threads = Threads::at_once);
   ~State();
+
+  /// This pool for 0. Any other number is a pool with the same limits and threads of its own.
+  State& sibling(std::size_t number);
 
   void submit(Job& job, JobKind kind);
   /// Of a bulk read, between two pieces: returns once no flush runs, or when it has waited enough.
@@ -57,6 +65,8 @@ class Pool::State {
     bool may_start() const { return !jobs.empty() && running < most; }
   };
 
+  void start_thread();
+  void keep_spare_thread();
   void work();
   bool is_flushing() const { return commits_.running + flushes_.running > 0; }
   bool bulk_is_held() const;
@@ -75,7 +85,19 @@ class Pool::State {
   Clock::time_point bulk_since_;  // the first of them waits
   std::atomic<int> reads_without_flush_ = undisturbed_after;
   bool stopping_ = false;
+  std::size_t most_threads_;
+  std::size_t busy_threads_ = 0;
   std::vector<std::thread> threads_;
+  std::map<std::size_t, std::unique_ptr<State>> siblings_;
+};
+
+/// Where the operations of a Disk and of its files run.
+struct Placement {
+  Context& context;
+  Pool::State& pool;
+  std::function<bool()> needs_pool = {};  // see Isolation
+
+  bool allows_inline() const { return !needs_pool || !needs_pool(); }
 };
 
 /// Runs f() on the pool; the task resumes on its own context with what f returned.
@@ -92,6 +114,13 @@ Task<std::invoke_result_t<F&>> run_on_pool(Context& context, Pool::State& pool, 
   pool.submit(call, kind);
   co_await call.waiter.suspend(Cancellation::ignored);
   co_return std::move(*call.result);
+}
+
+/// Runs an f() that is usually fast: inline if that is allowed, else on the pool.
+template <class F>
+Task<std::invoke_result_t<F&>> run_promptly(const Placement& placement, F f) {
+  if (placement.allows_inline()) co_return f();
+  co_return co_await run_on_pool(placement.context, placement.pool, JobKind::prompt, std::move(f));
 }
 
 }  // namespace cairn::runtime::asio

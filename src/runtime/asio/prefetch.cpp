@@ -55,7 +55,7 @@ Task<> Disk::prefetch(std::vector<std::string> paths, bool (*wanted)(std::string
       for (const std::string& path : part) prefetch_path(path, wanted);
       return 0;
     };
-    co_await run_on_pool(context_, pool_.state(), JobKind::bulk, call);
+    co_await run_on_pool(context_, placement_->pool, JobKind::bulk, call);
   };
   std::vector<Task<>> halves;
   halves.push_back(prefetch_part(std::span(paths).first(paths.size() / 2)));

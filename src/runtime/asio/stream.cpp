@@ -96,15 +96,22 @@ void close_on_exec(int descriptor) { ::fcntl(descriptor, F_SETFD, FD_CLOEXEC); }
 
 struct TcpStream::Detached : DetachedSocket {
   ~Detached() override {
+    entry.reset();
     if (descriptor >= 0) ::close(descriptor);
   }
 
   int descriptor = -1;
+  std::unique_ptr<AcceptedSockets::Entry> entry;
   Tcp protocol = Tcp::v4();
   Endpoint peer, local;
 };
 
-TcpStream::TcpStream(Socket socket) : socket_(std::move(socket)) {
+TcpStream::TcpStream(Socket socket, std::shared_ptr<AcceptedSockets> accepted_by)
+    : socket_(std::move(socket)) {
+  if (accepted_by) {
+    entry_ =
+        std::make_unique<AcceptedSockets::Entry>(std::move(accepted_by), socket_.native_handle());
+  }
   boost::system::error_code error;  // a peer that is gone already shows at the first read
   close_on_exec(socket_.native_handle());
   socket_.set_option(Tcp::no_delay(true), error);
@@ -121,7 +128,9 @@ TcpStream::TcpStream(Context& context, DetachedSocket& detached) : socket_(conte
   local_ = std::move(from.local);
   boost::system::error_code error;  // the first read or write reports it
   socket_.assign(from.protocol, from.descriptor, error);
-  if (!error) from.descriptor = -1;
+  if (error) return;
+  from.descriptor = -1;
+  entry_ = std::move(from.entry);
 }
 
 std::unique_ptr<DetachedSocket> TcpStream::depart() {
@@ -129,6 +138,7 @@ std::unique_ptr<DetachedSocket> TcpStream::depart() {
   auto detached = std::make_unique<Detached>();
   detached->protocol = socket_.local_endpoint(ignored).protocol();
   detached->descriptor = socket_.release(ignored);
+  detached->entry = std::move(entry_);
   detached->peer = peer_;
   detached->local = local_;
   return detached;
@@ -223,6 +233,7 @@ void TcpStream::close_after(BytesView farewell) {
 }
 
 void TcpStream::close() {
+  entry_.reset();
   readable_ = false;
   boost::system::error_code ignored;
   socket_.shutdown(Socket::shutdown_both, ignored);

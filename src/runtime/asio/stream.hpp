@@ -8,6 +8,8 @@
 
 #include <cairn/runtime/network.hpp>
 
+#include "accepted_sockets.hpp"
+
 namespace cairn::runtime::asio {
 
 using Tcp = boost::asio::ip::tcp;
@@ -20,7 +22,8 @@ void close_on_exec(int descriptor);
 
 class TcpStream : public Stream {
  public:
-  explicit TcpStream(Socket socket);
+  /// Lists itself in `accepted_by` unless that is null.
+  explicit TcpStream(Socket socket, std::shared_ptr<AcceptedSockets> accepted_by = nullptr);
   /// Continues a stream that another shard has detached.
   TcpStream(Context& context, DetachedSocket& detached);
 
@@ -45,6 +48,7 @@ class TcpStream : public Stream {
   Task<Result<>> wait_writable();
 
   Socket socket_;
+  std::unique_ptr<AcceptedSockets::Entry> entry_;  // destroyed before the socket closes
   Endpoint peer_;
   Endpoint local_;
   std::uint64_t sent_ = 0;

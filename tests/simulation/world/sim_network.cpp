@@ -138,6 +138,47 @@ class SimStream : public runtime::Stream {
   bool interrupted_ = false;
 };
 
+/// As shutdown(2) does it: the peer reads the end of the stream, and the owner's operations fail.
+class SimCloser : public runtime::ConnectionCloser {
+ public:
+  SimCloser(SimFabric& fabric, runtime::Clock& clock) : fabric_(fabric), clock_(clock) {}
+
+  /// A new connection, by the pipes of the listener's end. False: it was closed at once.
+  bool admit(const std::shared_ptr<Pipe>& in, const std::shared_ptr<Pipe>& out) {
+    if (suspended_) {
+      shut_down(*in, *out);
+      return false;
+    }
+    std::erase_if(connections_, [](const auto& pipe) { return pipe.expired(); });
+    connections_.push_back(in);
+    return true;
+  }
+
+  void close_connections() override {
+    for (const auto& weak : std::exchange(connections_, {})) {
+      const auto in = weak.lock();
+      const auto out = in ? in->back.lock() : nullptr;
+      if (out) shut_down(*in, *out);
+    }
+  }
+  void suspend() override { suspended_ = true; }
+  void resume() override { suspended_ = false; }
+
+ private:
+  void shut_down(Pipe& in, Pipe& out) {
+    if (!std::exchange(out.ended, true)) fabric_.send(out, clock_.now(), {});
+    in.reset = true;
+    in.readable.set();
+    in.writable.set();
+    out.writable.set();
+  }
+
+  SimFabric& fabric_;
+  runtime::Clock& clock_;
+  std::vector<std::weak_ptr<Pipe>> connections_;
+  bool suspended_ = false;
+};
+
 class SimListener : public runtime::Listener {
  public:
   SimListener(SimFabric& fabric, runtime::Clock& clock, Endpoint key, Endpoint shown)
@@ -176,12 +217,18 @@ class SimListener : public runtime::Listener {
     came_.set();
   }
 
+  std::shared_ptr<runtime::ConnectionCloser> closer() override {
+    if (!closer_) closer_ = std::make_shared<SimCloser>(fabric_, clock_);
+    return closer_;
+  }
+
   struct Arrival {
     std::shared_ptr<Pipe> in;
     std::shared_ptr<Pipe> out;
     Endpoint peer;
   };
   void arrive(Arrival arrival) {
+    if (closer_ && !closer_->admit(arrival.in, arrival.out)) return;
     arrived_.push_back(std::move(arrival));
     came_.set();
   }
@@ -192,6 +239,7 @@ class SimListener : public runtime::Listener {
   Endpoint key_;
   Endpoint shown_;
   std::deque<Arrival> arrived_;
+  std::shared_ptr<SimCloser> closer_;
   bool open_ = false;
   bool closed_ = false;
   runtime::Event came_;

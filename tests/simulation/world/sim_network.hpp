@@ -85,6 +85,7 @@ class SimFabric {
 
  private:
   friend class SimStream;
+  friend class SimCloser;
   friend class SimListener;
   friend class SimNetwork;
 
