@@ -28,6 +28,12 @@ class ClusterNemesis {
   void give_up_elr();
   void heal();
 
+  // For faults that another nemesis injects.
+  void pass(Duration duration);
+  void pass_some_steps();
+  /// Calls `end` after at most `longest`, or in heal().
+  void last_up_to(Duration longest, std::function<void()> end);
+
   std::size_t count() const { return count_; }
   /// How far any wall clock was ahead at most.
   std::chrono::milliseconds furthest_ahead() const { return furthest_ahead_; }
@@ -64,10 +70,7 @@ class ClusterNemesis {
   bool is_whole_again() const;
   bool may_end(int victim) const;
   void note_loss(int victim);
-  void pass(Duration duration);
-  void pass_some_steps();
   void restart();
-  void last_up_to(Duration longest, std::function<void()> end);
   int some_node();
   int some_victim();
   std::string some_peer(int victim);

@@ -8,28 +8,31 @@ namespace {
 
 /// Three to five nodes: who decides and who stores may be the same or not.
 std::vector<Roles> draw_roles(Random& random) {
-  const auto nodes = [](int combined, int controllers, int brokers) {
-    std::vector<Roles> roles(static_cast<std::size_t>(combined), Roles::combined);
-    roles.insert(roles.end(), static_cast<std::size_t>(controllers), Roles::controller);
-    roles.insert(roles.end(), static_cast<std::size_t>(brokers), Roles::broker);
-    return roles;
-  };
   switch (random.below(10)) {
     case 0:
-      return nodes(0, 1, 3);
+      return roles_of(0, 1, 3);
     case 1:
-      return nodes(0, 1, 4);
+      return roles_of(0, 1, 4);
     case 2:
-      return nodes(0, 3, 2);
+      return roles_of(0, 3, 2);
     case 3:
-      return nodes(3, 0, 1);
+      return roles_of(3, 0, 1);
     case 4:
-      return nodes(3, 0, 2);
+      return roles_of(3, 0, 2);
     case 5:
-      return nodes(5, 0, 0);
+      return roles_of(5, 0, 0);
     default:
-      return nodes(3, 0, 0);
+      return roles_of(3, 0, 0);
   }
+}
+
+/// A separate controller can elect a leader while only the faulty broker runs.
+std::vector<Roles> draw_roles_with_three_brokers(Random& random) {
+  const std::uint64_t drawn = random.below(20);
+  if (drawn < 9) return roles_of(3, 0, 0);
+  if (drawn < 16) return roles_of(0, 1, 3);
+  if (drawn < 18) return roles_of(3, 0, 1);
+  return drawn == 18 ? roles_of(0, 1, 4) : roles_of(0, 3, 3);
 }
 
 void draw_topics(Random& random, ClusterPlan& plan) {
@@ -106,11 +109,9 @@ void leave_flushes_to_the_system(Random& random, ClusterPlan& plan) {
   }
 }
 
-}  // namespace
-
-ClusterPlan draw_cluster_plan(Random& random) {
+ClusterPlan draw_plan_for(Random& random, std::vector<Roles> roles) {
   ClusterPlan plan;
-  plan.roles = draw_roles(random);
+  plan.roles = std::move(roles);
   plan.replication_factor = static_cast<std::int16_t>(std::min(3, plan.brokers()));
   draw_topics(random, plan);
   draw_settings(random, plan);
@@ -123,12 +124,39 @@ ClusterPlan draw_cluster_plan(Random& random) {
   static constexpr int paces[] = {300, 1000, 3000};  // ms
   plan.longest_quiet = std::chrono::milliseconds(paces[random.below(std::size(paces))]);
   draw_faults(random, plan.faults);
+  return plan;
+}
+
+}  // namespace
+
+ClusterPlan draw_cluster_plan(Random& random) {
+  ClusterPlan plan = draw_plan_for(random, draw_roles(random));
   plan.elr = random.chance(0.5);
   // What two have acknowledged outlives one disk. A voter would lose its vote with it.
   const bool may_lose = plan.elr && plan.settings.at("min.insync.replicas") == "2";
   plan.faults.lost_disks =
       may_lose && std::ranges::count(plan.roles, Roles::broker) > 0 && random.chance(0.7);
   if (may_lose && random.chance(0.4)) leave_flushes_to_the_system(random, plan);
+  return plan;
+}
+
+ClusterPlan draw_faulty_disk_plan(Random& random) {
+  ClusterPlan plan = draw_plan_for(random, draw_roles_with_three_brokers(random));
+  const bool has_sole_controller = plan.size() - plan.brokers() == 1;
+  plan.faulty_disk = static_cast<int>(random.between(has_sole_controller ? 2 : 1, plan.size()));
+  plan.elr = random.chance(0.85);
+  plan.faults.slow = plan.faults.full = plan.faults.errors = false;  // these hit any node
+  plan.longest_quiet = std::min<Duration>(plan.longest_quiet, std::chrono::seconds(1));
+  plan.consumers = std::max(plan.consumers, 1);
+  if (random.chance(0.4)) {
+    plan.topics["compacted"] = draw_compacted_topic(random);
+    plan.topics["compacted"].replication_factor = plan.replication_factor;
+  }
+  // With a short limit, a bad disk would leave the ISRs without being detected.
+  plan.settings.erase("replica.lag.time.max.ms");
+  plan.settings["cairn.log.scrub.interval.ms"] = fmt::format("{}", random.between(2'000, 10'000));
+  plan.settings["log.initial.task.delay.ms"] = "1000";
+  plan.settings["log.cleaner.backoff.ms"] = "2000";
   return plan;
 }
 

@@ -30,6 +30,7 @@ struct ClusterPlan {
   bool unflushed = false;  // Kafka's flush.messages: what is acknowledged is in memory
   Duration longest_quiet = std::chrono::seconds(3);
   ClusterFaults faults;
+  int faulty_disk = 0;  // the node that suffers the faults of disk_nemesis.hpp; 0: none
 
   int size() const { return static_cast<int>(roles.size()); }
   int brokers() const;
@@ -40,5 +41,7 @@ struct ClusterPlan {
 };
 
 ClusterPlan draw_cluster_plan(Random& random);
+/// At least three brokers that flush, min.insync.replicas=2, and one node with a faulty disk.
+ClusterPlan draw_faulty_disk_plan(Random& random);
 
 }  // namespace cairn::simulation

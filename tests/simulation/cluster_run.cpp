@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cluster_nemesis.hpp"
+#include "disk_nemesis.hpp"
 #include "replica_probe.hpp"
 #include "workload.hpp"
 
@@ -17,17 +18,18 @@ constexpr Duration idle_limit = 10s;  // of connections, as the plan sets it
 
 class ClusterRun {
  public:
-  explicit ClusterRun(const RunOptions& options)
+  ClusterRun(const RunOptions& options, ClusterPlan (*draw_plan)(Random&))
       : options_(options),
         world_(options.seed),
-        plan_(draw_cluster_plan(world_.random())),
+        plan_(draw_plan(world_.random())),
         cluster_(world_, plan_.roles, plan_.settings),
         probe_([this] { return running(); }, [this] { return cluster_.newest_image(); }),
         nemesis_(world_, cluster_, plan_, hosts_of_clients()),
         stage_{.history = history_, .bootstrap = cluster_.brokers(), .metadata_age = 10s} {
     stage_.serves_older_life = [this](const TopicPartition& of) { return serves_older_life(of); };
     stage_.has_deposed_coordinator = [this] { return has_deposed_coordinator(); };
-    history_.starts_are_saved = !plan_.faults.full && !plan_.faults.errors;
+    if (plan_.faulty_disk != 0) disks_.emplace(world_, cluster_, plan_, nemesis_, probe_);
+    history_.starts_are_saved = !plan_.faults.full && !plan_.faults.errors && !disks_;
     cluster_.on_loss([this](int id) { probe_.look_at(running_one(id)); });
     cluster_.on_turn([this] { look(); });
   }
@@ -42,8 +44,12 @@ class ClusterRun {
     });
     if (!settle(2min)) return stuck("creating the topics");
     start_workloads();
-    while (world_.now() - began_ < options_.faulty && sound()) nemesis_.misbehave();
+    while (world_.now() - began_ < options_.faulty && sound()) {
+      nemesis_.misbehave();
+      if (disks_) disks_->misbehave();
+    }
     nemesis_.heal();
+    if (disks_ && !disks_->finish()) return stuck("the disk's recovery");
     if (!eventually([this] { return everybody_is_up(); }, 2min)) return stuck("the last start");
     if (!eventually([this] { return in_sync(); }, convergence)) return stuck("catching up");
     if (!eventually([this] { return group_is_stable(); }, convergence)) return stuck("the group");
@@ -330,6 +336,7 @@ class ClusterRun {
                      .polled = history_.polled.size(),
                      .faults = nemesis_.count(),
                      .plan = plan_.words()};
+    if (disks_) disks_->add_to(result);
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
     for (const Send& send : history_.sends) result.acknowledged += send.outcome == Outcome::ok;
     return result;
@@ -371,6 +378,7 @@ class ClusterRun {
   QuorumCluster cluster_;
   ReplicaProbe probe_;
   ClusterNemesis nemesis_;
+  std::optional<DiskNemesis> disks_;
   Stage stage_;
   Instant began_{};
   Instant next_look_{};
@@ -378,6 +386,12 @@ class ClusterRun {
 
 }  // namespace
 
-RunResult simulate_cluster(const RunOptions& options) { return ClusterRun(options).go(); }
+RunResult simulate_cluster(const RunOptions& options) {
+  return ClusterRun(options, draw_cluster_plan).go();
+}
+
+RunResult simulate_cluster_with_faulty_disk(const RunOptions& options) {
+  return ClusterRun(options, draw_faulty_disk_plan).go();
+}
 
 }  // namespace cairn::simulation

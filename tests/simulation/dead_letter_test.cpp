@@ -87,6 +87,8 @@ TEST(DeadLetters, are_written_by_a_leader_whose_high_watermark_is_still_below_th
   // Below min.insync.replicas, the restarted leader's high watermark stays at its checkpoint.
   cluster.kill(3);
   cluster.start(3);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(3).ready(); }, 30s));
+  scene.elect_uncleanly();  // otherwise the election waits for broker 2
   const auto replica = [&](int node, const std::string& topic) {
     const NodeReplicas partitions = cluster.node(node).partitions();
     return partitions ? partitions->find(topic, PartitionIndex(0)) : nullptr;

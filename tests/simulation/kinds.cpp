@@ -16,6 +16,11 @@ RunResult simulate_storage_rounds(const RunOptions& options) {
   return simulate_storage({.seed = options.seed, .rounds = options.rounds});
 }
 
+RunResult simulate_faulty_disk(const RunOptions& options) {
+  if (options.seed % 4 == 0) return simulate_transactions_with_faulty_disk(options);
+  return simulate_cluster_with_faulty_disk(options);
+}
+
 constexpr SimulatedKind all_kinds[] = {
     {RunKind::node, "node", simulate},
     {RunKind::storage, "storage", simulate_storage_rounds},
@@ -27,6 +32,7 @@ constexpr SimulatedKind all_kinds[] = {
     {RunKind::consumer_groups, "consumer-groups", simulate_consumer_groups},
     {RunKind::share_groups, "share-groups", simulate_share_groups},
     {RunKind::streams_groups, "streams-groups", simulate_streams_groups},
+    {RunKind::disks, "disks", simulate_faulty_disk},
 };
 
 }  // namespace

@@ -20,6 +20,7 @@ enum class RunKind : std::uint8_t {
   consumer_groups,  // group_run.hpp: a whole cluster and the members of one group
   share_groups,
   streams_groups,
+  disks,     // disk_nemesis.hpp: a cluster in which one disk is faulty
   cleaning,  // only for mutants: the cleaner's model (tests/unit/storage/cleaning_model.hpp)
   other,     // only for mutants: no simulation, only unit tests
 };

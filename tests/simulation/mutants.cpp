@@ -19,6 +19,20 @@ constexpr int cleaning_steps = 60;
 constexpr Duration short_run = std::chrono::seconds(15);
 
 constexpr std::array all_mutants{
+    Mutant{"D1", RunKind::disks,
+           "a replica that cannot prove its log does not lead on its own report"},
+    Mutant{"D2", RunKind::disks, "the replica with the most complete log is elected"},
+    Mutant{"D3", RunKind::disks, "a replica that knows of a loss does not count as proven"},
+    Mutant{"D4", RunKind::disks, "an unhealthy disk loses leadership and ISR membership"},
+    Mutant{"D5", RunKind::disks, "partitions leave a disk only for enough better replicas"},
+    Mutant{"D6", RunKind::disks, "a replica leaves the ISR before it is rebuilt"},
+    Mutant{"D7", RunKind::disks, "a patch is written only if it holds the same batches"},
+    Mutant{"D8", RunKind::disks, "recovery remembers that records were lost"},
+    Mutant{"D9", RunKind::disks, "a corrupt batch is not served or replicated"},
+    Mutant{"D10", RunKind::disks, "a withdrawn broker closes its client connections"},
+    Mutant{"D11", RunKind::disks,
+           "a controller that lost metadata does not vote until it recovers"},
+    Mutant{"D12", RunKind::disks, "corrupt metadata is not served or replayed"},
     Mutant{"G1", RunKind::consumer_groups, "a partition moves only after its owner released it"},
     Mutant{"G2", RunKind::consumer_groups, "each heartbeat renews a consumer's session"},
     Mutant{"G3", RunKind::consumer_groups, "a new coordinator expires the consumers it loaded"},

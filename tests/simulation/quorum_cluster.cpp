@@ -38,21 +38,48 @@ std::uint64_t digest(const std::shared_ptr<const metadata::Image>& image) {
   return value * 31 + static_cast<std::uint64_t>(image->epoch.value());
 }
 
-/// Whether a machine has this image's last record, also after a power loss.
-bool has_flushed(const world::SimMachine& machine, const metadata::Image& image) {
+/// Whether a machine has this metadata record, also after a power loss.
+bool has_flushed(const world::SimMachine& machine, Offset offset, Epoch epoch) {
   for (const std::string& path : machine.files_below(std::string(metadata_log))) {
     const auto file = log::parse_file_name(std::string_view(path).substr(metadata_log.size()));
     if (!file || file->kind != log::FileKind::segment) continue;
-    if (file->offset > image.offset) return true;  // a snapshot stands for what lies before
+    if (file->offset > offset) return true;  // a snapshot stands for what lies before
     record::BatchIterator batches(machine.durable_content(path));
     while (const auto batch = batches.next()) {
-      if (batch->last_offset() >= image.offset) return batch->leader_epoch() == image.epoch;
+      if (batch->last_offset() >= offset) return batch->leader_epoch() == epoch;
     }
   }
   return false;
 }
 
+/// The offset and epoch of the last intact record in a machine's metadata log.
+std::optional<std::pair<Offset, Epoch>> last_metadata_record(const world::SimMachine& machine) {
+  std::optional<std::pair<Offset, Epoch>> last;
+  for (const std::string& path : machine.files_below(std::string(metadata_log))) {
+    if (!path.ends_with(".log")) continue;
+    const Bytes content = machine.content(path).value_or(Bytes());
+    record::BatchIterator batches(content);
+    while (const auto batch = batches.next()) {
+      if (batch->crc_matches()) last = {batch->last_offset(), batch->leader_epoch()};
+    }
+  }
+  return last;
+}
+
+std::optional<raft::ElectionState> stored_quorum_state(const world::SimMachine& machine) {
+  auto state =
+      raft::decode_quorum_state(as_text(machine.durable_content(std::string(quorum_state))));
+  return state ? std::optional(*std::move(state)) : std::nullopt;
+}
+
 }  // namespace
+
+std::vector<Roles> roles_of(int combined, int controllers, int brokers) {
+  std::vector<Roles> roles(static_cast<std::size_t>(combined), Roles::combined);
+  roles.insert(roles.end(), static_cast<std::size_t>(controllers), Roles::controller);
+  roles.insert(roles.end(), static_cast<std::size_t>(brokers), Roles::broker);
+  return roles;
+}
 
 QuorumCluster::QuorumCluster(world::World& world, const std::vector<Roles>& roles,
                              std::map<std::string, std::string> settings)
@@ -124,6 +151,31 @@ void QuorumCluster::wipe(int id) {
   node(id).machine().wipe();
   Member& member = members_[static_cast<std::size_t>(id) - 1];
   member.lost_disk = true;
+  forget_unsynced(member);
+}
+
+bool QuorumCluster::is_metadata_redundant(int id) {
+  if (roles(id) == Roles::broker) return true;
+  const auto last = last_metadata_record(node(id).machine());
+  const auto own = stored_quorum_state(node(id).machine());
+  std::optional<Epoch> epoch;
+  for (int other = 1; other <= size(); ++other) {
+    if (other == id || roles(other) == Roles::broker) continue;
+    const world::SimMachine& machine = node(other).machine();
+    const auto state = stored_quorum_state(machine);
+    if (!state || !state->leader || (own && state->epoch < own->epoch)) return false;
+    if (epoch.value_or(state->epoch) != state->epoch) return false;
+    epoch = state->epoch;
+    if (!has_flushed(machine, newest_->offset, newest_->epoch)) return false;
+    if (last && !has_flushed(machine, last->first, last->second)) return false;
+  }
+  return epoch.has_value();
+}
+
+void QuorumCluster::note_metadata_fault(int id) {
+  Member& member = members_[static_cast<std::size_t>(id) - 1];
+  member.faulty_metadata = true;
+  member.faulty_state = member.node->machine().content(std::string(quorum_state));
   forget_unsynced(member);
 }
 
@@ -282,7 +334,8 @@ void QuorumCluster::probe_flushed(const metadata::Image& image) {
   for (const Member& member : members_) {
     if (member.roles == Roles::broker) continue;
     ++voters;
-    if (member.lost_disk || has_flushed(member.node->machine(), image)) ++have;
+    const bool is_unknown = member.lost_disk || member.faulty_metadata;
+    if (is_unknown || has_flushed(member.node->machine(), image.offset, image.epoch)) ++have;
   }
   if (2 * have > voters) return;
   broke("I20",
@@ -350,6 +403,7 @@ void QuorumCluster::probe_state(int id, Member& member) {
   const auto content = member.node->machine().content(std::string(quorum_state));
   if (!content) return;
   member.state_written = false;
+  if (content == member.faulty_state) return;
   const auto state = raft::decode_quorum_state(as_text(*content));
   if (!state) return broke("I19", fmt::format("node {} has a bad quorum-state", id));
   const std::int32_t epoch = state->epoch.value();

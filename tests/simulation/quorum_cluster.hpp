@@ -20,6 +20,9 @@ namespace cairn::simulation {
 
 enum class Roles { combined, controller, broker };
 
+/// That many nodes of each kind, in this order.
+std::vector<Roles> roles_of(int combined, int controllers, int brokers);
+
 class QuorumCluster {
  public:
   /// Nodes 1, 2, ... with these roles, on hosts node-1, node-2, ...; every controller is a voter.
@@ -37,6 +40,11 @@ class QuorumCluster {
   void crash(int id);
   /// A new disk: everything on it is gone.
   void wipe(int id);
+  /// Whether the other voters have all metadata that this node may have acknowledged, and know the
+  /// leader of its epoch or of a later one. Only then may it lose metadata.
+  bool is_metadata_redundant(int id);
+  /// The node's metadata directory was corrupted or rolled back, which is not the node's error.
+  void note_metadata_fault(int id);
   /// Cuts a node off from all others, or heals it.
   void isolate(int id);
   void heal();
@@ -79,8 +87,10 @@ class QuorumCluster {
     bool state_written = false;  // quorum-state was, since it was looked at
     std::int32_t epoch = -1;     // as on disk
     std::optional<std::pair<std::int32_t, std::int32_t>> vote;  // epoch, id; as on disk
-    std::optional<Instant> replaced;  // leads since then although somebody leads in a later epoch
-    bool lost_disk = false;           // and has no vote since
+    std::optional<Instant> replaced;    // leads since then although somebody leads in a later epoch
+    bool lost_disk = false;             // and has no vote since
+    bool faulty_metadata = false;       // its files do not show what it has flushed
+    std::optional<Bytes> faulty_state;  // quorum-state as a fault left it
   };
 
   void probe();

@@ -75,11 +75,12 @@ TEST(Quorum, static_voters_that_are_configured_later_join_the_one_that_was_alone
   Bytes content = *machine.content(log);
   content[content.size() / 2] ^= std::byte{0x10};
   machine.damage(log, std::move(content));
+  scene.cluster.note_metadata_fault(1);
   scene.cluster.start(1);
-  ASSERT_TRUE(scene.cluster.run_until([&] { return scene.cluster.node(1).ended(); }, 30s));
-  scene.cluster.kill(1);
-  const std::string refusal = scene.cluster.node(1).refusal();
-  EXPECT_NE(refusal.find("this node then replicates the metadata"), std::string::npos) << refusal;
+  ASSERT_TRUE(scene.all_ready(30s)) << "only a sole voter refuses to start";
+  EXPECT_FALSE(machine.files_below("/data/__cluster_metadata-0.").empty()) << "the stray files";
+  const auto has_rejoined = [&] { return scene.cluster.all_vote() && scene.cluster.all_agree(); };
+  EXPECT_TRUE(scene.cluster.run_until(has_rejoined, 30s));
 }
 
 runtime::Task<> remove_voter(controller::Controller& controller, int id,

@@ -28,6 +28,18 @@ struct Scene {
     return cluster.run_until([this] { return cluster.all_ready(); }, limit);
   }
   std::string cluster_id(int id) { return cluster.node(id).controller()->cluster_id(); }
+  /// As an operator who waits for no further replica. REQUIRES: a controller is active.
+  void elect_uncleanly() {
+    const auto elect = [](controller::Controller& active) -> runtime::Task<> {
+      protocol::ElectLeadersRequest request;
+      request.election_type = 1;
+      request.topic_partitions.reset();
+      const auto response = co_await active.elect_leaders(std::move(request));
+      EXPECT_EQ(response.error_code, ErrorCode::none);
+    };
+    controller::Controller& active = *cluster.node(cluster.leader().value()).controller();
+    active.shard().tasks().spawn(elect(active));
+  }
 
   world::World world;
   QuorumCluster cluster;

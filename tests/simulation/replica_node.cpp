@@ -3,6 +3,7 @@
 
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/features.hpp>
 
 #include "replica_cluster.hpp"
@@ -126,6 +127,7 @@ Task<> ReplicaNode::live(std::shared_ptr<Life> life) {
   life->crossing = true;
   co_await life->broker.producer_ids.next(life->broker);
   life->crossing = false;
+  co_await life->partitions.report_logs();
   auto socket = co_await life->network.listen({host_, 9092});
   ASSERT(socket, "the port is free");
   life->acceptor = std::make_unique<transport::Acceptor>(
@@ -141,7 +143,7 @@ Task<> ReplicaNode::live(std::shared_ptr<Life> life) {
   life->tasks.cancel();
   co_await life->tasks.join();
   co_await life->partitions.stop();
-  co_await life->directories.stop(life->epoch);
+  co_await life->directories.stop(life->partitions.is_proven() ? life->epoch : no_broker_epoch);
   life->ended = true;
 }
 
@@ -154,7 +156,10 @@ Task<bool> ReplicaNode::enrol(std::shared_ptr<Life> life) {
   listener.name = "PLAINTEXT";
   listener.host = host_;
   listener.port = 9092;
-  for (const metadata::SupportedFeature& supported : metadata::supported_features()) {
+  const auto finalizable = metadata::supported_features();
+  std::vector<metadata::SupportedFeature> features(finalizable.begin(), finalizable.end());
+  features.push_back(metadata::disk_reports_feature);
+  for (const metadata::SupportedFeature& supported : features) {
     auto& feature = request.features.emplace_back();
     feature.name = supported.name;
     feature.min_supported_version = supported.range.min;
@@ -254,6 +259,17 @@ Task<Result<protocol::AlterPartitionResponse>> ReplicaNode::Channel::alter_parti
       *node.life_->shard, node.cut_from_controller, Way::slow, ask);
   if (!answer) co_return fail(ErrorCode::request_timed_out, "lost");
   co_return *std::move(answer);
+}
+
+Task<Result<>> ReplicaNode::Channel::report_logs(std::vector<metadata::LogReport> reports) {
+  const auto request = metadata::to_request(node.id_, node.life_->epoch, reports);
+  const auto ask = [request](controller::Controller& controller) {
+    return controller.fetch(request, 17);
+  };
+  const auto answer = co_await node.cluster_.ask<protocol::FetchResponse>(
+      *node.life_->shard, node.cut_from_controller, Way::slow, ask);
+  if (!answer) co_return fail(ErrorCode::request_timed_out, "lost");
+  co_return Result<>();
 }
 
 }  // namespace cairn::simulation

@@ -64,6 +64,7 @@ class ReplicaNode {
     explicit Channel(ReplicaNode& of) : node(of) {}
     runtime::Task<Result<protocol::AlterPartitionResponse>> alter_partition(
         protocol::AlterPartitionRequest request) override;
+    runtime::Task<Result<>> report_logs(std::vector<metadata::LogReport> reports) override;
     ReplicaNode& node;
   };
 

@@ -57,6 +57,12 @@ void ReplicaProbe::look_at(const ProbedNode& node) {
   });
 }
 
+bool ReplicaProbe::may_lack_records(BrokerId node, const Partition& replica) const {
+  if (node != distrusted_) return false;
+  const auto found = caught_up_.find(replica.key());
+  return found == caught_up_.end() || found->second.lock().get() != &replica;
+}
+
 Offset ReplicaProbe::flushed_by(BrokerId node, const Partition& replica) {
   const storage::PartitionLog& log = replica.log();
   Offset& known = flushed_[{node, replica.key()}];
@@ -99,6 +105,8 @@ void ReplicaProbe::compare(const ProbedNode& node, const Partition& replica) {
   const auto known = committed_.find(replica.key());
   if (known == committed_.end()) return;
   check_member(node, replica, known->second.high_watermark);
+  if (node.id == distrusted_)
+    return;  // its epoch checkpoint has no checksum; I25 checks its batches
   const storage::PartitionLog& log = replica.log();
   const Offset end = std::min(log.high_watermark(), known->second.high_watermark);
   std::vector<Offset> points;
@@ -135,6 +143,14 @@ void ReplicaProbe::check_member(const ProbedNode& node, const Partition& replica
   const bool in_sync = state->in_isr(node.id);
   const bool eligible = std::ranges::count(state->elr, node.id) > 0 &&
                         broker->has_directory(state->directory_of(node.id));
+  if (may_lack_records(node.id, replica)) {
+    const bool has_leader = state->leader != no_broker && replica.leader() == state->leader &&
+                            replica.leader_epoch() == state->leader_epoch;
+    if (in_sync && has_leader && replica.log().log_end() >= committed) {
+      caught_up_[replica.key()] = replica.weak_from_this();
+    }
+    return;
+  }
   if ((!in_sync && !eligible) || replica.log().log_end() >= committed) return;
   broken("I22", fmt::format("broker {} is {} for {} with {} records, {} were committed", node.id,
                             in_sync ? "in sync" : "eligible", replica.id(), replica.log().log_end(),
@@ -179,7 +195,7 @@ void ReplicaProbe::on_acknowledged(const TopicPartition& of, Offset offset, int 
   for (const ProbedNode& node : nodes_()) {
     const NodeReplicas table = node.partitions;
     const auto one = table == nullptr ? nullptr : table->find(of.topic, of.partition);
-    if (one == nullptr) {
+    if (one == nullptr || may_lack_records(node.id, *one)) {
       ++unknown;
     } else if (flushed_by(node.id, *one) > offset) {
       ++have;

@@ -37,6 +37,11 @@ class ReplicaProbe {
   ReplicaProbe(Nodes nodes, Decided decided)
       : nodes_(std::move(nodes)), decided_(std::move(decided)) {}
 
+  /// This broker's disk can lose or change data from now on. Each time that one of its replicas is
+  /// loaded, the replica may lack records until it has been in sync under a leader. A leader is
+  /// never exempt.
+  void distrust(BrokerId broker) { distrusted_ = broker; }
+
   void look();
   /// Before a node goes: what it has committed until now counts.
   void look_at(const ProbedNode& node);
@@ -58,6 +63,7 @@ class ReplicaProbe {
     log::EpochCache epochs;  // of what lies below it
   };
 
+  bool may_lack_records(BrokerId node, const partition::Partition& replica) const;
   void raise(const partition::Partition& leader);
   /// How far a replica is on disk. One that was killed knows less of that than it did.
   Offset flushed_by(BrokerId node, const partition::Partition& replica);
@@ -73,6 +79,8 @@ class ReplicaProbe {
   std::map<replication::ReplicaKey, Committed> committed_;
   std::map<std::pair<BrokerId, replication::ReplicaKey>, Offset> flushed_;
   std::map<TopicPartition, Offset> visible_;  // the highest high watermark of any replica
+  BrokerId distrusted_ = no_broker;
+  std::map<replication::ReplicaKey, std::weak_ptr<const partition::Partition>> caught_up_;
   std::vector<Violation> violations_;
 };
 

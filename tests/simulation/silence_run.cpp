@@ -21,23 +21,17 @@ constexpr Duration convergence = 60s;
 constexpr std::int32_t partitions = 6;
 
 std::vector<Roles> draw_silence_roles(Random& random) {
-  const auto nodes = [](int combined, int controllers, int brokers) {
-    std::vector<Roles> roles(static_cast<std::size_t>(combined), Roles::combined);
-    roles.insert(roles.end(), static_cast<std::size_t>(controllers), Roles::controller);
-    roles.insert(roles.end(), static_cast<std::size_t>(brokers), Roles::broker);
-    return roles;
-  };
   switch (random.below(8)) {
     case 0:
-      return nodes(5, 0, 0);
+      return roles_of(5, 0, 0);
     case 1:
-      return nodes(0, 3, 3);
+      return roles_of(0, 3, 3);
     case 2:
-      return nodes(3, 0, 2);
+      return roles_of(3, 0, 2);
     case 3:
-      return nodes(0, 1, 3);
+      return roles_of(0, 1, 3);
     default:
-      return nodes(3, 0, 0);
+      return roles_of(3, 0, 0);
   }
 }
 

@@ -9,6 +9,7 @@
 #include <cairn/transaction/transaction.hpp>
 
 #include "cluster_nemesis.hpp"
+#include "disk_nemesis.hpp"
 #include "replica_probe.hpp"
 #include "transaction_checkers.hpp"
 #include "transaction_workload.hpp"
@@ -34,8 +35,7 @@ struct Role {
 };
 
 /// Records flow from the first topic to the last.
-ClusterPlan draw_plan_of_transactions(Random& random) {
-  ClusterPlan plan = draw_cluster_plan(random);
+ClusterPlan add_transactions(Random& random, ClusterPlan plan) {
   const bool unflushed_topics =
       plan.unflushed && !plan.settings.contains("log.flush.interval.messages");
   plan.topics.clear();
@@ -97,17 +97,18 @@ runtime::Task<> append_beside(std::shared_ptr<partition::Partition> to, Bytes ba
 
 class TransactionRun {
  public:
-  explicit TransactionRun(const RunOptions& options)
+  TransactionRun(const RunOptions& options, ClusterPlan (*draw_plan)(Random&))
       : options_(options),
         world_(options.seed),
-        plan_(draw_plan_of_transactions(world_.random())),
+        plan_(add_transactions(world_.random(), draw_plan(world_.random()))),
         roles_(draw_roles_of_clients(world_.random(), plan_)),
-        exhausts_epochs_(world_.random().chance(0.5)),
+        exhausts_epochs_(plan_.faulty_disk == 0 && world_.random().chance(0.5)),
         kills_coordinators_(world_.random().chance(0.5)),
         cluster_(world_, plan_.roles, plan_.settings),
         probe_([this] { return running(); }, [this] { return cluster_.newest_image(); }),
         nemesis_(world_, cluster_, plan_, hosts_of_clients()),
         stage_{.history = history_, .bootstrap = cluster_.brokers()} {
+    if (plan_.faulty_disk != 0) disks_.emplace(world_, cluster_, plan_, nemesis_, probe_);
     cluster_.on_loss([this](int id) { probe_.look_at(running_one(id)); });
     cluster_.on_turn([this] { look(); });
   }
@@ -124,8 +125,10 @@ class TransactionRun {
       tend_clients();
       if (kills_coordinators_ && world_.random().chance(0.3)) kill_coordinator();
       nemesis_.misbehave();
+      if (disks_) disks_->misbehave();
     }
     nemesis_.heal();
+    if (disks_ && !disks_->finish()) return stuck("the disk's recovery");
     if (!eventually([this] { return all_nodes_are_up(); }, 2min)) return stuck("the last start");
     if (!eventually([this] { return in_sync(); }, longest_wait)) return stuck("catching up");
     healed_ = ++history_.step;
@@ -358,6 +361,7 @@ class TransactionRun {
                      .polled = history_.polled.size(),
                      .faults = nemesis_.count() + deaths_,
                      .plan = plan_.words()};
+    if (disks_) disks_->add_to(result);
     if (exhausts_epochs_) result.plan += " last epochs";
     if (kills_coordinators_) result.plan += " killed coordinators";
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
@@ -386,6 +390,7 @@ class TransactionRun {
   QuorumCluster cluster_;
   ReplicaProbe probe_;
   ClusterNemesis nemesis_;
+  std::optional<DiskNemesis> disks_;
   TransactionStage stage_;
   std::map<std::string, int> owners_;  // the last on each host
   int next_owner_ = 1;
@@ -397,6 +402,12 @@ class TransactionRun {
 
 }  // namespace
 
-RunResult simulate_transactions(const RunOptions& options) { return TransactionRun(options).go(); }
+RunResult simulate_transactions(const RunOptions& options) {
+  return TransactionRun(options, draw_cluster_plan).go();
+}
+
+RunResult simulate_transactions_with_faulty_disk(const RunOptions& options) {
+  return TransactionRun(options, draw_faulty_disk_plan).go();
+}
 
 }  // namespace cairn::simulation

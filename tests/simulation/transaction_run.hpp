@@ -11,5 +11,7 @@
 namespace cairn::simulation {
 
 RunResult simulate_transactions(const RunOptions& options);
+/// The same with one faulty disk (disk_nemesis.hpp).
+RunResult simulate_transactions_with_faulty_disk(const RunOptions& options);
 
 }  // namespace cairn::simulation

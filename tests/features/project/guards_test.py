@@ -24,6 +24,18 @@ class Guard(NamedTuple):
 
 
 GUARDS = {
+    "D1": Guard("a replica that cannot prove its log does not lead on its own report", "metadata", "LogElections.*"),
+    "D2": Guard("the replica with the most complete log is elected", "metadata", "LogElections.*"),
+    "D3": Guard("a replica that knows of a loss does not count as proven", "partition", "LogEvidenceTest.*"),
+    "D4": Guard("an unhealthy disk loses leadership and ISR membership", "metadata", "UnhealthyDisks.*"),
+    "D5": Guard("partitions leave a disk only for enough better replicas", "metadata", "UnhealthyDisks.*"),
+    "D6": Guard("a replica leaves the ISR before it is rebuilt", "quorum", "DamagedReplica.*_D6"),
+    "D7": Guard("a patch is written only if it holds the same batches", "storage", "CorruptionTest.*_D7"),
+    "D8": Guard("recovery remembers that records were lost", "storage", "LossMarkerTest.*_D8"),
+    "D9": Guard("a corrupt batch is not served or replicated", "storage", "CorruptionTest.*_D9"),
+    "D10": Guard("a withdrawn broker closes its client connections", "server", "DiskMonitors.a_withdrawn_node*"),
+    "D11": Guard("a controller that lost metadata does not vote until it recovers", "raft", "VoterRecovery.*"),
+    "D12": Guard("corrupt metadata is not served or replayed", "controller", "CorruptMetadata.*"),
     "G1": Guard("a partition moves to another consumer only after its owner has released it", "group",
         "ConsumerGroup.moves_a_partition_only_after*"),
     "G2": Guard("each heartbeat renews a consumer's session", "group", "ConsumerGroup.keeps_a_member_as_long*"),

@@ -69,6 +69,7 @@ class SimFile : public runtime::File {
   ~SimFile() override { --machine_.open_files_; }
 
   Task<Result<std::size_t>> read_at(std::uint64_t offset, MutableBytes into) override {
+    if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     // Mostly a hit in the page cache.
     if (random_.chance(0.1)) co_await pass_time(clock_, random_, machine_.slowest_);
     if (machine_.fails("read", path_)) co_return fault();
@@ -80,6 +81,7 @@ class SimFile : public runtime::File {
   }
 
   Task<Result<>> write_at(std::uint64_t offset, std::span<const BytesView> parts) override {
+    if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     if (syncing_ > 0) co_await pass_time(clock_, random_, machine_.slowest_);
     std::uint64_t size = 0;
     for (const BytesView part : parts) size += part.size();
@@ -97,6 +99,8 @@ class SimFile : public runtime::File {
   }
 
   Task<Result<>> sync() override {
+    // Writes do not wait for a flush that the device has not begun.
+    if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
     ++syncing_;
     co_await pass_time(clock_, random_, machine_.slowest_ / 2);
     const bool failed = machine_.fails("sync", path_);
@@ -113,6 +117,7 @@ class SimFile : public runtime::File {
   }
 
   Task<Result<>> truncate(std::uint64_t size) override {
+    if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     if (machine_.fails("truncate", path_)) co_return fault();
     inode_->truncate(size);
     inode_->modified = clock_.wall();
@@ -120,10 +125,12 @@ class SimFile : public runtime::File {
   }
 
   Task<Result<std::uint64_t>> size() override {
+    if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     co_return static_cast<std::uint64_t>(inode_->cached.size());
   }
 
   Task<Result<>> allocate(std::uint64_t from, std::uint64_t length) override {
+    if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     if (machine_.fails("allocate", path_)) co_return fault();
     if (!machine_.faults_.reserves) co_return Result<>{};
     if (!has_room(from + length)) {
@@ -133,7 +140,11 @@ class SimFile : public runtime::File {
     co_return Result<>{};
   }
 
-  bool is_cached(std::uint64_t, std::size_t) override { return !machine_.fails("cached", path_); }
+  bool is_cached(std::uint64_t offset, std::size_t size) override {
+    const auto flipped = inode_->flipped.lower_bound(offset);
+    if (flipped != inode_->flipped.end() && *flipped < offset + size) return false;
+    return !machine_.fails("cached", path_);
+  }
   WallTime modified() override { return inode_->modified; }
   std::shared_ptr<const runtime::FileRegion> region(std::uint64_t offset,
                                                     std::size_t size) override {
@@ -143,9 +154,10 @@ class SimFile : public runtime::File {
  private:
   /// Bytes that the disk lacks for this file to reach to `end`.
   std::uint64_t excess(std::uint64_t end) const {
-    if (!machine_.faults_.space) return 0;
     const std::uint64_t held = std::max<std::uint64_t>(inode_->cached.size(), inode_->allocated);
     if (end <= held) return 0;
+    if (machine_.is_full(path_)) return end - held;
+    if (!machine_.faults_.space) return 0;
     const std::uint64_t wanted = machine_.used() + (end - held);
     return wanted - std::min(wanted, *machine_.faults_.space);
   }
@@ -177,6 +189,7 @@ class SimLock : public runtime::DirectoryLock {
   ~SimLock() override { machine_.locks_.erase(path_); }
 
   Task<Result<>> sync_all() override {
+    if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
     co_await pass_time(clock_, random_, machine_.slowest_);
     if (machine_.fails("sync", path_)) co_return fault();
     machine_.sync_below(runtime::parent_directory(path_));
@@ -197,6 +210,7 @@ class SimDisk : public runtime::Disk {
       : machine_(machine), clock_(clock), random_(random) {}
 
   Task<Result<std::unique_ptr<runtime::File>>> open(std::string path, OpenMode mode) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     if (machine_.fails("open", path)) co_return fault();
     if (!machine_.faults_.opens) {
       co_return fail(ErrorCode::kafka_storage_error, Cause::no_descriptor);
@@ -217,6 +231,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<std::vector<DirectoryEntry>>> list(std::string directory) override {
+    if (machine_.hangs(directory)) co_await machine_.outlast_hang();
     directory = without_slash(std::move(directory));
     if (machine_.fails("list", directory)) co_return fault();
     if (!is_directory(directory)) co_return not_found();
@@ -233,6 +248,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<>> rename(std::string from, std::string to) override {
+    if (machine_.hangs(from)) co_await machine_.outlast_hang();
     if (machine_.fails("rename", from)) co_return fault();
     const auto found = machine_.names_.find(from);
     if (found == machine_.names_.end()) co_return not_found();
@@ -241,6 +257,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<>> remove(std::string path) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     if (machine_.fails("remove", path)) co_return fault();
     if (!machine_.names_.contains(path)) co_return not_found();
     machine_.change({.path = path, .now = std::nullopt, .moved_from = {}});
@@ -248,6 +265,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<>> remove_all(std::string path) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     path = without_slash(std::move(path));
     if (machine_.fails("remove", path)) co_return fault();
     std::vector<std::string> doomed;
@@ -262,6 +280,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<>> create_directory(std::string path) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     path = without_slash(std::move(path));
     if (machine_.fails("mkdir", path)) co_return fault();
     std::vector<std::string> missing;
@@ -280,6 +299,7 @@ class SimDisk : public runtime::Disk {
 
   Task<Result<>> sync_directory(std::string path) override {
     path = without_slash(std::move(path));
+    if (machine_.delays_flush(path)) co_await machine_.delay_flush(clock_);
     co_await pass_time(clock_, random_, machine_.slowest_);
     if (machine_.fails("sync", path)) co_return fault();
     machine_.sync_names(path);
@@ -287,6 +307,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<FileStatus>> stat(std::string path) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     path = without_slash(std::move(path));
     const auto found = machine_.names_.find(path);
     if (found == machine_.names_.end()) {
@@ -301,6 +322,7 @@ class SimDisk : public runtime::Disk {
   }
 
   Task<Result<>> set_modified(std::string path, WallTime time) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     const auto found = machine_.names_.find(path);
     if (found == machine_.names_.end()) co_return not_found();
     if (found->second.inode) found->second.inode->modified = time;
@@ -322,9 +344,10 @@ class SimDisk : public runtime::Disk {
     function();
   }
 
-  Task<Result<Space>> free_space(std::string) override {
+  Task<Result<Space>> free_space(std::string path) override {
+    if (machine_.hangs(path)) co_await machine_.outlast_hang();
     const std::uint64_t total = machine_.faults_.space.value_or(std::uint64_t{1} << 40);
-    const std::uint64_t used = machine_.used();
+    const std::uint64_t used = machine_.is_full(path) ? total : machine_.used();
     co_return Space{.free = total > used ? total - used : 0, .total = total};
   }
 

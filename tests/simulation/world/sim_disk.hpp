@@ -19,6 +19,7 @@
 #include <cairn/base/random.hpp>
 #include <cairn/runtime/clock.hpp>
 #include <cairn/runtime/disk.hpp>
+#include <cairn/runtime/waiter.hpp>
 
 namespace cairn::world {
 
@@ -36,6 +37,7 @@ struct Inode {
   std::vector<Change> changes;
   std::uint64_t allocated = 0;
   WallTime modified;
+  std::set<std::uint64_t> flipped;  // positions that count as evicted from the page cache
 
   void write(std::uint64_t offset, BytesView bytes);
   void truncate(std::uint64_t size);
@@ -45,6 +47,7 @@ struct Inode {
   void fail_sync(Random& random);
   /// What is left after power loss; becomes cached and durable.
   void lose_power(Random& random);
+  void flip(std::uint64_t position, unsigned bit);
 
  private:
   void keep_some(Random& random, double kept);
@@ -57,7 +60,19 @@ struct DiskFaults {
   bool opens = true;  // false: the process has as many files open as it may
   /// Asked for each operation ("read", "write", "sync", …) and path: true makes it fail.
   std::function<bool(std::string_view operation, const std::string& path)> fails;
+  /// No file grows, and space that is freed does not become available.
+  bool stays_full = false;
+  /// Each flush takes this much longer.
+  Duration flush_delay{0};
+  /// `stays_full`, `flush_delay` and a hang affect only the paths that begin with this.
+  std::string device;
 };
+
+/// The operations that do not complete.
+enum class Hang : std::uint8_t { none, flushes, everything };
+
+/// What a disk would hold after a power loss, by path. A directory has no inode.
+using DiskSnapshot = std::map<std::string, std::optional<Inode>>;
 
 class SimMachine {
  public:
@@ -88,6 +103,15 @@ class SimMachine {
   std::vector<std::string> files_below(const std::string& prefix) const;
   /// While no process runs: a file loses its name, or gets other content, for good.
   void damage(const std::string& path, std::optional<Bytes> content);
+  /// Inverts one bit of a file on the platter, also while a process runs. The next read sees it,
+  /// and the modification time does not change. REQUIRES: the file has that position.
+  void flip_bit(const std::string& path, std::uint64_t position, unsigned bit);
+  /// A crash-consistent copy, as a volume snapshot is. The disk itself does not change.
+  DiskSnapshot snapshot();
+  /// Rolls back the paths that `chosen` accepts. REQUIRES: nothing runs here.
+  void restore(const DiskSnapshot& snapshot, const std::function<bool(const std::string&)>& chosen);
+  /// The operations that are no longer affected continue. A hang outlasts the process.
+  void set_hang(Hang hang);
 
  private:
   friend class SimDisk;
@@ -107,6 +131,22 @@ class SimMachine {
   bool fails(std::string_view operation, const std::string& path) const {
     return faults_.fails && faults_.fails(operation, path);
   }
+  bool is_on_faulty_device(const std::string& path) const {
+    return path.starts_with(faults_.device);
+  }
+  bool is_full(const std::string& path) const {
+    return faults_.stays_full && is_on_faulty_device(path);
+  }
+  bool hangs(const std::string& path) const {
+    return hang_ == Hang::everything && is_on_faulty_device(path);
+  }
+  bool delays_flush(const std::string& path) const {
+    const bool delays = hang_ != Hang::none || faults_.flush_delay > Duration::zero();
+    return delays && is_on_faulty_device(path);
+  }
+  /// Returns when the hang is milder than `least`.
+  runtime::Task<> outlast_hang(Hang least = Hang::everything);
+  runtime::Task<> delay_flush(runtime::Clock& clock);
   void change(NameChange change);
   static void apply(Names& names, const NameChange& change);
   void sync_names(const std::string& directory);
@@ -122,6 +162,8 @@ class SimMachine {
   std::set<std::string> locks_;
   bool has_dropped_ = false;
   std::size_t open_files_ = 0;
+  Hang hang_ = Hang::none;
+  runtime::List<runtime::Waiter, runtime::Hook<runtime::InEvent>> hung_;
 };
 
 }  // namespace cairn::world

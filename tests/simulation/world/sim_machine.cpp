@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
+
 #include "sim_disk.hpp"
 
 namespace cairn::world {
@@ -46,6 +48,18 @@ void Inode::lose_power(Random& random) {
   keep_some(random, random.chance(0.25) ? 1.0 : random.chance(0.33) ? 0.0 : 0.5);
   cached = durable;
   allocated = durable.size();
+}
+
+void Inode::flip(std::uint64_t position, unsigned bit) {
+  const std::byte mask = std::byte{1} << bit;
+  cached[position] ^= mask;
+  if (position < durable.size()) durable[position] ^= mask;
+  for (Change& change : changes) {
+    if (position >= change.at && position - change.at < change.bytes.size()) {
+      change.bytes[position - change.at] ^= mask;
+    }
+  }
+  flipped.insert(position);
 }
 
 void Inode::keep_some(Random& random, double kept) {
@@ -193,6 +207,67 @@ void SimMachine::damage(const std::string& path, std::optional<Bytes> content) {
     durable_.erase(path);
     std::erase_if(pending_, [&](const NameChange& change) { return change.path == path; });
   }
+}
+
+void SimMachine::flip_bit(const std::string& path, std::uint64_t position, unsigned bit) {
+  const std::shared_ptr<Inode>& inode = names_.at(path).inode;
+  ASSERT(inode && position < inode->cached.size(), "the bit is inside a file");
+  inode->flip(position, bit);
+}
+
+DiskSnapshot SimMachine::snapshot() {
+  SimMachine copy(host_, random_.fork());
+  copy.durable_ = durable_;
+  copy.pending_ = pending_;
+  std::map<const Inode*, std::shared_ptr<Inode>> copies;
+  const auto detach = [&copies](Node& node) {
+    if (!node.inode) return;
+    std::shared_ptr<Inode>& own = copies[node.inode.get()];
+    if (!own) own = std::make_shared<Inode>(*node.inode);
+    node.inode = own;
+  };
+  for (auto& [path, node] : copy.durable_) detach(node);
+  for (NameChange& change : copy.pending_) {
+    if (change.now) detach(*change.now);
+  }
+  copy.lose_power();
+  DiskSnapshot snapshot;
+  for (const auto& [path, node] : copy.names_) {
+    snapshot[path] = node.inode ? std::optional(*node.inode) : std::nullopt;
+  }
+  return snapshot;
+}
+
+void SimMachine::restore(const DiskSnapshot& snapshot,
+                         const std::function<bool(const std::string&)>& chosen) {
+  lose_power();  // a volume is replaced while it is not mounted
+  std::erase_if(durable_, [&](const auto& entry) { return chosen(entry.first); });
+  for (const auto& [path, inode] : snapshot) {
+    if (chosen(path)) durable_[path] = {inode ? std::make_shared<Inode>(*inode) : nullptr};
+  }
+  names_ = durable_;
+}
+
+void SimMachine::set_hang(Hang hang) {
+  hang_ = hang;
+  while (!hung_.empty()) hung_.front().wake(runtime::Wake::woken);
+}
+
+runtime::Task<> SimMachine::outlast_hang(Hang least) {
+  while (hang_ >= least) {
+    runtime::Waiter waiter;
+    hung_.push_back(waiter);
+    co_await waiter.suspend(runtime::Cancellation::ignored);
+  }
+}
+
+runtime::Task<> SimMachine::delay_flush(runtime::Clock& clock) {
+  if (faults_.flush_delay > Duration::zero()) {
+    runtime::Waiter waiter;
+    const runtime::Timer timer(clock, waiter, clock.now() + faults_.flush_delay);
+    co_await waiter.suspend(runtime::Cancellation::ignored);
+  }
+  co_await outlast_hang(Hang::flushes);
 }
 
 }  // namespace cairn::world
