@@ -101,6 +101,8 @@ void fill_log(const Values& values, ServerConfig& server) {
   log.producer_id_expiration = values.ms("producer.id.expiration.ms");
   log.producer_id_expiration_check_interval = values.ms("producer.id.expiration.check.interval.ms");
   log.move_bytes_per_second = values.int64("replica.alter.log.dirs.io.max.bytes.per.second");
+  log.scrub_interval = values.ms("cairn.log.scrub.interval.ms");
+  log.scrub_bytes_per_second = values.int64("cairn.log.scrub.bytes.per.second");
   const auto metadata_dir = values.find("metadata.log.dir");
   server.metadata_log.dir = metadata_dir ? *metadata_dir : log.dirs.empty() ? "" : log.dirs.front();
 

@@ -22,6 +22,13 @@ std::span<const Option> log() {
       {"cairn.journal.max.bytes", Type::int64, "1073741824", at_least(0), read_only, internal,
        honoured, "",
        "Maximum size of the write-ahead journal in each log directory; 0 disables the journal."},
+      {"cairn.log.scrub.bytes.per.second", Type::int64, "8388608", at_least(1), cluster_wide,
+       internal, honoured, "",
+       "Maximum read rate of the background scrub in each log directory, in bytes per second."},
+      {"cairn.log.scrub.interval.ms", Type::int64, "604800000", at_least(0), cluster_wide, internal,
+       honoured, "",
+       "Interval between the scrub's passes, which verify all stored batches; 0 disables the "
+       "scrub."},
       {"cordoned.log.dirs", Type::list, "", list_of("", list_no_duplicates), per_broker, listed,
        honoured, "", "Log directories in which no new partitions are placed."},
       {"follower.fetch.last.tiered.offset.enable", Type::boolean, "false", any, cluster_wide,

@@ -113,6 +113,10 @@ std::optional<std::uint64_t> peek_journal_sequence(BytesView bytes, std::uint64_
   return load_big_endian<std::uint64_t>(bytes.data() + 16);
 }
 
+std::size_t peek_journal_length(std::span<const std::byte, journal_record_header> header) {
+  return load_big_endian<std::uint32_t>(header.data() + 4);
+}
+
 std::optional<JournalRecord> decode_journal_record(BytesView bytes, std::uint64_t salt) {
   const auto sequence = peek_journal_sequence(bytes, salt);
   if (!sequence) return std::nullopt;

@@ -14,11 +14,23 @@ constexpr Duration least_between_reports = std::chrono::seconds(10);
 
 }  // namespace
 
+std::uint64_t reserved_space(const EnvironmentLimits& limits, std::uint64_t total) {
+  return std::min(limits.reserved_space, total / limits.reserved_part);
+}
+
 void DelayedDeletes::add(std::string path, Duration delay) {
   const Instant due = clock_.now() + delay;
   const bool first = due_.empty() || due < due_.begin()->first;
   due_.emplace(due, std::move(path));
   if (first) changed_.set();
+}
+
+void DelayedDeletes::hasten(std::string_view directory, Duration delay) {
+  const std::string prefix = std::string(directory) + "/";
+  for (auto at = due_.upper_bound(clock_.now() + delay); at != due_.end();) {
+    const auto entry = at++;
+    if (entry->second.starts_with(prefix)) add(std::move(due_.extract(entry).mapped()), delay);
+  }
 }
 
 runtime::Task<> DelayedDeletes::remove_due() {
@@ -54,31 +66,31 @@ runtime::Task<std::uint64_t> DirectoryHealth::room(runtime::Disk& disk) {
   co_return space_.free - std::min(space_.free, reserved);
 }
 
+runtime::Task<std::uint64_t> DirectoryHealth::room_for_replication(runtime::Disk& disk) {
+  const Result<runtime::Space> space = co_await disk.free_space(path_);
+  if (!space) co_return UINT64_MAX;  // the write itself will tell
+  space_ = *space;
+  co_return space_.free - std::min(space_.free, reserve() / 2);
+}
+
 runtime::Task<Result<>> DirectoryHealth::check_room(runtime::Disk& disk, std::uint64_t bytes) {
   const std::uint64_t left = co_await room(disk);
   if (left < bytes) co_return cairn::fail(ErrorCode::kafka_storage_error, Cause::no_space);
   co_return Result<>();
 }
 
-std::uint64_t DirectoryHealth::reserve() const {
-  return std::min(limits_.reserved_space, space_.total / limits_.reserved_part);
+runtime::Task<bool> DirectoryHealth::is_full(runtime::Disk& disk) {
+  const std::uint64_t left = co_await room(disk);
+  co_return left == 0 || refuses_clients();
 }
 
 void DirectoryHealth::refuse_clients(Instant now) {
-  if (refused_at_) return;
-  refused_at_ = now;
-  logging::warn(
-      "log directory {} is full: rejecting produce requests, free={} bytes, of which {} are "
-      "reserved for internal records; fetches, deletions, retention, groups and metadata still "
-      "work",
-      path_, space_.free, reserve());
+  if (!refused_at_) refused_at_ = now;
+  if (on_full) on_full();
 }
 
 void DirectoryHealth::admit_clients(Instant now) {
-  if (!refused_at_ || now - *refused_at_ < least_between_reports) return;
-  refused_at_.reset();
-  logging::info("log directory {} has free space again: accepting produce requests, free={} bytes",
-                path_, space_.free);
+  if (refused_at_ && now - *refused_at_ >= least_between_reports) refused_at_.reset();
 }
 
 runtime::Task<bool> DirectoryHealth::begin_flush() {

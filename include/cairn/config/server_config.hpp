@@ -117,7 +117,9 @@ struct LogConfig {
       flush_start_offset_checkpoint_interval, high_watermark_checkpoint_interval,
       initial_task_delay;
   Milliseconds producer_id_expiration, producer_id_expiration_check_interval;
-  std::int64_t move_bytes_per_second;  // between directories
+  std::int64_t move_bytes_per_second;       // between directories
+  Milliseconds scrub_interval = {};         // zero disables the scrub
+  std::int64_t scrub_bytes_per_second = 1;  // per directory
 };
 
 struct CleanerConfig {

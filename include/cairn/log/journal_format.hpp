@@ -12,6 +12,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,10 @@
 namespace cairn::log {
 
 inline constexpr std::string_view journal_prefix = "cairn-journal-";  // and the shard's number
+/// An empty folder that exists while its log directory may hold a journal. Kafka does not start on
+/// a folder that is not a partition, and prints its name.
+inline constexpr std::string_view journal_marker =
+    "cairn_journal_pending.stop_cairnd_cleanly_or_run_cairn_log_repair";
 inline constexpr std::size_t journal_header_slot = 4096;
 inline constexpr std::size_t journal_extents_start = 2 * journal_header_slot;
 inline constexpr std::size_t journal_record_header = 24;
@@ -76,6 +81,8 @@ struct JournalRecord {
 
 /// The sequence number of the record at the front of `bytes`, without checking the rest of it.
 std::optional<std::uint64_t> peek_journal_sequence(BytesView bytes, std::uint64_t salt);
+/// The length in that record's header, which is not checked either.
+std::size_t peek_journal_length(std::span<const std::byte, journal_record_header> header);
 /// Empty unless a whole record with a valid checksum is at the front of `bytes`.
 std::optional<JournalRecord> decode_journal_record(BytesView bytes, std::uint64_t salt);
 

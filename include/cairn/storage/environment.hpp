@@ -4,12 +4,14 @@
 // only with those in use. Owner: the node, one a shard; it outlives the shard's logs.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include <cairn/base/metrics.hpp>
 #include <cairn/base/random.hpp>
@@ -35,12 +37,20 @@ struct EnvironmentLimits {
   std::size_t smallest_zero_copy = std::size_t{128} << 10;
 };
 
+/// The bytes that clients' records must leave free on a disk of `total` bytes.
+std::uint64_t reserved_space(const EnvironmentLimits& limits, std::uint64_t total);
+
+/// Replaces file.delete.delay.ms in a full directory. Reads in progress still finish.
+inline constexpr std::chrono::milliseconds delete_delay_when_full{1'000};
+
 /// Files and directories to remove later (file.delete.delay.ms), in order of time.
 class DelayedDeletes {
  public:
   DelayedDeletes(runtime::Disk& disk, runtime::Clock& clock) : disk_(disk), clock_(clock) {}
 
   void add(std::string path, Duration delay);
+  /// What waits below `directory` is due after `delay` at the latest.
+  void hasten(std::string_view directory, Duration delay);
   std::size_t size() const { return due_.size(); }
   /// Removes what is due, and sleeps, until the task is cancelled. One timer for all files.
   runtime::Task<> run();
@@ -81,15 +91,20 @@ class DirectoryHealth {
   /// A log has grown by twice `scanned_whole`: its recovery point should not wait for the next
   /// periodic checkpoint. May be empty.
   std::function<void(PartitionLog&)> note_growth;
+  /// Called for every write that is rejected for lack of space. May be empty.
+  std::function<void()> on_full;
   Journal* journal = nullptr;  // of this shard in the directory; null: there is none
 
   /// How much clients' records, and what can wait, may still take of the disk: what is free above
   /// the reserve. Asked at allocations only.
   runtime::Task<std::uint64_t> room(runtime::Disk& disk);
+  /// The same for a follower's appends: what is free above half of the reserve.
+  runtime::Task<std::uint64_t> room_for_replication(runtime::Disk& disk);
   /// Fails for want of space where so much more would touch the reserve.
   runtime::Task<Result<>> check_room(runtime::Disk& disk, std::uint64_t bytes);
-  /// Records of clients are refused for want of space, or taken: says in one line when that begins
-  /// and when it ends, however often it changes in between.
+  /// Whether clients' records are rejected, or nothing is free above the reserve.
+  runtime::Task<bool> is_full(runtime::Disk& disk);
+  /// A write was rejected for lack of space, or accepted. A rejection counts for ten seconds.
   void refuse_clients(Instant now);
   void admit_clients(Instant now);
   bool refuses_clients() const { return refused_at_.has_value(); }
@@ -99,7 +114,7 @@ class DirectoryHealth {
   void end_flush();
 
  private:
-  std::uint64_t reserve() const;
+  std::uint64_t reserve() const { return reserved_space(limits_, space_.total); }
 
   std::string path_;
   EnvironmentLimits limits_;
@@ -139,6 +154,8 @@ struct Environment {
   OpenFiles open_files;
   std::shared_ptr<BufferPool> buffers;
   std::function<void()> return_memory;  // gives freed pages to the system; may be empty
+  /// Called when a new corrupt range of a log is recorded. May be empty.
+  std::function<void(PartitionLog&)> on_corruption;
   DelayedDeletes deletes;  // LogDirectories runs it, or else the owner: spawn deletes.run()
   std::shared_ptr<Segment> unwritten_segment;  // of all logs that were never written to
   std::uint64_t high_watermark_moves = 0;      // of all logs: whether a checkpoint is due

@@ -21,6 +21,7 @@ struct JournalOptions {
   std::uint64_t checkpoint_bytes_per_log = std::uint64_t{512} << 10;
   /// More logs than this are flushed with one syncfs, where that reports errors.
   std::size_t logs_flushed_singly = 64;
+  std::uint64_t sharers = 1;  // journals in the directory, which divide the free space equally
 };
 
 }  // namespace cairn::storage

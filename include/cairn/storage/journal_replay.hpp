@@ -15,8 +15,8 @@ namespace cairn::storage {
 
 enum class ReplayMode : std::uint8_t {
   inspect,  // changes nothing
-  apply,    // then flushes the segments and removes the journals
-  discard,  // removes the journals: another program has stopped cleanly since they were written
+  apply,    // then flushes the segments, and removes the journals and their marker
+  discard,  // renames them to *.unreplayed: another program has stopped cleanly since
 };
 
 struct ReplayedJournal {
@@ -24,6 +24,7 @@ struct ReplayedJournal {
   std::uint64_t batches = 0;
   std::uint64_t missing = 0;  // of these, the batches that their segments lacked
   std::string damage = {};    // empty: none. An applied journal with damage is kept as .damaged
+  std::string kept_as = {};   // empty unless it was renamed
 };
 
 /// `lock`, if given, may be used to flush many segments at once. REQUIRES: no log of the directory
@@ -31,5 +32,12 @@ struct ReplayedJournal {
 runtime::Task<Result<std::vector<ReplayedJournal>>> replay_journals(
     runtime::Disk& disk, std::string directory, ReplayMode mode,
     runtime::DirectoryLock* lock = nullptr);
+
+/// Frees the unused extents of each journal, for a replay that lacks space.
+runtime::Task<Result<>> trim_journals(runtime::Disk& disk, std::string directory);
+
+/// Removes the folder that keeps Kafka from starting, unless a journal remains. REQUIRES: no
+/// journal is being created.
+runtime::Task<Result<>> remove_journal_marker(runtime::Disk& disk, std::string directory);
 
 }  // namespace cairn::storage

@@ -25,6 +25,7 @@
 
 namespace cairn::storage {
 
+class DeletedTopics;
 class DirectoryRoots;
 class LogDirectory;
 
@@ -37,6 +38,7 @@ class LogDirectories : private Cleaner::Logs {
   void share_with(std::vector<LogDirectories*> all);
   const ShardSlot& share() const { return options_.share; }
   runtime::Shard& shard() { return shard_; }
+  Environment& environment() { return environment_; }
   ~LogDirectories() override;
 
   // --- start, in this order ---
@@ -58,8 +60,11 @@ class LogDirectories : private Cleaner::Logs {
   /// Finds every partition's log, directories in parallel. A log the metadata does not know becomes
   /// a stray; half-deleted ones go. On return the background work runs, and the logs of directories
   /// that were stopped cleanly are open unless there are many. The others recover: they are opened
-  /// meanwhile, num.recovery.threads.per.data.dir at a time in each directory.
-  runtime::Task<StartResult<>> load(KnownLogs known);
+  /// meanwhile, num.recovery.threads.per.data.dir at a time in each directory. With the
+  /// committed `image`, logs and strays are deleted if the metadata log shows their topic's
+  /// removal.
+  runtime::Task<StartResult<>> load(KnownLogs known,
+                                    std::shared_ptr<const metadata::Image> image = nullptr);
   /// Told of each log whose recovery has ended, well (find() has it) or not (create() refuses).
   /// Before load().
   void on_recovered(std::function<void(const LogKey&)> tell) { tell_recovered_ = std::move(tell); }
@@ -102,6 +107,10 @@ class LogDirectories : private Cleaner::Logs {
   DirectoryId directory_id_of(const PartitionLog& log) const;
   std::size_t online_count() const;
   std::vector<std::string> full_paths() const;  // where this shard rejects clients' records
+  /// Told of each write that a directory of this shard rejects for lack of space.
+  void on_full(std::function<void(const std::string& path)> tell);
+  /// These directories get no new logs while another one can. Replaces the previous set.
+  void avoid(std::vector<DirectoryId> unhealthy);
   bool metadata_directory_online() const;
   /// The broker epoch that clean markers held at start; -1 if any was missing or they differ. Known
   /// once the directories are locked: a broker registers before it loads its logs.
@@ -110,10 +119,7 @@ class LogDirectories : private Cleaner::Logs {
   runtime::Event& directory_failed() { return directory_failed_; }
   runtime::Task<std::vector<DirectoryReport>> describe();
   /// Logs that may not lie where the metadata says; woken when there are some.
-  struct Place {
-    LogKey key;
-    DirectoryId directory;
-  };
+  using Place = LogPlace;
   std::vector<Place> take_misplaced(std::size_t most);
   bool any_misplaced() const { return !misplaced_.empty(); }
   void report_later(const LogKey& key);
@@ -144,14 +150,13 @@ class LogDirectories : private Cleaner::Logs {
   struct Closed;
 
   // log_directories_shares.cpp
-  runtime::Task<> load_start_state(LogDirectory& directory);
+  runtime::Task<> load_start_state(LogDirectory& directory, const DeletedTopics& deleted);
   runtime::Task<> take_offline_everywhere(std::size_t index);
   runtime::Task<log::OffsetLines> lines_of_all(std::size_t index, Checkpoint kind);
   runtime::Task<Result<>> write_checkpoint_of(LogDirectory& directory, Checkpoint kind);
   runtime::Task<Result<>> flush_together(LogDirectory& directory);
   runtime::Task<> close_log(std::shared_ptr<PartitionLog> log);
   runtime::Task<Closed> close();
-  void forget_logs();
 
   std::vector<LogDirectory*> all() const;
   LogRow logs_on_disk() override;
@@ -162,26 +167,20 @@ class LogDirectories : private Cleaner::Logs {
 
   void note_ids();
   runtime::Task<> load_directory(LogDirectory& directory, const KnownLogs& known,
-                                 StartResult<>& result);
+                                 DeletedTopics& deleted, StartResult<>& result);
   runtime::Task<StartResult<std::vector<Found>>> find_logs(LogDirectory& directory,
-                                                           const KnownLogs& known);
-  runtime::Task<> judge_stranger(LogDirectory& directory, TopicPartition partition,
-                                 std::string path, Result<TopicId> id);
-  runtime::Task<> load_clean(LogDirectory& directory, Found& found);
+                                                           const KnownLogs& known,
+                                                           DeletedTopics& deleted);
   runtime::Task<Result<>> load_log(LogDirectory& directory, Found& found,
                                    std::shared_ptr<RecoveryProgress> progress);
   void start_recovery(LogDirectory& directory, std::vector<Found> found);
-  void expose_recovery(LogDirectory& directory);
   runtime::Task<> recover_logs(LogDirectory& directory, std::size_t thread);
   runtime::Task<> recover_next(LogDirectory& directory, std::size_t thread);
-  runtime::Task<> report_recovery(LogDirectory& directory);
   void end_recovery(LogDirectory& directory);
   runtime::Task<bool> recover_log(Recovering& recovering);
   void count_recovered(LogDirectory& directory);
   runtime::Task<> give_up_recovery(LogKey key);
   runtime::Task<> stop_recovery();
-  runtime::Task<Result<std::string>> set_aside(LogDirectory& directory, TopicPartition partition,
-                                               std::string path, log::DirectoryState state);
   void add_recovering(const LogDirectory& directory, Checkpoint kind,
                       log::OffsetLines& lines) const;
   runtime::Task<> lose(LogKey key);
@@ -206,6 +205,7 @@ class LogDirectories : private Cleaner::Logs {
 
   void start_background();
   runtime::Task<> watch(LogDirectory& directory);
+  runtime::Task<> scrub(std::size_t index);
   runtime::Task<> spill_indexes();
   runtime::Task<> write_recovery_points();
   runtime::Task<> write_high_watermarks();

@@ -20,6 +20,10 @@
 #include <cairn/storage/journal_options.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+namespace cairn::metadata {
+struct Image;
+}  // namespace cairn::metadata
+
 namespace cairn::storage {
 
 /// Why a node cannot start, in one line for a person.
@@ -48,6 +52,11 @@ struct LogKey {
   TopicId topic;
   PartitionIndex partition;
   auto operator<=>(const LogKey&) const = default;
+};
+
+struct LogPlace {
+  LogKey key;
+  DirectoryId directory;
 };
 
 /// What the metadata says of a directory found at load.

@@ -7,7 +7,9 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/names.hpp>
-#include <cairn/storage/journal_replay.hpp>
+
+#include "ballast.hpp"
+#include "replica_disposal.hpp"
 
 namespace cairn::storage {
 
@@ -19,7 +21,7 @@ bool is_harmless(std::string_view name) {
   if (name.ends_with(unfinished)) name.remove_suffix(unfinished.size());
   return name == log::file_names::lock || name == log::file_names::bootstrap ||
          name == log::file_names::meta_properties || name == log::file_names::clean_shutdown ||
-         name == "lost+found";
+         name == ballast_file || name == "cairn-metadata-offset" || name == "lost+found";
 }
 
 }  // namespace
@@ -33,6 +35,11 @@ runtime::Task<StartResult<>> DirectoryRoot::lock() {
     co_return StartResult<>();
   }
   auto locked = co_await environment_.disk.lock(file(log::file_names::lock));
+  if (locked || runtime::is_no_space(locked.error())) {
+    // The metadata log needs space before any partition is loaded.
+    const bool released = co_await release_ballast_if_short(environment_, health_);
+    if (released && !locked) locked = co_await environment_.disk.lock(file(log::file_names::lock));
+  }
   if (locked) {
     lock_ = std::move(*locked);
     co_await read_identity();
@@ -124,13 +131,19 @@ runtime::Task<Result<std::optional<BrokerEpoch>>> DirectoryRoot::read_clean_mark
   co_return std::unexpected(content.error());
 }
 
-runtime::Task<DirectoryStartState> DirectoryRoot::standing() {
+runtime::Task<DirectoryStartState> DirectoryRoot::standing(CommittedMetadata committed) {
   const auto turn = co_await marker_turn_.begin();
   if (online() && !was_clean_) {
     const Result<bool> clean = co_await take_clean_marker();
     if (clean) {
       was_clean_ = *clean;
-      const Result<> replayed = co_await replay_journal(*clean);
+      // A clean stop removes its journals. A journal beside the marker predates that stop.
+      const ReplayMode mode = *clean ? ReplayMode::discard : ReplayMode::apply;
+      Result<> replayed = co_await replay_journal(mode);
+      if (!replayed && has_cause(replayed.error(), Cause::no_space)) {
+        co_await free_space_for_replay(std::move(committed));
+        replayed = co_await replay_journal(mode);
+      }
       if (!replayed) health_.fail(replayed.error(), "journal replay");
     } else {
       health_.fail(clean.error(), "clean shutdown marker");
@@ -138,18 +151,22 @@ runtime::Task<DirectoryStartState> DirectoryRoot::standing() {
   }
   co_return DirectoryStartState{.id = meta_ ? meta_->directory_id : std::nullopt,
                                 .online = online(),
-                                .clean = was_clean_.value_or(false)};
+                                .clean = was_clean_.value_or(false),
+                                .journal_corrupt = journal_corrupt_};
 }
 
-/// A clean stop removes its journals. A journal beside the marker therefore predates that stop.
-runtime::Task<Result<>> DirectoryRoot::replay_journal(bool clean) {
-  const ReplayMode mode = clean ? ReplayMode::discard : ReplayMode::apply;
+runtime::Task<Result<>> DirectoryRoot::replay_journal(ReplayMode mode) {
   CO_TRY(const auto journals,
          co_await replay_journals(environment_.disk, path(), mode, lock_.get()));
   for (const ReplayedJournal& one : journals) {
-    if (clean) {
-      logging::warn("removed a journal older than the last clean shutdown: file={}", one.file);
+    if (mode == ReplayMode::discard) {
+      logging::error(
+          "the journal was not replayed, because another program used the log directory after a "
+          "crash: acknowledged records may be missing from this broker's logs. The journal is "
+          "kept as {}. Check that other replicas have the records, then delete the file",
+          one.kept_as);
     } else if (!one.damage.empty()) {
+      journal_corrupt_ = true;
       logging::error("the journal is corrupt, and acknowledged records may be missing: file={}: {}",
                      one.file, one.damage);
     } else {
@@ -158,6 +175,26 @@ runtime::Task<Result<>> DirectoryRoot::replay_journal(bool clean) {
     }
   }
   co_return Result<>();
+}
+
+runtime::Task<> DirectoryRoot::free_space_for_replay(CommittedMetadata committed) {
+  logging::warn(
+      "the disk is too full to replay the journal: removing deleted data and retrying. If that "
+      "fails, free space on the disk and restart the node; do not delete the journal: directory={}",
+      path());
+  co_await release_ballast(environment_, health_);
+  (void)co_await trim_journals(environment_.disk, path());
+  DeletedTopics deleted(environment_, std::move(committed));
+  ReplicaDisposal disposal(environment_, health_);
+  co_await disposal.purge(deleted);
+}
+
+runtime::Task<> DirectoryRoot::remove_journal_marker() {
+  if (!online() || !was_clean_) co_return;  // another process may hold the directory
+  const Result<> removed = co_await storage::remove_journal_marker(environment_.disk, path());
+  if (removed) co_return;
+  logging::warn("cannot remove the journal marker: directory={} cause={}", path(),
+                removed.error().why);
 }
 
 runtime::Task<Result<>> DirectoryRoot::sync_all() {

@@ -12,8 +12,11 @@
 
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/storage/environment.hpp>
+#include <cairn/storage/journal_replay.hpp>
 #include <cairn/storage/log_places.hpp>
 #include <cairn/storage/meta_properties.hpp>
+
+#include "deleted_topics.hpp"
 
 namespace cairn::storage {
 
@@ -22,6 +25,7 @@ struct DirectoryStartState {
   std::optional<DirectoryId> id;
   bool online = true;
   bool clean = false;  // the last shutdown was clean
+  bool journal_corrupt = false;
 };
 
 class DirectoryRoot {
@@ -51,7 +55,9 @@ class DirectoryRoot {
   /// The broker epoch in the marker; empty if there is no marker.
   runtime::Task<Result<std::optional<BrokerEpoch>>> read_clean_marker() const;
   /// The first call removes the clean marker and replays the journals. Later calls get its result.
-  runtime::Task<DirectoryStartState> standing();
+  runtime::Task<DirectoryStartState> standing(CommittedMetadata committed);
+  /// For a shutdown, after every shard has closed its journal.
+  runtime::Task<> remove_journal_marker();
   runtime::Task<Result<>> write_clean_marker(BrokerEpoch broker_epoch);
 
   /// Replaces a checkpoint with the result of `lines`, unless it is unchanged. `lines` is called
@@ -70,7 +76,8 @@ class DirectoryRoot {
   std::string file(std::string_view name) const { return path() + "/" + std::string(name); }
   runtime::Task<> read_identity();
   runtime::Task<> sync_parents();
-  runtime::Task<Result<>> replay_journal(bool clean);
+  runtime::Task<Result<>> replay_journal(ReplayMode mode);
+  runtime::Task<> free_space_for_replay(CommittedMetadata committed);
   /// Deletes the marker. Returns false if there was none.
   runtime::Task<Result<bool>> take_clean_marker();
   /// Deletes the marker durably, if there is one.
@@ -86,6 +93,7 @@ class DirectoryRoot {
   runtime::Turn marker_turn_, sync_turn_;
   Result<> synced_;  // the first failure of sync_all(): the kernel reports it only once
   std::optional<bool> was_clean_;  // set once the marker was removed
+  bool journal_corrupt_ = false;
   runtime::Turn checkpoint_turn_;  // their temporary files have fixed names
   std::array<std::uint64_t, log::checkpoints.size()> written_{};  // checksum and size of each
 };

@@ -3,6 +3,7 @@
 // stop: log_directories_recovery.cpp; background work: log_directories_housekeeping.cpp;
 // checkpoints and shutdown: log_directories_shares.cpp.
 #include <algorithm>
+#include <tuple>
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
@@ -45,12 +46,12 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
   environment_.flush_times = &shard.metrics().histogram(
       "kafka_log_logflushstats_logflushrateandtimems", "Time taken by each log flush.");
   for (const std::string& path : options_.paths) {
-    directories_.push_back(
-        std::make_unique<LogDirectory>(environment_, path, directories_.size(), options_.share));
+    directories_.push_back(std::make_unique<LogDirectory>(environment_, shard.metrics(), path,
+                                                          directories_.size(), options_.share));
   }
   if (std::ranges::find(options_.paths, options_.metadata_path) == options_.paths.end()) {
-    metadata_only_ = std::make_unique<LogDirectory>(environment_, options_.metadata_path,
-                                                    directories_.size(), options_.share);
+    metadata_only_ = std::make_unique<LogDirectory>(
+        environment_, shard.metrics(), options_.metadata_path, directories_.size(), options_.share);
   }
   for (LogDirectory* directory : all()) roots_->add(environment_, directory->health);
   for (const auto& directory : directories_) {
@@ -71,6 +72,7 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
       if (!tasks_.stopping()) tasks_.spawn(advance_recovery_point(log.shared_from_this()));
     };
     directory->health.check_in_place = [at = directory.get()] { return at->check_in_place(); };
+    directory->configure(options_.config, options_.file_delete_delay);
     directory->expose(shard.metrics());
   }
 }
@@ -81,6 +83,9 @@ void LogDirectories::share_with(std::vector<LogDirectories*> all) {
   sharers_ = std::move(all);
   cleaner_.share_with(sharers_.front()->cleaner_);
   moves_throttle_.share_with(sharers_.front()->moves_throttle_);
+  for (const auto& directory : directories_) {
+    directory->scrubber.share_with(sharers_.front()->directories_[directory->index]->scrubber);
+  }
 }
 
 void LogDirectories::configure(const config::ServerConfig& config) {
@@ -94,6 +99,24 @@ void LogDirectories::configure(const config::ServerConfig& config) {
   for (const auto& directory : directories_) {
     if (!listed_) directory->recovery_threads->set_limit(config.log.recovery_threads_per_dir);
     directory->cordoned = std::ranges::count(config.log.cordoned_dirs, directory->path) > 0;
+    directory->configure(config.log, options_.file_delete_delay);
+  }
+}
+
+void LogDirectories::on_full(std::function<void(const std::string& path)> tell) {
+  for (const auto& directory : directories_) {
+    directory->health.on_full = [tell, path = directory->path] { tell(path); };
+  }
+}
+
+void LogDirectories::avoid(std::vector<DirectoryId> unhealthy) {
+  for (const auto& directory : directories_) {
+    directory->avoided = directory->id && std::ranges::count(unhealthy, *directory->id) > 0;
+    if (directory->avoided) {
+      directory->scrubber.pause();
+    } else {
+      directory->scrubber.resume();
+    }
   }
 }
 
@@ -130,7 +153,7 @@ LogDirectory* LogDirectories::directory_for_new(DirectoryId wanted) const {
   const bool all_online = online_count() == directories_.size();
   if (!wanted.is_reserved() && !all_online && !MUTANT("L35-offline")) return nullptr;
   const auto load = [](const LogDirectory& directory) {
-    return std::pair(directory.cordoned, directory.log_count);
+    return std::tuple(directory.cordoned, directory.avoided, directory.log_count);
   };
   // Each shard starts at a different directory, so that their first logs are spread out.
   for (std::size_t i = 0; i < directories_.size(); ++i) {
@@ -190,30 +213,10 @@ runtime::Task<Result<>> LogDirectories::remove(LogKey key) {
   --directory->log_count;
   if (!log->on_disk()) co_return Result<>();
   removed_since_checkpoint_ = true;
-  CO_TRY(std::string to, co_await set_aside(*directory, log->partition(), log->directory(),
-                                            log::DirectoryState::deleted));
+  CO_TRY(std::string to, co_await directory->disposal.set_aside(log->partition(), log->directory(),
+                                                                log::DirectoryState::deleted));
   log->moved_to(std::move(to));
   co_return Result<>();
-}
-
-/// Renames a partition's directory and returns the new name. A `deleted` one is removed later; a
-/// `stray` one is kept for the operator. An error takes the log directory offline.
-runtime::Task<Result<std::string>> LogDirectories::set_aside(LogDirectory& directory,
-                                                             TopicPartition partition,
-                                                             std::string path,
-                                                             log::DirectoryState state) {
-  std::string to =
-      directory.file(log::directory_name(partition, state, Uuid::random(environment_.random)));
-  Result<> renamed = co_await environment_.disk.rename(std::move(path), to);
-  if (renamed) renamed = co_await environment_.disk.sync_directory(directory.path);
-  if (!renamed) {
-    directory.health.fail(renamed.error(), "renaming a partition directory");
-    co_return std::unexpected(renamed.error());
-  }
-  if (state == log::DirectoryState::deleted) {
-    environment_.deletes.add(to, options_.file_delete_delay);
-  }
-  co_return to;
 }
 
 runtime::Task<> LogDirectories::forget_removed() {

@@ -6,6 +6,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/storage/log_directories.hpp>
 
+#include "ballast.hpp"
 #include "directory_roots.hpp"
 #include "log_directory.hpp"
 
@@ -87,6 +88,14 @@ void LogDirectories::start_background() {
              config.producer_id_expiration_check_interval, &LogDirectories::expire_producers);
   keep_doing(disk_check_interval, disk_check_interval, &LogDirectories::check_directories);
   if (!options_.share.is_first()) return;
+  for (LogDirectory* directory : all())
+    tasks_.spawn(allocate_ballast(environment_, directory->health));
+  for (const auto& directory : directories_) {
+    tasks_.spawn(directory->scrubber.schedule([this, index = directory->index] {
+      auto scrub_share = [index](LogDirectories& each) { return each.scrub(index); };
+      return runtime::call_on_each(shard_, sharers_, scrub_share);
+    }));
+  }
   keep_doing(first, config.flush_offset_checkpoint_interval,
              &LogDirectories::write_recovery_points);
   keep_doing(first, config.flush_start_offset_checkpoint_interval,
@@ -101,6 +110,11 @@ runtime::Task<> LogDirectories::watch(LogDirectory& directory) {
   co_await take_offline_everywhere(directory.index);
 }
 
+runtime::Task<> LogDirectories::scrub(std::size_t index) {
+  LogRow logs = co_await find_logs_on_disk();
+  co_await directories_[index]->scrubber.scrub(std::move(logs));
+}
+
 runtime::Task<> LogDirectories::apply_retention() {
   const LogRow logs = co_await find_logs_on_disk();
   std::size_t looked_at = 0;
@@ -110,23 +124,24 @@ runtime::Task<> LogDirectories::apply_retention() {
     const Offset start = log->log_start();
     const auto deleted = co_await log->delete_old_segments();
     if (log->log_start() != start && tell_retained_) tell_retained_(*log);
-    if (!deleted) {
+    if (!deleted && !has_cause(deleted.error(), Cause::no_space)) {  // a full disk is reported once
       logging::warn("retention failed: partition={} cause={}", log->partition(),
                     deleted.error().why);
     }
   }
 }
 
-/// Detects a removed directory, whose open files would still accept writes and lose them. Also
-/// detects that a full disk has space again, which no request does once clients have given up.
+/// Detects a removed directory, whose open files would still accept writes and lose them. A full
+/// directory does not wait for the retention check interval or for file.delete.delay.ms.
 runtime::Task<> LogDirectories::check_directories() {
   environment_.release_unused_buffers();  // on this timer, so that an idle node has no other
+  std::vector<std::string> full;
   for (LogDirectory* directory : all()) {
-    DirectoryHealth& health = directory->health;
-    if (!co_await directory->check_in_place() || !health.refuses_clients()) continue;
-    const std::uint64_t room = co_await health.room(environment_.disk);
-    if (room > 0) health.admit_clients(environment_.clock.now());
+    if (!co_await directory->check_in_place()) continue;
+    if (co_await directory->check_space()) full.push_back(directory->path);
   }
+  if (!full.empty()) co_await apply_retention();
+  for (const std::string& path : full) environment_.deletes.hasten(path, delete_delay_when_full);
 }
 
 runtime::Task<> LogDirectories::expire_producers() {

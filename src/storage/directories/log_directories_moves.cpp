@@ -200,8 +200,8 @@ runtime::Task<> LogDirectories::drop_copy(std::shared_ptr<Move> move) {
   }
   const auto there = co_await environment_.disk.stat(move->path);
   if (there && !there->exists) co_return;  // the disk had no room for it
-  (void)co_await set_aside(*move->to, move->log->partition(), move->path,
-                           log::DirectoryState::deleted);
+  (void)co_await move->to->disposal.set_aside(move->log->partition(), move->path,
+                                              log::DirectoryState::deleted);
 }
 
 // ---- at start and stop ----
@@ -221,8 +221,8 @@ runtime::Task<> LogDirectories::resume_moves() {
     if (!log) {
       co_await adopt_orphan(copy);
     } else if (directory_of(*log) == copy.directory || moves_.contains(copy.found.key)) {
-      (void)co_await set_aside(*copy.directory, copy.found.partition, copy.found.path,
-                               log::DirectoryState::deleted);
+      (void)co_await copy.directory->disposal.set_aside(copy.found.partition, copy.found.path,
+                                                        log::DirectoryState::deleted);
     } else {
       begin_move(copy.found.key, log, *copy.directory, copy.found.path, copy.directory->clean);
     }
@@ -242,8 +242,8 @@ runtime::Task<> LogDirectories::adopt_orphan(FoundCopy& copy) {
   // Once the node serves, a log that is not there was given up. It may begin anew: what is left of
   // the old one must not be taken for a copy of that.
   if (!here || loaded_) {
-    const auto stray = co_await set_aside(directory, copy.found.partition, copy.found.path,
-                                          log::DirectoryState::stray);
+    const auto stray = co_await directory.disposal.set_aside(copy.found.partition, copy.found.path,
+                                                             log::DirectoryState::stray);
     if (stray) logging::warn("renamed orphaned future replica {} to {}", copy.found.path, *stray);
     co_return;
   }
@@ -268,8 +268,8 @@ runtime::Task<> LogDirectories::drop_found_copies(LogKey key) {
     }
     const FoundCopy copy = std::move(found_copies_[i]);
     found_copies_.erase(found_copies_.begin() + static_cast<std::ptrdiff_t>(i));
-    (void)co_await set_aside(*copy.directory, copy.found.partition, copy.found.path,
-                             log::DirectoryState::deleted);
+    (void)co_await copy.directory->disposal.set_aside(copy.found.partition, copy.found.path,
+                                                      log::DirectoryState::deleted);
   }
 }
 
@@ -282,8 +282,8 @@ runtime::Task<bool> LogDirectories::replaces(std::shared_ptr<PartitionLog> prese
                                                              : directory_id_of(*other) == assigned;
   const std::shared_ptr<PartitionLog> loser = longer ? present : other;
   co_await loser->abandon();
-  const auto stray = co_await set_aside(*directory_of(*loser), loser->partition(),
-                                        loser->directory(), log::DirectoryState::stray);
+  const auto stray = co_await directory_of(*loser)->disposal.set_aside(
+      loser->partition(), loser->directory(), log::DirectoryState::stray);
   if (stray) {
     logging::warn("{} exists in two log directories: renamed {} to {}", loser->partition(),
                   loser->directory(), *stray);

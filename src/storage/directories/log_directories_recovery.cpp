@@ -14,8 +14,6 @@ namespace cairn::storage {
 
 namespace {
 
-constexpr auto report_interval = std::chrono::seconds(10);
-
 /// Looks some way into the queue, so that the other threads have logs to open meanwhile.
 template <class Recovering>
 runtime::Task<> prefetch_queued(runtime::Disk& disk, LogDirectory& directory,
@@ -65,27 +63,10 @@ void LogDirectories::start_recovery(LogDirectory& directory, std::vector<Found> 
     auto& queue = directory.recovery->queue;
     queue.insert(coordinates ? queue.begin() : queue.end(), key);
   }
-  expose_recovery(directory);
+  directory.expose_recovery(shard_.metrics());
   if (directory.recovery->left == 0) return end_recovery(directory);
   for (std::size_t i = 0; i < width; ++i) recoveries_.spawn(recover_logs(directory, i));
-  tasks_.spawn(report_recovery(directory));
-}
-
-void LogDirectories::expose_recovery(LogDirectory& directory) {
-  Metrics& metrics = shard_.metrics();
-  const std::shared_ptr<const DirectoryRecovery> recovery = directory.recovery;
-  metrics.observe("kafka_log_logmanager_remaininglogstorecover",
-                  "Logs that remain to be loaded or recovered at startup.",
-                  {{"dir", directory.path}},
-                  [recovery] { return static_cast<double>(recovery->left); });
-  for (std::size_t i = 0; i < directory.recovery->threads.size(); ++i) {
-    metrics.observe("kafka_log_logmanager_remainingsegmentstorecover",
-                    "Segments remaining in the log that this thread is recovering.",
-                    {{"dir", directory.path}, {"threadNum", fmt::format("{}", i)}}, [recovery, i] {
-                      const auto& progress = recovery->threads[i];
-                      return progress ? static_cast<double>(progress->segments_left) : 0;
-                    });
-  }
+  tasks_.spawn(directory.report_recovery());
 }
 
 /// One of the directory's threads: takes logs until none is left.
@@ -158,17 +139,6 @@ void LogDirectories::end_recovery(LogDirectory& directory) {
                 directory.loaded ? "" : " (some logs could not be loaded)");
 }
 
-runtime::Task<> LogDirectories::report_recovery(LogDirectory& directory) {
-  while (co_await environment_.clock.sleep_for(report_interval) && directory.recovery->left > 0) {
-    std::size_t segments = 0;
-    for (const auto& progress : directory.recovery->threads) {
-      if (progress) segments += progress->segments_left;
-    }
-    logging::info("recovering: directory={} logs left={} segments left in current logs={}",
-                  directory.path, directory.recovery->left, segments);
-  }
-}
-
 runtime::Task<bool> LogDirectories::wait_recovered() {
   while (!recovering_.empty()) {
     if (!co_await recovered_.wait()) co_return false;
@@ -215,8 +185,8 @@ runtime::Task<> LogDirectories::give_up_recovery(LogKey key) {
     if (ready && ready->directory() == one.found.path) continue;
     const auto there = co_await environment_.disk.stat(one.found.path);
     if (there && !there->exists) continue;  // a stray by now
-    const auto removed = co_await set_aside(*one.directory, one.found.partition, one.found.path,
-                                            log::DirectoryState::deleted);
+    const auto removed = co_await one.directory->disposal.set_aside(
+        one.found.partition, one.found.path, log::DirectoryState::deleted);
     if (!removed) logging::warn("cannot remove a deleted partition from disk: {}", one.found.path);
   }
 }

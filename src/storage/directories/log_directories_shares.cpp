@@ -19,12 +19,16 @@ constexpr std::size_t parallel_closes = 8;
 
 }  // namespace
 
-runtime::Task<> LogDirectories::load_start_state(LogDirectory& directory) {
+runtime::Task<> LogDirectories::load_start_state(LogDirectory& directory,
+                                                 const DeletedTopics& deleted) {
   LogDirectories& first = *sharers_.front();
-  auto query = [&first, index = directory.index] { return (*first.roots_)[index].standing(); };
+  auto query = [&first, index = directory.index, committed = deleted.committed()] {
+    return (*first.roots_)[index].standing(committed);
+  };
   const DirectoryStartState standing = co_await runtime::call_on(shard_, first.shard_, query);
   directory.id = standing.id;
   directory.clean = standing.clean;
+  directory.journal_corrupt = standing.journal_corrupt;
   if (!standing.online) directory.health.follow_offline();
 }
 
@@ -117,11 +121,6 @@ runtime::Task<LogDirectories::Closed> LogDirectories::close() {
   co_return closed;
 }
 
-void LogDirectories::forget_logs() {
-  logs_.clear();
-  row_ = {};
-}
-
 runtime::Task<> LogDirectories::stop(BrokerEpoch broker_epoch) {
   auto close_one = [](LogDirectories& each) { return each.close(); };
   const std::vector<Closed> closed = co_await runtime::call_on_each(shard_, sharers_, close_one);
@@ -132,13 +131,17 @@ runtime::Task<> LogDirectories::stop(BrokerEpoch broker_epoch) {
     co_await save_clean_points();
   }
   for (const auto& directory : directories_) {
+    co_await (*roots_)[directory->index].remove_journal_marker();
     const auto whole = [&](const Closed& one) { return one.whole[directory->index]; };
     if (!directory->health.online() || !std::ranges::all_of(closed, whole)) continue;
     const Result<> marked = co_await (*roots_)[directory->index].write_clean_marker(broker_epoch);
     if (!marked)
       logging::warn("no clean shutdown marker in {}: {}", directory->path, marked.error().why);
   }
-  auto forget = [](LogDirectories& each) { each.forget_logs(); };
+  auto forget = [](LogDirectories& each) {
+    each.logs_.clear();
+    each.row_ = {};
+  };
   co_await runtime::call_on_each(shard_, sharers_, forget);
   roots_->unlock();
 }

@@ -4,9 +4,11 @@
 #include <unordered_set>
 
 #include <cairn/base/log.hpp>
+#include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/storage/log_directories.hpp>
 
+#include "ballast.hpp"
 #include "directory_roots.hpp"
 #include "log_directories_recovery.hpp"
 #include "log_directory.hpp"
@@ -17,17 +19,6 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::string_view remote_cache = "remote-log-index-cache";
-
-runtime::Task<Result<bool>> holds_data(runtime::Disk& disk, std::string path) {
-  CO_TRY(const auto entries, co_await disk.list(path));
-  for (const auto& entry : entries) {
-    if (!entry.name.ends_with(".log")) continue;
-    std::string name = path + "/" + entry.name;
-    CO_TRY(const auto status, co_await disk.stat(std::move(name)));
-    if (status.size > 0) co_return true;
-  }
-  co_return false;
-}
 
 }  // namespace
 
@@ -65,10 +56,14 @@ void LogDirectories::read_ahead() {
   }
 }
 
-runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known) {
+runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known,
+                                                  std::shared_ptr<const metadata::Image> image) {
+  std::string metadata_log =
+      options_.metadata_path + "/" + std::string(log::metadata_log_directory);
+  DeletedTopics deleted(environment_, {std::move(metadata_log), std::move(image)});
   std::vector<StartResult<>> results(directories_.size());
   auto load_one = [&](std::size_t index) {
-    return load_directory(*directories_[index], known, results[index]);
+    return load_directory(*directories_[index], known, deleted, results[index]);
   };
   co_await for_each_in_parallel(shard_.context(), directories_.size(), directories_.size(),
                                 load_one);
@@ -89,14 +84,14 @@ runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known) {
 }
 
 runtime::Task<> LogDirectories::load_directory(LogDirectory& directory, const KnownLogs& known,
-                                               StartResult<>& result) {
-  co_await load_start_state(directory);
+                                               DeletedTopics& deleted, StartResult<>& result) {
+  co_await load_start_state(directory, deleted);
   if (!directory.health.online()) co_return;
   if (!co_await directory.read()) {
     result = cannot_start("loading {} was interrupted: the node is shutting down", directory.path);
     co_return;
   }
-  auto found = co_await find_logs(directory, known);
+  auto found = co_await find_logs(directory, known, deleted);
   if (!found) {
     result = std::unexpected(std::move(found.error()));
     co_return;
@@ -105,6 +100,10 @@ runtime::Task<> LogDirectories::load_directory(LogDirectory& directory, const Kn
     for (const Found& one : *found) lost_.insert(one.key);
     co_return;
   }
+  if (co_await directory.health.is_full(environment_.disk)) {  // recovery needs the space
+    environment_.deletes.hasten(directory.path, Duration::zero());
+    co_await environment_.deletes.remove_due();
+  }
   // What is withheld stays as it is: closed, or to be recovered yet.
   directory.loaded = directory.clean || directory.withheld.empty();
   note_forgotten(directory, *found);
@@ -112,23 +111,24 @@ runtime::Task<> LogDirectories::load_directory(LogDirectory& directory, const Kn
     start_recovery(directory, *std::move(found));
     co_return;
   }
-  auto load_one = [&](std::size_t index) { return load_clean(directory, (*found)[index]); };
+  auto load_one = [&](std::size_t index) -> runtime::Task<> {
+    (void)co_await load_log(directory, (*found)[index], nullptr);
+  };
   const auto width =
       static_cast<std::size_t>(std::max(options_.config.recovery_threads_per_dir, std::int32_t{1}));
   co_await for_each_in_parallel(shard_.context(), found->size(), width, load_one);
   end_recovery(directory);
 }
 
-runtime::Task<> LogDirectories::load_clean(LogDirectory& directory, Found& found) {
-  (void)co_await load_log(directory, found, nullptr);
-}
-
 /// The directory's logs that the metadata knows. Others become strays, half-deleted ones go.
 runtime::Task<StartResult<std::vector<LogDirectories::Found>>> LogDirectories::find_logs(
-    LogDirectory& directory, const KnownLogs& known) {
+    LogDirectory& directory, const KnownLogs& known, DeletedTopics& deleted) {
   std::vector<Found> logs;
   for (const LogDirectory::Listed& entry : std::exchange(directory.listed, {})) {
-    if (entry.name == remote_cache || entry.name == "lost+found") continue;
+    if (entry.name == remote_cache || entry.name == "lost+found" ||
+        entry.name == log::journal_marker) {
+      continue;
+    }
     const std::string path = directory.file(entry.name);
     if (entry.name == log::metadata_log_directory) {
       if (directory.path == options_.metadata_path) continue;
@@ -138,18 +138,19 @@ runtime::Task<StartResult<std::vector<LogDirectories::Found>>> LogDirectories::f
     const auto name = log::parse_directory_name(entry.name);
     if (!name) co_return cannot_start("log.dirs: {} is not a partition directory", path);
     if (name->state == log::DirectoryState::deleted) {
-      environment_.deletes.add(path, options_.file_delete_delay);
+      directory.disposal.remove_later(path);
+      continue;
     }
     const bool copy = name->state == log::DirectoryState::future;
-    if (name->state != log::DirectoryState::live && !copy) continue;
+    const bool stray = name->state == log::DirectoryState::stray;
     const Result<Bytes>& content = entry.partition_metadata;
-    if (!content && !runtime::is_not_found(content.error())) {
+    if (!stray && !content && !runtime::is_not_found(content.error())) {
       directory.health.fail(content.error(), "partition.metadata");  // whose it is, nobody knows
       continue;
     }
     const auto id = content ? log::decode_partition_metadata(*content)
                             : Result<TopicId>(std::unexpected(content.error()));
-    const auto match = id ? known(name->partition, *id) : std::nullopt;
+    const auto match = id && !stray ? known(name->partition, *id) : std::nullopt;
     if (match) {
       Found log{{*id, name->partition.partition},
                 name->partition,
@@ -165,44 +166,15 @@ runtime::Task<StartResult<std::vector<LogDirectories::Found>>> LogDirectories::f
       continue;
     }
     if (copy) {
-      (void)co_await set_aside(directory, name->partition, path, log::DirectoryState::deleted);
+      (void)co_await directory.disposal.set_aside(name->partition, path,
+                                                  log::DirectoryState::deleted);
       continue;
     }
-    co_await judge_stranger(directory, name->partition, path, id);
+    if (name->partition.topic == log::metadata_topic_name && stray) continue;
+    ReplicaDisposal::Unknown unknown{.name = *name, .path = path, .id = id};
+    co_await directory.dispose_of(std::move(unknown), deleted);
   }
   co_return logs;
-}
-
-/// A directory that cannot be told to be one of the metadata's partitions.
-runtime::Task<> LogDirectories::judge_stranger(LogDirectory& directory, TopicPartition partition,
-                                               std::string path, Result<TopicId> id) {
-  if (!directory.health.online()) co_return;
-  Result<bool> filled(true);
-  if (!id) filled = co_await holds_data(environment_.disk, path);
-  if (!filled) {
-    directory.health.fail(filled.error(), "checking a partition without partition.metadata");
-    co_return;
-  }
-  if (!*filled) {  // a crash came before its first flush
-    const Result<> removed = co_await environment_.disk.remove_all(path);
-    if (!removed) directory.health.fail(removed.error(), "removing an empty partition");
-    co_return;
-  }
-  const bool flushed = directory.checkpointed(Checkpoint::recovery_point, partition) > Offset(0);
-  if (!id && (directory.clean || flushed)) {
-    logging::error(
-        "{}/partition.metadata: {}: the topic ID is unknown, so the partition stays offline. Stop "
-        "the node and restore the file from a backup, or move the directory away to continue "
-        "without its records",
-        path, id.error().why);
-    directory.withheld.insert(std::move(partition));
-    co_return;
-  }
-  const auto stray = co_await set_aside(directory, partition, path, log::DirectoryState::stray);
-  if (stray) {
-    logging::warn("unknown topic in {}/partition.metadata: renamed the directory to {}", path,
-                  *stray);
-  }
 }
 
 /// Checkpoints that speak of what is not there (deleted before a crash, or while this node was
@@ -246,8 +218,13 @@ runtime::Task<Result<>> LogDirectories::load_log(LogDirectory& directory, Found&
                   .clean_point = clean_point,
                   .clean_shutdown = directory.clean,
                   .progress = progress};
+  request.journal_corrupt = directory.journal_corrupt;
   const Offset point = request.recovery_point;
-  auto opened = co_await PartitionLog::open(environment_, directory.health, std::move(request));
+  auto opened = co_await PartitionLog::open(environment_, directory.health, request);
+  if (!opened && has_cause(opened.error(), Cause::no_space)) {
+    co_await release_ballast(environment_, directory.health);
+    opened = co_await PartitionLog::open(environment_, directory.health, std::move(request));
+  }
   if (opened && (*opened)->flushed() < point) {
     // Not all was there: what is appended from here on must not be believed by the old point.
     directory.offsets(Checkpoint::recovery_point)[found.partition] = (*opened)->flushed();

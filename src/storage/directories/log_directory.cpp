@@ -6,6 +6,8 @@
 #include <cairn/base/log.hpp>
 #include <cairn/log/names.hpp>
 
+#include "ballast.hpp"
+
 namespace cairn::storage {
 
 runtime::Task<bool> LogDirectory::read() {
@@ -49,7 +51,8 @@ runtime::Task<DirectoryReport> LogDirectory::report() const {
 void LogDirectory::add_journal(runtime::Shard& shard, JournalOptions options,
                                Journal::SyncAll sync_all) {
   if (options.max_bytes == 0) return;
-  options.max_bytes /= static_cast<std::uint64_t>(share_.shards);
+  options.sharers = static_cast<std::uint64_t>(share_.shards);
+  options.max_bytes /= options.sharers;
   std::string name = file(fmt::format("{}{}", log::journal_prefix, share_.index));
   health.journal = &journal.emplace(environment_, shard.context(), health, std::move(name), options,
                                     std::move(sync_all));
@@ -63,6 +66,57 @@ void LogDirectory::expose(Metrics& metrics) const {
   metrics.observe("cairn_journal_bytes", "Size of the write-ahead journal's files.",
                   {{"dir", path}},
                   [this] { return journal ? static_cast<double>(journal->size()) : 0.0; });
+}
+
+void LogDirectory::expose_recovery(Metrics& metrics) const {
+  const std::shared_ptr<const DirectoryRecovery> shared = recovery;
+  metrics.observe("kafka_log_logmanager_remaininglogstorecover",
+                  "Logs that remain to be loaded or recovered at startup.", {{"dir", path}},
+                  [shared] { return static_cast<double>(shared->left); });
+  for (std::size_t i = 0; i < recovery->threads.size(); ++i) {
+    metrics.observe("kafka_log_logmanager_remainingsegmentstorecover",
+                    "Segments remaining in the log that this thread is recovering.",
+                    {{"dir", path}, {"threadNum", fmt::format("{}", i)}}, [shared, i] {
+                      const auto& progress = shared->threads[i];
+                      return progress ? static_cast<double>(progress->segments_left) : 0;
+                    });
+  }
+}
+
+runtime::Task<> LogDirectory::report_recovery() const {
+  constexpr auto report_interval = std::chrono::seconds(10);
+  while (co_await environment_.clock.sleep_for(report_interval) && recovery->left > 0) {
+    std::size_t segments = 0;
+    for (const auto& progress : recovery->threads) {
+      if (progress) segments += progress->segments_left;
+    }
+    logging::info("recovering: directory={} logs left={} segments left in current logs={}", path,
+                  recovery->left, segments);
+  }
+}
+
+void LogDirectory::configure(const config::LogConfig& config,
+                             std::chrono::milliseconds file_delete_delay) {
+  disposal.set_delay(file_delete_delay);
+  scrubber.configure(
+      {.interval = config.scrub_interval, .bytes_per_second = config.scrub_bytes_per_second});
+}
+
+runtime::Task<> LogDirectory::dispose_of(ReplicaDisposal::Unknown unknown, DeletedTopics& deleted) {
+  TopicPartition partition = unknown.name.partition;
+  unknown.was_flushed =
+      clean || checkpointed(log::Checkpoint::recovery_point, partition) > Offset(0);
+  const bool name_is_free = co_await disposal.dispose_of(std::move(unknown), deleted);
+  if (!name_is_free) withheld.insert(std::move(partition));
+}
+
+/// Also detects that a full disk has space again, which no request does once clients have given up.
+runtime::Task<bool> LogDirectory::check_space() {
+  const std::uint64_t room = co_await health.room(environment_.disk);
+  const bool is_full = room == 0 || health.refuses_clients();
+  if (room > 0) health.admit_clients(environment_.clock.now());
+  if (!is_full && share_.is_first()) co_await restore_ballast(environment_, health);
+  co_return is_full;
 }
 
 runtime::Task<> LogDirectory::read_listed() {

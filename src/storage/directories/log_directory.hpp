@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -17,6 +18,8 @@
 #include <cairn/storage/log_directories.hpp>
 
 #include "journal/journal.hpp"
+#include "replica_disposal.hpp"
+#include "scrubber.hpp"
 
 namespace cairn::storage {
 
@@ -36,10 +39,13 @@ class LogDirectory {
  public:
   /// Only the logs that `share` owns are loaded. `index` is the position in log.dirs; a separate
   /// metadata directory comes last.
-  LogDirectory(Environment& environment, std::string path, std::size_t index, ShardSlot share)
+  LogDirectory(Environment& environment, Metrics& metrics, std::string path, std::size_t index,
+               ShardSlot share)
       : path(path),
         index(index),
         health(path, environment.limits),
+        disposal(environment, health),
+        scrubber(environment, health, metrics),
         environment_(environment),
         share_(share) {}
 
@@ -66,12 +72,25 @@ class LogDirectory {
   runtime::Task<DirectoryReport> report() const;
   void add_journal(runtime::Shard& shard, JournalOptions options, Journal::SyncAll sync_all);
   void expose(Metrics& metrics) const;
+  void expose_recovery(Metrics& metrics) const;
+  /// Logs the progress of the recovery until it ends.
+  runtime::Task<> report_recovery() const;
+  /// Takes over the settings that may change at run time.
+  void configure(const config::LogConfig& config, std::chrono::milliseconds file_delete_delay);
+  /// Disposes of a listed partition that the metadata does not assign to this broker.
+  runtime::Task<> dispose_of(ReplicaDisposal::Unknown unknown, DeletedTopics& deleted);
+  /// The periodic check of the disk. Returns true if it is full.
+  runtime::Task<bool> check_space();
 
   const std::string path;
   const std::size_t index;
   DirectoryHealth health;
+  ReplicaDisposal disposal;
+  Scrubber scrubber;
   std::optional<DirectoryId> id;  // once it is formatted
   bool cordoned = false;          // gets new logs only if no other directory can
+  bool avoided = false;           // the same, because its disk is unhealthy
+  bool journal_corrupt = false;   // at this start
   bool clean = false;             // the last shutdown was clean
   bool loaded = false;            // completely, so that a clean marker may be written
   std::size_t log_count = 0;

@@ -14,8 +14,18 @@ namespace {
 
 constexpr std::size_t most_pending_records = 3;  // bounds the memory while the disk stalls
 constexpr std::size_t spare_extents = 2;
-constexpr std::uint64_t share_of_free_space = 8;  // the journal stays below 1/8 of it
+constexpr std::uint64_t share_of_free_space = 8;  // all journals together stay below 1/8 of it
 constexpr Duration pause_without_space = std::chrono::seconds(10);
+
+/// On a small disk with many shards, each journal's share must still hold several extents.
+std::uint32_t extent_size_for(std::uint64_t share, std::uint32_t largest,
+                              std::size_t largest_append) {
+  constexpr std::uint64_t least_extents = 8;
+  constexpr std::size_t least_appends = 4;  // in an extent
+  std::uint32_t size = largest;
+  while (size * least_extents > share && size / 2 >= least_appends * largest_append) size /= 2;
+  return size;
+}
 
 }  // namespace
 
@@ -25,6 +35,7 @@ Journal::Journal(Environment& environment, runtime::Context& context, DirectoryH
       health_(health),
       path_(std::move(path)),
       options_(options),
+      largest_extent_(options.extent_bytes),
       sync_all_(std::move(sync_all)),
       tasks_(context) {}
 
@@ -164,24 +175,44 @@ runtime::Task<> Journal::grow() {
 }
 
 runtime::Task<Result<>> Journal::add_extent() {
-  CO_TRY(co_await health_.check_room(environment_.disk,
-                                     share_of_free_space * (size() + options_.extent_bytes)));
+  const std::uint64_t room = co_await health_.room(environment_.disk);
+  const std::uint64_t share = room / share_of_free_space / options_.sharers;
   if (state_ == State::absent) {
-    const log::JournalHeader header{.block_bytes = options_.block_bytes,
-                                    .extent_bytes = options_.extent_bytes,
-                                    .salt = environment_.random() | 1,  // unlike zeros
-                                    .first_live = progress_.last + 1};
-    auto created = co_await JournalFile::create(environment_, path_, header);
-    if (!created) {
-      (void)co_await remove_file();  // what is left of it holds no record
-      co_return std::unexpected(created.error());
-    }
-    file_ = *std::move(created);
-    state_ = State::active;
+    options_.extent_bytes = extent_size_for(share, largest_extent_, options_.largest_append);
+  }
+  if (size() + options_.extent_bytes > share) {
+    co_return fail(ErrorCode::kafka_storage_error, Cause::no_space);
+  }
+  if (state_ == State::absent) {
+    CO_TRY(co_await create_file());
   }
   const std::shared_ptr<JournalFile> file = file_;
   CO_TRY(const std::uint64_t extent, co_await file->add_extent());
   if (file == file_) free_.push_back(extent);
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> Journal::create_file() {
+  // Creating the marker would also create a log directory that was removed or unmounted.
+  if (health_.check_in_place) {
+    if (!co_await health_.check_in_place()) {
+      co_return fail(ErrorCode::kafka_storage_error, "the directory is offline");
+    }
+  }
+  // JournalFile::create() flushes the directory, and so the marker, before any record is written.
+  std::string marker = health_.path() + "/" + std::string(log::journal_marker);
+  CO_TRY(co_await environment_.disk.create_directory(std::move(marker)));
+  const log::JournalHeader header{.block_bytes = options_.block_bytes,
+                                  .extent_bytes = options_.extent_bytes,
+                                  .salt = environment_.random() | 1,  // unlike zeros
+                                  .first_live = progress_.last + 1};
+  auto created = co_await JournalFile::create(environment_, path_, header);
+  if (!created) {
+    (void)co_await remove_file();  // what is left of it holds no record
+    co_return std::unexpected(created.error());
+  }
+  file_ = *std::move(created);
+  state_ = State::active;
   co_return Result<>();
 }
 
@@ -278,11 +309,13 @@ runtime::Task<Result<>> Journal::flush_logs(const Logs& logs) {
   for (const auto& log : logs) marks.push_back(log->journal().flush_mark());
   if (logs.size() > options_.logs_flushed_singly) {
     CO_TRY(const bool synced, co_await sync_all_());
-    for (std::size_t i = 0; synced && i < logs.size(); ++i) logs[i]->journal().note_flushed_to(marks[i]);
+    for (std::size_t i = 0; synced && i < logs.size(); ++i)
+      logs[i]->journal().note_flushed_to(marks[i]);
   }
   Result<> all;
   auto flush_one = [&](std::size_t index) -> runtime::Task<> {
-    const Result<> flushed = co_await logs[index]->journal().flush_batches_to(marks[index].end.offset);
+    const Result<> flushed =
+        co_await logs[index]->journal().flush_batches_to(marks[index].end.offset);
     if (!flushed) all = flushed;
   };
   const auto width = static_cast<std::size_t>(environment_.limits.flushes_per_directory);

@@ -89,6 +89,7 @@ class Journal {
   bool wants_extent() const;
   runtime::Task<> grow();
   runtime::Task<Result<>> add_extent();
+  runtime::Task<Result<>> create_file();
   runtime::Task<> checkpoint_in_background();
   runtime::Task<Result<>> checkpoint();
   runtime::Task<Result<>> flush_logs(const Logs& logs);
@@ -98,6 +99,7 @@ class Journal {
   DirectoryHealth& health_;
   const std::string path_;
   JournalOptions options_;
+  const std::uint32_t largest_extent_;
   SyncAll sync_all_;
   State state_ = State::absent;
   std::shared_ptr<JournalFile> file_;

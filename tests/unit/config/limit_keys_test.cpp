@@ -21,7 +21,7 @@ max.connection.creation.rate max.connections max.connections.per.ip
 max.incremental.fetch.session.cache.slots num.recovery.threads.per.data.dir producer_byte_rate
 queued.max.request.bytes quota.window.num replica.alter.log.dirs.io.max.bytes.per.second
 request_percentage socket.listen.backlog.size cairn.journal.max.bytes
-group.share.max.share.sessions
+group.share.max.share.sessions cairn.log.scrub.bytes.per.second
 )";
 
 /// For the whole request or response, however many shards work on it.

@@ -79,6 +79,8 @@ TEST(Options, add_only_documented_keys_of_our_own) {
                                            "cairn.hanging.transactions.end",
                                            "cairn.http.listener",
                                            "cairn.journal.max.bytes",
+                                           "cairn.log.scrub.bytes.per.second",
+                                           "cairn.log.scrub.interval.ms",
                                            "cairn.max.connections.before.login.per.ip",
                                            "cairn.scram.allowed.users",
                                            "cairn.scram.initial.users",

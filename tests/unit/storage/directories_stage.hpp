@@ -55,7 +55,7 @@ class Directories {
     if (auto locked = stage.run(directories_->lock()); !locked) return locked;
     if (auto made = stage.run(directories_->format("cluster", BrokerId(1))); !made) return made;
     before_load();
-    return stage.run(directories_->load(known));
+    return stage.run(directories_->load(known, image));
   }
   void stop(BrokerEpoch epoch = BrokerEpoch(9)) {
     stage.run(directories_->stop(epoch));
@@ -102,6 +102,7 @@ class Directories {
   std::size_t opened_at_start = 1'000;
   std::size_t flushed_at_stop = 1'000;
   JournalOptions journal;
+  std::shared_ptr<const metadata::Image> image;
   KnownLogs known = [](const TopicPartition&, const TopicId& id) -> std::optional<KnownLog> {
     if (id != key.topic) return std::nullopt;
     return KnownLog{};

@@ -1,70 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The write-ahead journal in chosen situations. The storage simulation draws the others.
-#include <cairn/log/journal_format.hpp>
-#include <cairn/storage/journal_replay.hpp>
-
-#include "directories_stage.hpp"
-#include "simulation/small_journal.hpp"
+#include "journal_stage.hpp"
 
 namespace cairn::storage::journal_test {
 
 using namespace std::chrono_literals;
 using testing::make_batch;
-using Log = std::shared_ptr<PartitionLog>;
-
-const std::string journal_file = "/a/cairn-journal-0";
-
-std::string segment_of(int partition) {
-  return fmt::format("/a/topic-{}/00000000000000000000.log", partition);
-}
-
-class JournalTest : public ::testing::Test {
- protected:
-  explicit JournalTest(std::vector<std::string> paths = {"/a"}) : node(std::move(paths)) {}
-  void SetUp() override {
-    node.journal = simulation::small_journal(8 << 10);
-    options.flush.flush_messages = 1;
-    node.known = [this](const TopicPartition&, const TopicId&) { return KnownLog{options}; };
-    ASSERT_TRUE(node.start());
-  }
-  void TearDown() override { node.stage.machine().faults() = {}; }
-
-  Log log(int number) {
-    const PartitionIndex index(number);
-    return *node->create({testing::key.topic, index}, {"topic", index}, options);
-  }
-  void append(int number, char fill = 'v', std::size_t size = 20) {
-    ASSERT_TRUE(node.stage.run(testing::Stage::append_owned(
-        log(number), make_batch({.value_size = size}, fill), Epoch(0), record::Origin::client)));
-  }
-  void commit(int number, char fill = 'v') {
-    append(number, fill);
-    ASSERT_TRUE(node.stage.run(log(number)->commit()));
-    ASSERT_EQ(log(number)->durable(), log(number)->log_end());
-  }
-  /// The first commit of a log flushes its segment, and has the journal created.
-  void warm_up(int logs) {
-    for (int i = 0; i < logs; ++i) commit(i);
-    node.stage.world().run_for(100ms);
-    ASSERT_TRUE(machine().content(journal_file));
-  }
-  /// A power loss that takes everything that was not flushed from the segments.
-  void lose_unflushed(int logs) {
-    std::vector<Bytes> kept;
-    for (int i = 0; i < logs; ++i)
-      kept.push_back(to_bytes(machine().durable_content(segment_of(i))));
-    node.crash();
-    for (int i = 0; i < logs; ++i)
-      machine().damage(segment_of(i), kept[static_cast<std::size_t>(i)]);
-  }
-  std::vector<ReplayedJournal> replay(ReplayMode mode) {
-    return node.stage.run(replay_journals(node.stage.process().disk(), "/a", mode)).value();
-  }
-  world::SimMachine& machine() { return node.stage.machine(); }
-
-  LogOptions options;
-  testing::Directories node;
-};
+using JournalTest = testing::JournalStage;
 
 TEST_F(JournalTest, one_flush_makes_the_appends_of_all_partitions_durable) {
   warm_up(5);
@@ -263,7 +205,7 @@ TEST_F(JournalTest, a_replay_does_not_undo_a_compaction) {
 
 class JournalOfTwoDirectories : public JournalTest {
  protected:
-  JournalOfTwoDirectories() : JournalTest({"/a", "/b"}) {}
+  JournalOfTwoDirectories() : JournalStage({"/a", "/b"}) {}
 
   void move_to(const std::string& path) {
     ASSERT_TRUE(node.stage.run(node->move(testing::key, path)));

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "replica_disposal.hpp"
+
+#include <algorithm>
+
+#include <cairn/base/log.hpp>
+#include <cairn/log/checkpoint.hpp>
+
+#include "ballast.hpp"
+
+namespace cairn::storage {
+namespace {
+
+runtime::Task<Result<bool>> holds_data(runtime::Disk& disk, std::string path) {
+  CO_TRY(const auto entries, co_await disk.list(path));
+  for (const auto& entry : entries) {
+    if (!entry.name.ends_with(".log")) continue;
+    std::string name = path + "/" + entry.name;
+    CO_TRY(const auto status, co_await disk.stat(std::move(name)));
+    if (status.size > 0) co_return true;
+  }
+  co_return false;
+}
+
+runtime::Task<Result<TopicId>> read_topic_id(runtime::Disk& disk, std::string folder) {
+  std::string name = folder + "/" + std::string(log::file_names::partition_metadata);
+  CO_TRY(const Bytes content, co_await runtime::read_file(disk, std::move(name)));
+  co_return log::decode_partition_metadata(content);
+}
+
+/// Their names stay, because recovery uses them to finish an interrupted retention.
+runtime::Task<Result<>> empty_deleted_segments(runtime::Disk& disk, std::string folder) {
+  CO_TRY(const auto entries, co_await disk.list(folder));
+  for (const runtime::DirectoryEntry& entry : entries) {
+    const auto name = log::parse_file_name(entry.name);
+    if (!name || name->kind != log::FileKind::segment || name->state != log::FileState::deleted) {
+      continue;
+    }
+    // A power loss must not undo the rename and bring back an empty segment.
+    CO_TRY(co_await disk.sync_directory(folder));
+    std::string path = folder + "/" + entry.name;
+    CO_TRY(const auto file, co_await disk.open(std::move(path), runtime::OpenMode::write));
+    CO_TRY(co_await file->truncate(0));
+    CO_TRY(co_await file->sync());
+  }
+  co_return Result<>();
+}
+
+}  // namespace
+
+runtime::Task<Result<std::string>> ReplicaDisposal::set_aside(TopicPartition partition,
+                                                              std::string path,
+                                                              log::DirectoryState state) {
+  const bool deletes = state == log::DirectoryState::deleted;
+  Result<std::string> to = co_await rename(std::move(partition), path, state);
+  if (!to && deletes && has_cause(to.error(), Cause::no_space)) {
+    Result<> removed = co_await environment_.disk.remove_all(path);
+    if (removed) removed = co_await environment_.disk.sync_directory(health_.path());
+    if (removed) co_return path;
+  }
+  if (!to && deletes && runtime::is_not_found(to.error())) co_return path;  // by purge()
+  if (!to) {
+    health_.fail(to.error(), "renaming a partition directory");
+  } else if (deletes) {
+    const bool is_full = co_await health_.is_full(environment_.disk);
+    environment_.deletes.add(*to, is_full ? std::min(delay_, delete_delay_when_full) : delay_);
+  }
+  co_return to;
+}
+
+runtime::Task<Result<std::string>> ReplicaDisposal::rename(TopicPartition partition,
+                                                           std::string path,
+                                                           log::DirectoryState state) {
+  const std::string to = health_.path() + "/" +
+                         log::directory_name(partition, state, Uuid::random(environment_.random));
+  Result<> renamed = co_await environment_.disk.rename(path, to);
+  if (!renamed && has_cause(renamed.error(), Cause::no_space)) {
+    const bool released = co_await release_ballast(environment_, health_);
+    if (released) renamed = co_await environment_.disk.rename(path, to);
+  }
+  CO_TRY(renamed);
+  CO_TRY(co_await environment_.disk.sync_directory(health_.path()));
+  co_return to;
+}
+
+// ---- at startup ----
+
+runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& deleted) {
+  if (!health_.online()) co_return true;
+  const bool is_live = unknown.name.state == log::DirectoryState::live;
+  if (!unknown.id) {
+    if (!is_live) co_return true;
+    co_return co_await dispose_of_unidentified(std::move(unknown));
+  }
+  if (co_await deleted.contains(*unknown.id)) {
+    logging::info("deleting a replica of a deleted topic: directory={}", unknown.path);
+    (void)co_await set_aside(unknown.name.partition, unknown.path, log::DirectoryState::deleted);
+    co_return true;
+  }
+  if (!is_live) co_return true;
+  co_return co_await keep_as_stray(std::move(unknown));
+}
+
+runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown) {
+  const Result<bool> filled = co_await holds_data(environment_.disk, unknown.path);
+  if (!filled) {
+    if (runtime::is_not_found(filled.error())) co_return true;  // purge() has removed it
+    health_.fail(filled.error(), "checking a partition without partition.metadata");
+    co_return true;
+  }
+  if (!*filled) {  // a crash came before its first flush
+    const Result<> removed = co_await environment_.disk.remove_all(unknown.path);
+    if (!removed) health_.fail(removed.error(), "removing an empty partition");
+    co_return true;
+  }
+  if (!unknown.was_flushed) co_return co_await keep_as_stray(std::move(unknown));
+  logging::error(
+      "{}/partition.metadata: {}: the topic ID is unknown, so the partition stays offline. Stop "
+      "the node and restore the file from a backup, or move the directory away to continue "
+      "without its records",
+      unknown.path, unknown.id.error().why);
+  co_return false;
+}
+
+runtime::Task<bool> ReplicaDisposal::keep_as_stray(Unknown unknown) {
+  const auto stray =
+      co_await rename(unknown.name.partition, unknown.path, log::DirectoryState::stray);
+  if (stray) {
+    logging::warn(
+        "unknown topic in {}/partition.metadata: renamed the directory to {}; delete it if you do "
+        "not need its records",
+        unknown.path, *stray);
+  } else if (has_cause(stray.error(), Cause::no_space)) {
+    logging::error(
+        "unknown topic in {}/partition.metadata, and the disk is too full to rename the directory: "
+        "a partition with this name stays offline until the next start",
+        unknown.path);
+    co_return false;
+  } else if (!runtime::is_not_found(stray.error())) {
+    health_.fail(stray.error(), "renaming a partition directory");
+  }
+  co_return true;
+}
+
+/// Errors are ignored here: the write that needed the space is tried again, and reports its own.
+runtime::Task<> ReplicaDisposal::purge(DeletedTopics& deleted) {
+  runtime::Disk& disk = environment_.disk;
+  const auto entries = co_await disk.list(health_.path());
+  if (!entries) co_return;
+  for (const runtime::DirectoryEntry& entry : *entries) {
+    const auto name = log::parse_directory_name(entry.name);
+    if (!entry.is_directory || !name || name->partition.topic == log::metadata_topic_name) continue;
+    std::string path = health_.path() + "/" + entry.name;
+    if (name->state != log::DirectoryState::deleted) {
+      const Result<TopicId> id = co_await read_topic_id(disk, path);
+      if (!id) continue;
+      if (!co_await deleted.contains(*id)) {
+        (void)co_await empty_deleted_segments(disk, path);
+        continue;
+      }
+      // Under its own name, the rest of an interrupted removal would look like a corrupt replica.
+      path = (co_await rename(name->partition, path, log::DirectoryState::deleted)).value_or(path);
+    }
+    (void)co_await disk.remove_all(path);
+  }
+  (void)co_await disk.sync_directory(health_.path());
+}
+
+}  // namespace cairn::storage
