@@ -43,6 +43,7 @@ protocol::BrokerRegistrationRequest BrokerLife::registration() const {
   request.incarnation_id = core_.identity.incarnation;
   describe_self(request, self_.endpoints);
   add_features(request, metadata::flush_declaration(core_.config));
+  add_features(request, {&metadata::disk_reports_feature, 1});
   request.rack = core_.config.rack;
   request.log_dirs = self_.log_dirs;
   request.previous_broker_epoch = self_.previous_epoch.value();
@@ -90,11 +91,14 @@ Task<Result<BrokerEpoch>> BrokerLife::register_own(LocalBroker self) {
   core_.publisher.open();
   co_await core_.publisher.delivered(core_.committed()->offset, std::nullopt);
   core_.tasks.spawn(send_heartbeats());
+  core_.tasks.spawn(disks_.run());
   co_return epoch_;
 }
 
-/// While a full disk holds up its metadata, others lead instead.
-bool BrokerLife::wants_fence() const { return want_fence_ || core_.log.waits_for_room(); }
+/// While a full or stalled disk holds up its metadata, others lead instead.
+bool BrokerLife::wants_fence() const {
+  return want_fence_ || core_.log.waits_for_room() || disks_.is_withdrawn();
+}
 
 protocol::BrokerHeartbeatRequest BrokerLife::heartbeat() const {
   protocol::BrokerHeartbeatRequest request;

@@ -13,11 +13,13 @@
 #include <cairn/controller/controller.hpp>
 #include <cairn/runtime/event.hpp>
 
+#include "disk_reporter.hpp"
+
 namespace cairn::controller {
 
 class BrokerLife {
  public:
-  explicit BrokerLife(Controller::Core& core) : core_(core) {}
+  explicit BrokerLife(Controller::Core& core) : core_(core), disks_(core) {}
 
   // Controller documents these five.
   runtime::Task<Result<BrokerEpoch>> register_own(LocalBroker self);
@@ -26,6 +28,9 @@ class BrokerLife {
   void report_cordoned_directories(std::vector<DirectoryId> cordoned);
   runtime::Task<Result<>> leave();
 
+  DiskReporter& disks() { return disks_; }
+  BrokerEpoch epoch() const { return epoch_; }
+  protocol::BrokerHeartbeatRequest heartbeat() const;
   void note_controller(std::optional<BrokerId> active);
   /// Sends the next heartbeat at once.
   void wake() { changed_.set(); }
@@ -35,13 +40,13 @@ class BrokerLife {
  private:
   protocol::BrokerRegistrationRequest registration() const;
   bool wants_fence() const;
-  protocol::BrokerHeartbeatRequest heartbeat() const;
   runtime::Task<> send_heartbeats();
   runtime::Task<> compare_versions();
   Duration heartbeat_pause(ErrorCode last) const;
   runtime::Task<> wait_for_next_heartbeat(Duration pause);
 
   Controller::Core& core_;
+  DiskReporter disks_;
   LocalBroker self_;
   BrokerEpoch epoch_ = no_broker_epoch;
   bool want_fence_ = true;

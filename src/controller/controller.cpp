@@ -112,6 +112,13 @@ void Controller::report_cordoned_directories(std::vector<DirectoryId> cordoned) 
   core_->broker.report_cordoned_directories(std::move(cordoned));
 }
 
+void Controller::report_disk_conditions(metadata::DiskConditions conditions,
+                                        log::DiskCondition metadata_disk) {
+  core_->broker.disks().report(std::move(conditions), metadata_disk);
+}
+
+bool Controller::is_withdrawn() const { return core_->broker.disks().is_withdrawn(); }
+
 Task<Result<>> Controller::leave_local() { return core_->broker.leave(); }
 
 Task<> Controller::learn_latest(Duration limit) { return core_->learn_latest(limit); }
@@ -237,7 +244,8 @@ Task<protocol::DeleteAclsResponse> Controller::delete_acls(protocol::DeleteAclsR
 Task<protocol::ElectLeadersResponse> Controller::elect_leaders(
     protocol::ElectLeadersRequest request) {
   auto decide = [&](const Image& image) {
-    return metadata::elect_leaders(image, core_->config, request);
+    return metadata::elect_leaders(image, core_->config, request,
+                                   core_->disk_decisions.log_reports());
   };
   co_return co_await core_->perform(request, decide);
 }
@@ -332,7 +340,8 @@ QuorumStatus Controller::quorum_status() const {
   status.last_epoch = node.last().epoch;
   status.role = role_name(node);
   status.disk_is_full = core_->log.is_short() || core_->log.waits_for_room();
-  status.foreign_voters.assign(core_->strangers.begin(), core_->strangers.end());
+  const std::set<BrokerId>& foreign = core_->formation.foreign_voters();
+  status.foreign_voters.assign(foreign.begin(), foreign.end());
   status.voters = node.voters().size();
   status.votes =
       node.voters().contains(node.settings().self) && node.voters_offset() < node.high_watermark();
@@ -347,6 +356,6 @@ std::int16_t Controller::kraft_version() const {
 
 runtime::Latch& Controller::failed() { return core_->failed; }
 
-const std::string& Controller::refusal() const { return core_->refusal; }
+const std::string& Controller::refusal() const { return core_->formation.refusal(); }
 
 }  // namespace cairn::controller

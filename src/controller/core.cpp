@@ -33,11 +33,6 @@ Controller::Core::Core(runtime::Shard& on, runtime::Disk& on_disk, runtime::Netw
   log.on_waiting = [this] { resign_if_unheard(); };
 }
 
-std::unexpected<Error> Controller::Core::refuse_quorum(std::string why) {
-  refusal = std::move(why);
-  return fail(ErrorCode::inconsistent_cluster_id, "this node cannot join the metadata quorum");
-}
-
 Duration Controller::Core::heartbeat_timeout() const {
   return std::min<Duration>(config.controller.broker_session_timeout,
                             config.quorum.request_timeout);
@@ -133,6 +128,7 @@ void Controller::Core::activate() {
   timeline.activate();
   last_look_for_leaderless = now();
   heartbeats.start(latest(), now());
+  disk_decisions.activate();
   for (const auto& [id, broker_known] : latest().brokers) {
     // When it began to leave only the controller before knew; whoever applies this epoch's
     // beginning has applied that too.
@@ -166,6 +162,7 @@ void Controller::Core::resign_if_unheard() {
 
 void Controller::Core::deactivate() {
   timeline.deactivate();
+  disk_decisions.deactivate();
   kraft_upgrade.reset();
   next_voters.reset();
   progress.set();

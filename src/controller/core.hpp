@@ -24,6 +24,8 @@
 #include <cairn/storage/environment.hpp>
 
 #include "broker_life.hpp"
+#include "commit_mark.hpp"
+#include "disk_decisions.hpp"
 #include "driver_input.hpp"
 #include "election_metrics.hpp"
 #include "formation.hpp"
@@ -49,8 +51,6 @@ struct Controller::Core {
   runtime::Task<Result<>> start();
   runtime::Task<> hand_over();
   runtime::Task<> stop();
-  /// What start() returns when this node must not take part; the line is for a person.
-  std::unexpected<Error> refuse_quorum(std::string why);
   std::string rescue_command() const;
   /// Asks the quorum node; nothing while there is none or when it stops.
   runtime::Task<std::shared_ptr<QuorumQuestion>> ask_node(raft::Request request);
@@ -124,6 +124,7 @@ struct Controller::Core {
   protocol::ControllerRegistrationRequest own_controller_registration() const;
   bool is_registered() const;
   runtime::Task<> keep_registered();
+  Result<std::shared_ptr<transport::Peer>> active_peer(Lane lane);
   /// To the active controller, if that is another node and known. Errors: not_controller,
   /// network_exception, request_timed_out, unsupported_version.
   template <class Request>
@@ -136,6 +137,10 @@ struct Controller::Core {
   runtime::Task<Result<>> change_voters(raft::VoterSet voters, bool until_committed);
   runtime::Task<> seek_vote();
   runtime::Task<> ask_for_vote(raft::VoteSeeker& seeker);
+
+  // recovery.cpp
+  runtime::Task<Result<>> check_rollback(const raft::Startup& startup);
+  runtime::Task<> drive_recovery();
 
   // startup.cpp
   raft::Settings quorum_settings() const;
@@ -161,8 +166,10 @@ struct Controller::Core {
   storage::Environment environment;
   storage::DirectoryHealth health;
   MetadataLog log;
+  CommitMark commit_mark{disk, config, identity};
   Publisher publisher;
   metadata::Heartbeats heartbeats;
+  DiskDecisions disk_decisions{*this};
   Peers peers;
   QuorumLink link;
   LeaderWatch leader_watch;
@@ -178,8 +185,6 @@ struct Controller::Core {
   std::uint64_t next_question = 1;
   Instant known_as_of{};             // when the leader was asked for what is applied here
   std::shared_ptr<const void> held;  // what the outputs' views point into
-  std::set<BrokerId> strangers;      // they say that they are of another cluster
-  std::string refusal;               // why this node must not take part
   bool resign_wanted = false;
   MetadataTimeline timeline;
   std::vector<metadata::Record> bootstrap;
@@ -222,12 +227,7 @@ template <class Request>
 runtime::Task<Result<typename Request::Response>> Controller::Core::call_active(Lane lane,
                                                                                 Request request,
                                                                                 Duration timeout) {
-  const std::optional<BrokerId> leader = node ? node->leader() : std::nullopt;
-  if (!leader || *leader == config.node_id) {
-    co_return fail(ErrorCode::not_controller, "the active controller is not known");
-  }
-  const std::shared_ptr<transport::Peer> peer = peers.find(*leader, lane);
-  if (peer == nullptr) co_return fail(ErrorCode::not_controller, "controller address unknown");
+  CO_TRY(const auto peer, active_peer(lane));
   co_return co_await peer->call_by(std::move(request), std::nullopt, now() + timeout);
 }
 

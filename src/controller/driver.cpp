@@ -16,7 +16,7 @@ runtime::Task<> Controller::Core::drive() {
     if (!done) {
       if (stopping && runtime::is_no_space(done.error())) {
         logging::warn("shutting down with a full disk: discarding unwritten metadata");
-      } else if (refusal.empty()) {
+      } else if (formation.refusal().empty()) {
         logging::error("the metadata log failed: {}", done.error().why);
         health.fail(done.error(), "metadata log");
       }
@@ -141,10 +141,10 @@ void Controller::Core::note_answer(const QuorumAnswer& answer) {
                  *answer.response);
   peers.learn_if_unknown(hint.leader, hint.endpoints);
   if (error != ErrorCode::inconsistent_cluster_id) {
-    strangers.erase(answer.from);
+    formation.foreign_voters().erase(answer.from);
     return;
   }
-  if (!strangers.insert(answer.from).second) return;
+  if (!formation.foreign_voters().insert(answer.from).second) return;
   logging::error("{} belongs to another cluster; this node belongs to cluster {}",
                  peers.name_of(answer.from), identity.cluster_id);
   progress.set();
@@ -152,7 +152,7 @@ void Controller::Core::note_answer(const QuorumAnswer& answer) {
 
 /// The order is the safety: durable state, log, flush, and only then words to others and commits.
 runtime::Task<Result<>> Controller::Core::carry_out(raft::Output output) {
-  if (!output.refusal.empty()) co_return refuse_quorum(std::move(output.refusal));
+  if (!output.refusal.empty()) co_return formation.refuse(std::move(output.refusal));
   const Instant began = now();
   const auto note_leader = [this] { broker.note_controller(node->leader()); };
   if (output.leading != true) note_leader();  // the broker's heartbeat need not wait for the disk

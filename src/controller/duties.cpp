@@ -20,6 +20,7 @@ constexpr Duration registration_retry = std::chrono::milliseconds(500);
 Task<protocol::BrokerRegistrationResponse> Controller::Core::decide_registration(
     protocol::BrokerRegistrationRequest request) {
   const auto decide = [&](const Image& image) {
+    if (metadata::is_condition_report(request)) return disk_decisions.decide_conditions(request);
     const metadata::BrokerContext context = broker_context();
     auto decision = metadata::register_broker(image, heartbeats, context, request);
     if (decision.response.error_code == ErrorCode::none) {
@@ -42,6 +43,11 @@ Task<protocol::BrokerHeartbeatResponse> Controller::Core::decide_heartbeat(
     // BrokerWatch asks in a lost broker's name, without an offset, and again while the fencing is
     // not committed: that is no sign of life.
     const bool from_watch = request.want_fence && request.current_metadata_offset < 0;
+    const bool has_returned =
+        image.broker(id)->fenced || !heartbeats.lives(id, image.broker(id)->epoch, context.now);
+    if (!disk_decisions.moves().has_applied_moves(id, Offset(request.current_metadata_offset))) {
+      decision.response.is_caught_up = false;
+    }
     if (!image.broker(id)->fenced && decision.response.is_fenced) {
       heartbeats.forget(id);  // whoever comes as it from now on need not wait for its session
     } else if (!from_watch) {
@@ -52,6 +58,12 @@ Task<protocol::BrokerHeartbeatResponse> Controller::Core::decide_heartbeat(
         const auto count = static_cast<std::int64_t>(decision.records.size());
         heartbeats.set_shutdown_offset(id, context.next_offset + (count - 1));
       }
+    }
+    if (!decision.response.is_fenced) {
+      // These elections depend on the heartbeat's own records.
+      if (!decision.records.empty()) enqueue(std::exchange(decision.records, {}));
+      if (has_returned) disk_decisions.elect_leaderless();
+      disk_decisions.restore_leaders(id);
     }
     return decision;
   };
@@ -64,7 +76,18 @@ protocol::ControllerRegistrationRequest Controller::Core::own_controller_registr
   request.incarnation_id = identity.incarnation;
   describe_self(request, identity.controller_endpoints);
   add_features(request, {&metadata::controller_marker, 1});
+  add_features(request, {&metadata::disk_reports_feature, 1});
   return request;
+}
+
+Result<std::shared_ptr<transport::Peer>> Controller::Core::active_peer(Lane lane) {
+  const std::optional<BrokerId> leader = node ? node->leader() : std::nullopt;
+  if (!leader || *leader == config.node_id) {
+    return fail(ErrorCode::not_controller, "the active controller is not known");
+  }
+  std::shared_ptr<transport::Peer> peer = peers.find(*leader, lane);
+  if (peer == nullptr) return fail(ErrorCode::not_controller, "controller address unknown");
+  return peer;
 }
 
 bool Controller::Core::is_registered() const {

@@ -155,6 +155,11 @@ std::vector<BrokerId> Formation::configured_voters() const {
   return ids;
 }
 
+std::unexpected<Error> Formation::refuse(std::string why) {
+  refusal_ = std::move(why);
+  return fail(ErrorCode::inconsistent_cluster_id, "this node cannot join the metadata quorum");
+}
+
 Task<Result<>> Formation::confirm_cluster(raft::VoterSet voters) {
   core_.peers.learn(voters);
   std::vector<BrokerId> everybody = core_.peers.configured();
@@ -174,8 +179,8 @@ Task<Result<>> Formation::confirm_cluster(raft::VoterSet voters) {
   for (bool asked = false; !core_.stopping && !core_.abandoned; asked = true) {
     raft::ReturnStep step = raft::decide_return(view);
     if (std::holds_alternative<raft::TakePart>(step)) co_return Result<>{};
-    if (auto* refuse = std::get_if<raft::RefuseToStart>(&step)) {
-      co_return core_.refuse_quorum(std::move(refuse->why));
+    if (auto* refused = std::get_if<raft::RefuseToStart>(&step)) {
+      co_return refuse(std::move(refused->why));
     }
     if (asked) {
       report.say("not in the quorum yet", std::get<raft::WaitForOthers>(step).why, failures,
@@ -233,7 +238,7 @@ Task<Result<std::string>> Formation::find_cluster() {
     }
     if (const auto* join = std::get_if<raft::JoinCluster>(&step)) {
       if (!wanted.empty() && wanted != join->cluster_id) {
-        co_return core_.refuse_quorum(
+        co_return refuse(
             fmt::format("cairn.cluster.id is {}, but the controllers belong to cluster {}", wanted,
                         join->cluster_id));
       }
@@ -243,8 +248,8 @@ Task<Result<std::string>> Formation::find_cluster() {
       logging::info("joining cluster {}", join->cluster_id);
       co_return join->cluster_id;
     }
-    if (const auto* refuse = std::get_if<raft::RefuseToStart>(&step)) {
-      co_return core_.refuse_quorum(refuse->why);
+    if (const auto* refused = std::get_if<raft::RefuseToStart>(&step)) {
+      co_return refuse(refused->why);
     }
     report.say("no cluster yet", std::get<raft::WaitForOthers>(step).why, answers.failures,
                core_.now());

@@ -3,6 +3,7 @@
 // that are searching too (ADR 0005). Owner: Controller::Core.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,10 +23,19 @@ class Formation {
   std::vector<raft::ReplicaKey> known_voters() const;
   raft::VoterSet voters_of(const std::vector<raft::ReplicaKey>& keys) const;
 
+  /// Records why this node must not take part in the quorum, and returns the error for start().
+  std::unexpected<Error> refuse(std::string why);
+  const std::string& refusal() const { return refusal_; }
+  /// The voters that have responded with another cluster ID.
+  std::set<BrokerId>& foreign_voters() { return foreign_voters_; }
+  const std::set<BrokerId>& foreign_voters() const { return foreign_voters_; }
+
  private:
   std::vector<BrokerId> configured_voters() const;
 
   Controller::Core& core_;
+  std::string refusal_;
+  std::set<BrokerId> foreign_voters_;
   bool returns_alone_ = false;  // its own log names this node as the only voter
 };
 

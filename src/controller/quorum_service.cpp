@@ -60,6 +60,9 @@ Task<protocol::EndQuorumEpochResponse> Controller::end_quorum_epoch(
 
 Task<protocol::FetchResponse> Controller::fetch(protocol::FetchRequest request,
                                                 std::int16_t version) {
+  if (metadata::has_log_reports(request)) {
+    co_return co_await core_->disk_decisions.decide_logs(std::move(request));
+  }
   auto asking = ask<raft::FetchResponse>(*core_, raft::from_wire(request, version));
   auto answer = co_await std::move(asking);
   co_return raft::to_wire(answer.response, std::move(answer.records), version);
@@ -93,6 +96,22 @@ Task<Result<protocol::AssignReplicasToDirsResponse>> Controller::ask_assign_repl
   if (core_->active()) co_return co_await assign_replicas_to_dirs(std::move(request));
   co_return co_await core_->call_active(Lane::changes, std::move(request),
                                         core_->heartbeat_timeout());
+}
+
+Task<Result<>> Controller::report_logs(std::vector<metadata::LogReport> reports) {
+  auto request = metadata::to_request(core_->config.node_id, core_->broker.epoch(), reports);
+  ErrorCode error = ErrorCode::none;
+  if (core_->active()) {
+    error = (co_await core_->disk_decisions.decide_logs(std::move(request))).error_code;
+  } else {
+    CO_TRY(const auto peer, core_->active_peer(Lane::changes));
+    const Instant deadline = core_->now() + core_->heartbeat_timeout();
+    CO_TRY(const auto reply, co_await peer->ask(std::move(request), std::nullopt, deadline));
+    error = reply.response.error_code;
+  }
+  // Kafka and earlier releases reject the request with other errors, and elect without reports.
+  if (error != ErrorCode::not_controller) co_return Result<>();
+  co_return fail(ErrorCode::not_controller, "the active controller has changed");
 }
 
 Task<Result<protocol::EnvelopeResponse>> Controller::forward(protocol::EnvelopeRequest request,

@@ -37,7 +37,7 @@ runtime::Task<Result<>> Controller::Core::check_rollback(const raft::Startup& st
       identity.metadata_directory, log::metadata_log_directory, startup.log_end, evidence.file,
       evidence.end - 1);
   if (voters.is_only(self)) {
-    co_return refuse_quorum(fmt::format(
+    co_return formation.refuse(fmt::format(
         "{}. Starting would reuse producer IDs and leader epochs, which loses acknowledged "
         "records. To advance them and recreate newer topics, run: {}",
         finding, rescue_command()));

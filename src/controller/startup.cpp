@@ -50,7 +50,7 @@ runtime::Task<Result<>> Controller::Core::start() {
                  config.controller_role,
                  rescue_command()};
   auto opened = co_await log.open(std::move(alone), std::move(who));
-  if (!log.refusal().empty()) co_return refuse_quorum(log.refusal());
+  if (!log.refusal().empty()) co_return formation.refuse(log.refusal());
   CO_TRY(LoadedMetadata loaded, std::move(opened));
   if (stopping) co_return fail(ErrorCode::request_timed_out, "stopped during startup");
   const raft::VoterSet& voters = loaded.startup.voters.back().second;
@@ -102,11 +102,11 @@ bool Controller::Core::settled() const {
 /// One that serves another cluster now is no reason to end: the others elect a leader without it.
 /// Where they are no majority it is this node that is in the wrong place.
 Result<> Controller::Core::check_strangers() const {
-  if (strangers.empty() || node->leader()) return {};
+  if (formation.foreign_voters().empty() || node->leader()) return {};
   std::vector<BrokerId> quorum;
   for (const raft::Voter& voter : node->voters().voters()) quorum.push_back(voter.key.id);
   if (quorum.empty()) quorum = peers.configured();
-  const auto is_stranger = [this](BrokerId id) { return strangers.contains(id); };
+  const auto is_stranger = [this](BrokerId id) { return formation.foreign_voters().contains(id); };
   const auto others = static_cast<std::size_t>(std::ranges::count_if(quorum, is_stranger));
   if (quorum.size() - others > quorum.size() / 2) return {};
   return fail(ErrorCode::inconsistent_cluster_id,
@@ -119,7 +119,7 @@ runtime::Task<Result<>> Controller::Core::check_new_cluster() {
   if (latest().metadata_version() > 0) co_return Result<>{};
   const std::string partition = co_await find_partition();
   if (partition.empty()) co_return Result<>{};
-  co_return refuse_quorum(fmt::format(
+  co_return formation.refuse(fmt::format(
       "{}/{} contains no metadata, but {} contains a partition. Starting would create a new "
       "cluster without that partition. Rebuild the metadata from the partitions, after "
       "restoring a backup of it if there is one: {}. To create a new cluster, empty all log "

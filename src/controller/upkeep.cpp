@@ -82,6 +82,7 @@ void Controller::Core::maybe_elect_leaderless() {
   last_look_for_leaderless = now();
   auto records = metadata::elect_leaderless(latest(), heartbeats, broker_context());
   if (!records.empty()) enqueue(std::move(records));
+  disk_decisions.elect_leaderless();
 }
 
 /// Nobody logs in with an expired token: only the room that it takes is at stake.

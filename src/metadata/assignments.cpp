@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/snapshot.hpp>
 
 #include "wire.hpp"
@@ -33,6 +34,13 @@ std::vector<UsableBroker> usable_brokers(const Image& image) {
   for (const auto& [id, broker] : image.brokers) {
     if (broker.in_controlled_shutdown || all_cordoned(broker)) continue;
     brokers.push_back({id, broker.rack, broker.fenced});
+  }
+  // Like a fenced broker, one without a healthy disk gets a replica only if no other can.
+  const auto is_good = [&image](const UsableBroker& one) {
+    return !one.fenced && has_healthy_disk(*image.broker(one.id));
+  };
+  if (std::ranges::any_of(brokers, is_good)) {
+    for (UsableBroker& one : brokers) one.fenced = !is_good(one);
   }
   return brokers;
 }

@@ -3,6 +3,7 @@
 #include <set>
 
 #include <cairn/metadata/brokers.hpp>
+#include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/implementation.hpp>
 #include <cairn/metadata/partitions.hpp>
@@ -88,6 +89,16 @@ ErrorCode check_features(const Image& image, std::int16_t kraft_version,
   return range.contains(kraft_version) ? ErrorCode::none : ErrorCode::unsupported_version;
 }
 
+/// Whether the new process, or this one when it first registered, proved a clean shutdown.
+bool starts_clean(const Broker* before, const protocol::BrokerRegistrationRequest& request) {
+  const auto reports = [](const auto& one) { return one.name == disk_reports_feature.name; };
+  if (before == nullptr || std::ranges::none_of(request.features, reports)) return false;
+  if (before->incarnation == request.incarnation_id) {
+    return before->features.contains(clean_start_feature);
+  }
+  return request.previous_broker_epoch == before->epoch.value();
+}
+
 protocol::RegisterBrokerRecord registration(const Image& image, const Broker* before,
                                             const protocol::BrokerRegistrationRequest& request,
                                             Offset next_offset) {
@@ -99,6 +110,7 @@ protocol::RegisterBrokerRecord registration(const Image& image, const Broker* be
   record.rack = request.rack;
   record.fenced = true;
   copy_endpoints_and_features(request, record);
+  if (starts_clean(before, request)) record.features.emplace_back().name = clean_start_feature;
   if (supports_directories(image.metadata_version())) record.log_dirs = request.log_dirs;
   if (before != nullptr && before->incarnation == request.incarnation_id) {  // amended
     record.broker_epoch = before->epoch.value();

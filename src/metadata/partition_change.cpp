@@ -72,6 +72,16 @@ PartitionChange& PartitionChange::set_election(Election election) {
   return *this;
 }
 
+PartitionChange& PartitionChange::set_leader(BrokerId replica) {
+  chosen_ = replica;
+  return *this;
+}
+
+PartitionChange& PartitionChange::set_new_leader_epoch() {
+  new_leader_epoch_ = true;
+  return *this;
+}
+
 std::optional<Record> PartitionChange::build() {
   protocol::PartitionChangeRecord record;
   record.topic_id = topic_;
@@ -105,7 +115,7 @@ void PartitionChange::complete_reassignment() {
   if (replicas.empty() || isr.empty()) return;  // what would be left could not lead
   const bool fewer = adding_.size() < removing_.size();
   if (fewer && !std::ranges::all_of(replicas, in_isr)) return;
-  const bool can_lead = std::ranges::any_of(isr, [&](BrokerId id) { return available(id); });
+  const bool can_lead = std::ranges::any_of(isr, [&](BrokerId id) { return may_lead(id); });
   if (!can_lead) return;
   replicas_ = std::move(replicas);
   isr_ = std::move(isr);
@@ -119,7 +129,7 @@ void PartitionChange::take_out_absent() {
   if (partition_.leader != no_broker) return;
   std::vector<BrokerId> present;
   std::ranges::copy_if(isr_, std::back_inserter(present),
-                       [this](BrokerId id) { return available(id); });
+                       [this](BrokerId id) { return may_lead(id); });
   if (!present.empty()) isr_ = std::move(present);
 }
 
@@ -153,9 +163,20 @@ bool PartitionChange::available(BrokerId id) const {
          rules_.has_directory(id, directories_[place]);
 }
 
+/// Only a member of the ISR of a partition with a leader is known to have kept running.
+bool PartitionChange::awaits_report(BrokerId id) const {
+  if (id == chosen_ || partition_.replicas.size() == 1) return false;
+  const bool kept_running = partition_.leader != no_broker && contains(isr_, id);
+  return !kept_running && rules_.reports_logs && rules_.reports_logs(id);
+}
+
+bool PartitionChange::is_healthy(BrokerId id) const {
+  return !rules_.is_healthy || rules_.is_healthy(partition_, id);
+}
+
 bool PartitionChange::may_lead(BrokerId id) const {
   const bool clean = contains(isr_, id) || (rules_.elr && isr_.empty() && contains(elr_, id));
-  return clean && available(id);
+  return clean && available(id) && !awaits_report(id);
 }
 
 /// It began anew, and has nothing yet.
@@ -167,22 +188,34 @@ bool PartitionChange::lost(BrokerId id) const {
 
 bool PartitionChange::may_elect_last_known() const {
   return rules_.elr && elr_.empty() && isr_.empty() && partition_.last_known_elr.size() == 1 &&
-         available(partition_.last_known_elr.front());
+         available(partition_.last_known_elr.front()) &&
+         !awaits_report(partition_.last_known_elr.front());
 }
 
 PartitionChange::Elected PartitionChange::elect() const {
-  if (election_ == Election::preferred && may_lead(replicas_.front())) {
-    return {replicas_.front(), false};
+  if (chosen_ != no_broker) {
+    if (election_ == Election::unclean && available(chosen_)) return {chosen_, true};
+    if (may_lead(chosen_)) return {chosen_, false};
+  }
+  const BrokerId preferred = replicas_.front();
+  if (election_ == Election::preferred && may_lead(preferred) && is_healthy(preferred)) {
+    return {preferred, false};
   }
   if (may_lead(partition_.leader)) return {partition_.leader, false};
+  for (const BrokerId id : replicas_) {
+    if (may_lead(id) && is_healthy(id)) return {id, false};
+  }
   for (const BrokerId id : replicas_) {
     if (may_lead(id)) return {id, false};
   }
   if (may_elect_last_known()) return {partition_.last_known_elr.front(), true};
   if (election_ == Election::unclean) {
     for (const BrokerId id : replicas_) {
-      if (available(id)) return {id, true};
+      if (available(id) && !awaits_report(id)) return {id, true};
     }
+    const auto is_available = [this](BrokerId id) { return available(id); };
+    if (std::ranges::any_of(replicas_, is_available))
+      return {no_broker, false};  // until it reports
   }
   // One that has nothing only where nobody has anything, or where it was asked for.
   const auto is_lost = [this](BrokerId id) { return lost(id); };
@@ -230,7 +263,8 @@ void PartitionChange::bump_leader_epoch(protocol::PartitionChangeRecord& record)
   };
   const bool replica_left = std::ranges::any_of(partition_.replicas, missing_from(replicas_));
   const bool isr_shrank = !isr_.empty() && std::ranges::any_of(partition_.isr, missing_from(isr_));
-  if (replica_left || (isr_shrank && bumps_leader_epoch_on_isr_shrink(rules_.metadata_version))) {
+  if (new_leader_epoch_ || replica_left ||
+      (isr_shrank && bumps_leader_epoch_on_isr_shrink(rules_.metadata_version))) {
     record.leader = partition_.leader.value();
   }
 }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/flushing.hpp>
 #include <cairn/metadata/partitions.hpp>
@@ -49,7 +50,10 @@ std::vector<BrokerId> isr_without(const Partition& partition, const Leaving& lea
   const auto there = [&](BrokerId id) {
     return rules.has_directory(id, partition.directory_of(id));
   };
-  const auto leads_on = [&](BrokerId id) { return rules.acceptable(id) && there(id); };
+  const auto leads_on = [&](BrokerId id) {
+    const bool awaits_report = partition.leader == no_broker && rules.reports_logs(id);
+    return rules.acceptable(id) && there(id) && !awaits_report;
+  };
   if (!partition.in_isr(leaving.id) || !flushed || leaving.stop == Stop::for_good) return rest;
   if (std::ranges::any_of(rest, leads_on)) return rest;
   if (rules.elr) return {};
@@ -112,7 +116,12 @@ PartitionChange::Rules partition_rules(const Image& image, const config::ServerC
                 const Broker* broker = image.broker(id);
                 return broker != nullptr && broker->has_directory(directory);
               },
-          .directory_of_new = [&image](BrokerId id) { return default_directory(image, id); }};
+          .directory_of_new = [&image](BrokerId id) { return default_directory(image, id); },
+          .reports_logs = [&image](BrokerId id) { return reports_disks(image, id); },
+          .is_healthy =
+              [&image](const Partition& partition, BrokerId id) {
+                return disk_condition(image, partition, id).state == log::DiskState::healthy;
+              }};
 }
 
 std::int32_t effective_min_isr(const Image& image, const Topic& topic,
@@ -187,8 +196,25 @@ struct ElectionOutcome {
   std::optional<Record> record;
 };
 
+/// An operator's unclean election waits for no report.
+BrokerId unclean_choice(const Image& image, const LogReports& reports, const Topic& topic,
+                        PartitionIndex index) {
+  const BrokerId reported = reports.most_complete(image, topic.id, index);
+  if (reported != no_broker) return reported;
+  const Partition& partition = *topic.partition(index);
+  for (const auto* candidates : {&eligible_replicas(partition), &partition.replicas}) {
+    for (const BrokerId id : *candidates) {
+      if (image.is_active(id) && image.broker(id)->has_directory(partition.directory_of(id))) {
+        return reports_disks(image, id) ? id : no_broker;
+      }
+    }
+  }
+  return no_broker;
+}
+
 ElectionOutcome elect_one(const Image& image, const config::ServerConfig& server,
-                          std::string_view name, PartitionIndex index, Election election) {
+                          const LogReports& reports, std::string_view name, PartitionIndex index,
+                          Election election) {
   const Topic* topic = image.topic(name);
   if (topic == nullptr) {
     return {error(ErrorCode::unknown_topic_or_partition, fmt::format("No such topic as {}", name)),
@@ -210,6 +236,8 @@ ElectionOutcome elect_one(const Image& image, const config::ServerConfig& server
   const auto acceptable = [&image](BrokerId id) { return image.is_active(id); };
   PartitionChange change(topic->id, index, *partition,
                          partition_rules(image, server, *topic, acceptable));
+  if (election == Election::unclean)
+    change.set_leader(unclean_choice(image, reports, *topic, index));
   auto record = change.set_election(election).build();
   if (record) return {{}, std::move(record)};
   if (election == Election::preferred) {
@@ -245,7 +273,8 @@ ElectLeadersResponse refuse_election(const ElectLeadersRequest& request, const A
 }
 
 Decision<ElectLeadersResponse> elect_leaders(const Image& image, const config::ServerConfig& server,
-                                             const ElectLeadersRequest& request) {
+                                             const ElectLeadersRequest& request,
+                                             const LogReports& reports) {
   Decision<ElectLeadersResponse> decision;
   if (request.election_type != preferred_type && request.election_type != unclean_type) {
     decision.response = refuse_election(
@@ -260,7 +289,7 @@ Decision<ElectLeadersResponse> elect_leaders(const Image& image, const config::S
     ElectLeadersResponse::ReplicaElectionResult result;
     result.topic = name;
     for (const PartitionIndex index : partitions) {
-      ElectionOutcome one = elect_one(image, server, name, index, election);
+      ElectionOutcome one = elect_one(image, server, reports, name, index, election);
       if (all && one.error.code == ErrorCode::election_not_needed) continue;
       auto& partition = result.partition_result.emplace_back();
       partition.partition_id = index.value();

@@ -66,6 +66,10 @@ Task<Result<>> Partition::lead(replication::Leadership leadership) {
   fail_waiters();
   co_await end_following();
   if (retired_) co_return std::unexpected(check_leader().error());
+  // Recovery would discard every batch that follows one of a later epoch.
+  if (is_ahead_of_metadata()) {
+    co_return fail(ErrorCode::fenced_leader_epoch, "the log has a later epoch than the metadata");
+  }
   CO_TRY(co_await log_->assign_epoch(leadership.leader_epoch));
   if (retired_) co_return std::unexpected(check_leader().error());
   leader_.emplace(std::move(leadership), log_->log_end(), shard_.clock().now());
@@ -74,6 +78,12 @@ Task<Result<>> Partition::lead(replication::Leadership leadership) {
   advance_high_watermark();
   schedule_flush();
   co_return Result<>{};
+}
+
+bool Partition::is_ahead_of_metadata() const {
+  const std::optional<log::EpochEntry> latest = log_->epochs().latest();
+  return leader_epoch_ != no_epoch && latest && latest->epoch > leader_epoch_ &&
+         latest->start_offset < log_->log_end();
 }
 
 void Partition::watch_followers() {
@@ -117,6 +127,7 @@ Task<> Partition::stop() {
   leads_since_.reset();
   fail_waiters();
   watchers_.release();
+  if (replication_ != nullptr) replication_->log_reporter().remove(key());
   watch_followers();
   co_await end_following();
   tasks_.cancel();
@@ -264,22 +275,22 @@ void Partition::schedule_flush() {
   }
   if (log_->flush_of_old_segments_due()) start_flush(storage::FlushExtent::rolled);
   constexpr std::int64_t longest = std::chrono::milliseconds(std::chrono::years(1)).count();
-  if (limits.flush_ms < longest && !flush_timer_running_) {
-    flush_timer_running_ = true;
+  if (limits.flush_ms < longest && !flushes_.timer_running) {
+    flushes_.timer_running = true;
     tasks_.spawn(flush_after(std::chrono::milliseconds(limits.flush_ms)));
   }
 }
 
 void Partition::start_flush(storage::FlushExtent extent) {
-  if (flush_running_) return;
-  flush_running_ = true;
+  if (flushes_.running) return;
+  flushes_.running = true;
   tasks_.spawn(flush_until_done(extent));
 }
 
 Task<> Partition::flush_after(Duration delay) {
   const auto self = shared_from_this();
   const bool due = co_await shard_.clock().sleep_for(delay);
-  flush_timer_running_ = false;
+  flushes_.timer_running = false;
   if (due && log_->durable() < log_->log_end()) start_flush(storage::FlushExtent::all);
 }
 
@@ -295,14 +306,14 @@ Task<> Partition::flush_until_done(storage::FlushExtent extent) {
       // On a full disk what goes with the batches finds no room: later it may, and nobody else
       // asks.
       if (log_->healthy() && co_await shard_.clock().sleep_for(pause_of_full_disk)) continue;
-      flush_running_ = false;
+      flushes_.running = false;
       fail_waiters();  // they find the log broken
       co_return;
     }
     advance_high_watermark();
     if (!acks_wait()) break;
   }
-  flush_running_ = false;
+  flushes_.running = false;
   schedule_flush();  // what was due meanwhile found a flush running
 }
 

@@ -25,7 +25,8 @@ IsrRules Partition::isr_rules() const {
           .max_lag = replication_->isr_changes().lag_time_max(),
           .leader_end = log_->log_end(),
           .leader_start = log_->log_start(),
-          .eligible = replication_->eligible()};
+          .eligible = replication_->eligible(),
+          .is_excluded = [this](BrokerId id) { return replication_->excludes(*this, id); }};
 }
 
 Result<> Partition::on_follower_fetch(BrokerId follower, const replication::FollowerFetch& fetch) {
@@ -184,8 +185,11 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
   if (records.empty() && !fetched.records.empty()) {
     co_return fail(ErrorCode::corrupt_message, "the leader's response contains no valid batch");
   }
+  Result<> appended;
   if (!records.empty()) {
-    CO_TRY(co_await append_fetched(records));
+    appended = co_await append_fetched(records);
+    // A full disk gains space only if the log start offset keeps following the leader's.
+    if (!appended && !runtime::is_no_space(appended.error())) co_return appended;
     CO_TRY(check_follower(fetched.epoch));
     schedule_flush();
   }
@@ -199,7 +203,7 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
     CO_TRY(co_await log_->advance_log_start(start));
     watchers_.on_move(Moved::told_later);
   }
-  co_return Result<>{};
+  co_return appended;
 }
 
 /// A log that begins inside a batch of the leader's takes that batch whole.
@@ -221,6 +225,10 @@ Task<Result<>> Partition::cut_as_follower(Epoch epoch, Offset to, Offset leader_
   if (MUTANT("L4") && leader_high_watermark > log_->high_watermark()) {
     log_->set_high_watermark(std::min(leader_high_watermark, log_->log_end()));
   }
+  if (std::max(to, log_->log_start()) < log_->high_watermark() && replication_ != nullptr) {
+    co_await replication_->save_committed(*this, to);
+    CO_TRY(check_follower(epoch));
+  }
   const Result<> cut = co_await log_->truncate_to(to);
   watchers_.on_move(Moved::state);
   co_return cut;
@@ -233,6 +241,15 @@ Task<Result<>> Partition::restart_as_follower(Epoch epoch, Offset at) {
   const Result<> restarted = co_await log_->truncate_fully_and_start_at(at);
   watchers_.on_move(Moved::state);
   co_return restarted;
+}
+
+Task<Result<>> Partition::discard_as_follower(Epoch epoch, Offset from) {
+  CO_TRY(check_may_change(epoch));
+  const auto self = shared_from_this();
+  const FollowerWork work(*this);
+  const Result<> discarded = co_await log_->discard_from(from);
+  watchers_.on_move(Moved::state);
+  co_return discarded;
 }
 
 Task<Result<>> Partition::flush_as_follower(Epoch epoch) {

@@ -51,8 +51,12 @@ Task<storage::StartResult<>> PartitionTable::load(std::shared_ptr<const metadata
     const auto partition = find(log.partition().topic, log.partition().partition);
     if (partition) partition->watchers().on_move(replication::Moved::told_later);
   });
+  directories_.environment().on_corruption = [this](const storage::PartitionLog& log) {
+    const auto partition = find(log.partition().topic, log.partition().partition);
+    if (partition && replication_ && !stopping_) replication_->repairs().submit(partition);
+  };
   tasks_.spawn(tell_of_failures(), failures_);
-  co_return co_await directories_.load(known);
+  co_return co_await directories_.load(known, image);
 }
 
 /// Those that fetch from a directory that has failed are told so, though nothing moves there any
@@ -217,7 +221,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
     }
     local.partitions[i] =
         std::make_shared<Partition>(shard_, topic.id, std::move(*log), local.traffic);
-    if (replication_) local.partitions[i]->connect(*replication_);
+    admit(local.partitions[i]);
     configure(*local.partitions[i], wanted);
     ++count_;
   }
@@ -230,11 +234,17 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
     const bool led = partition->leads();
     partition->follow(state.leader, state.leader_epoch);
     if (led) resign(partition);
-    co_return;
+  } else {
+    co_await take_leadership(partition, state);
   }
+  co_await note_evidence(partition, state);
+}
+
+Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
+                                       const metadata::Partition& state) {
   const bool new_epoch = !partition->leads() || partition->leader_epoch() != state.leader_epoch;
   replication::Leadership leadership{
-      .self = self,
+      .self = static_config_.node_id,
       .leader_epoch = state.leader_epoch,
       .partition_epoch = state.partition_epoch,
       .replicas = state.replicas,
@@ -247,6 +257,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
                    partition->id(), state.leader_epoch, to_string(leads.error().code),
                    leads.error().why);
     resign(partition);
+    if (partition->is_ahead_of_metadata() && !stopping_) tasks_.spawn(reject_leadership(partition));
     co_return;
   }
   if (!new_epoch) co_return;
@@ -321,6 +332,7 @@ Task<> PartitionTable::finish_appends(Duration limit) {
 
 Task<> PartitionTable::stop() {
   stopping_ = true;
+  directories_.environment().on_corruption = nullptr;
   failures_.cancel();
   co_await tasks_.join();
   if (replication_) co_await replication_->stop();

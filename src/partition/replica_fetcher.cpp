@@ -27,8 +27,9 @@ constexpr std::int64_t latest_mark = -1, earliest_mark = -2;
 
 }  // namespace
 
-ReplicaFetcher::ReplicaFetcher(ReplicaFetchers& group, BrokerId leader, FetchLane lane)
-    : group_(group), leader_(leader), lane_(lane) {}
+ReplicaFetcher::ReplicaFetcher(ReplicaFetchers& group, BrokerId leader, FetchLane lane,
+                               std::int64_t bank)
+    : group_(group), leader_(leader), lane_(lane), bank_(bank) {}
 
 ReplicaFetcher::~ReplicaFetcher() = default;
 
@@ -418,8 +419,10 @@ Task<Result<Offset>> ReplicaFetcher::ask_offset(std::shared_ptr<Followed> one,
 
 void ReplicaFetcher::failed(const std::shared_ptr<Followed>& one, const Error& error) {
   if (one->dropped) return;
-  logging::info("replication failed, will retry partition={} error={} reason=\"{}\"",
-                one->partition->id(), to_string(error.code), error.message());
+  // A full directory is reported once, not for each attempt of each partition.
+  logging::log(runtime::is_no_space(error) ? logging::Level::debug : logging::Level::info,
+               "replication failed, will retry partition={} error={} reason=\"{}\"",
+               one->partition->id(), to_string(error.code), error.message());
   record_failure(one->partition->id().topic, error.message());
   one->state.on_failure(group_.shard_.clock().now());
   if (!one->partition->log().healthy()) return group_.fail(one);

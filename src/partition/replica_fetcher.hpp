@@ -23,9 +23,10 @@ struct Followed {
   replication::ReplicaKey key;
   BrokerId leader;
   replication::FollowerState state;
-  bool joins = true;     // with those who join; else with its steady fetcher
-  bool busy = false;     // an answer is being worked on
-  bool dropped = false;  // by follow, forget or stop
+  std::int64_t bank = 0;  // of its fetchers
+  bool joins = true;      // with those who join; else with its steady fetcher
+  bool busy = false;      // an answer is being worked on
+  bool dropped = false;   // by follow, forget or stop
 };
 
 enum class FetchLane { steady, joining };
@@ -36,7 +37,7 @@ std::int16_t list_offsets_version(std::int16_t metadata_version);
 
 class ReplicaFetcher {
  public:
-  ReplicaFetcher(ReplicaFetchers& group, BrokerId leader, FetchLane lane);
+  ReplicaFetcher(ReplicaFetchers& group, BrokerId leader, FetchLane lane, std::int64_t bank);
   ~ReplicaFetcher();
 
   void add(std::shared_ptr<Followed> one);
@@ -50,6 +51,7 @@ class ReplicaFetcher {
   runtime::Task<> close();
 
   BrokerId leader() const { return leader_; }
+  std::int64_t bank() const { return bank_; }
   /// Those of the fetcher that have had all there was: it asks for them from now on.
   std::vector<std::shared_ptr<Followed>> take_caught_up(const ReplicaFetcher& steady);
 
@@ -81,6 +83,7 @@ class ReplicaFetcher {
   ReplicaFetchers& group_;
   BrokerId leader_;
   FetchLane lane_;
+  std::int64_t bank_;
   std::map<replication::ReplicaKey, std::shared_ptr<Followed>> partitions_;
   std::set<replication::ReplicaKey> unasked_;    // not in the session as they stand now
   std::set<replication::ReplicaKey> caught_up_;  // of those who join: not yet taken

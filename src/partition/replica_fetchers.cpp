@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/metadata/disk_conditions.hpp>
 
 #include "replica_fetcher.hpp"
 
@@ -17,6 +18,12 @@ constexpr std::string_view failed_metric =
     "kafka_server_replicafetchermanager_failedpartitionscount";
 
 Labels of_all_replicas() { return {{"clientId", "Replica"}}; }
+
+/// Directories beyond the width of the mask share their bits.
+std::uint32_t directory_bit(const metadata::Broker& broker, const DirectoryId& directory) {
+  const auto index = std::ranges::find(broker.log_dirs, directory) - broker.log_dirs.begin();
+  return std::uint32_t{1} << (index % 32);
+}
 
 }  // namespace
 
@@ -56,6 +63,34 @@ void ReplicaFetchers::adopt(std::shared_ptr<const metadata::Image> image) {
                       was->endpoints == is->endpoints;
     if (!same) fetcher->reconnect();
   }
+  separate_unhealthy_directories();
+}
+
+/// The present fetchers may be blocked on a directory, so all partitions move to other ones.
+void ReplicaFetchers::separate_unhealthy_directories() {
+  const metadata::Broker* self = image_->broker(config_.node_id);
+  std::uint32_t unhealthy = 0;
+  if (self != nullptr && self->log_dirs.size() > 1) {
+    for (const auto& [directory, condition] : metadata::disk_conditions(*self)) {
+      if (condition.state != log::DiskState::healthy) unhealthy |= directory_bit(*self, directory);
+    }
+  }
+  if (std::exchange(unhealthy_directories_, unhealthy) == unhealthy) return;
+  const auto followed = followed_;
+  for (const auto& [key, one] : followed) {
+    forget(key);
+    follow(one->partition, one->leader, one->state.leader_epoch());
+  }
+}
+
+/// Negative for an unhealthy directory. The healthy ones share a bank for each set of unhealthy
+/// ones.
+std::int64_t ReplicaFetchers::bank_of(const ReplicaKey& key) const {
+  const metadata::Partition* state = image_->partition(key.topic, key.partition);
+  if (unhealthy_directories_ == 0 || state == nullptr) return 0;
+  const std::uint32_t own =
+      directory_bit(*image_->broker(config_.node_id), state->directory_of(config_.node_id));
+  return (unhealthy_directories_ & own) != 0 ? -std::int64_t{own} : unhealthy_directories_;
 }
 
 void ReplicaFetchers::follow(std::shared_ptr<Partition> partition, BrokerId leader, Epoch epoch) {
@@ -66,7 +101,7 @@ void ReplicaFetchers::follow(std::shared_ptr<Partition> partition, BrokerId lead
     return;
   }
   forget(key);
-  if (tasks_.stopping()) return;
+  if (tasks_.stopping() || paused_.contains(key)) return;
   if (!partition->log().healthy()) {
     failed_.insert(key);
     return;
@@ -75,9 +110,15 @@ void ReplicaFetchers::follow(std::shared_ptr<Partition> partition, BrokerId lead
       Followed{.partition = std::move(partition),
                .key = key,
                .leader = leader,
-               .state = {epoch, {.limit = config_.replica.fetch_backoff}}});
+               .state = {epoch, {.limit = config_.replica.fetch_backoff}},
+               .bank = bank_of(key)});
   followed_.emplace(key, one);
-  fetcher({leader, joining}).add(std::move(one));
+  fetcher_of(*one).add(one);
+}
+
+void ReplicaFetchers::pause(const ReplicaKey& key) {
+  forget(key);
+  paused_.insert(key);
 }
 
 void ReplicaFetchers::forget(const ReplicaKey& key) {
@@ -138,7 +179,7 @@ ReplicaFetcher& ReplicaFetchers::fetcher(FetcherId id) {
   std::unique_ptr<ReplicaFetcher>& fetcher = fetchers_[id];
   if (!fetcher) {
     const FetchLane lane = id.number == joining ? FetchLane::joining : FetchLane::steady;
-    fetcher = std::make_unique<ReplicaFetcher>(*this, id.leader, lane);
+    fetcher = std::make_unique<ReplicaFetcher>(*this, id.leader, lane, id.bank);
     tasks_.spawn(fetcher->run());
   }
   return *fetcher;
@@ -149,15 +190,15 @@ ReplicaFetchers::FetcherId ReplicaFetchers::steady_of(const Followed& one) const
   const auto count = static_cast<std::size_t>(std::max(steady_count_, 1));
   const std::size_t hash =
       std::hash<Uuid>{}(one.key.topic) * 31 + static_cast<std::size_t>(one.key.partition.value());
-  return {one.leader, static_cast<std::int32_t>(hash % count)};
+  return {one.leader, static_cast<std::int32_t>(hash % count), one.bank};
 }
 
 ReplicaFetcher& ReplicaFetchers::fetcher_of(const Followed& one) {
-  return fetcher(one.joins ? FetcherId{one.leader, joining} : steady_of(one));
+  return fetcher(one.joins ? FetcherId{one.leader, joining, one.bank} : steady_of(one));
 }
 
 void ReplicaFetchers::hand_over(ReplicaFetcher& to) {
-  const auto from = fetchers_.find({to.leader(), joining});
+  const auto from = fetchers_.find({to.leader(), joining, to.bank()});
   if (from == fetchers_.end()) return;
   for (const std::shared_ptr<Followed>& one : from->second->take_caught_up(to)) {
     one->joins = false;
@@ -169,7 +210,7 @@ void ReplicaFetchers::move_to_joining(const std::shared_ptr<Followed>& one) {
   if (one->joins || one->dropped) return;
   fetcher(steady_of(*one)).remove(one->key);
   one->joins = true;
-  fetcher({one->leader, joining}).add(one);
+  fetcher_of(*one).add(one);
 }
 
 /// Its log cannot be used any more: nothing is asked until it is followed anew.

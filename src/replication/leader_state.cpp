@@ -128,10 +128,11 @@ Offset LeaderState::high_watermark(Offset current, Offset own_end, std::int32_t 
   const std::vector<BrokerId> members = maximal_isr();
   for (const auto& [id, progress] : followers_) {
     if (progress.log_end() >= lowest) continue;
-    const bool counts = contains(members, id) ||
-                        (joining != nullptr &&
-                         progress.keeps_up(joining->leader_end, joining->now, joining->max_lag) &&
-                         joining->eligible(id) == std::optional(progress.broker_epoch()));
+    const bool counts =
+        contains(members, id) ||
+        (joining != nullptr &&
+         progress.keeps_up(joining->leader_end, joining->now, joining->max_lag) &&
+         joining->eligible(id) == std::optional(progress.broker_epoch()) && !joining->excludes(id));
     if (counts) lowest = progress.log_end();
   }
   for (const BrokerId id : members) {
@@ -172,7 +173,7 @@ bool LeaderState::may_join(BrokerId id, Offset high_watermark, const IsrRules& r
   // Should it lead, what was deleted while it was away would be back.
   if (progress->log_start() < rules.leader_start) return false;
   const std::optional<BrokerEpoch> known = rules.eligible(id);
-  if (!known) return false;
+  if (!known || rules.excludes(id)) return false;
   const bool same = progress->broker_epoch() == *known || progress->broker_epoch() < BrokerEpoch(0);
   return same || MUTANT("L6");
 }

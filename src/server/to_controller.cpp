@@ -35,4 +35,11 @@ Task<Result<AlterPartitionResponse>> ToController::alter_partition(AlterPartitio
   }
 }
 
+Task<Result<>> ToController::report_logs(std::vector<metadata::LogReport> reports) {
+  auto report = [&controller = controller_, &reports] {
+    return controller.report_logs(std::move(reports));
+  };
+  co_return co_await runtime::call_on(data_, controller_.shard(), std::move(report));
+}
+
 }  // namespace cairn::server

@@ -19,6 +19,7 @@ class ToController : public partition::ControllerChannel {
 
   runtime::Task<Result<protocol::AlterPartitionResponse>> alter_partition(
       protocol::AlterPartitionRequest request) override;
+  runtime::Task<Result<>> report_logs(std::vector<metadata::LogReport> reports) override;
 
  private:
   runtime::Shard& data_;

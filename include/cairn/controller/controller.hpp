@@ -16,7 +16,9 @@
 #include <cairn/config/server_config.hpp>
 #include <cairn/controller/change_caller.hpp>
 #include <cairn/controller/identity.hpp>
+#include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/image.hpp>
+#include <cairn/metadata/log_reports.hpp>
 #include <cairn/protocol/api_table.hpp>
 #include <cairn/protocol/messages/add_raft_voter.hpp>
 #include <cairn/protocol/messages/allocate_producer_ids.hpp>
@@ -127,6 +129,12 @@ class Controller {
   void report_failed_directories(std::vector<DirectoryId> failed);
   /// These take no new replicas (KIP-1066). Told with every heartbeat, and at once if it is news.
   void report_cordoned_directories(std::vector<DirectoryId> cordoned);
+  /// Cheap if nothing has changed. `metadata_disk` is that of the metadata log, on any node.
+  void report_disk_conditions(metadata::DiskConditions conditions,
+                              log::DiskCondition metadata_disk);
+  /// Whether a stalled disk keeps the broker from applying the moves that it caused. The broker
+  /// then asks to be fenced, and must close its client connections.
+  bool is_withdrawn() const;
   /// Controlled shutdown: takes its leaderships away where another replica can lead.
   runtime::Task<Result<>> leave_local();
 
@@ -138,6 +146,7 @@ class Controller {
       protocol::AlterPartitionRequest request);
   runtime::Task<Result<protocol::AssignReplicasToDirsResponse>> ask_assign_replicas_to_dirs(
       protocol::AssignReplicasToDirsRequest request);
+  runtime::Task<Result<>> report_logs(std::vector<metadata::LogReport> reports);
   /// A client's request to the active controller, which must be another node. Waits for
   /// request.timeout.ms at most.
   runtime::Task<Result<protocol::EnvelopeResponse>> forward(protocol::EnvelopeRequest request,

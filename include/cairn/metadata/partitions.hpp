@@ -12,6 +12,7 @@
 
 #include <cairn/metadata/decision.hpp>
 #include <cairn/metadata/image.hpp>
+#include <cairn/metadata/log_reports.hpp>
 #include <cairn/metadata/topics.hpp>
 #include <cairn/protocol/messages/alter_partition.hpp>
 #include <cairn/protocol/messages/elect_leaders.hpp>
@@ -36,6 +37,11 @@ class PartitionChange {
     std::function<bool(BrokerId, const DirectoryId&)> has_directory = {};
     /// Where a replica that is being added will lie, as far as is known; none: unassigned.
     std::function<DirectoryId(BrokerId)> directory_of_new = {};
+    /// Whether the broker reports its logs. It then leads a partition that has no leader only
+    /// through set_leader() (log_reports.hpp). Empty: no broker does.
+    std::function<bool(BrokerId)> reports_logs = {};
+    /// Whether the replica's disk is healthy; such replicas are elected first. Empty: all are.
+    std::function<bool(const Partition&, BrokerId)> is_healthy = {};
   };
 
   PartitionChange(const TopicId& topic, PartitionIndex index, const Partition& partition,
@@ -48,6 +54,10 @@ class PartitionChange {
   PartitionChange& set_unclean_shutdown(BrokerId replica);
   PartitionChange& set_directory(BrokerId replica, const DirectoryId& directory);
   PartitionChange& set_election(Election election);
+  /// Elects this replica if it may lead, or if it is available and the election is unclean.
+  PartitionChange& set_leader(BrokerId replica);
+  /// Raises the leader epoch even if the leader stays.
+  PartitionChange& set_new_leader_epoch();
 
   /// The record, or nothing if nothing would change.
   std::optional<Record> build();
@@ -63,6 +73,8 @@ class PartitionChange {
   void update_elr();
   Elected elect() const;
   bool available(BrokerId id) const;
+  bool awaits_report(BrokerId id) const;
+  bool is_healthy(BrokerId id) const;
   bool may_lead(BrokerId id) const;
   bool lost(BrokerId id) const;
   bool may_elect_last_known() const;
@@ -77,6 +89,8 @@ class PartitionChange {
   Rules rules_;
   Election election_ = Election::keep_or_any;
   BrokerId unclean_shutdown_ = no_broker;
+  BrokerId chosen_ = no_broker;
+  bool new_leader_epoch_ = false;
   std::vector<BrokerId> isr_, replicas_, adding_, removing_, elr_, last_known_elr_;
   std::vector<DirectoryId> directories_;  // parallel to the replicas of before
   LeaderRecoveryState recovery_;
@@ -101,7 +115,7 @@ enum class Stop {
 /// Takes a broker out of every ISR it is in, and elects where it led. `lives` says of the others
 /// who is known to live; without it all who are active are taken to. Where nobody is left to lead
 /// and replicas count only what they have flushed, all members leave together: nothing is committed
-/// without a leader, so each of them may lead again, whichever comes back first (L5, L9).
+/// without a leader, so each of them stays eligible (L5, L9).
 /// `stopped` is the registration of the process that left, if the image already has its successor.
 std::vector<Record> leave_partitions(const Image& image, const config::ServerConfig& server,
                                      BrokerId id, Stop stop,
@@ -124,9 +138,11 @@ Decision<protocol::AlterPartitionResponse> alter_partition(
 /// One error for everything the request named.
 protocol::ElectLeadersResponse refuse_election(const protocol::ElectLeadersRequest& request,
                                                const ApiError& why);
-Decision<protocol::ElectLeadersResponse> elect_leaders(
-    const Image& image, const config::ServerConfig& server,
-    const protocol::ElectLeadersRequest& request);
+/// An unclean election takes the most complete log of those in `reports`.
+Decision<protocol::ElectLeadersResponse> elect_leaders(const Image& image,
+                                                       const config::ServerConfig& server,
+                                                       const protocol::ElectLeadersRequest& request,
+                                                       const LogReports& reports = {});
 
 /// A partition of a new topic, or a new partition of one that exists.
 Record new_partition(const Image& image, const TopicId& topic, PartitionIndex index,

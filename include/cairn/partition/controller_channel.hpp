@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cairn/base/result.hpp>
+#include <cairn/metadata/log_reports.hpp>
 #include <cairn/protocol/messages/alter_partition.hpp>
 #include <cairn/runtime/task.hpp>
 
@@ -17,6 +18,8 @@ class ControllerChannel {
   /// known; the request is then sent again, which the controller's epochs make harmless.
   virtual runtime::Task<Result<protocol::AlterPartitionResponse>> alter_partition(
       protocol::AlterPartitionRequest request) = 0;
+  /// One attempt. Succeeds also if the active controller is one that takes no reports.
+  virtual runtime::Task<Result<>> report_logs(std::vector<metadata::LogReport> reports) = 0;
 };
 
 }  // namespace cairn::partition

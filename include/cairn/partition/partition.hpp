@@ -106,6 +106,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const replication::LeaderState* leader_state() const { return leader_ ? &*leader_ : nullptr; }
   std::int32_t min_isr() const { return min_isr_; }
   ThrottledAs throttled() const { return throttled_; }
+  /// The log has a later leader epoch than the metadata, and so this replica does not lead.
+  bool is_ahead_of_metadata() const;
+  /// The log's history is known: it was in sync during this process, or closed by a clean shutdown.
+  bool is_accounted_for() const { return accounted_for_; }
+  void account_for() { accounted_for_ = true; }
 
   /// not_leader_or_follower; fenced_leader_epoch or unknown_leader_epoch if `current` is given
   /// (not -1) and differs; kafka_storage_error if the log's directory is offline.
@@ -181,6 +186,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   runtime::Task<Result<>> cut_as_follower(Epoch epoch, Offset to, Offset leader_high_watermark);
   runtime::Task<Result<>> restart_as_follower(Epoch epoch, Offset at);
   runtime::Task<Result<>> flush_as_follower(Epoch epoch);
+  runtime::Task<Result<>> discard_as_follower(Epoch epoch, Offset from);  // to replicate it again
 
   /// DeleteRecords: moves the log start; offset_out_of_range above the high watermark. -1: to the
   /// high watermark. The new log start.
@@ -194,6 +200,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   struct CommitWait;
   struct FollowerWork;
   struct LeaderAppend;
+  struct FlushTasks {
+    bool running = false, timer_running = false;  // the timer is for flush.ms
+  };
 
   Result<> check_follower(Epoch epoch) const;
   Result<> check_may_change(Epoch epoch) const;
@@ -229,9 +238,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   runtime::Event follower_work_ended_;
   runtime::Event low_watermark_moved_;
   std::optional<Gone> retired_;
-  bool flush_running_ = false;
-  bool flush_timer_running_ = false;  // flush.ms
-  bool isr_watched_ = false;          // by IsrChanges
+  FlushTasks flushes_;
+  bool isr_watched_ = false;  // by IsrChanges
+  bool accounted_for_ = false;
   replication::FetchWatchers watchers_;
   RecentReaders readers_;
   runtime::List<CommitWait, runtime::Hook<InCommitWaits>> commit_waits_;

@@ -57,6 +57,12 @@ class PartitionTable {
   /// Brings everything to the image. One at a time. A partition whose log cannot be opened is
   /// logged and answers KAFKA_STORAGE_ERROR.
   runtime::Task<> apply(std::shared_ptr<const metadata::Image> image);
+  /// Returns once the controller has the reports of the open logs without a leader, or after a
+  /// second. It can then elect this broker when it unfences it.
+  runtime::Task<> report_logs();
+  /// Whether each replica that the controller may elect has a proven log. If not, a clean shutdown
+  /// must not make it look so.
+  bool is_proven() const;
   /// Before this broker leaves: what was appended is committed and its producers are answered, or
   /// `limit` has passed. Produce then waits until the leaderships have gone; at the latest until
   /// produce_gate().open().
@@ -129,6 +135,13 @@ class PartitionTable {
   runtime::Task<> apply_topic(const metadata::Image& image, const metadata::TopicChange& change);
   runtime::Task<> apply_partition(const metadata::Topic& topic, PartitionIndex index,
                                   const metadata::Partition& state, const Effective& wanted);
+  void admit(const std::shared_ptr<Partition>& partition);
+  runtime::Task<> note_evidence(std::shared_ptr<Partition> partition,
+                                const metadata::Partition& state);
+  runtime::Task<> take_leadership(std::shared_ptr<Partition> partition,
+                                  const metadata::Partition& state);
+  runtime::Task<> reject_leadership(std::shared_ptr<Partition> partition);
+  bool started_clean() const;
   runtime::Task<> remove_partition(Topic& topic, const TopicId& id, std::size_t index, Gone why);
   runtime::Task<> withhold_partition(Topic& topic, std::size_t index);
   void resign(const std::shared_ptr<Partition>& partition);

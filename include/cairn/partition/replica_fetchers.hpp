@@ -3,7 +3,8 @@
 // num.replica.fetchers steady fetchers and one for those who join: a partition starts there, and
 // moves to its steady fetcher once it has all that was committed. So whoever catches up, however
 // much it is, holds nobody up that is in sync. An idle fetcher has no timer and asks nothing.
-// Owner: Replication.
+// On a broker with several log directories, an unhealthy one has fetchers of its own, because a
+// fetcher waits for the writes of all its partitions. Owner: Replication.
 #pragma once
 
 #include <functional>
@@ -40,6 +41,9 @@ class ReplicaFetchers {
   /// log that cannot be used, or the leader would take its end for that of a replica that lives.
   void follow(std::shared_ptr<Partition> partition, BrokerId leader, Epoch epoch);
   void forget(const replication::ReplicaKey& key);
+  /// Forgets the partition, and ignores follow() for it until resume().
+  void pause(const replication::ReplicaKey& key);
+  void resume(const replication::ReplicaKey& key) { paused_.erase(key); }
   /// How many steady fetchers there are for each leader's broker from now on.
   void resize(std::int32_t fetchers);
   /// Bytes a second that throttled replicas take together while they catch up.
@@ -77,11 +81,14 @@ class ReplicaFetchers {
   struct FetcherId {
     BrokerId leader;
     std::int32_t number = 0;  // -1: for those who join
+    std::int64_t bank = 0;    // see bank_of()
     auto operator<=>(const FetcherId&) const = default;
   };
   static constexpr std::int32_t joining = -1;
 
   ReplicaFetcher& fetcher(FetcherId id);
+  std::int64_t bank_of(const replication::ReplicaKey& key) const;
+  void separate_unhealthy_directories();
   FetcherId steady_of(const Followed& one) const;
   ReplicaFetcher& fetcher_of(const Followed& one);
   /// Takes from those who join whoever belongs to this fetcher and has caught up.
@@ -101,6 +108,8 @@ class ReplicaFetchers {
   std::function<runtime::Task<>()> save_log_starts_;
   std::int32_t steady_count_;
   std::set<replication::ReplicaKey> failed_;  // would be followed, had they a log
+  std::set<replication::ReplicaKey> paused_;
+  std::uint32_t unhealthy_directories_ = 0;  // a bit for each, in the order of the registration
   std::map<BrokerId, Instant> unreachable_;
   Reach tell_reach_;
   Counter& bytes_in_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the partitions of a shard share to replicate: the newest metadata, the fetchers that follow
-// other brokers, and the changes of ISRs. Owner: PartitionTable, once it is connected; stopped
+// other brokers, the changes of ISRs, log reports and repairs.
+// Owner: PartitionTable, once it is connected; stopped
 // before the partitions are.
 #pragma once
 
@@ -8,6 +9,8 @@
 
 #include <cairn/metadata/image.hpp>
 #include <cairn/partition/isr_changes.hpp>
+#include <cairn/partition/log_reporter.hpp>
+#include <cairn/partition/repairs.hpp>
 #include <cairn/partition/replica_fetchers.hpp>
 #include <cairn/runtime/shared_rates.hpp>
 
@@ -32,20 +35,41 @@ class Replication {
   ReplicaFetchers& fetchers() { return fetchers_; }
   const ReplicaFetchers& fetchers() const { return fetchers_; }
   IsrChanges& isr_changes() { return isr_changes_; }
+  LogReporter& log_reporter() { return log_reporter_; }
+  Repairs& repairs() { return repairs_; }
   /// Of what is sent to followers of throttled replicas.
   runtime::SharedRate& leader_throttle() { return throttles_->leader; }
   /// For ISR rules: the registration's epoch if the broker is neither fenced nor shutting down.
   const replication::EligibleEpoch& eligible() const { return eligible_; }
   /// The registration's epoch, fenced or not; no_broker_epoch if there is none.
   BrokerEpoch epoch_of(BrokerId id) const;
+  /// Whether the follower's disk keeps it out of the ISR. REQUIRES: the partition leads.
+  bool excludes(const Partition& partition, BrokerId follower) const;
+  /// Asks the controller to let an intact replica lead, and to remove this one from the ISR.
+  runtime::Task<Result<>> request_removal(const Partition& partition);
+  /// Before a follower truncates below its high watermark: saves the records, and reports that.
+  runtime::Task<> save_committed(Partition& partition, Offset from);
 
  private:
+  const metadata::Partition* state_of(const replication::ReplicaKey& key) const {
+    return image_->partition(key.topic, key.partition);
+  }
+  // replica_rebuild.cpp
+  runtime::Task<Result<>> rebuild(std::shared_ptr<Partition> partition, Offset from);
+  runtime::Task<Result<>> leave_isr(const Partition& partition);
+
   runtime::Shard& shard_;
+  BrokerId self_;
+  ControllerChannel& controller_;
   std::shared_ptr<const metadata::Image> image_;
   replication::EligibleEpoch eligible_;
   std::shared_ptr<ReplicationThrottles> throttles_;
   ReplicaFetchers fetchers_;
   IsrChanges isr_changes_;
+  LogReporter log_reporter_;
+  Repairs repairs_;
+  Counter& committed_truncations_;
+  runtime::Event adopted_;
 };
 
 }  // namespace cairn::partition

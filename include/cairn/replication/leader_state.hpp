@@ -39,6 +39,10 @@ struct IsrRules {
   Offset leader_end;  // flushed or not
   Offset leader_start;
   const EligibleEpoch& eligible;
+  /// Whether a follower's disk keeps it out of the ISR. Empty: none does.
+  std::function<bool(BrokerId)> is_excluded = {};
+
+  bool excludes(BrokerId follower) const { return is_excluded && is_excluded(follower); }
 };
 
 class LeaderState {

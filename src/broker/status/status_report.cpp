@@ -9,6 +9,7 @@
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/partition/replication.hpp>
 
 #include "authorization/access.hpp"
 
@@ -80,12 +81,17 @@ void add_if_damaged(const partition::Partition& partition, status::Report& repor
                                      .is_ahead_of_metadata = is_ahead});
 }
 
-/// The history names the replicas that may be damaged, which saves a pass over all partitions.
+/// The history and the pending repairs name the replicas that may be damaged, which saves a pass
+/// over all partitions.
 void add_damaged_replicas(Broker& broker, status::Report& report) {
   std::set<TopicPartition> suspects;
   for (const HistoryEvent& event : broker.shard.history().events()) {
     if (event.kind != EventKind::replication || event.code == event_code::fetch_failed) continue;
     if (event.partition >= 0) suspects.insert({event.topic, PartitionIndex(event.partition)});
+  }
+  if (partition::Replication* replication = broker.partitions.replication()) {
+    for (TopicPartition& id : replication->repairs().corrupt_replicas())
+      suspects.insert(std::move(id));
   }
   for (const TopicPartition& id : suspects) {
     const auto partition = broker.partitions.find(id.topic, id.partition);

@@ -162,9 +162,9 @@ Task<Result<storage::Repairs>> repair_one(storage::Environment& environment, Pat
   CO_TRY(const auto journals, co_await journals_of(environment.disk, kind, path, acts));
   CO_TRY(storage::Repairs repairs, co_await repair_logs(environment, kind, path, options));
   for (const auto& journal : journals) {
-    const std::string end = journal.damage.empty()
-                                ? "journal deleted"
-                                : "journal kept as .damaged, because " + journal.damage;
+    std::string end = "journal deleted";
+    if (!journal.kept_as.empty()) end = "journal kept as " + journal.kept_as;
+    if (!journal.damage.empty()) end = "journal kept as .damaged, because " + journal.damage;
     repairs.lines.insert(repairs.lines.begin(),
                          fmt::format("{}: {} batches restored from the journal; {}", journal.file,
                                      journal.missing, end));

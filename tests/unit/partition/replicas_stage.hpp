@@ -48,7 +48,18 @@ class ScriptedController : public ControllerChannel {
     co_return response;
   }
 
+  Task<Result<>> report_logs(std::vector<metadata::LogReport> logs) override {
+    co_await clock_.sleep_for(5ms);
+    if (lost > 0) {
+      --lost;
+      co_return fail(ErrorCode::network_exception, "lost");
+    }
+    reports.insert(reports.end(), logs.begin(), logs.end());
+    co_return Result<>();
+  }
+
   std::vector<protocol::AlterPartitionRequest> requests;
+  std::vector<metadata::LogReport> reports;
   ErrorCode error = ErrorCode::none;
   int lost = 0;
   int most_at_once = 0;

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <cairn/metadata/disk_conditions.hpp>
+#include <cairn/metadata/disk_moves.hpp>
+#include <cairn/metadata/snapshot.hpp>
+
+namespace cairn::metadata {
+
+void DiskMoves::start(const Image& image, Offset last_offset) {
+  last_move_.clear();
+  displaced_.clear();
+  for (const auto& [id, broker] : image.brokers) {
+    if (has_unhealthy_disk(broker)) displaced_.insert(id);
+    if (has_stalled_disk(disk_conditions(broker))) last_move_[id] = last_offset;
+  }
+}
+
+Decision<protocol::BrokerRegistrationResponse> DiskMoves::decide_report(
+    const Image& image, const BrokerContext& context,
+    const protocol::BrokerRegistrationRequest& report, Moving moving) {
+  Decision<protocol::BrokerRegistrationResponse> decision;
+  const BrokerId id(report.broker_id);
+  const Broker* broker = image.broker(id);
+  if (broker == nullptr || broker->incarnation != report.incarnation_id ||
+      broker->epoch.value() != report.previous_broker_epoch) {
+    decision.response.error_code = ErrorCode::stale_broker_epoch;
+    return decision;
+  }
+  decision.response.broker_epoch = broker->epoch.value();
+  Image after = image;
+  if (std::optional<Broker> amended = with_reported_conditions(*broker, report)) {
+    decision.records.push_back(to_record(*amended, image.metadata_version()));
+    after.brokers.set(id, *std::move(amended));
+  }
+  if (moving == Moving::postponed || !has_unhealthy_disk(*after.broker(id))) return decision;
+  std::vector<Record> moves = leave_unhealthy_disks(after, context.server, id);
+  if (moves.empty()) return decision;
+  std::ranges::move(moves, std::back_inserter(decision.records));
+  displaced_.insert(id);
+  if (has_stalled_disk(disk_conditions(*after.broker(id)))) {
+    last_move_[id] = context.next_offset + (std::ssize(decision.records) - 1);
+  }
+  return decision;
+}
+
+bool DiskMoves::has_applied_moves(BrokerId id, Offset applied) const {
+  const auto found = last_move_.find(id);
+  return found == last_move_.end() || applied >= found->second;
+}
+
+std::vector<Record> DiskMoves::restore(const Image& image, const config::ServerConfig& server,
+                                       BrokerId id) {
+  if (!displaced_.contains(id) || !server.controller.auto_leader_rebalance) return {};
+  if (!image.is_active(id) || !has_healthy_disk(*image.broker(id))) return {};
+  RestoredLeaders restored = restore_leaders(image, server, id);
+  if (restored.complete && !has_unhealthy_disk(*image.broker(id))) displaced_.erase(id);
+  return std::move(restored.records);
+}
+
+}  // namespace cairn::metadata

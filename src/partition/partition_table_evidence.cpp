@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tracks what each replica can prove about its log, as the metadata changes (ADR 0015).
+#include <algorithm>
+
+#include <cairn/base/event_codes.hpp>
+#include <cairn/base/log.hpp>
+#include <cairn/partition/log_evidence.hpp>
+#include <cairn/partition/partition_table.hpp>
+#include <cairn/partition/replication.hpp>
+
+namespace cairn::partition {
+
+using runtime::Task;
+
+namespace {
+
+HistoryEvent replica_event(const Partition& partition, BrokerId self, const char* code,
+                           std::string detail) {
+  return {.kind = EventKind::replication,
+          .code = code,
+          .topic = partition.id().topic,
+          .partition = partition.id().partition.value(),
+          .broker = self,
+          .detail = std::move(detail)};
+}
+
+}  // namespace
+
+bool PartitionTable::started_clean() const {
+  const metadata::Broker* self = image_->broker(static_config_.node_id);
+  return self != nullptr && self->features.contains(metadata::clean_start_feature);
+}
+
+void PartitionTable::admit(const std::shared_ptr<Partition>& partition) {
+  if (started_clean()) partition->account_for();
+  if (!replication_) return;
+  partition->connect(*replication_);
+  const storage::PartitionLog& log = partition->log();
+  if (log.damage().first_corrupt()) replication_->repairs().submit(partition);
+  if (log.damage().loss()) {
+    std::string detail = fmt::format("records from offset {} on may be missing", log.log_end());
+    shard_.record(replica_event(*partition, static_config_.node_id, event_code::records_lost,
+                                std::move(detail)));
+  }
+}
+
+/// An image in which this broker is still fenced may show an ISR from before its restart.
+Task<> PartitionTable::note_evidence(std::shared_ptr<Partition> partition,
+                                     const metadata::Partition& state) {
+  if (!replication_) co_return;
+  if (state.leader == no_broker) {
+    if (state.replicas.size() > 1) replication_->log_reporter().add(partition);
+    co_return;
+  }
+  replication_->log_reporter().remove(partition->key());
+  const BrokerId self = static_config_.node_id;
+  if (!state.in_isr(self) || !image_->is_active(self)) co_return;
+  partition->account_for();
+  if (!partition->log().damage().loss()) co_return;
+  if (const Result<> cleared = co_await partition->log().clear_loss(); !cleared) {
+    logging::warn("cannot remove the loss marker of a replica that is in sync partition={}: {}",
+                  partition->id(), cleared.error().message());
+  }
+}
+
+/// Either the metadata was restored from an older copy, or this replica's epochs are corrupt. In
+/// the second case another in-sync replica can lead.
+Task<> PartitionTable::reject_leadership(std::shared_ptr<Partition> partition) {
+  std::string detail =
+      fmt::format("the metadata has leader epoch {}, but the log has records of epoch {}",
+                  partition->leader_epoch(), partition->log().epochs().latest()->epoch);
+  logging::error(
+      "partition {} is not served: {}. If the metadata log was restored from a backup, stop the "
+      "node and run `cairn log rescue`",
+      partition->id(), detail);
+  shard_.record(replica_event(*partition, static_config_.node_id, event_code::epoch_behind_log,
+                              std::move(detail)));
+  if (replication_) (void)co_await replication_->request_removal(*partition);
+}
+
+Task<> PartitionTable::report_logs() {
+  constexpr Duration longest_wait = std::chrono::seconds(1);
+  if (!replication_) co_return;
+  co_await replication_->log_reporter().wait_until_sent(shard_.clock().now() + longest_wait);
+}
+
+bool PartitionTable::is_proven() const {
+  const BrokerId self = static_config_.node_id;
+  for (const auto& [id, local] : topics_) {
+    const metadata::Topic* topic = image_->topic(id);
+    if (topic == nullptr) continue;
+    for (const auto& [index, state] : topic->partitions) {
+      const bool is_eligible = state.in_isr(self) || std::ranges::count(state.elr, self) > 0;
+      if (!is_eligible || state.replicas.size() == 1) continue;
+      if (!directories_.share().owns(topic->name, index)) continue;
+      const std::shared_ptr<Partition> partition = find(id, index);
+      if (!(partition ? has_proven_log(*partition) : started_clean())) return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace cairn::partition
