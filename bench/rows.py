@@ -39,6 +39,11 @@ class Setup(enum.Enum):
     FRESH_CONSOLE = enum.auto()
     FRESH_NODE = enum.auto()
     FRESH_THREE_NODES = enum.auto()
+    FRESH_FAULTY_DISKS = enum.auto()  # three nodes, each on a LoopDisk
+
+    @property
+    def nodes(self) -> int:
+        return 3 if self in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES, Setup.FRESH_FAULTY_DISKS) else 1
 
 
 @dataclass(frozen=True)
@@ -60,6 +65,7 @@ class Row:
     warm_up_runs: int = 1  # of Kafka, discarded
     restarts: bool = False  # stops nodes, so it follows the other rows of its set-up, and no run is repeated
     cairn_only: bool = False
+    once: bool = False  # leaves its servers unusable, so it has one pair whatever --pairs says
 
 
 @dataclass(frozen=True)

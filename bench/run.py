@@ -15,12 +15,12 @@ import machine
 import page
 from measure import measure_rows
 from results import Results
-from rows import Context, Row, Section, Setup
-from sections import console, defaults, durability, failover, groups, shards, startup, tls, transactions
+from rows import Context, Row, Section
+from sections import console, defaults, disks, durability, failover, groups, shards, startup, tls, transactions
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/BENCHMARKS.md"
-SECTIONS = [module.SECTION for module in (defaults, durability, failover, startup, transactions, groups, tls, shards, console)]
+SECTIONS = [module.SECTION for module in (defaults, durability, failover, disks, startup, transactions, groups, tls, shards, console)]
 ALIASES = {"--scale": "startup", "--transactions": "transactions", "--groups": "groups", "--security": "tls", "--cores": "shards"}
 KAFKA_HELP = """COMMAND (default: $CAIRN_BENCH_KAFKA) runs Kafka. `COMMAND start DIR N` formats and starts N nodes, keeps the logs of node i
 in DIR/i and writes the process ids to DIR/pids. Node i listens on KAFKA_PORT + 2(i-1) and its controller on the next port.
@@ -36,7 +36,8 @@ def parse_options() -> argparse.Namespace:
         add(flag, dest="section", action="append_const", const=name, help=f"the same as --section {name}")
     add("--three", action="store_true", help="only the rows with three nodes")
     add("--only", action="append", metavar="TEXT", help="only the row with this key, or else the rows whose key or title contains TEXT")
-    add("--pairs", type=int, metavar="N", help="pairs per row (default: 5 for defaults, 2 for failover, 1 for groups, otherwise 3)")
+    add("--pairs", type=int, metavar="N", help="pairs per row (default: 5 for defaults, 2 for failover, 1 for groups, otherwise 3);"
+        " disks always has 1")
     add("--quick", action="store_true", help="check the programs: small loads, no warm-up, results and page in build/bench/quick")
     add("--rough", action="store_true", help="do not repeat a disturbed run")
     add("--output", type=pathlib.Path, metavar="FILE", help="write this page; a missing one starts as a copy of docs/BENCHMARKS.md")
@@ -57,7 +58,7 @@ def select(options: argparse.Namespace) -> list[tuple[Section, Row]]:
         return row.key == text if text in keys else text.lower() in f"{row.key} {row.title}".lower()
     return [(section, row) for section, row in everything
             if (not options.section or section.name in options.section)
-            and (not options.three or row.setup in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES))
+            and (not options.three or row.setup.nodes == 3)
             and (not options.only or any(matches(row, text) for text in options.only))]
 
 
@@ -85,7 +86,7 @@ def measure(selected: list[tuple[Section, Row]], options: argparse.Namespace, re
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # unwinds, which stops the servers
     results.machine = machine.describe()
     section_of = {row.key: section for section, row in selected}
-    plan = [(row, options.pairs or section.pairs) for section, row in selected]
+    plan = [(row, 1 if row.once else options.pairs or section.pairs) for section, row in selected]
     failed = []
     with contextlib.closing(measure_rows(plan, Context(options.with_kafka, options.quick), 1 if options.rough else 2)) as measured:
         for row, result in measured:

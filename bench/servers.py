@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator
 
 import watch
-from protocol import Client, free_port, until
+from protocol import Client, free_port, loop_disk, until
 
 PROGRAMS = pathlib.Path(__file__).resolve().parents[1] / "build/release/bin"
 SET_CHILD_SUBREAPER = 36
@@ -44,6 +44,7 @@ class Server:
         self.settings: Settings = {}  # read at the first start
         self.listeners: dict[str, str] = {}  # further addresses of node 1, by security protocol
         self.running: dict[int, int] = {}  # process ids, by node
+        self.disks: dict[int, loop_disk.LoopDisk] = {}  # by node, if its log directory is on one
         directory.mkdir(parents=True)
 
     def command(self, node: int) -> list[str]:

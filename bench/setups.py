@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 import driver
 import watch
-from protocol import SMALL_BATCH, Client, create_assigned_topic, free_port, until
+from protocol import SMALL_BATCH, Client, create_assigned_topic, free_port, loop_disk, until
 from rows import Context, Setup
 from servers import PROGRAMS, Cairn, Kafka, Server
 
@@ -24,16 +24,20 @@ WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30}
 @contextlib.contextmanager
 def running(setup: Setup, context: Context) -> Iterator[list[Server]]:
     """The servers in the order of the page's columns. The first is the base of the ratios."""
-    with tempfile.TemporaryDirectory(prefix="cairn-bench-") as root:
+    with tempfile.TemporaryDirectory(prefix="cairn-bench-") as root, contextlib.ExitStack() as disks:
         servers = create(setup, context, pathlib.Path(root))
         try:
             for server in servers:
+                for node in server.nodes if setup is Setup.FRESH_FAULTY_DISKS else []:
+                    server.disks[node] = disks.enter_context(contextlib.closing(loop_disk.LoopDisk(server.log_directory(node), "ext4")))
                 start(server)
                 if isinstance(server, Kafka) and setup in WARM_UP_SECONDS and not context.quick:
                     warm_up(server, WARM_UP_SECONDS[setup])
             yield servers
         finally:
             for server in servers:
+                for disk in server.disks.values():
+                    disk.recover()  # a process cannot exit while it waits for a hung device
                 server.stop(how=signal.SIGKILL)
 
 
@@ -44,9 +48,8 @@ def create(setup: Setup, context: Context, root: pathlib.Path) -> list[Server]:
         with_console = Cairn(root / "console", label="Console")
         with_console.settings["cairn.http.listener"] = f"127.0.0.1:{free_port()}"
         return [Cairn(root / "plain", label="No HTTP listener"), with_console]
-    nodes = 3 if setup in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES) else 1
-    servers: list[Server] = [Kafka(root / "kafka", context.kafka, nodes)] if context.kafka else []
-    servers.append(Cairn(root / "cairn", nodes))
+    servers: list[Server] = [Kafka(root / "kafka", context.kafka, setup.nodes)] if context.kafka else []
+    servers.append(Cairn(root / "cairn", setup.nodes))
     if setup is Setup.TLS:
         add_secure_listeners(servers, root)
     return servers
