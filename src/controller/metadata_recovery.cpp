@@ -58,12 +58,13 @@ runtime::Task<Result<>> MetadataRecovery::move_aside(std::string name) {
     CO_TRY(co_await disk.create_directory(stray_));
     CO_TRY(co_await disk.sync_directory(parent));
   }
-  co_return co_await disk.rename(path(name), stray_ + "/" + name);
+  CO_TRY(co_await disk.rename(path(name), stray_ + "/" + name));
+  // The caller may reuse the name, and that must not become durable before the move.
+  co_return co_await disk.sync_directory(stray_);
 }
 
 runtime::Task<Result<>> MetadataRecovery::finish_moving(std::string cause) {
   if (stray_.empty()) co_return Result<>{};
-  CO_TRY(co_await environment_.disk.sync_directory(stray_));
   CO_TRY(co_await environment_.disk.sync_directory(directory_));
   logging::error(
       "{}; moved the files to {}, and this node fetches the metadata from the quorum leader", cause,
