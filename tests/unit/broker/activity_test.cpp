@@ -29,6 +29,7 @@ class MetadataHistory : public ::testing::Test {
   void change_partition(std::vector<std::int32_t> isr) {
     protocol::PartitionChangeRecord change;
     change.topic_id = cluster_.image.topic("orders")->id;
+    change.partition_id = 0;
     change.leader = isr.front();
     change.isr = std::move(isr);
     cluster_.apply_all({{std::move(change), 2}});

@@ -5,6 +5,7 @@
 
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
+#include <cairn/record/batch.hpp>
 
 #include "src/controller/metadata_log.hpp"
 #include "stage.hpp"
@@ -112,8 +113,15 @@ TEST_F(CorruptMetadata, in_quorum_state_stops_the_only_voter) {
 TEST_F(CorruptMetadata, is_not_served_from_the_log_and_the_next_start_recovers) {
   ASSERT_TRUE(open(other_controller()));
   ASSERT_TRUE(stage_.run(log_->read_raw(Offset(0), 1 << 20)));
-  flip(segment);
-  EXPECT_EQ(code_of(stage_.run(log_->read_raw(Offset(0), 1 << 20))), ErrorCode::corrupt_message);
+  const std::size_t position = flip(segment).size() / 2;
+  // A read returns the valid batches before the corrupt one, and the next read fails.
+  const auto valid = stage_.run(log_->read_raw(Offset(0), 1 << 20));
+  ASSERT_TRUE(valid);
+  EXPECT_LE(valid->view().size(), position);
+  Offset next(0);
+  record::BatchIterator batches(valid->view());
+  while (const auto batch = batches.next()) next = batch->next_offset();
+  EXPECT_EQ(code_of(stage_.run(log_->read_raw(next, 1 << 20))), ErrorCode::corrupt_message);
   flip(segment);  // so only the marker tells of it
   ASSERT_TRUE(open(other_controller()));
   EXPECT_TRUE(log_->recovery().is_recovering());

@@ -96,7 +96,8 @@ TEST(OtherBroker, is_fenced_when_silent_though_metadata_is_written_without_a_pau
     stage.world().run_for(std::chrono::microseconds(500));
   }
   const auto fenced = [&] { return stage.image().broker(BrokerId(2))->fenced; };
-  EXPECT_TRUE(stage.world().run_until(fenced, std::chrono::seconds(10)));
+  // The session lasts 9 s, late heartbeats get 1 s more, and then the record must be committed.
+  EXPECT_TRUE(stage.world().run_until(fenced, std::chrono::milliseconds(10'100)));
 }
 
 }  // namespace

@@ -78,10 +78,11 @@ class CutLogTest : public ReplicasTest {
  protected:
   void SetUp() override {
     ReplicasTest::SetUp();
-    lead(4, {self});
+    lead(4, {self, other});
     ASSERT_TRUE(append());
     ASSERT_TRUE(append());
-    stage.world().run_for(1s);
+    stage.world().run_for(100ms);  // flushes
+    ASSERT_EQ(partition->high_watermark(), Offset(0)) << "committed records would be saved first";
     partition->follow(other, Epoch(5));
     stage.log()->note_checkpointed(Offset(4));  // so that a lower recovery point is saved first
     stage.health().save_recovery_points = [this] { return save(); };

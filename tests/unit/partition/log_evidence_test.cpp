@@ -70,6 +70,8 @@ TEST_F(LogEvidenceTest, committed_records_are_saved_before_a_truncation) {
 TEST_F(LogEvidenceTest, uncommitted_records_are_truncated_without_an_error) {
   lead(5, {self, other});
   ASSERT_TRUE(append());
+  stage.world().run_for(100ms);  // a truncation is refused until the append is flushed
+  ASSERT_EQ(stage.log()->log_end(), Offset(6));
   partition->follow(other, Epoch(6));
   ASSERT_TRUE(stage.run(partition->cut_as_follower(Epoch(6), Offset(4), no_offset)));
   EXPECT_EQ(stage.log()->log_end(), Offset(4));

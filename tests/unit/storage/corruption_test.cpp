@@ -141,12 +141,14 @@ TEST_F(CorruptionTest, a_patch_combines_replicas_and_survives_a_power_loss) {
   fill();
   flip(1);
   flip(2);
-  PartitionLog::Patch patch(log(), scrub().at(0));
-  const Bytes first = batch(1), second = batches(2, 4);
-  ASSERT_TRUE(stage.run(patch.add(first)));
-  EXPECT_FALSE(patch.is_ready());
-  ASSERT_TRUE(stage.run(patch.add(second)));
-  ASSERT_TRUE(stage.run(patch.apply()));
+  {  // a patch must not outlive the log's environment
+    PartitionLog::Patch patch(log(), scrub().at(0));
+    const Bytes first = batch(1), second = batches(2, 4);
+    ASSERT_TRUE(stage.run(patch.add(first)));
+    EXPECT_FALSE(patch.is_ready());
+    ASSERT_TRUE(stage.run(patch.add(second)));
+    ASSERT_TRUE(stage.run(patch.apply()));
+  }
   stage.crash();
   EXPECT_EQ(stage.machine().content(file_of(0)), batches(0, 4));
 }
