@@ -58,9 +58,11 @@ def test_a_node_with_slow_flushes_leaves_the_isrs_and_returns(storage, library):
             victim.disk.delay_flushes(0.3)
             cluster.await_excluded(victim)
             excluded = time.monotonic()
+            await_writes(producer)  # the records that were delayed have now been acknowledged
+            settled = time.monotonic()
             await_writes(producer, count=40)
             print(f"excluded after {excluded - began:.1f} s; median latency {1000 * usual:.0f} ms before the fault, "
-                  f"and {1000 * producer.median_latency(excluded):.0f} ms now")
+                  f"and {1000 * producer.median_latency(settled):.0f} ms now")
             cluster.await_excluded(victim)
             assert cluster.others(victim)[0].leaders_and_isrs("single") == {0: (victim.id, [victim.id])}
             await_return(cluster, victim, producer)
