@@ -153,7 +153,8 @@ void Controller::Core::activate() {
   }
 }
 
-/// While a write waits for room no fetch is answered, so the others elect another leader.
+/// While a write waits for room or for the disk no fetch is answered, so the others elect another
+/// leader.
 void Controller::Core::resign_if_unheard() {
   if (!node || !node->has_lost_majority(now())) return;
   outputs.push_back(node->resign(now()));

@@ -131,7 +131,9 @@ Task<Result<typename Request::Response>> DiskReporter::call(BrokerId controller,
   if (response && response->error_code != ErrorCode::none) {
     co_return fail(response->error_code, "the controller rejected the request");
   }
-  if (response) responder_ = controller;
+  if (!response) co_return response;
+  responder_ = controller;
+  core_.resign_if_unheard();  // a blocked driver cannot notice that it was replaced
   co_return response;
 }
 

@@ -112,6 +112,7 @@ TEST_F(DamagedReplica, loses_the_comparison_after_a_power_loss_of_all_nodes) {
     SCOPED_TRACE(faulty);
     ASSERT_NO_FATAL_FAILURE(start(204, three, {1, 2, 3}));
     finish_writing();
+    cluster().run_for(61s);  // until a checkpoint has flushed the segments
     for (const int id : brokers_) cluster().crash(id);
     ASSERT_TRUE(corrupt_batch(machine(faulty), directory, 2));
     cluster().start(faulty);

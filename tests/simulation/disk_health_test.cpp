@@ -152,6 +152,8 @@ TEST_F(BadDisk, that_hangs_does_not_affect_the_other_log_directory) {
   const auto is_in_sync = [&](int partition) { return state(partition).in_isr(BrokerId(id)); };
   ASSERT_TRUE(eventually([&] { return std::ranges::none_of(hung, is_in_sync); }, 10s));
   EXPECT_TRUE(canary_->advances_within(5s));
+  EXPECT_TRUE(eventually([&] { return *is_closed_; }, 2s)) << "requests may wait for the disk";
+  connect_to(id);
   cluster().run_for(35s);  // longer than replica.lag.time.max.ms
   EXPECT_LT(canary_->lag(), 2s);
   for (const auto& [partition, epoch] : epochs_of_others) {

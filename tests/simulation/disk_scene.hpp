@@ -35,7 +35,7 @@ class DiskScene : public ::testing::Test {
   bool eventually(const std::function<bool()>& done, Duration limit = std::chrono::seconds(60)) {
     const Instant deadline = scene_->world.now() + limit;
     while (!done()) {
-      if (scene_->world.now() >= deadline) return false;
+      if (scene_->world.now() >= deadline || !cluster().violations().empty()) return false;
       cluster().run_for(std::chrono::milliseconds(50));
     }
     return true;

@@ -296,8 +296,12 @@ void QuorumCluster::probe_leadership(int id, Member& member) {
             fmt::format("nodes {} and {} both lead in epoch {}", at->second, id, status.epoch));
     }
   }
+  // A hung disk blocks the quorum driver, and only a broker has another way to find its successor.
+  const bool is_blocked =
+      world_.process(host(id))->paused() ||
+      (member.roles == Roles::controller && member.node->machine().hang() != world::Hang::none);
   const bool replaced = status.leading && leaders_.rbegin()->first > status.epoch.value() &&
-                        member.node->ready() && !world_.process(host(id))->paused();
+                        member.node->ready() && !is_blocked;
   if (!replaced) return member.replaced.reset();
   if (!member.replaced) member.replaced = world_.now();
   if (world_.now() - *member.replaced <= longest_reign) return;

@@ -112,6 +112,7 @@ class SimMachine {
   void restore(const DiskSnapshot& snapshot, const std::function<bool(const std::string&)>& chosen);
   /// The operations that are no longer affected continue. A hang outlasts the process.
   void set_hang(Hang hang);
+  Hang hang() const { return hang_; }
 
  private:
   friend class SimDisk;
