@@ -56,7 +56,7 @@ const ReportedLog* find_complete(const LogComparison& comparison) {
   if (best == nullptr) return nullptr;
   const Offset committed = known_committed(logs, *best);
   const ReportedLog* proven = best_of(logs, [&](const ReportedLog& one) {
-    // A partition directory that was deleted after a clean shutdown looks like an empty log.
+    // An emptied partition directory may look like a log that never had records.
     const bool is_plausible = one.log.log_end > Offset(0) || !comparison.awaits_reports;
     const bool is_proven = one.log.evidence == LogEvidence::proven ||
                            (one.log.evidence == LogEvidence::unproven && MUTANT("D1"));

@@ -122,7 +122,7 @@ void DiskNemesis::run_trial() {
   } else if (drawn == 7) {
     note("only a slow disk");
     machine().faults().flush_delay = 300ms;
-    expect_relief(longest_lag_with_hung_disk, longest_stay_of_slow_disk);
+    expect_relief(longest_stay_of_slow_disk, longest_stay_of_slow_disk);
   } else if (drawn == 8) {
     expect_slow_replica_to_stay();
   } else {

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes that chaos_test.py breaks: gates between them that can be cut, one of them on a small disk."""
-import ctypes
 import errno
-import functools
 import os
 import shutil
 import time
@@ -11,6 +9,7 @@ import fault_shim
 from cairn_process import Cairn, free_port, run
 from clusters import Cluster
 from links import Links
+from mounts import fill, private_mounts
 from node_metrics import active_of, metric
 from waiting import TimedOut, poll, wait_for_records
 from wire import Client
@@ -18,15 +17,6 @@ from wire import Client
 SIZE, PARTITIONS = 3, 6
 PATIENCE = 240  # long enough for a machine that does other things too: what does not come by then never does
 SMALL_DISK = 768 << 20
-CLONE_NEWNS, MS_REC, MS_PRIVATE = 0x20000, 0x4000, 0x40000
-
-
-@functools.cache
-def private_mounts():
-    """Whether this process may mount. If so, the calling thread enters a private mount namespace, which its later threads and
-    child processes inherit. The mounts disappear with the last of them."""
-    libc = ctypes.CDLL(None)
-    return libc.unshare(CLONE_NEWNS) == 0 and libc.mount(b"none", b"/", None, ctypes.c_ulong(MS_REC | MS_PRIVATE), None) == 0
 
 
 class Node(Cairn):
@@ -70,15 +60,7 @@ class SmallDisk:
         self.ballast = self.root / ".ballast"
 
     def fill(self):
-        with open(self.ballast, "wb") as file:
-            size = 0
-            for step in (1 << 20, 4096):
-                try:
-                    while True:
-                        os.posix_fallocate(file.fileno(), size, step)
-                        size += step
-                except OSError as error:
-                    assert error.errno == errno.ENOSPC, error
+        fill(self.ballast)
 
     def free(self):
         self.ballast.unlink(missing_ok=True)  # one round may fill it twice

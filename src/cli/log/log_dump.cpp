@@ -332,7 +332,8 @@ Task<int> dump(Session& session, Globals globals, DumpArguments arguments) {
     const auto name = file_name_of(path);
     const auto segment = log::parse_file_name(name);
     const bool batches = (segment && segment->kind == log::FileKind::segment) ||
-                         name.ends_with(".log") || log::parse_snapshot_file_name(name) ||
+                         name.ends_with(".log") || name.contains(".log.damaged") ||
+                         name.contains(".log.discarded") || log::parse_snapshot_file_name(name) ||
                          name == log::file_names::bootstrap;
     const int one = batches ? co_await dump_log(session, globals, arguments, path)
                             : co_await dump_small(session, globals, path);

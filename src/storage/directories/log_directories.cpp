@@ -193,6 +193,10 @@ Result<std::shared_ptr<PartitionLog>> LogDirectories::create(LogKey key, TopicPa
                   .options = std::move(options)};
   auto log = PartitionLog::unwritten(environment_, directory->health, std::move(request));
   log->journal().allow();
+  for (const auto& one : directories_) {
+    const auto vanished = one->vanished.extract(partition);
+    if (vanished) log->damage().set_loss(vanished.mapped());
+  }
   ++directory->log_count;
   logs_[key] = log;
   const bool known_place = directory->id == wanted;

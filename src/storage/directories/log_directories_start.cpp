@@ -187,7 +187,11 @@ void LogDirectories::note_forgotten(LogDirectory& directory, const std::vector<F
   }
   for (const Checkpoint kind : log::checkpoints) {
     for (const auto& [partition, offset] : directory.offsets(kind)) {
-      if (!here.contains(partition)) removed_since_checkpoint_ = true;
+      if (here.contains(partition)) continue;
+      removed_since_checkpoint_ = true;
+      if (kind == Checkpoint::high_watermark && offset > Offset(0)) {
+        directory.vanished[partition] = offset;
+      }
     }
   }
 }

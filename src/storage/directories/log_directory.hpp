@@ -94,7 +94,8 @@ class LogDirectory {
   bool clean = false;             // the last shutdown was clean
   bool loaded = false;            // completely, so that a clean marker may be written
   std::size_t log_count = 0;
-  std::vector<Listed> listed;         // as read, until the load
+  std::vector<Listed> listed;  // as read, until the load
+  Offsets vanished;            // high watermarks of partitions that had records, and were not found
   std::set<TopicPartition> withheld;  // partitions whose topic ID is unknown
   std::shared_ptr<DirectoryRecovery> recovery = std::make_shared<DirectoryRecovery>();
   /// num.recovery.threads.per.data.dir. All shards use those of the first.

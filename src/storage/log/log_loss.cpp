@@ -61,7 +61,8 @@ runtime::Task<Result<>> PartitionLog::clear_loss() {
   const auto turn = co_await writer_.begin();
   CO_TRY(usable());
   if (!damage().loss()) co_return Result<>();
-  const Result<> removed = co_await remove_loss_files(environment_.disk, files_.directory());
+  Result<> removed;
+  if (on_disk_) removed = co_await remove_loss_files(environment_.disk, files_.directory());
   if (!removed) co_return poison_unless_full(*this, removed.error(), "removing the loss marker");
   damage().set_loss(std::nullopt);
   co_return Result<>();

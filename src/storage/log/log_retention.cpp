@@ -65,8 +65,12 @@ runtime::Task<Result<>> PartitionLog::advance_log_start(Offset offset) {
   if (offset > high_watermark_) {
     co_return fail(ErrorCode::offset_out_of_range, "the offset is above the high watermark");
   }
-  if (offset > log_start_) set_log_start(offset);
-  co_return Result<>();
+  if (offset <= log_start_) co_return Result<>();
+  set_log_start(offset);
+  if (!on_disk_) co_return Result<>();
+  // The log start checkpoint has no checksum, so recovery lets the leader epochs confirm it.
+  const Result<> saved = co_await make_durable(false);
+  co_return saved || runtime::is_no_space(saved.error()) ? Result<>() : saved;
 }
 
 runtime::Task<Result<std::size_t>> PartitionLog::delete_old_segments() {

@@ -16,6 +16,24 @@ namespace cairn::storage {
 
 using log::FileKind;
 
+namespace {
+
+/// A corrupt digit in the checkpoint would delete records, on all replicas once this one leads.
+/// The leader corrects a start that is too low, so an only copy has to trust its checkpoint.
+Offset confirmed_start(const OpenLog& request, const log::EpochCache& epochs, Offset first_base) {
+  const std::optional<log::EpochEntry> first = epochs.earliest();
+  if (!first || request.only_copy || MUTANT("D13")) return request.log_start;
+  const Offset confirmed = std::max(first->start_offset, first_base);
+  if (request.log_start <= confirmed) return request.log_start;
+  logging::warn(
+      "ignoring a log start offset that the leader epochs do not confirm: partition={} start={} "
+      "confirmed={}",
+      request.partition, request.log_start, confirmed);
+  return confirmed;
+}
+
+}  // namespace
+
 runtime::Task<Result<std::shared_ptr<PartitionLog>>> PartitionLog::open(Environment& environment,
                                                                         DirectoryHealth& health,
                                                                         OpenLog request) {
@@ -318,6 +336,7 @@ runtime::Task<Result<>> LogRecovery::read_epochs() {
     if (const auto entries = log::decode_epoch_checkpoint(content)) {
       epochs_ = saved_epochs_ = log::EpochCache(*entries);
       known = true;
+      request_.log_start = confirmed_start(request_, saved_epochs_, files_.first_base());
     }
   }
   const bool empty = files_.segments().size() == 1 && files_.segments().front()->size == 0;

@@ -76,7 +76,8 @@ def find_coordinator(client, group):
 def test_records_are_refused_and_the_log_says_so_once(node, client):
     for _ in range(20):
         assert client.produce("fresh", 0, record_batch([b"x"]))[0] == STORAGE_ERROR
-    assert node.log.read_text().count("is full: rejecting produce requests") == 1
+    wait_until(lambda: "is out of space" in node.log.read_text(), 60, "the line about the full disk")
+    assert node.log.read_text().count("is out of space") == 1
     assert client.read_all("old") == [(0, b"value")]
 
 
@@ -121,7 +122,7 @@ def test_all_goes_on_once_there_is_room(node, disk, client):
     disk.free()
     wait_for_records(lambda: client.produce("fresh", 0, record_batch([b"x"]))[0] == 0, 30, "a record taken")
     assert client.create_topic("new") == 0
-    wait_until(lambda: "has free space again: accepting produce requests" in node.log.read_text(), 60, "the line about the room")
+    wait_until(lambda: "is healthy again (it was full)" in node.log.read_text(), 60, "the line about the room")
     code, generation, _, _, me, _ = join(client, 1, "later")
     assert code == 0 and sync(client, "later", generation, me, [(me, b"mine")]) == (0, b"mine"), code
 

@@ -46,6 +46,18 @@ TEST_F(LossMarkerTest, corruption_before_valid_batches_is_a_loss_without_a_check
   EXPECT_EQ(log().damage().loss(), Offset(0));
 }
 
+TEST_F(LossMarkerTest, a_corrupt_log_start_checkpoint_deletes_no_records_D13) {
+  fill();
+  ASSERT_TRUE(stage.run(log().advance_log_start(Offset(3))));
+  for (const std::int64_t start : {3, 7, 30}) {
+    OpenLog request = checkpointed(24);
+    request.log_start = Offset(start);
+    restart(std::move(request));
+    EXPECT_EQ(log().log_start(), Offset(3)) << start;
+    EXPECT_EQ(log().log_end(), Offset(24)) << start;
+  }
+}
+
 TEST_F(LossMarkerTest, a_torn_tail_is_no_loss) {
   fill();
   Bytes torn = batches(8, 13);

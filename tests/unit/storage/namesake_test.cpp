@@ -82,6 +82,21 @@ TEST(Namesake, does_not_begin_where_the_deleted_one_did) {
   EXPECT_EQ(log->log_end(), Offset(3));
 }
 
+TEST(VanishedPartition, knows_that_it_had_records) {
+  Node node;
+  node.start();
+  node.fill(node.create(first), 3);
+  node.stage.run(node.directories->write_checkpoints());
+  node.crash();
+  ASSERT_TRUE(node.stage.run(node.stage.environment().disk.remove_all("/a/topic-0")));
+  node.start();
+  const auto log = node.create(first);
+  EXPECT_EQ(log->log_end(), Offset(0));
+  EXPECT_EQ(log->damage().loss(), Offset(3));
+  ASSERT_TRUE(node.stage.run(log->clear_loss()));
+  EXPECT_EQ(log->damage().loss(), std::nullopt);
+}
+
 TEST(UnreadablePartition, takes_its_directory_offline_and_is_not_set_aside) {
   Node node;
   node.start();
