@@ -128,7 +128,9 @@ class Kafka:
 
     def properties(self):
         path = self.directory / "server.properties"
-        path.write_text("".join(f"{key}={value}\n" for key, value in self.settings.items()))
+        text = "".join(f"{key}={value}\n" for key, value in self.settings.items())
+        if not path.exists() or path.read_text() != text:  # a starting node would find the file empty while it is rewritten
+            path.write_text(text)
         return path
 
     def format(self, *arguments):
