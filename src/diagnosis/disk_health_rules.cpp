@@ -23,7 +23,7 @@ DiskEffects effects_of(const Examination& exam, const status::Directory& directo
     for (const client::PartitionMetadata& partition : topic.partitions) {
       if (std::ranges::count(partition.replicas, broker) == 0) continue;
       TopicPartition id{topic.name, partition.index};
-      if (directory.state != DiskState::stalled && !exam.may_hold(directory, id)) continue;
+      if (!exam.affects(directory, id)) continue;
       if (!exam.covers(id)) continue;
       const bool lacks_replicas =
           min_isr != exam.facts.status.min_isr.end() && under_min_isr(partition, min_isr->second);
@@ -67,7 +67,14 @@ std::optional<Finding> fault_of(const Examination& exam, const status::Directory
     Finding finding = about_directory(Code::disk_stalled, directory, state,
                                       "the disk does not complete its operations; check the device "
                                       "and the kernel's log, and replace the disk if it stays so");
-    if (exam.is_fenced(directory.broker) || exam.facts.status.silent.contains(directory.broker)) {
+    if (responds_again(directory)) {
+      finding.cause =
+          "the disk did not complete its operations for a while; check the device and the kernel's "
+          "log";
+    }
+    if (exam.is_absent(directory.broker)) {
+      // A broker that was stopped during the stall looks the same as one that has withdrawn.
+      finding.cause += "; start the broker if it is not running";
       finding.evidence.emplace_back(
           "the broker serves no clients until the disk responds; this is the last state that it "
           "has published");
@@ -87,6 +94,7 @@ void explain_disk_fault(const Examination& exam, const status::Directory& direct
   if (std::string fault = describe_fault(directory); !fault.empty())
     finding.evidence.push_back(std::move(fault));
   const std::string_view writes = directory.state == DiskState::slow      ? "are slow"
+                                  : responds_again(directory)             ? "complete again"
                                   : directory.state == DiskState::stalled ? "time out"
                                                                           : "may fail";
   const std::size_t lines_before = finding.evidence.size();

@@ -34,15 +34,28 @@ bool Examination::is_fenced(BrokerId id) const {
   return std::ranges::count(facts.status.cluster.brokers, id, &client::BrokerNode::id) == 0;
 }
 
+bool Examination::affects(const status::Directory& directory,
+                          const TopicPartition& partition) const {
+  if (may_hold(directory, partition)) return true;
+  if (directory.state != log::DiskState::stalled) return false;
+  // A broker that has withdrawn, or cannot apply metadata, serves none of its partitions.
+  if (is_absent(directory.broker) || !directory.holds_partitions) return true;
+  return std::ranges::all_of(storage.directories, [&](const status::Directory& other) {
+    return other.broker != directory.broker || !other.holds_partitions ||
+           other.state == log::DiskState::stalled;
+  });
+}
+
 const status::Directory* Examination::disk_fault(BrokerId id,
                                                  const TopicPartition& partition) const {
-  // A broker with a stalled disk withdraws from all its partitions.
-  if (const auto* stalled = storage.find(id, log::DiskState::stalled)) return stalled;
+  const status::Directory* found = nullptr;
   for (const status::Directory& directory : storage.directories) {
     if (directory.state == log::DiskState::healthy || directory.broker != id) continue;
-    if (may_hold(directory, partition)) return &directory;
+    if (!affects(directory, partition)) continue;
+    if (directory.state == log::DiskState::stalled) return &directory;
+    if (found == nullptr) found = &directory;
   }
-  return nullptr;
+  return found;
 }
 
 bool Examination::may_hold(const status::Directory& directory,

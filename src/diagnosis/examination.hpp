@@ -36,6 +36,9 @@ struct Examination {
   /// Empty if the broker has reported nothing.
   const status::Report& report(BrokerId id) const;
   bool is_fenced(BrokerId id) const;
+  bool is_absent(BrokerId id) const { return is_fenced(id) || facts.status.silent.contains(id); }
+  /// Whether a fault of the directory affects the replica that its broker has.
+  bool affects(const status::Directory& directory, const TopicPartition& partition) const;
   /// The unhealthy directory that affects the broker's replica; null if there is none.
   const status::Directory* disk_fault(BrokerId id, const TopicPartition& partition) const;
   /// False if the directory is known not to have the replica that its broker has.
@@ -53,6 +56,8 @@ void examine_membership(Examination& exam);
 void examine_clients(Examination& exam);
 void examine_risks(Examination& exam);
 
+/// Whether the directory is stalled only until it has responded normally for long enough.
+bool responds_again(const status::Directory& directory);
 /// Adds the evidence of an unhealthy directory: its measurement, and what became of its replicas.
 void explain_disk_fault(const Examination& exam, const status::Directory& directory,
                         Finding& finding);

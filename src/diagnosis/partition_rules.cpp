@@ -184,7 +184,8 @@ class PartitionRules {
     if (exam_.is_fenced(follower)) return std::nullopt;
     if (state == log::DiskState::slow) return reason(follower, "has a slow disk");
     if (state != log::DiskState::healthy) return std::nullopt;
-    if (exam_.storage.find(leader, log::DiskState::stalled) != nullptr)
+    const status::Directory* const leader_disk = exam_.disk_fault(leader, id);
+    if (leader_disk != nullptr && leader_disk->state == log::DiskState::stalled)
       return reason(leader, "leads, and has a stalled disk");
     const status::DamagedReplica* const damage = exam_.storage.damage(follower, id);
     if (damage == nullptr || !damage->is_ahead_of_metadata) return std::nullopt;

@@ -61,8 +61,14 @@ std::string describe_space(const status::Directory& directory) {
   return text;
 }
 
+bool responds_again(const status::Directory& directory) {
+  return directory.state == log::DiskState::stalled &&
+         directory.flush_ms < static_cast<double>(log::suspect_latency.count());
+}
+
 std::string describe_fault(const status::Directory& directory) {
   if (directory.state == log::DiskState::full) return describe_space(directory);
+  if (responds_again(directory)) return "the disk responds again";
   if (directory.flush_ms < 1) return {};
   const std::string latency = milliseconds_text(directory.flush_ms);
   if (directory.state == log::DiskState::slow) return "flushes take " + latency;

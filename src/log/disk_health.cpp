@@ -14,18 +14,20 @@ using std::chrono::seconds;
 
 constexpr Duration least_stall = seconds(3);
 constexpr Duration longest_stall = seconds(30);
+constexpr Duration longest_silence = seconds(8);
+constexpr Duration least_partial_stall = seconds(15);  // of a device whose probes are fast
 constexpr double backlog_bytes_per_second = 64 << 20;
-/// Linux writes back what has been dirty for 30 s, and checks for that every 5 s.
-constexpr Duration writeback_age = seconds(35);
 
 constexpr Duration relapse_within = minutes(10);
 constexpr int longest_hold_factor = 16;
 
 constexpr Duration median_window = seconds(5);  // extended until it has least_flushes
+constexpr Duration flush_history = seconds(35);
 constexpr std::int64_t least_flushes = 5;
 constexpr std::int64_t recovery_flushes = 3;
 constexpr Duration slow_after = seconds(10);
 constexpr Duration probe_after = milliseconds(500);
+constexpr Duration confirmation_spacing = seconds(1);
 
 constexpr Duration least_published = milliseconds(25);
 constexpr Duration most_published = seconds(30);
@@ -117,8 +119,14 @@ DiskState DiskHealth::state() const {
 }
 
 bool DiskHealth::needs_probe() const {
-  return !failed_ && (stalled_.is_active() || slow_.is_active()) &&
-         pending_age_ < suspect_latency && running_ - last_flush_ >= disk_limits::probe_after;
+  using namespace disk_limits;
+  if (failed_ || (is_hung() && pending_age_ >= suspect_latency)) return false;
+  if (pending_age_ >= probe_after) return true;
+  if (stalled_.is_active() || slow_.is_active()) return running_ - last_flush_ >= probe_after;
+  // The peers would take a disk without a median for a fast one.
+  if (has_slow_peer_ && recent_flushes(median_window, 0).count() < least_flushes) return true;
+  return slow_period_ && running_ - slow_period_->since >= slow_after / 2 &&
+         running_ - last_probe_ >= confirmation_spacing;
 }
 
 Duration DiskHealth::flush_latency() const {
@@ -138,14 +146,23 @@ void DiskHealth::advance(const DiskSample& sample) {
     running_ += sample.now - previous;
   }
   pending_age_ = age_of(sample.oldest_pending.value_or(sample.now), sample.now);
-  const FlushTimes flushes = counts_flushes ? sample.flushes : FlushTimes{};
-  if (flushes.count() > 0) last_flush_ = running_;
-  if (flushes.count() > 0 || sample.written_bytes > 0) {
-    intervals_.push_back({running_, sample.written_bytes, flushes});
+  has_slow_peer_ = sample.has_slow_peer;
+  if (sample.probe) note_probe(*sample.probe);
+  if (sample.flushes.count() > 0) last_completion_ = running_;
+  if (sample.flushes.count() > 0 && counts_flushes) {
+    last_flush_ = running_;
+    intervals_.push_back({running_, sample.flushes});
   }
-  while (!intervals_.empty() && running_ - intervals_.front().end > disk_limits::writeback_age) {
+  while (!intervals_.empty() && running_ - intervals_.front().end > disk_limits::flush_history) {
     intervals_.pop_front();
   }
+}
+
+void DiskHealth::note_probe(const DiskProbe& probe) {
+  const Duration time = age_of(probe.began, probe.ended);
+  last_completion_ = last_probe_ = running_;
+  if (time < suspect_latency) fast_probe_ = FastProbe{.began = probe.began, .seen = running_};
+  if (slow_period_) slow_period_->latest_probe = time;
 }
 
 Duration DiskHealth::age_of(Instant began, Instant now) const {
@@ -181,18 +198,29 @@ void DiskHealth::forget_flushes(std::int64_t kept) {
 
 void DiskHealth::judge_stall(const DiskSample& sample) {
   using namespace disk_limits;
-  std::uint64_t written = 0;
-  for (const Interval& interval : intervals_) written += interval.written_bytes;
-  const auto backlog = static_cast<double>(std::min(sample.unflushed_bytes, written));
+  const auto backlog = static_cast<double>(sample.unflushed_bytes);
   const Duration allowance = from_seconds(backlog / backlog_bytes_per_second);
-  if (pending_age_ >= std::min(least_stall + allowance, longest_stall)) {
+  const Duration limit = std::min(least_stall + allowance, longest_stall);
+  // An operation that has finished stays pending until its shard runs again.
+  const bool has_responded =
+      fast_probe_ && sample.oldest_pending && fast_probe_->began >= *sample.oldest_pending;
+  unanswered_age_ = pending_age_;
+  if (has_responded && !is_hung() && pending_age_ < std::max(limit, least_partial_stall)) {
+    unanswered_age_ = std::min(pending_age_, running_ - fast_probe_->seen);
+    // When it completes, it has not measured the device.
+    if (pending_age_ >= suspect_latency && unanswered_age_ < suspect_latency) {
+      ignore_flushes_until_ = running_;
+    }
+  }
+  const Duration silence = std::min(pending_age_, running_ - last_completion_);
+  if (unanswered_age_ >= limit || silence >= longest_silence) {
     stalled_.raise(running_);
     forget_flushes(0);
     ignore_flushes_until_ = running_;
     return;
   }
   const Duration usual = std::max<Duration>(suspect_latency, 2 * flush_latency());
-  if (pending_age_ < usual + allowance) {
+  if (unanswered_age_ < usual + allowance) {
     stalled_.note_normal(running_);
   } else {
     stalled_.note_abnormal();
@@ -221,8 +249,10 @@ void DiskHealth::judge_speed(const DiskSample& sample) {
       slow_period_->flushes < least_flushes || sample.flushes.median() < limit) {
     return;
   }
+  // The times of the other flushes include the wait for their shards.
+  if (slow_period_->latest_probe < slow_flush_floor / 2) return;
   slow_.raise(running_);
-  if (pending_age_ < suspect_latency) publish(own);
+  if (unanswered_age_ < suspect_latency) publish(own);
 }
 
 void DiskHealth::judge_space(const DiskSample& sample) {
@@ -246,10 +276,11 @@ void DiskHealth::judge_space(const DiskSample& sample) {
 
 void DiskHealth::update_latency() {
   using namespace disk_limits;
-  if (pending_age_ >= suspect_latency) {
-    const auto steps = std::bit_floor(static_cast<std::uint64_t>(pending_age_ / suspect_latency));
+  if (unanswered_age_ >= suspect_latency) {
+    const auto steps =
+        std::bit_floor(static_cast<std::uint64_t>(unanswered_age_ / suspect_latency));
     const Duration age = suspect_latency * static_cast<std::int64_t>(steps);
-    const Duration coarse = pending_age_ >= most_published ? most_published : age;
+    const Duration coarse = unanswered_age_ >= most_published ? most_published : age;
     if (coarse > published_) publish(coarse);
     raised_at_ = running_;
     return;
@@ -265,7 +296,9 @@ void DiskHealth::update_latency() {
     return;
   }
   if (!deviation_ || deviation_->upward != upward) deviation_ = Deviation{running_, upward};
-  if (running_ - deviation_->since < publish_after) return;
+  // The peer must learn that this disk is slow too before it considers itself slow.
+  const bool urgent = has_slow_peer_ && published_ == Duration::zero() && own >= slow_flush_floor;
+  if (!urgent && running_ - deviation_->since < publish_after) return;
   if (upward || running_ - raised_at_ >= raised_for) publish(own);
 }
 

@@ -10,6 +10,9 @@ namespace {
 constexpr int flush_sum_bits = 40;
 constexpr std::uint64_t one_flush = std::uint64_t{1} << flush_sum_bits;
 
+/// Linux writes back what has been dirty for 30 s, and checks for that every 5 s.
+constexpr Duration writeback_age = std::chrono::seconds(35);
+
 /// Cheaper than fetch_add, and enough for a counter with one writer.
 void add_as_only_writer(std::atomic<std::uint64_t>& counter, std::uint64_t amount) {
   counter.store(counter.load(std::memory_order_relaxed) + amount, std::memory_order_release);
@@ -48,7 +51,22 @@ std::uint64_t DiskActivity::written_bytes() const {
   return written;
 }
 
-DiskActivity::Reading DiskActivity::take_reading() {
+void DiskActivity::set_usual_flush_time(Duration time) {
+  const auto limit = std::clamp<Duration>(4 * time, least_response_time, std::chrono::seconds(1));
+  responsive_within_.store(limit, std::memory_order_relaxed);
+}
+
+std::uint64_t DiskActivity::recently_written(Instant now, std::uint64_t new_bytes) {
+  if (new_bytes > 0) recent_writes_.push_back({now, new_bytes});
+  while (!recent_writes_.empty() && now - recent_writes_.front().until > writeback_age) {
+    recent_writes_.pop_front();
+  }
+  std::uint64_t bytes = 0;
+  for (const Writes& writes : recent_writes_) bytes += writes.bytes;
+  return bytes;
+}
+
+DiskActivity::Reading DiskActivity::take_reading(Instant now) {
   Reading reading{.oldest_pending = oldest_pending(),
                   .ran_out_of_space = no_space_.exchange(false)};
   // Both are read before the bytes written, so neither can exceed those.
@@ -65,9 +83,14 @@ DiskActivity::Reading DiskActivity::take_reading() {
     }
   }
   const std::uint64_t written = written_bytes();
-  reading.unflushed_bytes = written - std::max(flushed, all_flushed_at);
   reading.written_bytes = written - written_at_reading_;
+  backlog_ += reading.written_bytes;
+  backlog_ -= std::min(backlog_, flushed - flushed_at_reading_);
+  backlog_ =
+      std::min({backlog_, written - all_flushed_at, recently_written(now, reading.written_bytes)});
+  reading.unflushed_bytes = backlog_;
   written_at_reading_ = written;
+  flushed_at_reading_ = flushed;
   return reading;
 }
 

@@ -72,7 +72,7 @@ class WatchedDisk::Route {
     if (const Instant now = clock_.now(); now >= next_check_) {
       next_check_ = now + std::chrono::milliseconds(1);
       const std::optional<Instant> oldest = activity_.oldest_pending();
-      unresponsive_ = oldest && now - *oldest >= responsive_within;
+      unresponsive_ = oldest && now - *oldest >= activity_.responsive_within();
     }
     return unresponsive_;
   }

@@ -2,6 +2,7 @@
 #include "disk_monitor.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
@@ -34,6 +35,22 @@ log::DiskCondition with_metadata_disk(log::DiskCondition own, log::DiskCondition
   if (metadata_disk.state != DiskState::stalled) return own;
   if (own.state != DiskState::healthy && metadata_disk.latency < log::suspect_latency) return own;
   return metadata_disk;
+}
+
+bool has_slow_peer(const metadata::Image& image, BrokerId self) {
+  for (const auto& [id, broker] : image.brokers) {
+    if (id == self || !broker.active()) continue;
+    for (const auto& [directory, condition] : metadata::disk_conditions(broker)) {
+      if (condition.latency >= log::slow_flush_floor) return true;
+    }
+  }
+  return false;
+}
+
+/// A hung disk completes no flush. Readers take less than suspect_latency for the end of the hang.
+Duration reported_latency(const log::DiskHealth& health) {
+  if (!health.is_hung()) return health.flush_latency();
+  return std::max<Duration>(health.pending_age(), log::suspect_latency);
 }
 
 }  // namespace
@@ -71,7 +88,7 @@ std::vector<log::DiskStatus> DiskMonitor::statuses() const {
                    .holds_partitions = directory.holds_partitions,
                    .state = directory.online ? watched.health.state() : DiskState::failed,
                    .since = watched.since,
-                   .flush_latency = watched.health.flush_latency(),
+                   .flush_latency = reported_latency(watched.health),
                    .free_bytes = space.free,
                    .total_bytes = space.total,
                    .time_left = watched.health.time_left()});
@@ -93,8 +110,10 @@ bool DiskMonitor::tick(Instant due) {
   const Instant now = shard_.clock().now();
   const std::shared_ptr<const metadata::Image> image = cluster_ ? cluster_->image() : nullptr;
   if (image) peer_latency_ = metadata::peer_latency(*image, options_.node_id);
-  const log::DiskSample common{
-      .now = now, .after_pause = now - due > overdue_tick, .peer_latency = peer_latency_};
+  const log::DiskSample common{.now = now,
+                               .after_pause = now - due > overdue_tick,
+                               .peer_latency = peer_latency_,
+                               .has_slow_peer = image && has_slow_peer(*image, options_.node_id)};
   bool busy = false;
   for (Watched& watched : watched_) {
     busy = observe(watched, common) || busy;
@@ -109,16 +128,19 @@ bool DiskMonitor::tick(Instant due) {
 
 /// Returns whether the directory is in use or has a fault that may end.
 bool DiskMonitor::observe(Watched& watched, log::DiskSample sample) {
-  const runtime::DiskActivity::Reading reading = watched.directory.activity.take_reading();
+  const runtime::DiskActivity::Reading reading =
+      watched.directory.activity.take_reading(sample.now);
   sample.online = watched.directory.online;
   sample.oldest_pending = reading.oldest_pending;
   sample.unflushed_bytes = reading.unflushed_bytes;
   sample.space = watched.space;
-  sample.written_bytes = reading.written_bytes;
+  sample.has_slow_peer = sample.has_slow_peer && watched.directory.holds_partitions;
+  sample.probe = std::exchange(watched.probed, std::nullopt);
   sample.flushes = reading.flushes;
   sample.ran_out_of_space = reading.ran_out_of_space;
   const DiskState before = watched.health.state();
   watched.health.observe(sample);
+  watched.directory.activity.set_usual_flush_time(watched.health.flush_latency());
   if (watched.health.state() != before) {
     watched.since = shard_.clock().wall();
     log_change(watched, before);
@@ -139,7 +161,7 @@ bool DiskMonitor::observe(Watched& watched, log::DiskSample sample) {
   if (watched.health.needs_probe() && !watched.probing.running()) {
     tasks_.spawn(probe(watched), watched.probing);
   }
-  return busy;
+  return busy || watched.probing.running();
 }
 
 void DiskMonitor::log_change(const Watched& watched, DiskState before) const {
@@ -182,11 +204,14 @@ Task<> DiskMonitor::measure_space(Watched& watched) {
                    .reserved = storage::reserved_space({}, space->total)};
 }
 
-/// The result is ignored: the disk records the duration, and the logs notice errors themselves.
+/// A failure is ignored, because the logs notice errors themselves.
 Task<> DiskMonitor::probe(Watched& watched) {
   if (tasks_.stopping()) co_return;
   const std::string path = probe_path(watched.directory);
-  (void)co_await runtime::write_file(disk_, path, Bytes(probe_size), runtime::Durability::synced);
+  const Instant began = shard_.clock().now();
+  const Result<> written =
+      co_await runtime::write_file(disk_, path, Bytes(probe_size), runtime::Durability::synced);
+  if (written) watched.probed = {.began = began, .ended = shard_.clock().now()};
   (void)co_await disk_.remove(path);
 }
 

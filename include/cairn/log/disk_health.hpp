@@ -4,12 +4,14 @@
 //
 //   failed   begins: the directory is offline. It never ends.
 //   stalled  begins: an operation has been pending for 3 s, plus 1 s for each 64 MiB that is not
-//                    flushed, 30 s at most.
+//                    flushed, 30 s at most; 8 s at most if no flush or probe completes. While
+//                    later probes are fast, only a file or a shard hangs, and 15 s are allowed.
 //            ends:   no operation has taken unusually long for a hold of 5 s.
 //   full     begins: a write was rejected for lack of space, or only the reserve is free.
 //            ends:   5 % of the disk (1 GiB at most) is free above the reserve for a hold of 5 s.
 //   slow     begins: for 10 s, the median flush has taken at least slow_flush_floor, and at least
-//                    slow_flush_factor times the peers' latency.
+//                    slow_flush_factor times the peers' latency; and the latest probe has taken
+//                    half the floor.
 //            ends:   it is below half the floor, or below twice the peers', for a hold of 15 s.
 //
 // A hold doubles, up to 16-fold, when its fault returns within 10 minutes. Invariant: time in which
@@ -33,6 +35,11 @@ struct DiskSpace {
   std::uint64_t reserved = 0;  // of the free bytes; clients' records cannot use them
 };
 
+/// A small write and flush that has succeeded, timed on a shard that does not serve clients.
+struct DiskProbe {
+  Instant began, ended;
+};
+
 struct DiskSample {
   Instant now;
   /// The sample is overdue, so the process may not have run since the previous one.
@@ -42,8 +49,9 @@ struct DiskSample {
   std::uint64_t unflushed_bytes = 0;
   std::optional<DiskSpace> space = {};                         // the latest; empty if unknown
   std::optional<std::chrono::milliseconds> peer_latency = {};  // empty if there are no peers
+  bool has_slow_peer = false;  // another broker publishes at least slow_flush_floor
   // These cover the time since the previous sample.
-  std::uint64_t written_bytes = 0;
+  std::optional<DiskProbe> probe = {};
   FlushTimes flushes = {};
   bool ran_out_of_space = false;
 };
@@ -76,7 +84,7 @@ class DiskHealth {
   DiskCondition condition() const { return {state(), published_}; }
   /// Whether the directory is stalled and has not responded normally since.
   bool is_hung() const { return state() == DiskState::stalled && published_ >= suspect_latency; }
-  /// Whether a fault can end only if a flush is made for the purpose.
+  /// Whether only a probe can confirm or end a fault, or give the peers a latency to compare with.
   bool needs_probe() const;
   /// The median of the recent flushes; zero if there were none.
   Duration flush_latency() const;
@@ -104,7 +112,6 @@ class DiskHealth {
 
   struct Interval {  // between two samples
     Duration end;
-    std::uint64_t written_bytes = 0;
     FlushTimes flushes;
   };
   struct Pause {
@@ -113,6 +120,11 @@ class DiskHealth {
   struct SlowPeriod {
     Duration since;
     std::int64_t flushes = 0;
+    Duration latest_probe{0};  // its duration
+  };
+  struct FastProbe {
+    Instant began;
+    Duration seen;
   };
   struct Deviation {  // of the median from the published latency
     Duration since;
@@ -120,6 +132,7 @@ class DiskHealth {
   };
 
   void advance(const DiskSample& sample);
+  void note_probe(const DiskProbe& probe);
   Duration age_of(Instant began, Instant now) const;
   FlushTimes recent_flushes(Duration span, std::int64_t least) const;
   std::optional<Duration> median() const;
@@ -134,10 +147,15 @@ class DiskHealth {
   Duration running_{0};  // the time since the first sample, without the pauses
   std::optional<Instant> sampled_at_;
   std::deque<Pause> pauses_;
-  std::deque<Interval> intervals_;  // those with writes or flushes
+  std::deque<Interval> intervals_;  // those with flushes
   Duration ignore_flushes_until_{-1};
   Duration last_flush_{0};
+  Duration last_completion_{0};  // of a probe or any flush, even an ignored one
+  Duration last_probe_{0};
+  std::optional<FastProbe> fast_probe_;  // the latest
   Duration pending_age_{0};
+  Duration unanswered_age_{0};  // the part of pending_age_ that no fast probe has disproved
+  bool has_slow_peer_ = false;
   Fault stalled_{std::chrono::seconds(5)};
   Fault full_{std::chrono::seconds(5)};
   Fault slow_{std::chrono::seconds(15)};

@@ -7,6 +7,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -39,7 +40,7 @@ class DiskActivity {
 
   struct Reading {
     std::optional<Instant> oldest_pending = {};
-    /// An upper bound: the kernel also writes back by itself, and files are closed unflushed.
+    /// An estimate: the kernel also writes back by itself, and files are closed unflushed.
     std::uint64_t unflushed_bytes = 0;
     // These cover the time since the previous reading.
     std::uint64_t written_bytes = 0;
@@ -60,15 +61,31 @@ class DiskActivity {
   void note_all_flushed(std::uint64_t written) { all_flushed_at_ = written; }
   void note_no_space() { no_space_.store(true, std::memory_order_relaxed); }
 
+  /// The directory is not responsive while an operation has been pending for this long.
+  Duration responsive_within() const { return responsive_within_.load(std::memory_order_relaxed); }
+  void set_usual_flush_time(Duration time);
+
   /// REQUIRES: only one thread calls it.
-  Reading take_reading();
+  Reading take_reading(Instant now);
 
  private:
+  static constexpr Duration least_response_time = std::chrono::milliseconds(50);
+
+  struct Writes {  // between two readings
+    Instant until;
+    std::uint64_t bytes = 0;
+  };
+
+  std::uint64_t recently_written(Instant now, std::uint64_t new_bytes);
+
   std::string path_;
   std::vector<Slot> slots_;
   std::atomic<std::uint64_t> all_flushed_at_ = 0;
   std::atomic<bool> no_space_ = false;
-  std::uint64_t written_at_reading_ = 0;
+  std::atomic<Duration> responsive_within_ = least_response_time;
+  // These belong to the reader.
+  std::uint64_t written_at_reading_ = 0, flushed_at_reading_ = 0, backlog_ = 0;
+  std::deque<Writes> recent_writes_;
 };
 
 }  // namespace cairn::runtime

@@ -21,9 +21,6 @@ enum class InlineOperations : std::uint8_t { while_responsive, never };
 
 class WatchedDisk : public Disk {
  public:
-  /// A directory is not responsive while one of its operations has been pending for this long.
-  static constexpr Duration responsive_within = std::chrono::milliseconds(50);
-
   /// Writes to the slot `slot` of each directory. All arguments outlive this.
   WatchedDisk(Disk& disk, Clock& clock, std::span<const std::unique_ptr<DiskActivity>> directories,
               std::size_t slot, InlineOperations inline_operations);

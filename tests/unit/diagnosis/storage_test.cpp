@@ -130,6 +130,37 @@ TEST_F(StorageCauses, stalled_disk_precedes_the_rejected_writes) {
   EXPECT_THAT(findings().at(1).cause, HasSubstr("broker 3 has a stalled disk"));
 }
 
+TEST_F(StorageCauses, stalled_disk_shows_the_pending_age_or_that_it_responds_again) {
+  disk(3).state = State::stalled;
+  disk(3).flush_ms = 4'000;
+  EXPECT_THAT(
+      expect(Code::disk_stalled, "does not complete").evidence,
+      ::testing::IsSupersetOf({HasSubstr("pending for at least 4"), HasSubstr("time out")}));
+  disk(3).flush_ms = 2;
+  const Finding finding = expect(Code::disk_stalled, "did not complete");
+  EXPECT_THAT(finding.evidence, Contains("the disk responds again"));
+  EXPECT_THAT(finding.evidence, ::testing::Not(Contains(HasSubstr("time out"))));
+}
+
+TEST_F(StorageCauses, stalled_disk_explains_another_directory_only_if_that_is_stalled_too) {
+  disk(3).state = State::stalled;
+  report(3).directories.push_back({.broker = BrokerId(3), .id = "other", .path = "/other"});
+  broker(3).directories[0].sizes = {{orders(1), 10}};
+  broker(3).directories.push_back({.path = "/other"});
+  partition(0).isr = ids({1, 2});
+  ASSERT_EQ(findings("partition", "orders-0").size(), 1U);
+  EXPECT_EQ(findings("partition", "orders-0")[0].code, Code::under_replicated);
+  report(3).directories[1].state = State::stalled;
+  expect(Code::disk_stalled, "kernel");
+}
+
+TEST_F(StorageCauses, a_broker_with_a_stalled_disk_may_have_been_stopped) {
+  exclude_broker_3();
+  fence(3);
+  publish_for_broker_3(State::stalled);
+  first("broker", "3", Code::disk_stalled, "start the broker if it is not running");
+}
+
 TEST_F(StorageCauses, the_slow_disk_of_a_stopped_broker_is_outdated) {
   exclude_broker_3();
   fence(3);

@@ -30,9 +30,17 @@ struct ModelDisk {
       }
       sample.oldest_pending = began;
     }
+    finish_probe(probe_time.value_or(flush));
     health.observe(sample);
+    if (!probe_began && health.needs_probe()) probe_began = sample.now;
     sample.after_pause = sample.ran_out_of_space = false;
     if (health.condition() != last) changes.push_back(last = health.condition());
+  }
+  void finish_probe(Duration time) {
+    sample.probe.reset();
+    if (!probe_began || *probe_began + time > sample.now) return;
+    sample.probe = {*probe_began, std::max(*probe_began + time, sample.now - tick)};
+    probe_began.reset();
   }
   void run(Duration time, Duration flush) {
     for (; time > 0ms; time -= tick) step(flush);
@@ -51,6 +59,8 @@ struct ModelDisk {
 
   DiskHealth health;
   DiskSample sample{.now = Instant(1h), .peer_latency = 0ms};
+  std::optional<Duration> probe_time;  // empty: as long as a flush
+  std::optional<Instant> probe_began;
   DiskCondition last;
   std::vector<DiskCondition> changes;
 };
@@ -121,19 +131,55 @@ TEST(DiskHealth, a_disk_whose_every_flush_stalls_does_not_flap) {
 TEST(DiskHealth, a_large_backlog_extends_the_stall_limit_to_thirty_seconds_at_most) {
   for (const auto& [backlog, limit] : {std::pair{640 * mib, 13s}, {100 * gib, 30s}}) {
     ModelDisk disk;
-    disk.sample.unflushed_bytes = disk.sample.written_bytes = backlog;
+    disk.sample.unflushed_bytes = backlog;
+    disk.probe_time = 2s;
     disk.step(fast);
     EXPECT_EQ(disk.until(DiskState::stalled, hung), limit);
   }
 }
 
-TEST(DiskHealth, bytes_that_the_kernel_has_written_back_are_no_backlog) {
+TEST(DiskHealth, a_disk_that_completes_nothing_stalls_after_eight_seconds_despite_a_backlog) {
   ModelDisk disk;
-  disk.sample.unflushed_bytes = disk.sample.written_bytes = 10 * gib;
+  disk.sample.unflushed_bytes = 100 * gib;
   disk.step(fast);
-  disk.sample.written_bytes = 0;
-  disk.run(40s, fast);
+  EXPECT_EQ(disk.until(DiskState::stalled, hung), 8s);
+  disk.run(1min, hung);
+  EXPECT_TRUE(disk.health.is_hung());
+}
+
+TEST(DiskHealth, a_blocked_shard_publishes_nothing_while_probes_are_fast) {
+  ModelDisk disk;
+  disk.probe_time = fast;
+  disk.run(10s, fast);
+  disk.run(14s, hung);
+  disk.run(10s, fast);
+  EXPECT_TRUE(disk.changes.empty());
+}
+
+TEST(DiskHealth, one_hung_operation_stalls_after_fifteen_seconds_despite_fast_probes) {
+  ModelDisk disk;
+  disk.probe_time = fast;
+  disk.step(fast);
+  EXPECT_EQ(disk.until(DiskState::stalled, hung), 15s);
+  disk.run(1min, hung);
+  EXPECT_TRUE(disk.health.is_hung());
+}
+
+TEST(DiskHealth, a_disk_stalls_three_seconds_after_its_last_fast_probe) {
+  ModelDisk disk;
+  disk.probe_time = fast;
+  disk.run(5s, hung);
+  disk.probe_time = hung;
   EXPECT_EQ(disk.until(DiskState::stalled, hung), 3s);
+}
+
+TEST(DiskHealth, slow_flushes_are_no_fault_while_probes_are_fast) {
+  ModelDisk disk;
+  disk.probe_time = 40ms;
+  disk.run(1min, 300ms);
+  EXPECT_TRUE(disk.was_always_healthy());
+  disk.probe_time = 60ms;
+  EXPECT_LE(disk.until(DiskState::slow, 300ms), 3s);
 }
 
 TEST(DiskHealth, a_pause_of_the_process_is_no_stall) {

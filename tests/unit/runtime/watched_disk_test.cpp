@@ -39,20 +39,43 @@ Task<> count_by_directory(testing::Seams& s) {
   EXPECT_TRUE(co_await replace_file(disk, s.directory + "/elsewhere", Bytes(40)));
   EXPECT_EQ(*co_await read_file(disk, s.directory + "/a/inner/f"), Bytes(30));
   for (std::size_t i = 0; i < all.size(); ++i) {
-    const DiskActivity::Reading reading = all[i]->take_reading();
+    const DiskActivity::Reading reading = all[i]->take_reading({});
     EXPECT_EQ(reading.written_bytes, 10 * (i + 1));
     EXPECT_EQ(reading.unflushed_bytes, i == 0 ? 10U : 0U);
     EXPECT_EQ(reading.flushes.count(), static_cast<std::int64_t>(i));
     EXPECT_FALSE(reading.oldest_pending);
-    EXPECT_EQ(all[i]->take_reading().flushes.count(), 0);
+    EXPECT_EQ(all[i]->take_reading({}).flushes.count(), 0);
   }
   const auto lock = *co_await disk.lock(s.directory + "/a/.lock");
   if (!lock->can_sync_all()) co_return;
   EXPECT_TRUE(co_await lock->sync_all());
-  EXPECT_EQ(all[0]->take_reading().unflushed_bytes, 0U);
+  EXPECT_EQ(all[0]->take_reading({}).unflushed_bytes, 0U);
 }
 TYPED_TEST(WatchedDisks, count_writes_and_flushes_for_the_directory_of_the_path) {
   TypeParam::run(count_by_directory);
+}
+
+TEST(DiskActivity, forgets_the_bytes_that_sync_all_has_flushed) {
+  DiskActivity activity("/data", 1);
+  activity.slot(0).note_written(1000);
+  activity.note_all_flushed(activity.written_bytes());
+  EXPECT_EQ(activity.take_reading({}).unflushed_bytes, 0U);
+  activity.slot(0).note_written(5000);
+  activity.slot(0).note_flushed(4990);
+  EXPECT_EQ(activity.take_reading({}).unflushed_bytes, 10U);
+}
+
+TEST(DiskActivity, forgets_the_bytes_that_the_kernel_has_written_back) {
+  DiskActivity activity("/data", 1);
+  activity.slot(0).note_written(1000);
+  EXPECT_EQ(activity.take_reading(Instant(1s)).unflushed_bytes, 1000U);
+  EXPECT_EQ(activity.take_reading(Instant(36s)).unflushed_bytes, 1000U);
+  EXPECT_EQ(activity.take_reading(Instant(37s)).unflushed_bytes, 0U);
+  activity.slot(0).note_written(5000);
+  activity.slot(0).note_flushed(5000);
+  EXPECT_EQ(activity.take_reading(Instant(38s)).unflushed_bytes, 0U);
+  activity.slot(0).note_flushed(1000);
+  EXPECT_EQ(activity.take_reading(Instant(39s)).unflushed_bytes, 0U);
 }
 
 Task<> open_pipe(Disk& disk, std::string path) {
@@ -70,7 +93,7 @@ Task<> hang_one_directory(testing::Seams& s) {
   TaskGroup group(s.shard.context());
   group.start(open_pipe(control, pipe));
   const Instant after = s.shard.clock().now();
-  co_await s.shard.clock().sleep_for(WatchedDisk::responsive_within);
+  co_await s.shard.clock().sleep_for(all[0]->responsive_within());
   for (int i = 0; i < 20; ++i) group.start(open_pipe(data, pipe));  // more than a pool's threads
   const Instant oldest = all[0]->oldest_pending().value_or(Instant());
   EXPECT_TRUE(before <= oldest && oldest <= after);
@@ -93,6 +116,9 @@ Task<> stat_of(Disk& disk, std::string path) { EXPECT_TRUE(co_await disk.stat(st
 Task<> run_inline(testing::Seams& s) {
   const Activities all = co_await three_directories(s);
   WatchedDisk data(s.disk, s.shard.clock(), all, 0, InlineOperations::while_responsive);
+  // Another shard's flush is pending for no longer than is usual on this disk.
+  all[0]->set_usual_flush_time(250ms);
+  all[0]->slot(1).set_oldest_pending(s.shard.clock().now() - 100ms);
   TaskGroup group(s.shard.context());
   group.start(stat_of(data, s.directory + "/a"));
   EXPECT_EQ(group.size(), 0U);
@@ -110,9 +136,9 @@ Task<> run_out_of_space(world::Process& process, DiskActivity::Reading& after_al
   EXPECT_TRUE(co_await disk.create_directory("/data"));
   const auto file = *co_await disk.open("/data/f", OpenMode::create);
   EXPECT_FALSE(co_await file->allocate(0, 1 << 20));
-  after_allocation = all[0]->take_reading();
+  after_allocation = all[0]->take_reading({});
   EXPECT_FALSE(co_await write_file(disk, "/data/g", Bytes(1 << 20), Durability::written));
-  after_write = all[0]->take_reading();
+  after_write = all[0]->take_reading({});
 }
 TEST(WatchedDisk, a_write_that_lacks_space_is_recorded_but_an_allocation_is_not) {
   world::World world(1);

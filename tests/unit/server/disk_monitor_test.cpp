@@ -74,6 +74,9 @@ class DiskMonitors : public ::testing::Test {
     other.fenced = false;
     other.features.emplace(metadata::disk_reports_feature.name, metadata::FeatureRange{0, 1});
     other.log_dirs = {DirectoryId{1, 3}};
+    other = metadata::with_reported_conditions(
+                other, metadata::condition_report(other, "", peer_conditions))
+                .value_or(other);
     next.brokers.set(peer, other);
     auto topic = std::make_shared<metadata::Topic>();
     topic->id = topic_id;
@@ -125,7 +128,7 @@ class DiskMonitors : public ::testing::Test {
   std::unique_ptr<runtime::Listener> listener;
   std::optional<DiskMonitor> monitor;
   std::shared_ptr<const metadata::Image> image;
-  metadata::DiskConditions conditions;
+  metadata::DiskConditions conditions, peer_conditions;
   log::DiskCondition metadata_disk;
   std::vector<std::vector<DirectoryId>> avoided;
   int reports = 0;
@@ -146,9 +149,11 @@ TEST_F(DiskMonitors, a_hung_directory_is_reported_and_avoided_until_probes_succe
   hang("/first");
   EXPECT_EQ(conditions, (metadata::DiskConditions{{first_id, {DiskState::stalled, 4s}}}));
   EXPECT_EQ(monitor->statuses()[0].state, DiskState::stalled);
+  EXPECT_GE(monitor->statuses()[0].flush_latency, 4s);
   EXPECT_EQ(monitor->statuses()[1].state, DiskState::healthy);
   machine.set_hang(world::Hang::none);
   world.run_for(1s);
+  EXPECT_LT(monitor->statuses()[0].flush_latency, log::suspect_latency);
   EXPECT_EQ(conditions, (metadata::DiskConditions{{first_id, {DiskState::stalled, 0s}}}));
   world.run_for(5s);
   EXPECT_TRUE(conditions.empty());
@@ -173,6 +178,31 @@ TEST_F(DiskMonitors, a_slow_directory_stays_slow_without_traffic_and_recovers_wi
   machine.faults().flush_delay = 0ms;
   world.run_for(20s);
   EXPECT_TRUE(conditions.empty());
+}
+
+TEST_F(DiskMonitors, a_blocked_shard_is_no_stall_for_fifteen_seconds) {
+  activities[0]->slot(0).set_oldest_pending(process.clock(0).now());
+  EXPECT_FALSE(world.run_until([this] { return !avoided.empty(); }, 14s));
+  EXPECT_TRUE(conditions.empty());
+  world.run_for(2s);
+  EXPECT_EQ(conditions[first_id].state, DiskState::stalled);
+}
+
+TEST_F(DiskMonitors, an_idle_directory_publishes_its_latency_while_a_peer_has_a_high_one) {
+  machine.faults().device = "/first";
+  machine.faults().flush_delay = 150ms;
+  peer_conditions = {{DirectoryId{1, 3}, {DiskState::healthy, 150ms}}};
+  set_leaders(self, self);
+  world.run_for(5s);
+  EXPECT_GE(conditions[first_id].latency, 150ms);
+  const std::uint64_t before = activities[0]->written_bytes();
+  world.run_for(60s);
+  EXPECT_LE(activities[0]->written_bytes() - before, 70U * 4096);
+  EXPECT_GE(conditions[first_id].latency, 150ms);
+  EXPECT_TRUE(avoided.empty());
+  EXPECT_GE(activities[0]->responsive_within(), 600ms);
+  EXPECT_EQ(activities[2]->responsive_within(), 50ms);
+  EXPECT_EQ(activities[2]->written_bytes(), 0U);
 }
 
 TEST_F(DiskMonitors, a_paused_process_reports_nothing) {
