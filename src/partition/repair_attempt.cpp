@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include <cairn/base/log.hpp>
+#include <cairn/log/names.hpp>
 #include <cairn/storage/log_verification.hpp>
 
 #include "replica_fetcher.hpp"
@@ -40,6 +42,42 @@ std::unexpected<Error> no_source() {
   return fail(ErrorCode::replica_not_available, "no other replica can serve the records");
 }
 
+/// The size of the leading batches that end at or below `end`.
+std::size_t size_below(BytesView batches, Offset end) {
+  std::size_t size = 0;
+  for (record::BatchIterator all(batches); const auto batch = all.next();) {
+    if (batch->next_offset() > end) break;
+    size = all.position();
+  }
+  return size;
+}
+
+/// The stored batch for `offset` at `position`, if only its leader epoch is in doubt. Else empty.
+Task<Result<Bytes>> read_if_only_epoch_differs(storage::PartitionLog& log,
+                                               storage::CorruptRange range, std::uint64_t position,
+                                               Offset offset) {
+  if (position + record::batch_header_size > range.to) co_return Bytes();
+  std::string path = log.files().path(log::file_name(range.segment, log::FileKind::segment));
+  CO_TRY(const auto file,
+         co_await log.environment().disk.open(std::move(path), runtime::OpenMode::read));
+  Bytes stored(record::batch_header_size);
+  CO_TRY(co_await file->read_at(position, stored));
+  const auto size = record::batch_size_from_front(stored);
+  if (!size || position + *size > range.to) co_return Bytes();
+  const auto header = record::BatchView::trusted(stored);
+  const Offset base = header.base_offset();
+  const bool is_in_place =
+      log.files().may_have_gaps() ? base >= offset && base < range.next : base == offset;
+  if (!is_in_place || header.leader_epoch() == no_epoch) co_return Bytes();
+  if (log.epochs().epoch_of(header.last_offset()).value_or(header.leader_epoch()) ==
+      header.leader_epoch())
+    co_return Bytes();
+  stored.resize(*size);
+  CO_TRY(co_await file->read_at(position, stored));
+  if (!record::BatchView::trusted(stored).crc_matches()) co_return Bytes();
+  co_return stored;
+}
+
 }  // namespace
 
 RepairAttempt::RepairAttempt(runtime::Shard& shard, runtime::Network& network,
@@ -69,6 +107,8 @@ RepairAttempt::RepairAttempt(runtime::Shard& shard, runtime::Network& network,
     source.peer = std::make_unique<transport::Peer>(shard, network,
                                                     runtime::Endpoint{at->host, at->port}, options);
   }
+  is_only_in_sync_ =
+      state->in_isr(config.node_id) && std::ranges::none_of(sources_, &Source::is_in_sync);
 }
 
 Task<> RepairAttempt::close() {
@@ -88,6 +128,7 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::repair(Offset offset) {
 
 Task<Result<RepairAttempt::Outcome>> RepairAttempt::patch(storage::CorruptRange range) {
   storage::PartitionLog::Patch patch(log_, range);
+  std::uint64_t position = range.from;  // of the batch at patch.next()
   while (!patch.is_ready()) {
     const Offset before = patch.next();
     bool can_rebuild = false;
@@ -95,10 +136,15 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::patch(storage::CorruptRange 
       const Result<Bytes> fetched = co_await fetch(source, std::max(before, log_.log_start()));
       if (!fetched) continue;
       const Result<> added = co_await patch.add(*fetched);
-      if (added) break;
+      if (added) {
+        position += size_below(*fetched, patch.next());
+        break;
+      }
       if (added.error().code == ErrorCode::invalid_record) can_rebuild |= source.is_in_sync;
     }
     if (patch.next() > before) continue;
+    CO_TRY(const bool is_accepted, co_await accept_epoch(range, position, before));
+    if (is_accepted) co_return NotCorrupt{};
     // Followers can never pass an uncommitted batch that only the leader had.
     const bool blocks_followers = partition_.leads() && before >= log_.high_watermark();
     if (can_rebuild || blocks_followers) co_return rebuild_from(range.first);
@@ -108,7 +154,48 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::patch(storage::CorruptRange 
   co_return Patched{patch.next()};
 }
 
-/// A topic that was compacted under an earlier cleanup policy has gaps on all its replicas.
+Task<> RepairAttempt::accept_without_sources(storage::CorruptRange range) {
+  (void)co_await accept_epoch(range, range.from, range.first);
+}
+
+/// The leader epoch cache cannot describe the decreasing epochs of old Kafka logs, and its file has
+/// no checksum. It is distrusted unless an in-sync replica may have other bytes for the batch.
+Task<Result<bool>> RepairAttempt::accept_epoch(storage::CorruptRange range, std::uint64_t position,
+                                               Offset offset) {
+  if (!is_only_in_sync_ && std::ranges::none_of(sources_, &Source::is_in_sync)) co_return false;
+  const Result<Bytes> stored = co_await read_if_only_epoch_differs(log_, range, position, offset);
+  if (!stored || stored->empty()) co_return false;
+  for (Source& source : sources_) {
+    if (!source.is_in_sync) continue;
+    const Result<Bytes> fetched = co_await fetch(source, std::max(offset, log_.log_start()));
+    const bool rejects = code_of(fetched) == ErrorCode::kafka_storage_error ||
+                         code_of(fetched) == ErrorCode::corrupt_message;
+    const bool is_identical = fetched && fetched->size() >= stored->size() &&
+                              std::equal(stored->begin(), stored->end(), fetched->begin());
+    if (!rejects && !is_identical) co_return false;
+  }
+  logging::warn("the leader epoch checkpoint contradicts the batches: partition={} offset={}",
+                partition_.id(), offset);
+  log_.damage().distrust_epochs();
+  log_.damage().note_patch();  // a check in progress has judged the batch by the cache
+  CO_TRY(co_await storage::verify_batches(log_, range.first, 1));
+  co_return true;
+}
+
+/// Whether the replica responds that its log does not reach into the gap.
+Task<bool> RepairAttempt::lacks_all_of(Source& source, storage::CorruptRange gap) {
+  // The first offset is also out of range for a log that starts inside the gap.
+  const Offset ends[] = {std::max(gap.first, log_.log_start()), gap.next - 1};
+  for (const Offset offset : ends) {
+    const Result<Bytes> fetched = co_await fetch(source, offset);
+    if (fetched ? !fetched->empty() : fetched.error().code != ErrorCode::offset_out_of_range)
+      co_return false;
+  }
+  co_return true;
+}
+
+/// A topic that was compacted under an earlier cleanup policy has gaps on all its replicas. A gap
+/// of the only in-sync replica is accepted too if no other has got past it: none ever could.
 Task<Result<RepairAttempt::Outcome>> RepairAttempt::compare_gap(storage::CorruptRange range) {
   const Offset offset = std::max(range.first, log_.log_start());
   bool is_shared = false, is_undecided = false;
@@ -123,7 +210,14 @@ Task<Result<RepairAttempt::Outcome>> RepairAttempt::compare_gap(storage::Corrupt
     is_undecided |= has_offset;
     is_shared |= !has_offset;
   }
-  if (is_undecided || !is_shared) co_return no_source();
+  if (is_undecided || (!is_shared && !is_only_in_sync_)) co_return no_source();
+  if (!is_shared) {
+    for (Source& source : sources_) {
+      if (!co_await lacks_all_of(source, range)) co_return no_source();
+    }
+    logging::error("no replica has offsets {} to {}, skipping them: partition={}", offset,
+                   range.next - 1, partition_.id());
+  }
   log_.damage().note_compacted();
   co_return NotCorrupt{};
 }
@@ -147,7 +241,9 @@ Task<Result<Bytes>> RepairAttempt::fetch(Source& source, Offset offset) {
   const auto& topics = answer->response.responses;
   if (topics.size() != 1 || topics[0].partitions.size() != 1) co_return no_source();
   const auto& served = topics[0].partitions[0];
-  if (served.error_code != ErrorCode::none || !served.records) co_return no_source();
+  if (served.error_code != ErrorCode::none)
+    co_return fail(served.error_code, "the other replica rejects the fetch");
+  if (!served.records) co_return Bytes();
   co_return to_bytes(served.records->view());
 }
 

@@ -19,7 +19,7 @@ class RepairAttempt {
   struct Patched {
     Offset next;  // a large range is patched in several steps
   };
-  /// The range is valid by now, or it is a gap that the other replicas have too.
+  /// The range is valid by now, or no other replica has anything better.
   struct NotCorrupt {};
   struct NeedsRebuild {
     Offset from;
@@ -32,6 +32,8 @@ class RepairAttempt {
 
   /// Repairs the range that holds `offset`.
   runtime::Task<Result<Outcome>> repair(Offset offset);
+  /// For an only replica: serves the range after all if only its leader epoch is in doubt.
+  runtime::Task<> accept_without_sources(storage::CorruptRange range);
   runtime::Task<> close();
 
  private:
@@ -42,6 +44,9 @@ class RepairAttempt {
 
   runtime::Task<Result<Outcome>> patch(storage::CorruptRange range);
   runtime::Task<Result<Outcome>> compare_gap(storage::CorruptRange range);
+  runtime::Task<bool> lacks_all_of(Source& source, storage::CorruptRange gap);
+  runtime::Task<Result<bool>> accept_epoch(storage::CorruptRange range, std::uint64_t position,
+                                           Offset offset);
   runtime::Task<Result<Bytes>> fetch(Source& source, Offset offset);
   NeedsRebuild rebuild_from(Offset offset) const;
 
@@ -49,7 +54,8 @@ class RepairAttempt {
   Partition& partition_;
   storage::PartitionLog& log_;
   std::int16_t version_;
-  std::vector<Source> sources_;  // the leader, the ISR, the others
+  bool is_only_in_sync_ = false;  // this replica is in sync, and no other
+  std::vector<Source> sources_;   // the leader, the ISR, the others
 };
 
 }  // namespace cairn::partition

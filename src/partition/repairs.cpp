@@ -3,6 +3,7 @@
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/log/names.hpp>
 #include <cairn/partition/repairs.hpp>
 
 #include "repair_attempt.hpp"
@@ -37,6 +38,34 @@ void record_repair_event(runtime::Shard& shard, const Partition& partition, cons
                 .topic = partition.id().topic,
                 .partition = partition.id().partition.value(),
                 .detail = std::move(detail)});
+}
+
+/// discard_from() checks the same, but only after the replica has left the ISR.
+Task<Result<>> check_room_to_rebuild(storage::PartitionLog& log, Offset from) {
+  runtime::Disk& disk = log.environment().disk;
+  std::uint64_t bytes = log.size();
+  if (const auto range = log.damage().range_at(from); range && from > log.log_start()) {
+    bytes -= std::min(bytes, range->from);
+    const std::vector<Offset> bases = log.segment_bases();
+    for (const Offset base : bases) {
+      if (base >= range->segment) break;
+      std::string path = log.files().path(log::file_name(base, log::FileKind::segment));
+      CO_TRY(const runtime::FileStatus status, co_await disk.stat(std::move(path)));
+      bytes -= std::min(bytes, status.size);
+    }
+  }
+  Result<> room = co_await log.health().check_room(disk, bytes);
+  if (!room)
+    room.error().detail =
+        ErrorDetail(fmt::format("a rebuild needs {} bytes of free space above the reserve", bytes));
+  co_return room;
+}
+
+/// Returns whether the log's corrupt ranges have changed meanwhile.
+Task<bool> accept_epochs_of_only_replica(RepairAttempt& attempt, const storage::LogDamage& damage) {
+  const std::vector<storage::CorruptRange> ranges(damage.ranges().begin(), damage.ranges().end());
+  for (const storage::CorruptRange& range : ranges) co_await attempt.accept_without_sources(range);
+  co_return !std::ranges::equal(ranges, damage.ranges());
 }
 
 }  // namespace
@@ -96,7 +125,9 @@ void Repairs::submit(std::shared_ptr<Partition> partition) {
   Corrupt& corrupt = (*replicas_)[partition->key()];
   corrupt.partition = partition;
   corrupt.submitted.set();
-  start_if_possible(corrupt);
+  if (corrupt.is_running || tasks_.stopping()) return;
+  corrupt.is_running = true;  // also without sources: see run()
+  tasks_.spawn(run(corrupt));
 }
 
 std::vector<TopicPartition> Repairs::corrupt_replicas() const {
@@ -131,7 +162,15 @@ Task<> Repairs::run(Corrupt& corrupt) {
   Duration backoff{0};
   while (!co_await runtime::cancelled()) {
     std::shared_ptr<Partition> partition = corrupt.partition.lock();
-    if (!needs_repair(partition) || !has_sources(*partition)) break;
+    if (!needs_repair(partition)) break;
+    if (!has_sources(*partition)) {
+      RepairAttempt attempt(shard_, network_, config_, *image_, *partition);
+      const bool has_changed =
+          co_await accept_epochs_of_only_replica(attempt, partition->log().damage());
+      co_await attempt.close();
+      if (has_changed || has_sources(*partition)) continue;
+      break;
+    }
     const Result<> repaired = co_await repair(partition);
     if (repaired || tasks_.stopping()) {
       backoff = Duration::zero();
@@ -153,6 +192,10 @@ Task<> Repairs::run(Corrupt& corrupt) {
 Task<Result<>> Repairs::repair(std::shared_ptr<Partition> partition) {
   CO_TRY(const std::optional<Offset> from, co_await patch_all(partition));
   if (!from) co_return Result<>();
+  // A leader leaves the ISR even without room, so that clients can read from another replica.
+  if (!partition->leads()) {
+    CO_TRY(co_await check_room_to_rebuild(partition->log(), *from));
+  }
   const std::uint64_t generation = partition->log().generation();
   CO_TRY(co_await rebuild_(partition, *from));
   if (generation == partition->log().generation()) {

@@ -6,12 +6,26 @@
 #include <cairn/base/log.hpp>
 #include <cairn/record/legacy.hpp>
 
+#include "log/segment.hpp"
+
 namespace cairn::storage {
 
 namespace {
 
 constexpr std::size_t copied_at_once = std::size_t{1} << 20;
 constexpr std::size_t most_unflushed = std::size_t{32} << 20;
+
+/// In the copy, missing offsets would look like compaction, and would never be repaired. Corrupt
+/// bytes need no such check: a read does not pass them.
+Result<> check_nothing_missing(const PartitionLog& log) {
+  for (const CorruptRange& range : log.damage().ranges()) {
+    const Segment& segment = *log.files().segments()[log.files().index_of(range.segment)];
+    if (!range.is_missing() || segment.damage.was_only_copy) continue;
+    return fail(ErrorCode::corrupt_message,
+                "records are missing from the log; move it again after its repair");
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -52,6 +66,7 @@ runtime::Task<Result<>> LogMove::copy_some() {
     if (slice.error().code == ErrorCode::offset_out_of_range) co_return Result<>();
     co_return std::unexpected(slice.error());
   }
+  CO_TRY(check_nothing_missing(*log_));
   if (slice->records.empty()) {
     if (from < log_->log_end()) {
       co_return fail(ErrorCode::corrupt_message, "a batch is missing from the log");

@@ -214,6 +214,9 @@ runtime::Task<> LogFiles::replace(Segments group, std::shared_ptr<Segment> clean
 /// Readers that hold an old segment see that it is deleted, and retry.
 void LogFiles::adopt(LogFiles& copy, std::string directory) {
   for (const auto& segment : segments_) segment->deleted = true;
+  for (const auto& segment : copy.segments_) {
+    segment->damage.was_only_copy = segments_.front()->damage.was_only_copy;
+  }
   close();
   std::swap(segments_, copy.segments_);
   snapshots_.adopt(copy.snapshots_);

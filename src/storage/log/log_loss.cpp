@@ -4,18 +4,19 @@
 // crash at any point each byte is still in the log or in a kept file.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include <cairn/base/log.hpp>
 
 #include "log_truncation.hpp"
 #include "recovery/loss_marker.hpp"
+#include "recovery/rebuild_marker.hpp"
 #include "recovery/set_aside.hpp"
 #include "segment_inspection.hpp"
 
 namespace cairn::storage {
 
 namespace {
-
-constexpr const char* saved_suffix = ".damaged";
 
 /// Where a truncation to `offset` cuts the segment.
 runtime::Task<Result<std::uint64_t>> cut_position(PartitionLog& log,
@@ -55,14 +56,71 @@ std::unexpected<Error> poison_unless_full(PartitionLog& log, const Error& error,
   return is_broken ? log.poison(error, what) : std::unexpected(error);
 }
 
+/// The discarded bytes stay on the disk while the replica fetches them again. REQUIRES: the
+/// writer's turn.
+runtime::Task<Result<>> check_room_to_discard(PartitionLog& log, Offset offset) {
+  std::uint64_t bytes = log.size();
+  if (offset > log.log_start()) {
+    const std::size_t index = log.files().index_of(offset);
+    for (std::size_t i = 0; i < index; ++i) bytes -= log.files().segments()[i]->size;
+    CO_TRY(const std::uint64_t position,
+           co_await cut_position(log, log.files().segments()[index], offset));
+    bytes -= std::min(bytes, position);
+  }
+  Result<> room = co_await log.health().check_room(log.environment().disk, bytes);
+  if (!room)
+    room.error().detail =
+        ErrorDetail(fmt::format("a rebuild needs {} bytes of free space above the reserve", bytes));
+  co_return room;
+}
+
+/// After an unclean election of this replica, the discarded files may be the only copy.
+runtime::Task<Result<>> save_unreplaced(PartitionLog& log, Offset loss) {
+  CO_TRY(const auto saved,
+         co_await save_discarded_files(log.environment().disk, log.files().directory()));
+  if (saved.empty()) co_return Result<>();
+  logging::error(
+      "a rebuild did not restore offsets {} to {}, saved the discarded records: partition={} "
+      "files={}",
+      log.log_end(), loss - 1, log.partition(), fmt::format("{}", fmt::join(saved, ",")));
+  co_return Result<>();
+}
+
+/// Runs `restart` under a rebuild marker, so that a crash leaves all segments or none.
+runtime::Task<Result<>> restart_atomically(PartitionLog& log, runtime::Task<Result<>> restart) {
+  runtime::Disk& disk = log.environment().disk;
+  const Offset start = log.log_start();
+  Result<> done = co_await write_rebuild_marker(disk, log.files().directory(), start);
+  if (done) done = co_await std::move(restart);
+  if (!log.healthy()) co_return done ? log.usable() : done;  // the next start completes it
+  const Result<> removed = co_await remove_rebuild_marker(disk, log.files().directory(), start);
+  if (!removed) co_return log.poison(removed.error(), "removing the rebuild marker");
+  co_return done;
+}
+
+/// Removes the files that a discard wrote before it ran out of space.
+runtime::Task<> undo_discard(PartitionLog& log, std::string copy, Offset loss) {
+  runtime::Disk& disk = log.environment().disk;
+  if (!copy.empty()) (void)co_await disk.remove(std::move(copy));
+  if (log.damage().loss() == loss) co_return;
+  (void)co_await disk.remove(log.files().path(loss_marker_name(loss)));
+}
+
+runtime::Task<Result<>> remove_loss_from_disk(PartitionLog& log) {
+  if (!log.on_disk()) co_return Result<>();
+  if (const Offset loss = *log.damage().loss(); log.log_end() < loss) {
+    CO_TRY(co_await save_unreplaced(log, loss));
+  }
+  co_return co_await remove_loss_files(log.environment().disk, log.files().directory());
+}
+
 }  // namespace
 
 runtime::Task<Result<>> PartitionLog::clear_loss() {
   const auto turn = co_await writer_.begin();
   CO_TRY(usable());
   if (!damage().loss()) co_return Result<>();
-  Result<> removed;
-  if (on_disk_) removed = co_await remove_loss_files(environment_.disk, files_.directory());
+  const Result<> removed = co_await remove_loss_from_disk(*this);
   if (!removed) co_return poison_unless_full(*this, removed.error(), "removing the loss marker");
   damage().set_loss(std::nullopt);
   co_return Result<>();
@@ -76,8 +134,9 @@ runtime::Task<Result<>> PartitionLog::discard_from(Offset offset) {
   const std::optional<Offset> earlier = damage().loss();
   const Offset loss = std::max(high_watermark_, earlier.value_or(high_watermark_));
   const bool restarts = offset <= log_start_;
-  Result<> done = co_await write_loss_marker(disk, files_.directory(), loss);
-  Result<std::string> copy = std::string();
+  Result<> done = co_await check_room_to_discard(*this, offset);
+  if (done) done = co_await write_loss_marker(disk, files_.directory(), loss);
+  Result<std::string> copy;
   if (done && !restarts) copy = co_await copy_tail_at(*this, offset, discarded_suffix);
   if (!copy) done = std::unexpected(copy.error());
   if (done) {
@@ -86,19 +145,16 @@ runtime::Task<Result<>> PartitionLog::discard_from(Offset offset) {
     const std::uint64_t generation = generation_;
     Truncation truncation(*this);
     runtime::Task<Result<>> cut = restarts ? truncation.fully(log_start_) : truncation.to(offset);
+    if (restarts) cut = restart_atomically(*this, std::move(cut));
     done = co_await std::move(cut);
     if (done) co_return done;
     // Once the truncation has begun, the marker and the copy must stay.
-    if (generation != generation_ && !healthy()) co_return done;
+    if ((restarts || generation != generation_) && !healthy()) co_return done;
     keep_segments_from(files_, 0, nullptr);
     damage().set_loss(earlier);
   }
-  if (!runtime::is_no_space(done.error())) {
-    co_return poison_unless_full(*this, done.error(), "discarding corrupt records");
-  }
-  if (copy && !copy->empty()) (void)co_await disk.remove(*copy);
-  if (earlier != loss) (void)co_await disk.remove(files_.path(loss_marker_name(loss)));
-  co_return done;
+  if (runtime::is_no_space(done.error())) co_await undo_discard(*this, copy.value_or(""), loss);
+  co_return poison_unless_full(*this, done.error(), "discarding corrupt records");
 }
 
 runtime::Task<Result<std::string>> PartitionLog::save_from(Offset offset) {

@@ -53,6 +53,8 @@ struct SegmentDamage {
   bool was_indexed = false;  // the indexes were rebuilt from corrupt bytes
   /// If set, a truncation renames the file to its name plus this suffix instead of deleting it.
   const char* kept_as = nullptr;
+  /// The partition had no other replica when the segment was loaded, so no repair can be awaited.
+  bool was_only_copy = false;
 };
 
 class Segment {

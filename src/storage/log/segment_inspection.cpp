@@ -181,7 +181,7 @@ bool SegmentInspection::is_in_place(const Stored& batch, const MaybeStored& succ
     return other && other->epoch == batch.epoch &&
            contradicts_epochs(log_, other->next - 1, other->epoch);
   };
-  if (!agrees(previous_) && !agrees(successor)) return false;
+  if (!segment_->damage.was_only_copy && !agrees(previous_) && !agrees(successor)) return false;
   logging::warn("the leader epoch checkpoint contradicts the batches: partition={} offset={}",
                 log_.partition(), batch.base);
   log_.damage().distrust_epochs();

@@ -5,7 +5,8 @@
 //   base offset   A batch is corrupt if it overlaps its predecessor, or if it follows a gap and
 //                 overlaps its successor. Any other gap inside a segment comes from compaction.
 //   leader epoch  A batch is corrupt if it contradicts the epoch cache, unless a neighbor
-//                 contradicts it in the same way. Then the cache is wrong.
+//                 contradicts it in the same way. Then the cache is wrong. An only copy
+//                 distrusts the cache at once; for other replicas, the repair decides.
 //
 // Owner: the checking task, in its frame. It runs beside the writer.
 #pragma once

@@ -12,6 +12,7 @@
 
 #include "log/segment_walk.hpp"
 #include "recovery/loss_marker.hpp"
+#include "recovery/rebuild_marker.hpp"
 #include "recovery/set_aside.hpp"
 #include "verify_segment.hpp"
 
@@ -130,6 +131,8 @@ void PartitionCheck::sort_names() {
       } else if (parse_loss_marker(name)) {
         say(name, Severity::note,
             "records may be missing: the replica must catch up with a leader");
+      } else if (parse_rebuild_marker(name)) {
+        say(name, Severity::note, "a rebuild was interrupted: the next start empties the log");
       } else if (is_discarded_file(name)) {
         say(name, Severity::note, "is kept until the replica has been rebuilt");
       } else if (!known) {

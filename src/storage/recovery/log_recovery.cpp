@@ -10,6 +10,7 @@
 #include "cleaner/cleaner_recovery.hpp"
 #include "log/log_truncation.hpp"
 #include "log/segment_walk.hpp"
+#include "rebuild_marker.hpp"
 #include "recovery_checks.hpp"
 
 namespace cairn::storage {
@@ -60,6 +61,7 @@ LogRecovery::LogRecovery(Environment& environment, OpenLog request)
 runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_directory());
   CO_TRY(co_await read_partition_metadata());
+  CO_TRY(co_await finish_discard(environment_.disk, files_.directory(), names_));
   read_loss_marker(names_, files_.damage());
   CO_TRY(co_await read_segments());
   CO_TRY(co_await read_epochs());
@@ -261,6 +263,8 @@ runtime::Task<Result<>> LogRecovery::read_segments() {
       segment->jitter_ms = log::roll_jitter(request_.options->roll, environment_.random());
       segment->entry_synced = request_.clean_shutdown;
       segment->rolled = true;
+      segment->damage.was_only_copy =
+          request_.only_copy && request_.partition.topic != log::metadata_topic_name;
       segment->has_transaction_index = has_file(file->offset, FileKind::transaction_index);
       files_.add(std::move(segment));
     }

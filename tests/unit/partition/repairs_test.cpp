@@ -25,6 +25,10 @@ struct OtherReplica {
     auto& served = response.responses.emplace_back().partitions.emplace_back();
     if (corrupt.contains(number)) {
       served.error_code = ErrorCode::kafka_storage_error;
+    } else if (number > end) {
+      served.error_code = ErrorCode::offset_out_of_range;
+    } else if (number == end) {
+      served.records.emplace();
     } else {
       served.records = protocol::Records::owning(CorruptibleLog::batch(number, fill));
     }
@@ -78,6 +82,7 @@ struct OtherReplica {
   }
 
   std::set<int> corrupt, missing;  // numbers of batches
+  int end = 12;                    // the number of batches in its log
   char fill = 'v';
   int fetches = 0;
 };
@@ -127,7 +132,8 @@ class RepairsTest : public ::testing::Test, protected OtherReplicas, protected C
     }
     metadata::Partition state;
     state.replicas = state.isr = std::move(replicas);
-    state.leader = BrokerId(2);
+    if (is_only_in_sync) state.isr = {BrokerId(1)};
+    state.leader = BrokerId(is_only_in_sync ? 1 : 2);
     auto topic = std::make_shared<metadata::Topic>();
     topic->partitions.set(PartitionIndex(0), state);
     image->topics.set(partition->topic_id(), topic);
@@ -151,6 +157,7 @@ class RepairsTest : public ::testing::Test, protected OtherReplicas, protected C
   std::shared_ptr<Partition> partition;
   std::unique_ptr<Repairs> repairs;
   std::vector<Offset> rebuilt_from;
+  bool is_only_in_sync = false;  // broker 1 leads, and the ISR has no other
 };
 
 TEST_F(RepairsTest, patches_from_replicas_that_have_other_corrupt_batches) {
@@ -211,6 +218,76 @@ TEST_F(RepairsTest, accepts_a_gap_that_all_replicas_have) {
   scrub_and_wait();
   EXPECT_TRUE(rebuilt_from.empty());
   EXPECT_TRUE(scrub().empty());
+}
+
+TEST_F(RepairsTest, the_only_in_sync_replica_accepts_a_gap_once_no_other_can_have_it) {
+  fill();
+  shorten_first_segment();
+  is_only_in_sync = true;
+  start();
+  leader.end = 3;
+  follower.corrupt = {3};
+  scrub_and_wait();
+  EXPECT_EQ(log().damage().first_corrupt(), Offset(6));
+  follower.corrupt.clear();
+  follower.end = 1;
+  stage.world().run_for(30s);
+  EXPECT_TRUE(scrub().empty());
+  EXPECT_TRUE(rebuilt_from.empty());
+}
+
+TEST_F(RepairsTest, keeps_a_gap_while_an_in_sync_replica_ends_before_it) {
+  fill();
+  shorten_first_segment();
+  start();
+  leader.end = follower.end = 3;
+  scrub_and_wait();
+  EXPECT_EQ(log().damage().first_corrupt(), Offset(6));
+}
+
+TEST_F(RepairsTest, does_not_leave_the_isr_without_room_for_the_rebuild) {
+  fill();
+  shorten_first_segment();
+  start();
+  stage.machine().faults().space = stage.machine().used() + 7 * batch_size();
+  scrub_and_wait();
+  EXPECT_TRUE(rebuilt_from.empty());
+  EXPECT_GT(counted("failed"), 0);
+  stage.machine().faults() = {};
+  stage.world().run_for(30s);
+  EXPECT_EQ(rebuilt_from, std::vector{Offset(6)});
+}
+
+TEST_F(RepairsTest, distrusts_the_epochs_if_the_others_reject_the_batch_or_have_the_same) {
+  fill();
+  shift_epoch_checkpoint();
+  start();
+  leader.corrupt = {6};
+  scrub_and_wait();
+  EXPECT_EQ(metric("cairn_log_corrupt_batches_total"), 1);
+  EXPECT_EQ(metric("cairn_log_corrupt_replicas"), 0);
+  EXPECT_TRUE(rebuilt_from.empty());
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
+TEST_F(RepairsTest, an_only_replica_distrusts_the_epochs) {
+  fill();
+  shift_epoch_checkpoint();
+  is_only_in_sync = true;
+  start({BrokerId(1)});
+  scrub_and_wait();
+  EXPECT_EQ(metric("cairn_log_corrupt_replicas"), 0);
+  EXPECT_EQ(served(), batches(0, 12));
+}
+
+TEST_F(RepairsTest, patches_a_corrupt_epoch_while_another_replica_has_the_right_one) {
+  fill();
+  start();
+  leader.corrupt = {2};
+  flip(2, record::layout::leader_epoch + 2);
+  scrub_and_wait();
+  EXPECT_EQ(served(), batches(0, 12));
+  EXPECT_FALSE(log().damage().distrusts_epochs());
 }
 
 TEST_F(RepairsTest, an_only_replica_is_repaired_once_it_has_others) {

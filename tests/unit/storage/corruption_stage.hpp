@@ -51,12 +51,22 @@ class CorruptibleLog {
     stage.machine().flip_bit(file_of(number), position, bit);
   }
   /// Removes the last batch of the first segment, as between two clean starts.
-  void shorten_first_segment() {
+  void shorten_first_segment() { restart_with(file_of(0), batches(0, 3)); }
+  /// The checkpoint begins epoch 4 one batch late, so that it contradicts batch 6 alone.
+  void shift_epoch_checkpoint() {
+    restart_with("/data/topic-0/leader-epoch-checkpoint", to_bytes("0\n2\n2 0\n4 14\n"));
+  }
+  void restart_with(const std::string& path, Bytes content) {
     ASSERT_TRUE(stage.run(log().close()));
     stage.kill();
-    stage.machine().damage(file_of(0), batches(0, 3));
+    stage.machine().damage(path, std::move(content));
     stage.boot();
-    ASSERT_TRUE(stage.open(Offset(24), Offset(0), true));
+    OpenLog request = stage.request();
+    request.recovery_point = Offset(24);
+    request.clean_shutdown = true;
+    request.only_copy = is_only_copy;
+    stage.log() =
+        stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value();
     log().set_high_watermark(log().log_end());
   }
   std::vector<CorruptRange> scrub() {
@@ -78,6 +88,7 @@ class CorruptibleLog {
   }
 
   Stage stage;
+  bool is_only_copy = false;  // at the next restart_with()
 };
 
 }  // namespace cairn::storage::testing

@@ -4,6 +4,7 @@
 
 #include "cleaner_stage.hpp"
 #include "corruption_stage.hpp"
+#include "src/storage/directories/log_move.hpp"
 
 namespace cairn::storage::testing::corruption_test {
 
@@ -16,6 +17,17 @@ class CorruptionTest : public ::testing::Test, protected CorruptibleLog {
     TRY(stage.run(patch.add(fetched)));
     EXPECT_TRUE(patch.is_complete());
     return stage.run(patch.apply());
+  }
+  Result<> move_log() {
+    OpenLog request = stage.request();
+    request.directory += "-copy";
+    LogMove move(
+        stage.log(),
+        stage.run(PartitionLog::open(stage.environment(), stage.health(), request)).value());
+    IoThrottle throttle(stage.process().clock(), 1e9);
+    TRY(stage.run(move.catch_up(throttle)));
+    const auto nothing = []() -> runtime::Task<Result<>> { co_return Result<>(); };
+    return stage.run(move.take_over({.live = "/data/moved-0", .deleted = "/data/old-0"}, nothing));
   }
 };
 
@@ -118,6 +130,33 @@ TEST_F(CorruptionTest, a_wrong_epoch_checkpoint_does_not_make_valid_batches_corr
   ASSERT_TRUE(stage.open(Offset(24), Offset(0), true));
   EXPECT_EQ(served(), batches(0, 12));
   EXPECT_TRUE(scrub().empty());
+}
+
+TEST_F(CorruptionTest, an_only_copy_serves_a_batch_that_contradicts_only_the_epoch_checkpoint) {
+  fill();
+  is_only_copy = true;
+  shift_epoch_checkpoint();
+  EXPECT_EQ(served(), batches(0, 12));
+  EXPECT_TRUE(scrub().empty());
+}
+
+TEST_F(CorruptionTest, a_replica_with_missing_offsets_is_not_moved) {
+  fill();
+  shorten_first_segment();
+  EXPECT_EQ(code_of(move_log()), ErrorCode::corrupt_message);
+  EXPECT_EQ(log().directory(), "/data/topic-0");
+  EXPECT_EQ(log().damage().first_corrupt(), Offset(6));
+}
+
+TEST_F(CorruptionTest, an_only_copy_is_moved_without_its_missing_offsets) {
+  fill();
+  is_only_copy = true;
+  shorten_first_segment();
+  ASSERT_TRUE(move_log());
+  EXPECT_EQ(log().directory(), "/data/moved-0");
+  Bytes expected = batches(0, 3);
+  append(expected, batches(4, 12));
+  EXPECT_EQ(served(), expected);
 }
 
 TEST_F(CorruptionTest, a_patch_renews_indexes_that_were_rebuilt_from_corrupt_bytes) {

@@ -126,9 +126,67 @@ TEST_F(LossMarkerTest, discarded_bytes_are_kept_until_the_loss_is_cleared) {
   EXPECT_EQ(served(), batches(0, 5));
   EXPECT_EQ(content(tail), to_bytes(BytesView(corrupt).subspan(batch_size())));
   EXPECT_EQ(content(file_of(8) + ".discarded"), batches(8, 12));
+  const Bytes rest = batches(5, 12);
+  ASSERT_TRUE(stage.run(log().append_as_follower(rest)));
   ASSERT_TRUE(stage.run(log().clear_loss()));
   EXPECT_FALSE(content(tail));
   EXPECT_FALSE(content(file_of(8) + ".discarded"));
+  EXPECT_FALSE(content(file_of(8) + ".damaged"));
+}
+
+TEST_F(LossMarkerTest, discarded_bytes_that_were_not_fetched_again_are_saved) {
+  fill();
+  ASSERT_TRUE(stage.run(log().discard_from(Offset(10))));
+  ASSERT_TRUE(stage.run(log().clear_loss()));
+  restart(checkpointed(0));
+  EXPECT_EQ(log().damage().loss(), std::nullopt);
+  EXPECT_EQ(content(fmt::format("{}.damaged-at-{}", file_of(5), batch_size())), batches(5, 8));
+  EXPECT_EQ(content(file_of(8) + ".damaged"), batches(8, 12));
+  EXPECT_FALSE(content(file_of(8) + ".discarded"));
+}
+
+TEST(WholeRebuild, a_power_loss_at_any_step_leaves_all_records_or_none) {
+  int resumed = 0;
+  bool is_finished = false;
+  for (int steps = 0; !is_finished; ++steps) {
+    SCOPED_TRACE(steps);
+    CorruptibleLog replica;
+    Stage& stage = replica.stage;
+    stage.options.cleaning.compact = true;
+    replica.fill();
+    const auto done = stage.start(replica.log().discard_from(Offset(0)));
+    int taken = 0;
+    stage.world().run_until([&] { return done->has_value() || taken++ >= steps; });
+    is_finished = done->has_value();
+    stage.crash();
+    const bool was_begun = stage.exists("00000000000000000000.rebuild");
+    resumed += was_begun ? 1 : 0;
+    stage.boot();
+    ASSERT_TRUE(stage.open());
+    ASSERT_FALSE(stage.exists("00000000000000000000.rebuild"));
+    if (!was_begun && !is_finished && replica.log().log_end() > Offset(0)) {
+      ASSERT_EQ(replica.served(), CorruptibleLog::batches(0, 12));
+      continue;
+    }
+    ASSERT_EQ(replica.log().log_end(), Offset(0));
+    ASSERT_EQ(replica.log().damage().loss(), Offset(24));
+    ASSERT_EQ(stage.machine().content(CorruptibleLog::file_of(0) + ".discarded"),
+              CorruptibleLog::batches(0, 4));
+  }
+  EXPECT_GT(resumed, 0);
+}
+
+TEST_F(LossMarkerTest, a_discard_needs_room_to_fetch_all_discarded_bytes_again) {
+  fill();
+  stage.machine().faults().space = stage.machine().used() + 5 * batch_size();
+  for (const int first : {0, 5}) {
+    const auto discarded = stage.run(log().discard_from(Offset(2 * first)));
+    ASSERT_TRUE(!discarded && runtime::is_no_space(discarded.error()));
+    const std::string needed = fmt::format("{} bytes", batches(first, 12).size());
+    EXPECT_TRUE(std::string_view(discarded.error().message()).contains(needed));
+    EXPECT_FALSE(stage.exists("00000000000000000024.loss"));
+    EXPECT_EQ(served(), batches(0, 12));
+  }
 }
 
 TEST_F(LossMarkerTest, discarding_everything_restarts_the_log_at_its_start) {
