@@ -109,9 +109,10 @@ Task<Result<>> Controller::report_logs(std::vector<metadata::LogReport> reports)
     CO_TRY(const auto reply, co_await peer->ask(std::move(request), std::nullopt, deadline));
     error = reply.response.error_code;
   }
-  // Kafka and earlier releases reject the request with other errors, and elect without reports.
-  if (error != ErrorCode::not_controller) co_return Result<>();
-  co_return fail(ErrorCode::not_controller, "the active controller has changed");
+  if (error == ErrorCode::none) co_return Result<>();
+  if (error == ErrorCode::not_controller)
+    co_return fail(error, "the active controller has changed");
+  co_return fail(ErrorCode::unsupported_version, "the active controller accepts no log reports");
 }
 
 Task<Result<protocol::EnvelopeResponse>> Controller::forward(protocol::EnvelopeRequest request,

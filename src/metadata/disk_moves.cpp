@@ -8,8 +8,7 @@
 namespace cairn::metadata {
 
 void DiskMoves::start(const Image& image, Offset last_offset) {
-  last_move_.clear();
-  displaced_.clear();
+  *this = {};
   for (const auto& [id, broker] : image.brokers) {
     if (has_unhealthy_disk(broker)) displaced_.insert(id);
     if (has_stalled_disk(disk_conditions(broker))) last_move_[id] = last_offset;
@@ -33,7 +32,11 @@ Decision<protocol::BrokerRegistrationResponse> DiskMoves::decide_report(
     decision.records.push_back(to_record(*amended, image.metadata_version()));
     after.brokers.set(id, *std::move(amended));
   }
-  if (moving == Moving::postponed || !has_unhealthy_disk(*after.broker(id))) return decision;
+  if (!has_unhealthy_disk(*after.broker(id))) {
+    examined_for_moves_.erase(id);
+    return decision;
+  }
+  if (moving == Moving::postponed || !is_new(examined_for_moves_, id, after)) return decision;
   std::vector<Record> moves = leave_unhealthy_disks(after, context.server, id);
   if (moves.empty()) return decision;
   std::ranges::move(moves, std::back_inserter(decision.records));
@@ -53,9 +56,19 @@ std::vector<Record> DiskMoves::restore(const Image& image, const config::ServerC
                                        BrokerId id) {
   if (!displaced_.contains(id) || !server.controller.auto_leader_rebalance) return {};
   if (!image.is_active(id) || !has_healthy_disk(*image.broker(id))) return {};
+  if (!is_new(examined_for_return_, id, image)) return {};
   RestoredLeaders restored = restore_leaders(image, server, id);
-  if (restored.complete && !has_unhealthy_disk(*image.broker(id))) displaced_.erase(id);
+  if (restored.complete && !has_unhealthy_disk(*image.broker(id))) {
+    displaced_.erase(id);
+    examined_for_return_.erase(id);
+  }
   return std::move(restored.records);
+}
+
+bool DiskMoves::is_new(Examined& examined, BrokerId id, const Image& image) {
+  const Image before = std::exchange(examined[id], image);
+  return !before.topics.same_as(image.topics) || !before.brokers.same_as(image.brokers) ||
+         !before.configs.same_as(image.configs);
 }
 
 }  // namespace cairn::metadata

@@ -38,11 +38,12 @@ const ReportedLog* best_of(std::span<const ReportedLog> logs, Filter filter) {
 
 /// The offset up to which records are known to be committed. A replica that is neither eligible nor
 /// ahead may remember a high watermark from before an unclean election.
-Offset known_committed(std::span<const ReportedLog> logs, const ReportedLog& best_eligible) {
+Offset known_committed(std::span<const ReportedLog> logs) {
+  const ReportedLog* best = best_of(logs, std::mem_fn(&ReportedLog::is_eligible));
   Offset committed(0);
-  if (MUTANT("D2")) return committed;
+  if (best == nullptr || MUTANT("D2")) return committed;
   for (const ReportedLog& one : logs) {
-    if (one.is_eligible || compare_logs(one.log, best_eligible.log) > 0) {
+    if (one.is_eligible || compare_logs(one.log, best->log) > 0) {
       committed = std::max(committed, one.log.high_watermark);
     }
   }
@@ -50,27 +51,22 @@ Offset known_committed(std::span<const ReportedLog> logs, const ReportedLog& bes
 }
 
 /// The eligible replica that has all committed records by the evidence; null if there is none yet.
-const ReportedLog* find_complete(const LogComparison& comparison) {
+const ReportedLog* find_complete(const LogComparison& comparison, Offset committed) {
   const std::span<const ReportedLog> logs = comparison.logs;
-  const ReportedLog* best = best_of(logs, std::mem_fn(&ReportedLog::is_eligible));
-  if (best == nullptr) return nullptr;
-  const Offset committed = known_committed(logs, *best);
+  const auto is_intact = [committed](const ReportedLog& one) {
+    return one.is_eligible && one.log.evidence != LogEvidence::loss && one.log.log_end >= committed;
+  };
   const ReportedLog* proven = best_of(logs, [&](const ReportedLog& one) {
     // An emptied partition directory may look like a log that never had records.
     const bool is_plausible = one.log.log_end > Offset(0) || !comparison.awaits_reports;
-    const bool is_proven = one.log.evidence == LogEvidence::proven ||
-                           (one.log.evidence == LogEvidence::unproven && MUTANT("D1"));
-    return one.is_eligible && one.is_active && is_proven && is_plausible &&
-           one.log.log_end >= committed;
+    const bool is_proven = one.log.evidence == LogEvidence::proven || MUTANT("D1");
+    return is_intact(one) && one.is_active && is_proven && is_plausible;
   });
   if (proven != nullptr) return proven;
-  const bool one_is_intact = std::ranges::any_of(logs, [](const ReportedLog& one) {
-    return one.is_eligible && one.log.evidence != LogEvidence::loss;
-  });
-  if (!one_is_intact || best->log.log_end < committed) return nullptr;
+  // A replica that reports a loss, or whose directory is offline, is the one wrong disk.
   const bool is_confirmed = std::ranges::count_if(logs, &ReportedLog::is_eligible) >= 2;
-  const bool is_alone = comparison.eligible == 1 && !comparison.awaits_reports;
-  return is_confirmed || is_alone ? best : nullptr;
+  const bool is_alone = comparison.eligible - comparison.offline == 1 && !comparison.awaits_reports;
+  return is_confirmed || is_alone ? best_of(logs, is_intact) : nullptr;
 }
 
 }  // namespace
@@ -80,7 +76,8 @@ const ReportedLog* most_complete_of(std::span<const ReportedLog> logs) {
 }
 
 std::optional<ChosenLeader> choose_leader(const LogComparison& comparison) {
-  const ReportedLog* complete = find_complete(comparison);
+  const Offset committed = known_committed(comparison.logs);
+  const ReportedLog* complete = find_complete(comparison, committed);
   const ReportedLog* chosen = complete;
   if (chosen == nullptr) {
     const auto reported = std::ranges::count_if(comparison.logs, &ReportedLog::is_eligible);
@@ -88,7 +85,9 @@ std::optional<ChosenLeader> choose_leader(const LogComparison& comparison) {
     if (comparison.awaits_reports || !(all_reported || comparison.allows_unclean)) {
       return std::nullopt;
     }
-    chosen = most_complete_of(comparison.logs);
+    chosen = best_of(comparison.logs,
+                     [committed](const ReportedLog& one) { return one.log.log_end >= committed; });
+    if (chosen == nullptr) chosen = most_complete_of(comparison.logs);
   }
   if (chosen == nullptr || !chosen->is_active) return std::nullopt;
   return ChosenLeader{.broker = chosen->broker, .is_unclean = complete == nullptr};

@@ -21,6 +21,7 @@ struct ReportedLog {
 struct LogComparison {
   std::span<const ReportedLog> logs;  // in the order of the replicas
   std::size_t eligible = 0;           // replicas, whether they have reported or not
+  std::size_t offline = 0;            // eligible replicas whose broker lacks their directory
   bool awaits_reports = false;        // a running replica has not reported yet
   bool allows_unclean = false;
 };

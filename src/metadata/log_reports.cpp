@@ -49,14 +49,18 @@ PartitionChange change_among_active(const Image& image, const config::ServerConf
 }
 
 /// The replica loses leadership if another is in sync, and leaves the ISR if enough others are.
-/// The new leader epoch voids any proposal in flight that would add it again.
+/// The new leader epoch voids any proposal in flight that would add it again. A leader that alone
+/// is in sync resigns, so that its log is compared with those of the ELR.
 std::optional<Record> remove_damaged(const Image& image, const config::ServerConfig& server,
                                      const Topic& topic, PartitionIndex index, BrokerId replica) {
   const Partition& partition = *topic.partition(index);
   const std::vector<BrokerId> others = without(partition.isr, {replica});
-  if (others.empty()) return std::nullopt;
   PartitionChange change = change_among_active(image, server, topic, index);
-  if (others.size() >= required_in_sync(partition, effective_min_isr(image, topic, server))) {
+  if (others.empty()) {
+    const auto is_active = [&image](BrokerId id) { return image.is_active(id); };
+    if (std::ranges::any_of(partition.elr, is_active)) change.set_target_isr({});
+  } else if (others.size() >=
+             required_in_sync(partition, effective_min_isr(image, topic, server))) {
     change.set_target_isr(others).set_new_leader_epoch();
   } else if (partition.leader == replica) {
     change.set_leader(others.front());
@@ -202,15 +206,23 @@ std::optional<Record> LogReports::elect_one(const Image& image, const Heartbeats
   std::vector<ReportedLog> logs;
   for (const BrokerId id : partition->replicas) {
     const Broker* broker = image.broker(id);
-    if (broker == nullptr || !broker->has_directory(partition->directory_of(id))) continue;
-    if (!heartbeats.lives(id, broker->epoch, context.now)) continue;
-    if (!broker->active() && !may_wait) continue;
-    const auto stored = reports.by_broker.find(id);
-    if (stored != reports.by_broker.end() && stored->second.broker_epoch == broker->epoch) {
-      logs.push_back(describe_log(image, *partition, id, stored->second.log));
-    } else if (may_wait && reports_disks(image, id)) {
-      comparison.awaits_reports = true;
+    if (broker == nullptr) continue;
+    const bool is_eligible = contains(eligible_replicas(*partition), id);
+    if (!broker->has_directory(partition->directory_of(id))) {
+      if (is_eligible) ++comparison.offline;
+      continue;
     }
+    const bool is_running =
+        heartbeats.lives(id, broker->epoch, context.now) && (broker->active() || may_wait);
+    const auto stored = reports.by_broker.find(id);
+    if (is_running && stored != reports.by_broker.end() &&
+        stored->second.broker_epoch == broker->epoch) {
+      logs.push_back(describe_log(image, *partition, id, stored->second.log));
+      continue;
+    }
+    if (is_running && may_wait && reports_disks(image, id)) comparison.awaits_reports = true;
+    // Its log may still be loading, and it would lose records to a leader that is out of sync.
+    if (is_eligible && broker->active()) comparison.allows_unclean = false;
   }
   comparison.logs = logs;
   const std::optional<ChosenLeader> chosen = choose_leader(comparison);

@@ -72,7 +72,8 @@ Task<bool> LogReporter::send_due() {
   sending_ = true;
   const Result<> sent = co_await controller_.report_logs(reports);
   sending_ = false;
-  if (sent) co_return true;
+  // Kafka and earlier releases elect without reports.
+  if (sent || sent.error().code == ErrorCode::unsupported_version) co_return true;
   for (const metadata::LogReport& report : reports) {
     const replication::ReplicaKey key{report.topic, report.partition};
     if (partitions_.contains(key)) due_.insert(key);

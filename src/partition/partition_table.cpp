@@ -257,7 +257,6 @@ Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
                    partition->id(), state.leader_epoch, to_string(leads.error().code),
                    leads.error().why);
     resign(partition);
-    if (partition->is_ahead_of_metadata() && !stopping_) tasks_.spawn(reject_leadership(partition));
     co_return;
   }
   if (!new_epoch) co_return;

@@ -24,6 +24,19 @@ HistoryEvent replica_event(const Partition& partition, BrokerId self, const char
           .detail = std::move(detail)};
 }
 
+/// Either the metadata was restored from an older copy, or this replica's epochs are corrupt.
+HistoryEvent explain_rejected_leadership(const Partition& partition, BrokerId self) {
+  const log::EpochEntry latest = partition.log().epochs().entries().back();
+  std::string detail =
+      fmt::format("the metadata has leader epoch {}, but the log has records of epoch {}",
+                  partition.leader_epoch(), latest.epoch);
+  logging::error(
+      "partition {} is not served: {}. If the metadata log was restored from a backup, stop the "
+      "node and run `cairn log rescue`",
+      partition.id(), detail);
+  return replica_event(partition, self, event_code::epoch_behind_log, std::move(detail));
+}
+
 }  // namespace
 
 bool PartitionTable::started_clean() const {
@@ -48,12 +61,15 @@ void PartitionTable::admit(const std::shared_ptr<Partition>& partition) {
 Task<> PartitionTable::note_evidence(std::shared_ptr<Partition> partition,
                                      const metadata::Partition& state) {
   if (!replication_) co_return;
-  if (state.leader == no_broker) {
+  const BrokerId self = static_config_.node_id;
+  // The report of a leader that cannot lead asks the controller for another one.
+  const bool cannot_lead = state.leader == self && partition->is_ahead_of_metadata();
+  if (cannot_lead) shard_.record(explain_rejected_leadership(*partition, self));
+  if (state.leader == no_broker || cannot_lead) {
     if (state.replicas.size() > 1) replication_->log_reporter().add(partition);
     co_return;
   }
   replication_->log_reporter().remove(partition->key());
-  const BrokerId self = static_config_.node_id;
   if (!state.in_isr(self) || !image_->is_active(self)) co_return;
   partition->account_for();
   if (!partition->log().damage().loss()) co_return;
@@ -61,21 +77,6 @@ Task<> PartitionTable::note_evidence(std::shared_ptr<Partition> partition,
     logging::warn("cannot remove the loss marker of a replica that is in sync partition={}: {}",
                   partition->id(), cleared.error().message());
   }
-}
-
-/// Either the metadata was restored from an older copy, or this replica's epochs are corrupt. In
-/// the second case another in-sync replica can lead.
-Task<> PartitionTable::reject_leadership(std::shared_ptr<Partition> partition) {
-  std::string detail =
-      fmt::format("the metadata has leader epoch {}, but the log has records of epoch {}",
-                  partition->leader_epoch(), partition->log().epochs().latest()->epoch);
-  logging::error(
-      "partition {} is not served: {}. If the metadata log was restored from a backup, stop the "
-      "node and run `cairn log rescue`",
-      partition->id(), detail);
-  shard_.record(replica_event(*partition, static_config_.node_id, event_code::epoch_behind_log,
-                              std::move(detail)));
-  if (replication_) (void)co_await replication_->request_removal(*partition);
 }
 
 Task<> PartitionTable::report_logs() {

@@ -32,6 +32,9 @@ bool has_enough_others(const metadata::Partition& state, BrokerId self, std::int
 
 Task<Result<>> Replication::rebuild(std::shared_ptr<Partition> partition, Offset from) {
   const replication::ReplicaKey key = partition->key();
+  // This report changes nothing. It shows whether the controller would remove a paused replica.
+  std::vector<metadata::LogReport> trial{{.topic = key.topic, .partition = key.partition}};
+  CO_TRY(co_await controller_.report_logs(std::move(trial)));
   const metadata::Partition* state = state_of(key);
   if (state == nullptr) co_return fail(ErrorCode::unknown_topic_or_partition, "it was removed");
   if (!has_enough_others(*state, self_, partition->min_isr())) {

@@ -32,6 +32,7 @@ class DiskHealthScene : public DiskScene {
   int other_broker() { return 1 + active_controller() % 3; }
 
   void connect_to(int id) {
+    if (scene_->world.process("idle-client") != nullptr) scene_->world.kill("idle-client");
     world::Process& idle = scene_->world.start("idle-client");
     *is_closed_ = false;
     idle.shard().tasks().spawn(

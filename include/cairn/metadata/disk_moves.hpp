@@ -29,6 +29,11 @@ class DiskMoves {
   std::vector<Record> restore(const Image& image, const config::ServerConfig& server, BrokerId id);
 
  private:
+  using Examined = std::map<BrokerId, Image>;
+  /// Whether the rules can decide anything new for the broker since their last pass.
+  static bool is_new(Examined& examined, BrokerId id, const Image& image);
+
+  Examined examined_for_moves_, examined_for_return_;
   std::map<BrokerId, Offset> last_move_;  // away from a stalled disk
   std::set<BrokerId> displaced_;
 };

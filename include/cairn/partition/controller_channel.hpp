@@ -18,7 +18,7 @@ class ControllerChannel {
   /// known; the request is then sent again, which the controller's epochs make harmless.
   virtual runtime::Task<Result<protocol::AlterPartitionResponse>> alter_partition(
       protocol::AlterPartitionRequest request) = 0;
-  /// One attempt. Succeeds also if the active controller is one that takes no reports.
+  /// One attempt. UNSUPPORTED_VERSION if the active controller accepts no reports.
   virtual runtime::Task<Result<>> report_logs(std::vector<metadata::LogReport> reports) = 0;
 };
 

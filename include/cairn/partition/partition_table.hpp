@@ -140,7 +140,6 @@ class PartitionTable {
                                 const metadata::Partition& state);
   runtime::Task<> take_leadership(std::shared_ptr<Partition> partition,
                                   const metadata::Partition& state);
-  runtime::Task<> reject_leadership(std::shared_ptr<Partition> partition);
   bool started_clean() const;
   runtime::Task<> remove_partition(Topic& topic, const TopicId& id, std::size_t index, Gone why);
   runtime::Task<> withhold_partition(Topic& topic, std::size_t index);

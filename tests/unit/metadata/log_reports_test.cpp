@@ -87,6 +87,34 @@ TEST_F(LogElections, of_two_equal_logs_the_one_without_a_loss_leads) {
   EXPECT_EQ(leader(), 2);
 }
 
+TEST_F(LogElections, a_log_with_a_loss_does_not_win_by_its_epoch_or_length) {
+  crash_and_start({1, 2});
+  report(1, log_of(loss, 3, 120));
+  report(2, log_of(unproven, 2, 100));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(LogElections, a_replica_whose_directory_is_offline_is_not_awaited) {
+  create();
+  for (const int id : {3, 2, 1}) stop(id);
+  Broker without_directory = broker(1);
+  without_directory.log_dirs = {disk_of(9)};
+  cluster.image.brokers.set(BrokerId(1), without_directory);
+  start(2);
+  report(2, log_of(unproven, 0, 100));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(LogElections, a_damaged_leader_that_alone_is_in_sync_yields_to_the_elr) {
+  crash_and_start({1, 2});
+  report(1, log_of(proven, 0, 120, 100));
+  report(1, log_of(loss, 0, 120, 100));
+  EXPECT_EQ(leader(), -1);
+  report(1, log_of(loss, 0, 120, 100));
+  report(2, log_of(unproven, 0, 100, 100));
+  EXPECT_EQ(leader(), 2);
+}
+
 TEST_F(LogElections, two_logs_that_end_below_a_known_commit_wait_for_the_third) {
   crash_and_start({1, 2});
   report(1, log_of(loss, 0, 40, 100));
@@ -163,6 +191,18 @@ TEST_F(OnlyEligibleLog, is_awaited_unless_unclean_elections_are_enabled) {
   EXPECT_EQ(leader(), -1);
   commit(reports.elect(cluster.image, heartbeats, context()));
   EXPECT_EQ(leader(), 3);
+}
+
+TEST_F(OnlyEligibleLog, is_awaited_while_it_loads_even_if_unclean_elections_are_enabled) {
+  set_default("unclean.leader.election.enable", "true");
+  start(1);
+  start(2);
+  report(2, log_of(unproven, 0, 10));
+  now += LogReports::longest_wait;
+  report(2, log_of(unproven, 0, 10));
+  EXPECT_EQ(leader(), -1);
+  report(1, log_of(unproven, 0, 50));
+  EXPECT_EQ(leader(), 1);
 }
 
 TEST_F(OnlyEligibleLog, is_overridden_by_an_unclean_election_of_the_most_complete_log) {
