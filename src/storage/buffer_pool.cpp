@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <bit>
-#include <new>
 #include <utility>
 
+#include <cairn/runtime/large_buffers.hpp>
 #include <cairn/storage/buffer_pool.hpp>
 
 namespace cairn::storage {
@@ -34,8 +34,7 @@ BufferPool::Lent BufferPool::lend(std::size_t size) {
     block->unused = false;
   } else {
     const std::size_t capacity = size_class < classes ? std::size_t{1} << power : size;
-    block =
-        new Block{static_cast<std::byte*>(::operator new(capacity)), capacity, size_class, nullptr};
+    block = new Block{runtime::allocate_buffer(capacity), capacity, size_class, nullptr};
   }
   std::shared_ptr<const void> owner(
       block->memory, [pool = shared_from_this(), block](const void*) { pool->give_back(block); });
@@ -75,7 +74,7 @@ void BufferPool::collect() {
 }
 
 void BufferPool::destroy(Block* block) {
-  ::operator delete(block->memory);
+  runtime::free_buffer(block->memory, block->capacity);
   delete block;
 }
 

@@ -49,11 +49,11 @@ bool LogReader::may_leave_in_file(const LogRead& request, const Span& span, runt
   if (!request.may_stay_in_file || size < environment_.limits.smallest_zero_copy) return false;
   if (request.offset >= log_.high_watermark()) return false;
   Segment& segment = *span.segment;
-  if (segment.rolled) {
-    const WallTime version = file.modified();
-    if (std::exchange(segment.zero_copy.version, version) != version && !MUTANT("Z2")) {
-      segment.zero_copy.verified.forget();
-    }
+  const WallTime version = file.modified();
+  if (std::exchange(segment.zero_copy.version, version) != version && !MUTANT("Z2")) {
+    // The appends to an active segment would hide a change by another program.
+    segment.zero_copy.verified.forget_checksummed();
+    if (segment.rolled) segment.zero_copy.verified.forget();
   }
   const std::uint64_t middle = span.from + size / 2;  // the exact range is not known yet
   if (!segment.zero_copy.verified.covers(middle, middle + 1, environment_.clock.now()))

@@ -11,13 +11,16 @@
 
 namespace cairn::storage {
 
-/// The bytes that this process has just written, and one range that reads have just checksummed.
-/// Both expire, because the file or its cached pages may be corrupted at any time.
+/// The bytes that this process has just written, and one range that reads have checksummed. Both
+/// expire, because another program may bring corrupt pages into the cache.
 class VerifiedBytes {
  public:
   static constexpr Duration lifetime = std::chrono::seconds(1);
+  /// Longer, because the range is also forgotten when the file changes or leaves the cache.
+  static constexpr Duration checksummed_lifetime = std::chrono::minutes(1);
 
   void forget() { *this = {}; }
+  void forget_checksummed() { checked_ = {}; }
   /// Batches were appended at `position`.
   void note_written(std::uint64_t position, Instant now) {
     if (now + lifetime / 2 < newer_.expiry) return;
@@ -29,7 +32,7 @@ class VerifiedBytes {
       checked_.from = std::min(from, checked_.from);
       checked_to_ = std::max(to, checked_to_);
     } else {
-      checked_ = {.from = from, .expiry = now + lifetime};
+      checked_ = {.from = from, .expiry = now + checksummed_lifetime};
       checked_to_ = to;
     }
   }
@@ -61,7 +64,7 @@ class VerifiedBytes {
 
 struct ZeroCopyState {
   VerifiedBytes verified;
-  WallTime version;  // of a rolled segment: the modification time that `verified` is about
+  WallTime version;                 // the modification time that `verified` is about
   Offset sent_to = no_offset;       // sockets may refer to the file's pages below this offset
   std::uint32_t replacements = 0;   // of the file by a copy
   bool is_being_truncated = false;  // no read may leave its records in the file

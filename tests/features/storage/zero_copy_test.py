@@ -31,8 +31,7 @@ def fill(node, topic, **settings):
 def begin_fetch(node, topic):
     """Returns once the node has begun its response, which the client does not read yet."""
     client = wire.Client(node.bootstrap, 60)
-    # Only bytes that were written or checksummed in the last second are sent from the file. Once the written ones have
-    # expired, one fetch checksums them all.
+    # Written bytes are trusted for one second. After that, one fetch checksums them all, so that they are sent from the file.
     time.sleep(1.1)
     assert client.fetch(topic, 0, 0, EVERYTHING)[0] == 0
     partition = struct.pack(">iqi", 0, 0, EVERYTHING)

@@ -124,6 +124,19 @@ TEST_F(ZeroCopyTest, a_rolled_segment_that_was_modified_is_checksummed_again) {
   EXPECT_EQ(slice.error().code, ErrorCode::corrupt_message);
 }
 
+TEST_F(ZeroCopyTest, a_checksum_holds_for_a_minute_unless_the_file_changes) {
+  commit(60);
+  stage.world().run_for(2s);
+  EXPECT_FALSE(stays_in_file(0));
+  stage.world().run_for(50s);
+  EXPECT_TRUE(stays_in_file(0));
+  stage.world().run_for(11s);
+  EXPECT_FALSE(stays_in_file(0));
+  ASSERT_TRUE(stays_in_file(0));
+  commit(1);
+  EXPECT_FALSE(stays_in_file(0));
+}
+
 TEST_F(ZeroCopyTest, a_truncation_does_not_change_bytes_in_flight) {
   commit(60);
   const LogSlice in_flight = fetch(0).value();
