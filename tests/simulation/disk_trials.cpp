@@ -195,12 +195,13 @@ void DiskNemesis::expect_slow_replica_to_stay() {
     return metadata::has_unhealthy_disk(*cluster_.newest_image()->broker(BrokerId(faulty_)));
   };
   if (!wait_for(is_reported, longest_stay_of_slow_disk)) return;
-  const Instant since = world_.now() + 2s;
-  const auto has_advanced = [&] {
+  // The controller acts on a report at once. Later, an overloaded follower may leave by its lag.
+  const Instant until = world_.now() + 3s;
+  const auto has_stayed = [&] {
     check();
-    return canary_.progress() > since;
+    return world_.now() >= until;
   };
-  wait_for(has_advanced, longest_recovery);
+  wait_for(has_stayed, longest_recovery);
 }
 
 }  // namespace cairn::simulation

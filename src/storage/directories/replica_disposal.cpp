@@ -46,6 +46,14 @@ runtime::Task<Result<>> empty_deleted_segments(runtime::Disk& disk, std::string 
   co_return Result<>();
 }
 
+/// Whether the cluster has no use for this copy, or has others to replicate it from.
+bool is_replaceable(const CommittedMetadata& committed, const TopicPartition& partition) {
+  if (committed.image == nullptr) return false;
+  const metadata::Topic* topic = committed.image->topic(partition.topic);
+  const metadata::Partition* state = topic ? topic->partition(partition.partition) : nullptr;
+  return state == nullptr || state->replicas.size() > 1;
+}
+
 }  // namespace
 
 runtime::Task<Result<std::string>> ReplicaDisposal::set_aside(TopicPartition partition,
@@ -90,6 +98,10 @@ runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& 
   const bool is_live = unknown.name.state == log::DirectoryState::live;
   if (!unknown.id) {
     if (!is_live) co_return true;
+    const bool is_corrupt = !runtime::is_not_found(unknown.id.error());
+    if (is_corrupt && is_replaceable(deleted.committed(), unknown.name.partition)) {
+      co_return co_await keep_as_stray(std::move(unknown));
+    }
     co_return co_await dispose_of_unidentified(std::move(unknown));
   }
   if (co_await deleted.contains(*unknown.id)) {

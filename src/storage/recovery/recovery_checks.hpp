@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include <cairn/log/epoch_cache.hpp>
 #include <cairn/storage/log_files.hpp>
 #include <cairn/storage/log_operations.hpp>
 

@@ -163,6 +163,15 @@ TEST_F(FullDirectory, an_unknown_topic_without_a_removal_is_kept_as_a_stray) {
   EXPECT_TRUE(node.has_entry("/a", "-stray"));
 }
 
+TEST_F(FullDirectory, a_corrupt_topic_id_blocks_no_partition_that_needs_no_such_copy) {
+  write_and_forget_topic();
+  machine().flip_bit("/a/topic-0/partition.metadata", 0, 0);
+  commit_metadata(5);
+  ASSERT_TRUE(node.start());
+  EXPECT_TRUE(node.has_entry("/a", "-stray"));
+  EXPECT_EQ(node.append(node.create()), 0);
+}
+
 TEST_F(FullDirectory, a_stray_is_deleted_only_once_its_removal_is_committed) {
   write_and_forget_topic();
   write_removal(key.topic);
