@@ -51,7 +51,7 @@ Task<> DiskReporter::run() {
 bool DiskReporter::has_work() const {
   const metadata::Broker* own = core_.committed()->broker(core_.config.node_id);
   if (own == nullptr || own->incarnation != core_.identity.incarnation) return false;
-  return withdrawn_ || metadata::has_unhealthy_disk(*own) ||
+  return withdrawn_ || may_miss_elections() || metadata::has_unhealthy_disk(*own) ||
          metadata::disk_conditions(*own) != conditions_;
 }
 
@@ -75,19 +75,19 @@ Task<> DiskReporter::publish() {
 }
 
 Task<> DiskReporter::check_withdrawal() {
-  if (!withdrawn_ && !metadata::has_stalled_disk(conditions_)) {
+  if (!withdrawn_ && !may_miss_elections() && !metadata::has_stalled_disk(conditions_)) {
     behind_since_.reset();
     co_return;
   }
   const bool behind = co_await is_behind();
   const Instant now = core_.now();
-  behind_since_ = behind ? std::optional(behind_since_.value_or(now)) : std::nullopt;
   const bool is_stalled = metadata::has_stalled_disk(conditions_);
+  behind_since_ = behind && is_stalled ? std::optional(behind_since_.value_or(now)) : std::nullopt;
   if (withdrawn_) {
     if (is_stalled || behind) co_return;
     logging::info("this broker has current metadata again, and accepts client connections");
   } else {
-    if (!is_stalled || !behind) co_return;
+    if (!behind_since_) co_return;
     if (!is_metadata_disk_unresponsive() && now < *behind_since_ + time_to_apply_moves) co_return;
     logging::warn(
         "a stalled disk keeps this broker from applying metadata changes: it is fenced, and closes "
@@ -97,7 +97,7 @@ Task<> DiskReporter::check_withdrawal() {
   core_.broker.wake();
 }
 
-/// The heartbeat also keeps the session alive, if the regular ones wait for this node's disk.
+/// The heartbeat also keeps the session alive, if the regular ones go to a replaced controller.
 Task<bool> DiskReporter::is_behind() {
   for (const BrokerId id : possible_controllers()) {
     const auto response = co_await call(id, core_.broker.heartbeat());
@@ -114,7 +114,7 @@ std::vector<BrokerId> DiskReporter::possible_controllers() const {
     const bool is_other = id != no_broker && id != core_.config.node_id;
     if (is_other && std::ranges::find(ids, id) == ids.end()) ids.push_back(id);
   };
-  const bool knows_leader = !is_metadata_disk_unresponsive();
+  const bool knows_leader = !may_miss_elections();
   if (!knows_leader) add(responder_);
   add(core_.node->leader().value_or(no_broker));
   if (knows_leader) return ids;
@@ -124,7 +124,8 @@ std::vector<BrokerId> DiskReporter::possible_controllers() const {
 
 template <class Request>
 Task<Result<typename Request::Response>> DiskReporter::call(BrokerId controller, Request request) {
-  const std::shared_ptr<transport::Peer> peer = core_.peers.find(controller, Lane::heartbeats);
+  // A timeout breaks the connection, which the regular heartbeats therefore must not share.
+  const std::shared_ptr<transport::Peer> peer = core_.peers.find(controller, Lane::disk_reports);
   if (peer == nullptr) co_return fail(ErrorCode::not_controller, "controller address unknown");
   const Instant deadline = core_.now() + disk_report_timeout;
   auto response = co_await peer->call_by(std::move(request), std::nullopt, deadline);

@@ -23,12 +23,14 @@ class DiskReporter {
   runtime::Task<> run();
 
   bool is_withdrawn() const { return withdrawn_; }
-  /// While it is, this node may not know the active controller, and commits nothing.
+  /// While it is, this node commits nothing.
   bool is_metadata_disk_unresponsive() const {
     return metadata_disk_.latency >= log::suspect_latency;
   }
 
  private:
+  /// The quorum driver handles no message while it waits for the disk.
+  bool may_miss_elections() const { return metadata_disk_.latency >= log::slow_flush_floor; }
   bool has_work() const;
   runtime::Task<> publish();
   runtime::Task<> check_withdrawal();

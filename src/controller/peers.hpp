@@ -17,7 +17,7 @@
 
 namespace cairn::controller {
 
-enum class Lane { votes, fetches, heartbeats, changes, forwarding, brief, formation };
+enum class Lane { votes, fetches, heartbeats, changes, forwarding, brief, formation, disk_reports };
 
 class Peers {
  public:

@@ -121,7 +121,8 @@ DiskState DiskHealth::state() const {
 bool DiskHealth::needs_probe() const {
   using namespace disk_limits;
   if (failed_ || (is_hung() && pending_age_ >= suspect_latency)) return false;
-  if (pending_age_ >= probe_after) return true;
+  // On a disk that is always slow, probes would only lengthen its queue.
+  if (pending_age_ >= std::max(probe_after, slow_flush_factor * flush_latency())) return true;
   if (stalled_.is_active() || slow_.is_active()) return running_ - last_flush_ >= probe_after;
   // The peers would take a disk without a median for a fast one.
   if (has_slow_peer_ && recent_flushes(median_window, 0).count() < least_flushes) return true;

@@ -6,6 +6,15 @@
 #include <cairn/metadata/snapshot.hpp>
 
 namespace cairn::metadata {
+namespace {
+
+bool has_only_slow_disks(const Broker& broker) {
+  return std::ranges::all_of(disk_conditions(broker), [](const auto& one) {
+    return one.second.state == log::DiskState::slow || one.second.state == log::DiskState::healthy;
+  });
+}
+
+}  // namespace
 
 void DiskMoves::start(const Image& image, Offset last_offset) {
   *this = {};
@@ -34,6 +43,11 @@ Decision<protocol::BrokerRegistrationResponse> DiskMoves::decide_report(
   }
   if (!has_unhealthy_disk(*after.broker(id))) {
     examined_for_moves_.erase(id);
+    slow_since_.erase(id);
+    return decision;
+  }
+  if (has_only_slow_disks(*after.broker(id)) &&
+      context.now < slow_since_.try_emplace(id, context.now).first->second + slow_disk_delay) {
     return decision;
   }
   if (moving == Moving::postponed || !is_new(examined_for_moves_, id, after)) return decision;

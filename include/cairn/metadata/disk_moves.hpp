@@ -18,6 +18,9 @@ class DiskMoves {
   /// A controller whose own disk is unresponsive would commit its moves too late to help.
   enum class Moving : std::uint8_t { allowed, postponed };
 
+  /// The other brokers, whose disks may be as slow, report within this time.
+  static constexpr Duration slow_disk_delay = std::chrono::milliseconds(2500);
+
   /// Begins an epoch. The previous controller may have moved partitions up to `last_offset`.
   void start(const Image& image, Offset last_offset);
   Decision<protocol::BrokerRegistrationResponse> decide_report(
@@ -34,7 +37,8 @@ class DiskMoves {
   static bool is_new(Examined& examined, BrokerId id, const Image& image);
 
   Examined examined_for_moves_, examined_for_return_;
-  std::map<BrokerId, Offset> last_move_;  // away from a stalled disk
+  std::map<BrokerId, Offset> last_move_;    // away from a stalled disk
+  std::map<BrokerId, Instant> slow_since_;  // as this controller has seen it
   std::set<BrokerId> displaced_;
 };
 

@@ -74,6 +74,13 @@ TEST_F(UnhealthyDisks, nothing_moves_to_a_disk_that_is_no_better) {
   EXPECT_TRUE(moves.has_applied_moves(BrokerId(1), Offset(0)));
 }
 
+TEST_F(UnhealthyDisks, the_first_report_of_equally_slow_disks_moves_nothing) {
+  const Partition before = partition();
+  for (const int id : {1, 2, 3}) report_once(id, slow, 700);
+  report(1, slow, 700);
+  EXPECT_EQ(partition(), before);
+}
+
 TEST_F(UnhealthyDisks, a_disk_that_responds_again_causes_no_further_moves) {
   const Partition before = partition();
   report(1, stalled, 0);

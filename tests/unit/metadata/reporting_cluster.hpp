@@ -96,8 +96,15 @@ struct ReportingCluster : ::testing::Test {
     commit(decision.records);
     return decision.response.error_code;
   }
+  /// As a broker does while its condition lasts.
   void report(int id, log::DiskState state, int latency_ms,
               DiskMoves::Moving moving = DiskMoves::Moving::allowed) {
+    report_once(id, state, latency_ms, moving);
+    now += DiskMoves::slow_disk_delay;
+    report_once(id, state, latency_ms, moving);
+  }
+  void report_once(int id, log::DiskState state, int latency_ms,
+                   DiskMoves::Moving moving = DiskMoves::Moving::allowed) {
     DiskConditions conditions;
     if (state != log::DiskState::healthy || latency_ms > 0) {
       conditions[disk_of(id)] = {.state = state, .latency = std::chrono::milliseconds(latency_ms)};
