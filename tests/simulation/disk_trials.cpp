@@ -117,7 +117,7 @@ void DiskNemesis::run_trial() {
     expect_relief(longest_lag_with_hung_disk, longest_lag_with_hung_disk);
   } else if (drawn < 7) {
     note("only a full disk");
-    machine().faults().stays_full = true;
+    machine().faults().stays_full = machine().faults().new_files_need_space = true;
     expect_relief(longest_lag_after_errors, longest_lag_after_errors);
   } else if (drawn == 7) {
     note("only a slow disk");

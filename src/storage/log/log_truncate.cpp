@@ -7,6 +7,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
 
+#include "directories/ballast.hpp"
 #include "log_truncation.hpp"
 #include "segment.hpp"
 
@@ -156,7 +157,7 @@ runtime::Task<Result<>> PartitionLog::Truncation::restart_at(Offset offset) {
   log_.settlement_ = Settlement::behind;
   // Readers that run while the files are removed see the new log, which always has a segment.
   const std::shared_ptr<Segment> fresh = log_.files_.fresh_segment(offset);
-  LogFiles::Segments gone = log_.files_.begin_with(fresh);
+  const LogFiles::Segments gone = log_.files_.begin_with(fresh);
   log_.epochs_.replace({});
   log_.producers_.clear(offset);
   log_.producers_.on_log_start(offset);
@@ -164,7 +165,13 @@ runtime::Task<Result<>> PartitionLog::Truncation::restart_at(Offset offset) {
   log_.recovery_point_.set_flushed(offset);
   log_.journal_.restart();
   if (!MUTANT("L10")) ++log_.generation_;
-  CO_TRY(co_await log_.files_.clear(std::move(gone)));
+  Result<> cleared = co_await log_.files_.clear(gone);
+  // The new segment needs a file, which a full XFS refuses.
+  if (!cleared && has_cause(cleared.error(), Cause::no_space)) {
+    const bool released = co_await release_ballast(log_.environment_, *log_.health_);
+    if (released) cleared = co_await log_.files_.clear(gone);
+  }
+  CO_TRY(std::move(cleared));
   CO_TRY(co_await make_cut_durable());
   fresh->entry_synced = true;
   co_return Result<>();

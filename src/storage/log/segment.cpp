@@ -284,11 +284,11 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
   // sizes are cut now.
   const bool shorter = indexes_->offsets_written + indexes_->times_written < written;
   const Durability durability = shorter ? Durability::synced : Durability::written;
-  CO_TRY(co_await spill_one(path(directory, FileKind::offset_index),
-                            indexes_->offsets_written * log::OffsetIndex::entry_size, {},
-                            durability));
-  CO_TRY(co_await spill_one(path(directory, FileKind::time_index),
-                            indexes_->times_written * log::TimeIndex::entry_size, {}, durability));
+  CO_TRY(co_await shorten_index(path(directory, FileKind::offset_index),
+                                indexes_->offsets_written * log::OffsetIndex::entry_size,
+                                durability));
+  CO_TRY(co_await shorten_index(path(directory, FileKind::time_index),
+                                indexes_->times_written * log::TimeIndex::entry_size, durability));
   if (indexes_->aborted_written < aborted_written) {
     CO_TRY(co_await spill_one(path(directory, FileKind::transaction_index),
                               indexes_->aborted_written * log::AbortedTransaction::encoded_size, {},
@@ -299,6 +299,17 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
   CO_TRY(co_await raise_max_timestamp(directory, last ? last->position : 0));
   max_timestamp_known = true;
   co_return Result<>();
+}
+
+/// A full XFS refuses even an empty file. A missing index holds no stale entry, and a later spill
+/// creates it.
+runtime::Task<Result<>> Segment::shorten_index(std::string path, std::uint64_t length,
+                                               Durability durability) {
+  const Result<> shortened = co_await spill_one(path, length, {}, durability);
+  if (shortened || length > 0 || !has_cause(shortened.error(), Cause::no_space))
+    co_return shortened;
+  CO_TRY(const auto status, co_await environment_.disk.stat(std::move(path)));
+  co_return status.exists ? shortened : Result<>();
 }
 
 /// By the batches from a position on.

@@ -166,6 +166,8 @@ class Segment {
   runtime::Task<Result<>> spill_aborted(const std::string& directory);
   runtime::Task<Result<>> spill_one(std::string path, std::uint64_t offset, Bytes more,
                                     Durability durability);
+  runtime::Task<Result<>> shorten_index(std::string path, std::uint64_t length,
+                                        Durability durability);
 
   Environment& environment_;
   FileSlot slot_;

@@ -224,6 +224,7 @@ class SimDisk : public runtime::Disk {
     if (exists) co_return file(std::move(path), found->second.inode);
     if (mode == OpenMode::read || mode == OpenMode::write) co_return not_found();
     if (!is_directory(runtime::parent_directory(path))) co_return not_found();
+    if (refuses_new_file(path)) co_return fail(ErrorCode::kafka_storage_error, Cause::no_space);
     auto inode = std::make_shared<Inode>();
     inode->modified = clock_.wall();
     machine_.change({.path = path, .now = SimMachine::Node{inode}, .moved_from = {}});
@@ -352,6 +353,11 @@ class SimDisk : public runtime::Disk {
   }
 
  private:
+  bool refuses_new_file(const std::string& path) const {
+    const DiskFaults& faults = machine_.faults_;
+    if (!faults.new_files_need_space) return false;
+    return machine_.is_full(path) || (faults.space && machine_.used() >= *faults.space);
+  }
   bool is_directory(const std::string& path) const {
     if (path == "/" || path == ".") return true;
     const auto found = machine_.names_.find(path);

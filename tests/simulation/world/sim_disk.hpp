@@ -62,6 +62,8 @@ struct DiskFaults {
   std::function<bool(std::string_view operation, const std::string& path)> fails;
   /// No file grows, and space that is freed does not become available.
   bool stays_full = false;
+  /// A full disk refuses even an empty file, as XFS does.
+  bool new_files_need_space = false;
   /// Each flush takes this much longer.
   Duration flush_delay{0};
   /// `stays_full`, `flush_delay` and a hang affect only the paths that begin with this.

@@ -70,6 +70,20 @@ TEST_F(FullDirectory, a_start_releases_the_ballast_and_free_space_restores_it) {
   EXPECT_GE(machine().used(), used + ballast);
 }
 
+TEST_F(FullDirectory, a_log_that_starts_again_takes_the_ballast_for_its_new_segment) {
+  use_reserve();
+  ASSERT_TRUE(node.start());
+  const auto log = node.create();
+  ASSERT_EQ(node.append(log), 0);
+  run_for(1s);
+  // Less than the ballast, and more than the old segment frees.
+  machine().faults().space = machine().used() - (ballast - 1'000);
+  machine().faults().new_files_need_space = true;
+  EXPECT_TRUE(node.stage.run(log->truncate_fully_and_start_at(Offset(50))));
+  EXPECT_TRUE(log->healthy());
+  EXPECT_FALSE(node.has_entry("/a", "cairn-ballast"));
+}
+
 TEST_F(FullDirectory, followers_may_use_half_of_the_reserve) {
   use_reserve();
   DirectoryHealth health(testing::data_directory, node.stage.limits);

@@ -122,5 +122,22 @@ TEST(Truncation, above_the_recovery_point_writes_no_checkpoint) {
   EXPECT_EQ(saved, 0);
 }
 
+TEST(Truncation, needs_no_new_index_file_on_a_full_disk) {
+  Stage stage;
+  ASSERT_TRUE(stage.open());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(stage.append(one_record()));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.machine().faults().stays_full = stage.machine().faults().new_files_need_space = true;
+  EXPECT_TRUE(stage.run(stage.log()->truncate_to(Offset(2))));
+  stage.machine().faults() = {};
+  EXPECT_TRUE(stage.log()->healthy());
+  ASSERT_TRUE(stage.append(one_record()));
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.kill();
+  stage.boot();
+  ASSERT_TRUE(stage.open());
+  EXPECT_EQ(stage.log()->log_end(), Offset(3));
+}
+
 }  // namespace
 }  // namespace cairn::storage::testing::truncation
