@@ -113,7 +113,7 @@ GUARDS = {
     "L28-rename": Guard("a file is flushed before it replaces another", "runtime", "SimDisk.*_L28"),
     "L29": Guard("the clean shutdown marker is deleted before logs are loaded", "storage", "LogDirectories.*_L29"),
     "L30": Guard("an index that points beyond its segment is not used", "storage",
-        "Recovery.believes_no_index_that_leads_behind_its_segment_L30"),
+        "Recovery.believes_no_index_that_leads_behind_its_segment_L30:Recovery.truncates_by_no_index_that_points_beyond_its_segment_L30"),
     "L30-entry": Guard("recovery starts at an index entry only if it points to the right batch", "storage",
         "Recovery.scans_from_no_entry_that_leads_to_another_batch_L30"),
     "L31": Guard("a failed flush takes the log offline and is not retried", "storage", "FailedFlush.*_L31"),

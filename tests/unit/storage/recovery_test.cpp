@@ -228,6 +228,27 @@ TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
   EXPECT_EQ(record::BatchView::trusted(slice->records.view()).last_offset(), Offset(7));
 }
 
+/// A read rebuilds an index that misleads it, but a truncation has only this check.
+TEST(Recovery, truncates_by_no_index_that_points_beyond_its_segment_L30) {
+  Stage stage;
+  stage.options.index_interval_bytes = 1'000;
+  stage.options.roll.segment_bytes = 5'000;
+  ASSERT_TRUE(stage.open());
+  fill(stage, 8);
+  ASSERT_TRUE(stage.run(stage.log()->close()));
+  stage.kill();
+  mislead(stage, 7, 1'000'000);
+  stage.boot();
+  ASSERT_TRUE(stage.open(Offset(0), Offset(0), true));
+  ASSERT_TRUE(stage.run(stage.log()->truncate_to(Offset(7))));
+  const Offset end = stage.log()->log_end();
+  EXPECT_LE(end, Offset(7));
+  stage.kill();
+  stage.boot();
+  ASSERT_TRUE(stage.open());
+  EXPECT_EQ(stage.log()->log_end(), end);
+}
+
 TEST(Recovery, rebuilds_epochs_and_producers_from_the_batches) {
   Stage stage;
   ASSERT_TRUE(stage.open());
