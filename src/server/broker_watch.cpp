@@ -155,6 +155,8 @@ void BrokerWatch::begin(const metadata::Image& image) {
 }
 
 void BrokerWatch::heard(BrokerId id, std::uint64_t connection) {
+  // A broker with a slow disk tries every voter, and does not return to one that rejects it.
+  if (!controller_.quorum_status().leading) return;
   Contact& contact = contacts_[id];
   contact.connection = connection;
   contact.heard = now();
