@@ -123,9 +123,9 @@ Duration BrokerLife::heartbeat_pause(ErrorCode last) const {
   return core_.active() ? local_interval : catch_up_interval;
 }
 
-/// Until the next heartbeat is due, or something changes: another controller leads, or the
-/// connection to it is broken, for a broker without one is soon taken for dead. What changes while
-/// the last one is answered wakes nobody, so the connection is looked at once more.
+/// Returns early if the active controller changes or the connection to it breaks, because a broker
+/// without a connection is soon fenced. A change during the last heartbeat does not wake this task,
+/// so it checks the connection once more.
 Task<> BrokerLife::wait_for_next_heartbeat(Duration pause) {
   const Instant due = core_.now() + pause;
   if (!core_.active()) {

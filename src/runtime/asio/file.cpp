@@ -56,7 +56,7 @@ void close_on_pool(int descriptor, Pool::State& pool) {
     explicit Closing(int descriptor) : of(descriptor) {}
     void run() override {
       ::close(of);
-      delete this;  // nobody waits
+      delete this;  // no task awaits this job
     }
     int of;
   };

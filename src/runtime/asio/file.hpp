@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A file of the operating system. What the page cache answers is done inline on the shard; reads
 // that miss it, flushes, and writes while a flush runs go to the pool. So does everything else that
-// may block, if the Placement requires it. Owner: whoever opened it; it outlives its operations.
+// may block, if the Placement requires it. Owner: the caller of open(), which keeps it until its
+// operations end.
 #pragma once
 
 #include <atomic>

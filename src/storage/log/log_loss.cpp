@@ -98,7 +98,7 @@ runtime::Task<Result<>> restart_atomically(PartitionLog& log, runtime::Task<Resu
   co_return done;
 }
 
-/// Removes the files that a discard wrote before it ran out of space.
+/// Removes the files that a truncation of corrupt records wrote before it ran out of space.
 runtime::Task<> undo_discard(PartitionLog& log, std::string copy, Offset loss) {
   runtime::Disk& disk = log.environment().disk;
   if (!copy.empty()) (void)co_await disk.remove(std::move(copy));
