@@ -212,8 +212,8 @@ TEST(Recovery, scans_from_no_entry_that_leads_to_another_batch_L30) {
   EXPECT_EQ(stage.log()->log_end(), Offset(20));
 }
 
-TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
-  Stage stage;
+/// The entry for offset 7 points beyond the segment, and the shutdown was clean.
+void reopen_with_index_beyond_segment(Stage& stage) {
   stage.options.index_interval_bytes = 1'000;
   stage.options.roll.segment_bytes = 5'000;
   ASSERT_TRUE(stage.open());
@@ -223,6 +223,11 @@ TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
   mislead(stage, 7, 1'000'000);
   stage.boot();
   ASSERT_TRUE(stage.open(Offset(0), Offset(0), true));
+}
+
+TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
+  Stage stage;
+  ASSERT_NO_FATAL_FAILURE(reopen_with_index_beyond_segment(stage));
   const auto slice = stage.read(Offset(7));
   ASSERT_TRUE(slice);
   EXPECT_EQ(record::BatchView::trusted(slice->records.view()).last_offset(), Offset(7));
@@ -231,15 +236,7 @@ TEST(Recovery, believes_no_index_that_leads_behind_its_segment_L30) {
 /// A read rebuilds an index that misleads it, but a truncation has only this check.
 TEST(Recovery, truncates_by_no_index_that_points_beyond_its_segment_L30) {
   Stage stage;
-  stage.options.index_interval_bytes = 1'000;
-  stage.options.roll.segment_bytes = 5'000;
-  ASSERT_TRUE(stage.open());
-  fill(stage, 8);
-  ASSERT_TRUE(stage.run(stage.log()->close()));
-  stage.kill();
-  mislead(stage, 7, 1'000'000);
-  stage.boot();
-  ASSERT_TRUE(stage.open(Offset(0), Offset(0), true));
+  ASSERT_NO_FATAL_FAILURE(reopen_with_index_beyond_segment(stage));
   ASSERT_TRUE(stage.run(stage.log()->truncate_to(Offset(7))));
   const Offset end = stage.log()->log_end();
   EXPECT_LE(end, Offset(7));
