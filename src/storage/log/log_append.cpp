@@ -51,6 +51,16 @@ runtime::Task<Result<std::uint64_t>> replicas_share(Environment& environment,
   co_return above_reserve < space.wanted ? space.needed : space.wanted;
 }
 
+/// A gap in replicated batches shows that the leader's log was compacted under an earlier cleanup
+/// policy. Without a saved clean point, crash recovery would take the gap for a corrupt offset.
+runtime::Task<Result<>> remember_gaps(LogFiles& files, DirectoryHealth& health) {
+  files.set_clean_point(files.first_base());
+  if (!health.save_clean_points) co_return Result<>();
+  const Result<> saved = co_await health.save_clean_points();
+  if (!saved && !runtime::is_no_space(saved.error())) co_return saved;
+  co_return Result<>();
+}
+
 }  // namespace
 
 // ---- validation, before the turn ----
@@ -118,6 +128,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
   record::BatchIterator all(batches, record::BatchIterator::Check::crc);
   Offset next = no_offset;
   std::size_t end = 0;
+  bool has_gap = false;
   while (const auto batch = all.next()) {
     if (batch->base_offset() < next || batch->last_offset_delta() < 0) {
       co_return fail(ErrorCode::corrupt_message, "replicated batch offsets are out of order");
@@ -125,6 +136,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
     // What the segment cannot hold goes down apart, behind what it can.
     if (end > 0 && !log::reaches(active().base_offset, batch->last_offset())) break;
     if (end == 0) pending.first = batch->base_offset();
+    has_gap |= batch->base_offset() > std::max(next, log_end_);
     next = batch->next_offset();
     end = all.position();
     pending.max_timestamp = std::max(pending.max_timestamp, batch->max_timestamp());
@@ -138,6 +150,9 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
   }
   pending.follower_bytes = batches.first(end);
   pending.offsets = next - pending.first;
+  if (has_gap && !options().cleaning.compact && !clean_point()) {
+    CO_TRY(co_await remember_gaps(files_, *health_));
+  }
   Result<Appended> appended = co_await enqueue(pending);
   if (!appended || end == batches.size()) co_return appended;
   co_return co_await append_as_follower(batches.subspan(end));

@@ -425,12 +425,18 @@ runtime::Task<Result<bool>> LogRecovery::trust_clean_end() {
                      last->size);
     log::SegmentScan scan(last->base_offset, last->base_offset, no_epoch);
     walk.check_with(scan);  // a damaged offset must not become the log's end
-    bool more = true;
+    bool more = true, follows_gap = false;
     while (more) {
-      while (const auto batch = walk.next()) found_.end = batch->next_offset();
+      while (const auto batch = walk.next()) {
+        const bool is_indexed = entry && walk.batch_position() == entry->position;
+        follows_gap =
+            is_indexed ? batch->last_offset() > entry->offset : batch->base_offset() > found_.end;
+        found_.end = batch->next_offset();
+      }
       CO_TRY(more, co_await walk.fill());
     }
-    if (walk.position() != last->size || (entry && found_.end <= entry->offset)) {
+    const bool is_raised = follows_gap && found_.end > known_end_ && !is_or_was_compacted(request_);
+    if (walk.position() != last->size || (entry && found_.end <= entry->offset) || is_raised) {
       logging::warn("the log is inconsistent with a clean shutdown: partition={}",
                     request_.partition);
       co_return false;

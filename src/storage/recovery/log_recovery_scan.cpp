@@ -185,11 +185,16 @@ runtime::Task<Result<bool>> LogRecovery::scan(std::shared_ptr<Segment> segment, 
   CO_TRY(auto file, co_await segment->file(files_.directory()));
   SegmentWalk walk(environment_, file, segment->base_offset, start.position, segment->size);
   walk.check_with(scan);
+  const std::size_t next_index = files_.index_of(segment->base_offset) + 1;
+  const Offset next_segment = next_index < files_.segments().size()
+                                  ? files_.segments()[next_index]->base_offset
+                                  : no_offset;
   bool more = true;
   while (more) {
     while (const auto batch = walk.next()) {
       const ScannedBatch scanned{*batch, walk.position(),
-                                 std::max(next_offset_, segment->base_offset), epoch_};
+                                 std::max(next_offset_, segment->base_offset), epoch_,
+                                 next_segment};
       if (needs_placement_check(request_, scanned)) {
         CO_TRY(const bool bad, co_await is_misplaced(request_, saved_epochs_, *file, scanned));
         if (bad) {

@@ -11,13 +11,9 @@
 
 namespace cairn::storage {
 
-namespace {
-
 bool is_or_was_compacted(const OpenLog& request) {
   return request.options->cleaning.compact || request.clean_point;
 }
-
-}  // namespace
 
 void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage& damage) {
   for (const std::string& name : names) {
@@ -62,8 +58,13 @@ runtime::Task<Result<bool>> is_misplaced(const OpenLog& request, const log::Epoc
                                    batch.leader_epoch();
   }
   if (request.only_copy) co_return false;
+  if (follows_gap && scanned.next_segment != no_offset) {
+    co_return scanned.next_segment == scanned.expected + count;
+  }
   const Offset flushed = request.recovery_point;
-  if (follows_gap) co_return scanned.expected + count == std::max(flushed, request.high_watermark);
+  // A follower sets a clean point before it stores a gap, so only a checkpoint can confirm this
+  // one.
+  if (follows_gap) co_return std::max(flushed, request.high_watermark) <= scanned.expected + count;
   // A flush saves the epochs of its batches.
   const auto latest = saved.latest();
   co_return batch.next_offset() <= flushed&& latest && latest->epoch < batch.leader_epoch();

@@ -13,6 +13,8 @@
 
 namespace cairn::storage {
 
+bool is_or_was_compacted(const OpenLog& request);
+
 /// Takes over a loss that an earlier process has marked.
 void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage& damage);
 /// Does nothing for the metadata log or an only copy, which no other replica can replace.
@@ -24,6 +26,7 @@ struct ScannedBatch {
   std::uint64_t end = 0;  // its end position in the segment
   Offset expected;        // the end of its predecessor
   Epoch previous_epoch;
+  Offset next_segment = no_offset;  // the base offset of the segment after its own
 };
 
 /// Whether the batch raises the epoch or follows a gap, as a flipped bit would make it do.

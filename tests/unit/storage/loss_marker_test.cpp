@@ -103,6 +103,50 @@ TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_offset_or_epoch) {
   }
 }
 
+TEST_F(LossMarkerTest, recovery_does_not_accept_a_raised_last_batch_beyond_the_checkpoints) {
+  fill();
+  flip(11, record::layout::base_offset + 7, 3);
+  restart(checkpointed(4));
+  EXPECT_EQ(log().log_end(), Offset(22));
+  EXPECT_EQ(log().damage().loss(), Offset(4));
+}
+
+TEST_F(LossMarkerTest, the_next_segment_contradicts_a_raised_last_batch_of_a_segment) {
+  fill();
+  flip(7, record::layout::base_offset + 7, 4);
+  restart(checkpointed(4));
+  EXPECT_EQ(log().log_end(), Offset(14));
+  EXPECT_EQ(log().damage().loss(), Offset(4));
+}
+
+TEST_F(LossMarkerTest, a_clean_shutdown_does_not_vouch_for_a_raised_last_batch) {
+  fill();
+  Bytes raised = batch(11);
+  record::stamp_base_offset(raised, Offset(30));
+  Bytes segment = batches(8, 11);
+  append(segment, raised);
+  restart_with(file_of(11), segment);
+  EXPECT_EQ(log().log_end(), Offset(22));
+  EXPECT_TRUE(log().damage().loss());
+}
+
+// The topic was compacted under an earlier cleanup policy.
+TEST_F(LossMarkerTest, a_gap_that_a_follower_has_copied_before_a_crash_is_no_loss) {
+  fill();
+  OpenLog request = checkpointed(24);
+  stage.health().save_clean_points = [&]() -> runtime::Task<Result<>> {
+    EXPECT_EQ(log().log_end(), Offset(24));
+    request.clean_point = log().clean_point();
+    co_return Result<>();
+  };
+  const Bytes after_gap = batch(15);
+  ASSERT_TRUE(stage.run(log().append_as_follower(after_gap)));
+  ASSERT_TRUE(stage.run(log().flush()));
+  restart(request);
+  EXPECT_EQ(log().log_end(), Offset(32));
+  EXPECT_EQ(log().damage().loss(), std::nullopt);
+}
+
 TEST_F(LossMarkerTest, a_copy_for_a_move_takes_over_the_loss) {
   fill();
   ASSERT_TRUE(stage.run(log().discard_from(Offset(0))));
