@@ -8,6 +8,7 @@
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/replication.hpp>
 #include <cairn/record/legacy.hpp>
+#include <cairn/storage/log_verification.hpp>
 
 namespace cairn::partition {
 
@@ -224,6 +225,11 @@ Task<Result<>> Partition::cut_as_follower(Epoch epoch, Offset to, Offset leader_
   const FollowerWork work(*this);
   if (MUTANT("L4") && leader_high_watermark > log_->high_watermark()) {
     log_->set_high_watermark(std::min(leader_high_watermark, log_->log_end()));
+  }
+  if (to < log_->log_end()) {
+    // A truncation finds its position by base offsets, which no checksum covers.
+    CO_TRY(co_await storage::verify_batches(*log_, to, 1));
+    CO_TRY(check_follower(epoch));
   }
   if (std::max(to, log_->log_start()) < log_->high_watermark() && replication_ != nullptr) {
     co_await replication_->save_committed(*this, to);

@@ -87,7 +87,7 @@ class CutLogTest : public ReplicasTest {
     stage.log()->note_checkpointed(Offset(4));  // so that a lower recovery point is saved first
     stage.health().save_recovery_points = [this] { return save(); };
     cut = stage.start(partition->cut_as_follower(Epoch(5), Offset(2), no_offset));
-    stage.world().run_ready();
+    stage.world().run_for(50ms);  // until it saves
     ASSERT_FALSE(cut->has_value());
     ASSERT_EQ(stage.log()->log_end(), Offset(4)) << "it still says so";
   }
@@ -174,6 +174,18 @@ TEST_F(ReplicasTest, gives_up_an_epoch_without_records) {
   ASSERT_TRUE(stage.run(partition->cut_as_follower(Epoch(5), Offset(2), no_offset)));
   EXPECT_EQ(stage.log()->epochs().latest()->epoch, Epoch(3));
   EXPECT_EQ(stage.log()->log_end(), Offset(2));
+}
+
+TEST_F(ReplicasTest, does_not_truncate_at_a_batch_whose_base_offset_is_corrupt) {
+  partition->follow(other, Epoch(5));
+  ASSERT_TRUE(take(joined(joined(batch_at(0, 5), batch_at(2, 5)), batch_at(4, 5)), 0, 0));
+  stage.world().run_for(2s);
+  const std::string file = stage.log()->directory() + "/00000000000000000000.log";
+  stage.machine().flip_bit(file, record::layout::base_offset + 6, 0);
+  ASSERT_TRUE(stage.run(partition->cut_as_follower(Epoch(5), Offset(4), no_offset)));
+  EXPECT_EQ(stage.log()->log_end(), Offset(4));
+  EXPECT_EQ(stage.log()->files().size(), 2 * batch_at(0, 5).size());
+  EXPECT_EQ(stage.log()->damage().first_corrupt(), Offset(0));
 }
 
 TEST_F(ReplicasTest, moves_no_high_watermark_with_a_cut_L4) {
