@@ -14,6 +14,15 @@ bool has_only_slow_disks(const Broker& broker) {
   });
 }
 
+bool is_outside_an_isr(const Image& image, BrokerId id) {
+  for (const auto& [topic_id, topic] : image.topics) {
+    for (const auto& [index, partition] : topic->partitions) {
+      if (partition.has_replica(id) && !partition.in_isr(id)) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 void DiskMoves::start(const Image& image, Offset last_offset) {
@@ -41,6 +50,10 @@ Decision<protocol::BrokerRegistrationResponse> DiskMoves::decide_report(
     decision.records.push_back(to_record(*amended, image.metadata_version()));
     after.brokers.set(id, *std::move(amended));
   }
+  const bool begins_to_stall = has_stalled_disk(disk_conditions(*after.broker(id))) &&
+                               !has_stalled_disk(disk_conditions(*broker));
+  // The broker may have been fenced since the stall began, which left nothing to move.
+  if (begins_to_stall && is_outside_an_isr(image, id)) last_move_[id] = context.next_offset - 1;
   if (!has_unhealthy_disk(*after.broker(id))) {
     examined_for_moves_.erase(id);
     slow_since_.erase(id);

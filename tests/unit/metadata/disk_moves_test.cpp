@@ -105,6 +105,15 @@ TEST_F(UnhealthyDisks, a_stalled_broker_is_behind_until_it_applies_the_moves) {
   EXPECT_TRUE(successor.has_applied_moves(BrokerId(2), Offset(0)));
 }
 
+TEST_F(UnhealthyDisks, a_stalled_broker_is_behind_if_a_fencing_has_moved_its_partitions) {
+  const Offset applied = next - 1;
+  stop(1);
+  beat(1);
+  report(1, stalled, 3000);
+  EXPECT_FALSE(moves.has_applied_moves(BrokerId(1), applied));
+  EXPECT_TRUE(moves.has_applied_moves(BrokerId(1), next - 1));
+}
+
 TEST_F(UnhealthyDisks, a_leader_of_an_earlier_release_keeps_its_own_isr_rules) {
   stop(2);
   start(2, Start::clean, Release::earlier);
