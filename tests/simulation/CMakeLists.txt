@@ -17,7 +17,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   transaction_run.cpp transaction_client.cpp transaction_workload.cpp transaction_checkers.cpp
   ../unit/storage/cleaning_model.cpp journal_check.cpp kinds.cpp tapped_network.cpp
   group_run.cpp consumer_group_run.cpp share_group_run.cpp streams_group_run.cpp ownership_checker.cpp
-  share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_trials.cpp)
+  share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -68,7 +68,7 @@ cairn_long_simulation(node 100 --twice 20)
 cairn_long_simulation(storage 1000 --kind storage)
 cairn_long_simulation(mutants --most 100 --mutants
   G2,G6,J3,J5,J9,L10,L27-end,L28-rename,L31,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
-cairn_long_simulation(disk_mutants --most 100 --seconds 15 --mutants D1,D2,D4,D5,D6,D9,D10,D12)
+cairn_long_simulation(disk_mutants --most 100 --seconds 15 --mutants D1,D2,D3,D4,D5,D6,D8,D9,D10,D11,D12,D13)
 
 # Chosen scenarios of whole quorums, each with what must come of it.
 cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.cpp quorum_identity_test.cpp

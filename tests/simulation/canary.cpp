@@ -38,6 +38,16 @@ runtime::Task<> create_canary_topic(world::Process& process, client::ClientOptio
   *outcome = created ? created->at(0).error : created.error().code;
 }
 
+runtime::Task<> trim_canary_topic(world::Process& process, client::ClientOptions options,
+                                  std::map<TopicPartition, Offset> before,
+                                  std::shared_ptr<std::optional<bool>> is_done) {
+  client::Admin admin(process.shard(), process.network(), std::move(options));
+  const auto trimmed = co_await admin.delete_records(std::move(before));
+  co_await admin.stop();
+  const auto succeeded = [](const auto& partition) { return partition.second.has_value(); };
+  *is_done = trimmed && std::ranges::all_of(*trimmed, succeeded);
+}
+
 runtime::Task<> note_acknowledgement(client::Delivery delivery, Instant sent,
                                      std::shared_ptr<Instant> acknowledged) {
   const auto result = co_await delivery.wait();
@@ -75,6 +85,18 @@ bool Canary::create_topic(const Assignment& assignment, client::Configs configs)
   cluster_.run_until([&] { return outcome->has_value(); }, 2min);
   stop();
   return *outcome == ErrorCode::none || *outcome == ErrorCode::topic_already_exists;
+}
+
+bool Canary::trim(Offset offset) {
+  std::map<TopicPartition, Offset> before;
+  for (const auto& [index, times] : state_->partitions) {
+    before[{std::string(topic), index}] = offset;
+  }
+  const auto is_done = std::make_shared<std::optional<bool>>();
+  world::Process& process = *world_.process(canary_host);
+  process.shard().tasks().spawn(trim_canary_topic(process, options(), std::move(before), is_done));
+  cluster_.run_until([&] { return is_done->has_value(); }, 2min);
+  return is_done->value_or(false);
 }
 
 void Canary::start() {

@@ -27,6 +27,8 @@ class Canary {
   /// One partition for each broker, which is its preferred leader, with up to `replicas` replicas.
   Assignment spread(std::size_t replicas = 3) const;
   bool create_topic(const Assignment& assignment, client::Configs configs = {});
+  /// Deletes the records below `offset` in each partition. REQUIRES: start().
+  bool trim(Offset offset);
   /// Starts new clients, in place of any that run.
   void start();
   void stop();

@@ -17,11 +17,19 @@ std::vector<std::string> segments_below(const world::SimMachine& machine,
   return paths;
 }
 
-bool has_only_valid_batches(BytesView segment) {
+/// The CRC does not cover the base offset and the leader epoch.
+bool has_only_valid_batches(const storage::PartitionLog& log, Offset base, BytesView segment) {
   std::size_t valid = 0;
+  Offset next = base;
   record::BatchIterator batches(segment);
   while (const auto batch = batches.next()) {
-    if (!batch->crc_matches()) return false;
+    if (!batch->crc_matches() || batch->base_offset() < next) return false;
+    if (batch->base_offset() > next && !log.options().cleaning.compact) return false;
+    const Epoch epoch = batch->leader_epoch();
+    const bool has_other_epoch =
+        log.epochs().epoch_of(batch->last_offset()).value_or(epoch) != epoch;
+    if (has_other_epoch && !log.damage().distrusts_epochs()) return false;
+    next = batch->next_offset();
     valid += batch->size();
   }
   return valid == segment.size();
@@ -90,6 +98,15 @@ Bytes segment_bytes(const world::SimMachine& machine, const std::string& directo
   return all;
 }
 
+std::size_t count_batches(const world::SimMachine& machine, const std::string& directory) {
+  std::size_t count = 0;
+  for (const std::string& path : segments_below(machine, directory)) {
+    const Bytes content = machine.content(path).value_or(Bytes());
+    for (record::BatchIterator batches(content); batches.next();) ++count;
+  }
+  return count;
+}
+
 bool corrupt_batch(world::SimMachine& machine, const std::string& directory, std::size_t index) {
   for (const std::string& path : segments_below(machine, directory)) {
     const Bytes content = machine.content(path).value_or(Bytes());
@@ -120,7 +137,9 @@ std::string find_damage(SimNode& node) {
       const std::string path =
           stored.directory() + "/" + log::file_name(base, log::FileKind::segment);
       const auto content = node.machine().content(path);
-      if (content && !has_only_valid_batches(*content)) found = path + " has a corrupt batch";
+      if (content && !has_only_valid_batches(stored, base, *content)) {
+        found = path + " has a corrupt batch";
+      }
     }
   });
   return found;

@@ -41,6 +41,7 @@ std::uint64_t flip_some_bit(Random& random, world::SimMachine& machine, const st
 
 /// The segments of a partition's directory, one after another.
 Bytes segment_bytes(const world::SimMachine& machine, const std::string& directory);
+std::size_t count_batches(const world::SimMachine& machine, const std::string& directory);
 /// Flips a bit in the last value of that batch of the directory. False if there are fewer batches.
 bool corrupt_batch(world::SimMachine& machine, const std::string& directory, std::size_t index);
 /// Names a replica of the node that has a corrupt batch or knows of a loss; empty if none has.

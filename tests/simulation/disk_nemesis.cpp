@@ -229,6 +229,7 @@ void DiskNemesis::slow_down() {
 void DiskNemesis::fill() {
   note("full disk");
   machine().faults().stays_full = true;
+  machine().faults().new_files_need_space = random().chance(0.5);  // as on XFS
   others_.last_up_to(12s, [this] { machine().faults().stays_full = false; });
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The faults of the one bad disk of a cluster (docs/SIMULATION.md): flipped bits, lost log ends,
 // rollbacks, and a device that hangs, is slow or is full. They overlap with those of
-// ClusterNemesis. Afterwards one more fault runs alone, to measure the cluster's progress.
-// Invariant: no fault destroys a record or a vote that the other nodes cannot replace. Owner: the
-// run.
+// ClusterNemesis. Afterwards one more fault runs alone, to measure the cluster's progress, or in an
+// outage whose order is the most dangerous one. Invariant: no fault destroys a record or a vote
+// that the other nodes cannot replace. Owner: the run.
 #pragma once
 
 #include <optional>
@@ -55,6 +55,12 @@ class DiskNemesis {
   void expect_corruption_to_be_bypassed();
   void expect_slow_replica_to_stay();
   void check_lag(Duration longest);
+
+  // disk_outages.cpp
+  void stage_outage();
+  void return_first_with_loss();
+  void return_with_raised_log_start();
+  void lose_metadata_while_voter_lags();
 
   /// Polls; false after `limit`, or once an invariant is broken.
   bool wait_for(const std::function<bool()>& done, Duration limit);

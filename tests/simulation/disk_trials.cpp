@@ -47,7 +47,7 @@ bool DiskNemesis::finish() {
   }
   canary_.start();
   if (!canary_.advances_within(longest_recovery)) broke("I29", "the canary makes no progress");
-  if (is_sound()) run_trial();
+  if (is_sound()) random().chance(0.25) ? stage_outage() : run_trial();
   canary_.stop();
   return is_sound() && recover();
 }

@@ -26,7 +26,7 @@ constexpr std::array all_mutants{
     Mutant{"D4", RunKind::disks, "an unhealthy disk loses leadership and ISR membership"},
     Mutant{"D5", RunKind::disks, "partitions leave a disk only for enough better replicas"},
     Mutant{"D6", RunKind::disks, "a replica leaves the ISR before it is rebuilt"},
-    Mutant{"D7", RunKind::disks, "a patch is written only if it holds the same batches"},
+    Mutant{"D7", RunKind::other, "a patch is written only if it holds the same batches"},
     Mutant{"D8", RunKind::disks, "recovery remembers that records were lost"},
     Mutant{"D9", RunKind::disks, "a corrupt batch is not served or replicated"},
     Mutant{"D10", RunKind::disks, "a withdrawn broker closes its client connections"},
