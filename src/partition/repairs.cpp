@@ -3,8 +3,8 @@
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
-#include <cairn/log/names.hpp>
 #include <cairn/partition/repairs.hpp>
+#include <cairn/storage/log_verification.hpp>
 
 #include "repair_attempt.hpp"
 
@@ -38,27 +38,6 @@ void record_repair_event(runtime::Shard& shard, const Partition& partition, cons
                 .topic = partition.id().topic,
                 .partition = partition.id().partition.value(),
                 .detail = std::move(detail)});
-}
-
-/// discard_from() checks the same, but only after the replica has left the ISR.
-Task<Result<>> check_room_to_rebuild(storage::PartitionLog& log, Offset from) {
-  runtime::Disk& disk = log.environment().disk;
-  std::uint64_t bytes = log.size();
-  if (const auto range = log.damage().range_at(from); range && from > log.log_start()) {
-    bytes -= std::min(bytes, range->from);
-    const std::vector<Offset> bases = log.segment_bases();
-    for (const Offset base : bases) {
-      if (base >= range->segment) break;
-      std::string path = log.files().path(log::file_name(base, log::FileKind::segment));
-      CO_TRY(const runtime::FileStatus status, co_await disk.stat(std::move(path)));
-      bytes -= std::min(bytes, status.size);
-    }
-  }
-  Result<> room = co_await log.health().check_room(disk, bytes);
-  if (!room)
-    room.error().detail =
-        ErrorDetail(fmt::format("a rebuild needs {} bytes of free space above the reserve", bytes));
-  co_return room;
 }
 
 /// Returns whether the log's corrupt ranges have changed meanwhile.
@@ -194,7 +173,7 @@ Task<Result<>> Repairs::repair(std::shared_ptr<Partition> partition) {
   if (!from) co_return Result<>();
   // A leader leaves the ISR even without room, so that clients can read from another replica.
   if (!partition->leads()) {
-    CO_TRY(co_await check_room_to_rebuild(partition->log(), *from));
+    CO_TRY(co_await storage::check_room_to_discard(partition->log(), *from));
   }
   const std::uint64_t generation = partition->log().generation();
   CO_TRY(co_await rebuild_(partition, *from));

@@ -19,4 +19,8 @@ struct Verified {
 runtime::Task<Result<Verified>> verify_batches(PartitionLog& log, Offset from,
                                                std::size_t max_bytes);
 
+/// Fails with Cause::no_space if discard_from(offset) would: the discarded bytes stay on the disk
+/// while the replica fetches them again.
+runtime::Task<Result<>> check_room_to_discard(PartitionLog& log, Offset offset);
+
 }  // namespace cairn::storage

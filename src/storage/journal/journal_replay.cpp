@@ -113,13 +113,7 @@ class JournalReader {
 
 runtime::Task<Result<>> dispose_of(runtime::Disk& disk, ReplayedJournal& journal, ReplayMode mode) {
   if (mode == ReplayMode::discard) {
-    std::string wanted = journal.file + ".unreplayed";
-    journal.kept_as = wanted;
-    for (int number = 2;; ++number) {
-      CO_TRY(const runtime::FileStatus status, co_await disk.stat(journal.kept_as));
-      if (!status.exists) break;
-      journal.kept_as = fmt::format("{}.{}", wanted, number);
-    }
+    CO_TRY(journal.kept_as, co_await free_name(disk, journal.file + ".unreplayed"));
   } else if (journal.damage.empty()) {
     co_return co_await disk.remove(journal.file);
   } else {

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/storage/log_verification.hpp>
 
 #include "log_truncation.hpp"
 #include "recovery/loss_marker.hpp"
@@ -56,24 +57,6 @@ std::unexpected<Error> poison_unless_full(PartitionLog& log, const Error& error,
   return is_broken ? log.poison(error, what) : std::unexpected(error);
 }
 
-/// The discarded bytes stay on the disk while the replica fetches them again. REQUIRES: the
-/// writer's turn.
-runtime::Task<Result<>> check_room_to_discard(PartitionLog& log, Offset offset) {
-  std::uint64_t bytes = log.size();
-  if (offset > log.log_start()) {
-    const std::size_t index = log.files().index_of(offset);
-    for (std::size_t i = 0; i < index; ++i) bytes -= log.files().segments()[i]->size;
-    CO_TRY(const std::uint64_t position,
-           co_await cut_position(log, log.files().segments()[index], offset));
-    bytes -= std::min(bytes, position);
-  }
-  Result<> room = co_await log.health().check_room(log.environment().disk, bytes);
-  if (!room)
-    room.error().detail =
-        ErrorDetail(fmt::format("a rebuild needs {} bytes of free space above the reserve", bytes));
-  co_return room;
-}
-
 /// After an unclean election of this replica, the discarded files may be the only copy.
 runtime::Task<Result<>> save_unreplaced(PartitionLog& log, Offset loss) {
   CO_TRY(const auto saved,
@@ -115,6 +98,22 @@ runtime::Task<Result<>> remove_loss_from_disk(PartitionLog& log) {
 }
 
 }  // namespace
+
+runtime::Task<Result<>> check_room_to_discard(PartitionLog& log, Offset offset) {
+  std::uint64_t bytes = log.size();
+  if (offset > log.log_start()) {
+    const std::size_t index = log.files().index_of(offset);
+    for (std::size_t i = 0; i < index; ++i) bytes -= log.files().segments()[i]->size;
+    CO_TRY(const std::uint64_t position,
+           co_await cut_position(log, log.files().segments()[index], offset));
+    bytes -= std::min(bytes, position);
+  }
+  Result<> room = co_await log.health().check_room(log.environment().disk, bytes);
+  if (!room)
+    room.error().detail =
+        ErrorDetail(fmt::format("a rebuild needs {} bytes of free space above the reserve", bytes));
+  co_return room;
+}
 
 runtime::Task<Result<>> PartitionLog::clear_loss() {
   const auto turn = co_await writer_.begin();

@@ -169,7 +169,7 @@ runtime::Task<Result<LogReader::Found>> LogReader::read_span(const LogRead& requ
     if (from >= span.to) co_return Found::nothing;
     if (cut.is_misplaced) co_return Found::suspect_batch;
     if (is_short || (cut.needed == 0 && cut.skip == 0)) {
-      co_return by_index&& cut.skip == 0 ? Found::no_indexed_batch : Found::suspect_batch;
+      co_return (by_index && cut.skip == 0) ? Found::no_indexed_batch : Found::suspect_batch;
     }
     wanted = std::max(
         {request.max_bytes, record::batch_header_size, cut.needed + BatchSelection::lookahead});

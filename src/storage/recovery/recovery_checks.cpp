@@ -52,10 +52,10 @@ runtime::Task<Result<bool>> is_misplaced(const OpenLog& request, const log::Epoc
     const auto next = record::BatchView::trusted(header);
     if (follows_gap) co_return next.base_offset() == scanned.expected + count;
     // Otherwise it is the successor's epoch that is corrupt, or neither.
-    co_return next.base_offset() == batch.next_offset() &&
-        next.leader_epoch() != no_epoch&& next.leader_epoch() >=
-                                   scanned.previous_epoch&& next.leader_epoch() <
-                                   batch.leader_epoch();
+    const Epoch epoch = next.leader_epoch();
+    const bool is_between =
+        epoch != no_epoch && epoch >= scanned.previous_epoch && epoch < batch.leader_epoch();
+    co_return (is_between && next.base_offset() == batch.next_offset());
   }
   if (request.only_copy) co_return false;
   if (follows_gap && scanned.next_segment != no_offset) {
@@ -67,7 +67,8 @@ runtime::Task<Result<bool>> is_misplaced(const OpenLog& request, const log::Epoc
   if (follows_gap) co_return std::max(flushed, request.high_watermark) <= scanned.expected + count;
   // A flush saves the epochs of its batches.
   const auto latest = saved.latest();
-  co_return batch.next_offset() <= flushed&& latest && latest->epoch < batch.leader_epoch();
+  const bool is_unsaved = latest && latest->epoch < batch.leader_epoch();
+  co_return (is_unsaved && batch.next_offset() <= flushed);
 }
 
 }  // namespace cairn::storage
