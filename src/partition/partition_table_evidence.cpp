@@ -37,6 +37,18 @@ HistoryEvent explain_rejected_leadership(const Partition& partition, BrokerId se
   return replica_event(partition, self, event_code::epoch_behind_log, std::move(detail));
 }
 
+/// Removes the records whose epochs the metadata has not reached. Committed ones are saved first.
+Task<> truncate_later_epochs(std::shared_ptr<Partition> partition) {
+  const Epoch epoch = partition->leader_epoch();
+  const auto entries = partition->log().epochs().entries();
+  const auto later = std::ranges::upper_bound(entries, epoch, {}, &log::EpochEntry::epoch);
+  if (later == entries.end()) co_return;
+  const Result<> cut = co_await partition->cut_as_follower(epoch, later->start_offset, no_offset);
+  if (cut) co_return;
+  logging::warn("cannot truncate records of a later epoch than the metadata has: partition={}: {}",
+                partition->id(), cut.error().message());
+}
+
 }  // namespace
 
 bool PartitionTable::started_clean() const {
@@ -70,6 +82,12 @@ Task<> PartitionTable::note_evidence(std::shared_ptr<Partition> partition,
     co_return;
   }
   replication_->log_reporter().remove(partition->key());
+  // No leader accepts the fetches of such a replica. If a majority is in sync without its epochs,
+  // they are corrupt, or their records were never committed.
+  const bool is_outvoted = !state.in_isr(self) && 2 * state.isr.size() > state.replicas.size();
+  if (is_outvoted && partition->is_ahead_of_metadata() && !stopping_) {
+    tasks_.spawn(truncate_later_epochs(partition));
+  }
   if (!state.in_isr(self) || !image_->is_active(self)) co_return;
   partition->account_for();
   if (!partition->log().damage().loss()) co_return;

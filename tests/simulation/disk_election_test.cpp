@@ -107,6 +107,14 @@ TEST_F(DamagedReplica, that_lost_its_log_end_after_a_clean_shutdown_does_not_lea
   expect_election_to_wait_for_broker_3();
 }
 
+TEST_F(DamagedReplica, whose_leader_epoch_is_beyond_the_metadata_rejoins_the_isr) {
+  ASSERT_NO_FATAL_FAILURE(start_with_separate_controller(209));
+  finish_writing();
+  stop_cleanly(3);
+  machine(3).damage(directory + "/leader-epoch-checkpoint", to_bytes("0\n1\n8 0\n"));
+  expect_whole_replicas();
+}
+
 TEST_F(DamagedReplica, loses_the_comparison_after_a_power_loss_of_all_nodes) {
   for (const int faulty : {1, 2, 3}) {
     SCOPED_TRACE(faulty);
