@@ -11,6 +11,38 @@
 
 namespace cairn::storage {
 
+namespace {
+
+/// For a batch that follows a gap. `next_base` is no_offset if it is the last of the log.
+bool has_raised_offset(const OpenLog& request, const ScannedBatch& scanned, Offset next_base) {
+  const Offset end_without_gap = scanned.expected + scanned.batch.last_offset_delta() + 1;
+  if (next_base != no_offset) {
+    return next_base >= end_without_gap && next_base < scanned.batch.next_offset();
+  }
+  if (request.only_copy || is_or_was_compacted(request)) return false;
+  // A follower sets a clean point before it stores a gap, so only a checkpoint can confirm this
+  // one.
+  return std::max(request.recovery_point, request.high_watermark) <= end_without_gap;
+}
+
+/// For a batch that begins an epoch which the checkpoint lacks.
+bool has_raised_epoch(const OpenLog& request, const log::EpochCache& saved,
+                      const ScannedBatch& scanned, const std::optional<record::BatchView>& next) {
+  const record::BatchView& batch = scanned.batch;
+  if (next) {
+    // Otherwise it is the successor's epoch that is corrupt, or neither.
+    const Epoch epoch = next->leader_epoch();
+    return next->base_offset() >= batch.next_offset() && epoch != no_epoch &&
+           epoch >= scanned.previous_epoch && epoch < batch.leader_epoch();
+  }
+  // A flush saves the epochs of its batches.
+  const auto latest = saved.latest();
+  return !request.only_copy && batch.next_offset() <= request.recovery_point && latest &&
+         latest->epoch < batch.leader_epoch();
+}
+
+}  // namespace
+
 bool is_or_was_compacted(const OpenLog& request) {
   return request.options->cleaning.compact || request.clean_point;
 }
@@ -37,38 +69,25 @@ runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, L
 bool needs_placement_check(const OpenLog& request, const ScannedBatch& scanned) {
   if (request.partition.topic == log::metadata_topic_name) return false;
   return scanned.batch.leader_epoch() > scanned.previous_epoch ||
-         (scanned.batch.base_offset() > scanned.expected && !is_or_was_compacted(request));
+         scanned.batch.base_offset() > scanned.expected;
 }
 
 runtime::Task<Result<bool>> is_misplaced(const OpenLog& request, const log::EpochCache& saved,
                                          runtime::File& file, ScannedBatch scanned) {
   const record::BatchView& batch = scanned.batch;
-  const std::int64_t count = std::int64_t{batch.last_offset_delta()} + 1;
-  const bool follows_gap = batch.base_offset() > scanned.expected && !is_or_was_compacted(request);
-  if (!follows_gap && saved.epoch_of(batch.last_offset()) == batch.leader_epoch()) co_return false;
+  const bool follows_gap = batch.base_offset() > scanned.expected;
+  const bool has_new_epoch = batch.leader_epoch() > scanned.previous_epoch &&
+                             saved.epoch_of(batch.last_offset()) != batch.leader_epoch();
+  if (!follows_gap && !has_new_epoch) co_return false;
   std::array<std::byte, record::batch_header_size> header{};
   CO_TRY(const std::size_t got, co_await file.read_at(scanned.end, header));
+  std::optional<record::BatchView> next;
   if (got == header.size() && record::batch_size_from_front(header)) {
-    const auto next = record::BatchView::trusted(header);
-    if (follows_gap) co_return next.base_offset() == scanned.expected + count;
-    // Otherwise it is the successor's epoch that is corrupt, or neither.
-    const Epoch epoch = next.leader_epoch();
-    const bool is_between =
-        epoch != no_epoch && epoch >= scanned.previous_epoch && epoch < batch.leader_epoch();
-    co_return (is_between && next.base_offset() == batch.next_offset());
+    next = record::BatchView::trusted(header);
   }
-  if (request.only_copy) co_return false;
-  if (follows_gap && scanned.next_segment != no_offset) {
-    co_return scanned.next_segment == scanned.expected + count;
-  }
-  const Offset flushed = request.recovery_point;
-  // A follower sets a clean point before it stores a gap, so only a checkpoint can confirm this
-  // one.
-  if (follows_gap) co_return std::max(flushed, request.high_watermark) <= scanned.expected + count;
-  // A flush saves the epochs of its batches.
-  const auto latest = saved.latest();
-  const bool is_unsaved = latest && latest->epoch < batch.leader_epoch();
-  co_return (is_unsaved && batch.next_offset() <= flushed);
+  const Offset next_base = next ? next->base_offset() : scanned.next_segment;
+  if (follows_gap && has_raised_offset(request, scanned, next_base)) co_return true;
+  co_return (has_new_epoch && has_raised_epoch(request, saved, scanned, next));
 }
 
 }  // namespace cairn::storage

@@ -119,6 +119,15 @@ TEST_F(LossMarkerTest, the_next_segment_contradicts_a_raised_last_batch_of_a_seg
   EXPECT_EQ(log().damage().loss(), Offset(4));
 }
 
+TEST_F(LossMarkerTest, its_successor_contradicts_a_raised_batch_of_a_compacted_log) {
+  stage.options.cleaning.compact = true;
+  fill();
+  flip(9, record::layout::base_offset + 6);
+  restart(checkpointed(4));
+  EXPECT_EQ(log().log_end(), Offset(18));
+  EXPECT_EQ(log().damage().loss(), Offset(4));
+}
+
 TEST_F(LossMarkerTest, a_clean_shutdown_does_not_vouch_for_a_raised_last_batch) {
   fill();
   Bytes raised = batch(11);
