@@ -29,7 +29,7 @@ Result<std::vector<AbortedTransaction>> decode_transaction_index(BytesView file,
   }
   std::vector<AbortedTransaction> entries;
   entries.reserve(file.size() / AbortedTransaction::encoded_size);
-  Offset last = no_offset;
+  Offset last = no_offset, stable = no_offset;
   for (; !file.empty(); file = file.subspan(AbortedTransaction::encoded_size)) {
     if (load_big_endian<std::int16_t>(file.data()) != entry_version) {
       return fail(ErrorCode::corrupt_message, "unknown transaction index version");
@@ -42,7 +42,12 @@ Result<std::vector<AbortedTransaction>> decode_transaction_index(BytesView file,
     if (entry.last_offset < base_offset || entry.last_offset <= last) {
       return fail(ErrorCode::corrupt_message, "transaction index entries are out of order");
     }
+    // collect_aborted() relies on this, and the file has no checksum.
+    if (entry.first_offset < stable || entry.first_offset > entry.last_offset) {
+      return fail(ErrorCode::corrupt_message, "a transaction index entry has invalid offsets");
+    }
     last = entry.last_offset;
+    stable = entry.last_stable_offset;
     entries.push_back(entry);
   }
   return entries;

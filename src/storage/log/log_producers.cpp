@@ -100,11 +100,14 @@ runtime::Task<Result<>> LogFiles::rebuild_aborted(std::shared_ptr<Segment> segme
     }
   }
   CO_TRY(const auto indexes, co_await segment->indexes(directory_));
-  for (const auto& transaction : indexes->aborted) {  // it may be written to meanwhile
-    if (transaction.last_offset >= producers.end_offset()) aborted.push_back(transaction);
+  for (std::size_t i = 0; i < indexes->aborted.size(); ++i) {  // it may be written to meanwhile
+    const bool is_of_file = i < indexes->aborted_unchecked.size() && indexes->aborted_unchecked[i];
+    const log::AbortedTransaction& entry = indexes->aborted[i];
+    if (!is_of_file && entry.last_offset >= producers.end_offset()) aborted.push_back(entry);
   }
   indexes->aborted = std::move(aborted);
   indexes->aborted_written = 0;
+  indexes->aborted_unchecked.clear();
   segment->stale_index_files = true;
   segment->transactions_lost = false;
   co_return Result<>();

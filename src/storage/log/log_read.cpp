@@ -344,29 +344,6 @@ runtime::Task<Result<std::optional<TimestampHit>>> PartitionLog::offset_of_max_t
 
 // ---- aborted transactions ----
 
-runtime::Task<Result<std::vector<log::AbortedTransaction>>> LogReader::aborted(Offset from,
-                                                                               Offset upper_bound) {
-  std::vector<log::AbortedTransaction> all;
-  const std::vector<std::shared_ptr<Segment>> segments = files_.segments();
-  for (std::size_t i = files_.index_of(from); i < segments.size(); ++i) {
-    const Segment& segment = *segments[i];
-    const SegmentIndexes* in_memory = segment.indexes_in_memory();
-    if (!segment.has_transaction_index && (!in_memory || in_memory->aborted.empty())) continue;
-    CO_TRY(auto indexes, co_await segments[i]->indexes(files_.directory()));
-    if (segment.transactions_lost) {
-      CO_TRY(co_await files_.rebuild_aborted(segments[i]));
-      CO_TRY(indexes, co_await segments[i]->indexes(files_.directory()));
-    }
-    const auto found = log::collect_aborted(indexes->aborted, from, upper_bound);
-    all.insert(all.end(), found.transactions.begin(), found.transactions.end());
-    if (found.complete) break;
-  }
-  std::ranges::sort(all, {}, [](const log::AbortedTransaction& transaction) {
-    return std::pair(transaction.first_offset, transaction.last_offset);
-  });
-  co_return all;
-}
-
 runtime::Task<Result<std::vector<log::AbortedTransaction>>> PartitionLog::aborted_transactions(
     Offset from, Offset upper_bound) {
   return until_unchanged(*this,

@@ -82,6 +82,7 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::read_indexes(
   fresh->offsets_written = fresh->offsets.entries();
   fresh->times_written = fresh->times.entries();
   fresh->aborted_written = fresh->aborted.size();
+  fresh->aborted_unchecked.assign(fresh->aborted.size(), true);
   co_return fresh;
 }
 
@@ -110,6 +111,7 @@ runtime::Task<Result<std::shared_ptr<SegmentIndexes>>> Segment::rebuild_indexes(
     auto decoded = aborted ? log::decode_transaction_index(*aborted, base_offset)
                            : std::unexpected(aborted.error());
     if (decoded) scratch.indexes_->aborted = std::move(*decoded);
+    scratch.indexes_->aborted_unchecked.assign(scratch.indexes_->aborted.size(), true);
     transactions_lost = !decoded;
   }
   indexes_synced = false;
@@ -271,6 +273,8 @@ runtime::Task<Result<>> Segment::truncate(const std::string& directory, std::uin
   indexes_->offsets.truncate_to_position(static_cast<std::uint32_t>(to));
   indexes_->times.truncate_to(end);
   log::truncate_transaction_index(indexes_->aborted, end);
+  std::vector<bool>& unchecked = indexes_->aborted_unchecked;
+  unchecked.resize(std::min(unchecked.size(), indexes_->aborted.size()));
   const std::size_t written = indexes_->offsets_written + indexes_->times_written;
   const std::size_t aborted_written = indexes_->aborted_written;
   indexes_->offsets_written = std::min(indexes_->offsets_written, indexes_->offsets.entries());

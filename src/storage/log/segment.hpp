@@ -41,6 +41,8 @@ struct SegmentIndexes {
   std::size_t offsets_written = 0;
   std::size_t times_written = 0;
   std::size_t aborted_written = 0;
+  /// Whether an entry of `aborted` was read from the file, and not compared with the log yet.
+  std::vector<bool> aborted_unchecked;
 
   bool all_written() const {
     return offsets_written == offsets.entries() && times_written == times.entries() &&

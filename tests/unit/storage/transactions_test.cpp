@@ -149,6 +149,30 @@ TEST(Transactions, stay_aborted_though_their_index_could_not_be_read_once_I8) {
   EXPECT_EQ(aborted_in(stage).size(), 1u);
 }
 
+TEST(Transactions, stay_aborted_though_a_bit_of_their_index_is_flipped_I8) {
+  const std::string index = "/data/topic-0/00000000000000000000.txnindex";
+  for (std::size_t byte = 0; byte < 2 * log::AbortedTransaction::encoded_size; ++byte) {
+    for (const unsigned bit : {1u, 7u}) {
+      Stage stage;
+      ASSERT_TRUE(stage.open());
+      for (const ProducerId producer : {writer, ProducerId(4)}) {
+        ASSERT_TRUE(stage.append(first_of_transaction(producer)));
+        abort_transaction(stage, producer);
+      }
+      const auto ranges = [&stage] {
+        auto all = aborted_in(stage);
+        for (log::AbortedTransaction& one : all) one.last_stable_offset = no_offset;
+        return all;
+      };
+      const auto before = ranges();
+      ASSERT_TRUE(stage.run(stage.log()->close()));
+      stage.machine().flip_bit(index, byte, bit);
+      stage.reopen();
+      EXPECT_EQ(ranges(), before) << "byte " << byte << ", bit " << bit;
+    }
+  }
+}
+
 TEST(Transactions, stay_aborted_though_retention_got_only_to_their_index_I8) {
   Stage stage;
   write_rolled_abort(stage);
