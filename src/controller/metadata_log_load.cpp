@@ -287,7 +287,13 @@ runtime::Task<Result<>> MetadataLog::load_election(LoadedMetadata& loaded, const
   CO_TRY(const Bytes file, co_await runtime::read_file(environment_.disk, state));
   const auto election = raft::decode_quorum_state(as_text(file));
   if (election) {
-    loaded.startup.election = *election;
+    // The file has no checksum. No leader accepts a later epoch than its own, and only a voter can
+    // force an election. Other nodes have no vote to remember.
+    const std::optional<log::EpochEntry> last = loaded.startup.epochs.latest();
+    const bool is_confirmed = last && election->epoch <= last->epoch;
+    if (is_confirmed || who.may_vote || who.voters.contains(who.self)) {
+      loaded.startup.election = *election;
+    }
     co_return Result<>{};
   }
   std::string cause = fmt::format("{} is corrupt: {}", state, election.error().message());

@@ -5,6 +5,7 @@
 
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
+#include <cairn/raft/quorum_state.hpp>
 #include <cairn/record/batch.hpp>
 
 #include "src/controller/metadata_log.hpp"
@@ -101,6 +102,14 @@ TEST_F(CorruptMetadata, in_quorum_state_suspends_the_vote_and_keeps_the_log) {
   EXPECT_TRUE(log_->recovery().is_recovering());
   EXPECT_GT(log_->log_end(), image_->offset);
   EXPECT_EQ(kept("quorum-state"), corrupt);
+}
+
+TEST_F(CorruptMetadata, in_the_epoch_of_quorum_state_does_not_lock_a_broker_out) {
+  const raft::ElectionState raised{.epoch = Epoch(9), .leader = BrokerId(1), .voted = {}};
+  stage_.world().machine("node").damage(path_of("quorum-state"),
+                                        to_bytes(raft::encode_quorum_state(raised, 1, {})));
+  EXPECT_EQ(open(other_broker()).value().startup.election.epoch, Epoch(0));
+  EXPECT_EQ(open(other_controller()).value().startup.election.epoch, Epoch(9));
 }
 
 TEST_F(CorruptMetadata, in_quorum_state_stops_the_only_voter) {
