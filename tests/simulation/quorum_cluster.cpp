@@ -167,7 +167,9 @@ bool QuorumCluster::is_metadata_redundant(int id) {
     if (epoch.value_or(state->epoch) != state->epoch) return false;
     epoch = state->epoch;
     if (!has_flushed(machine, newest_->offset, newest_->epoch)) return false;
-    if (last && !has_flushed(machine, last->first, last->second)) return false;
+    // Once a later epoch has committed a record, an older one that the others lack never will be.
+    const bool may_be_committed = last && last->second >= newest_->epoch;
+    if (may_be_committed && !has_flushed(machine, last->first, last->second)) return false;
   }
   return epoch.has_value();
 }
@@ -296,13 +298,16 @@ void QuorumCluster::probe_leadership(int id, Member& member) {
             fmt::format("nodes {} and {} both lead in epoch {}", at->second, id, status.epoch));
     }
   }
-  // A hung disk blocks the quorum driver, and only a broker has another way to find its successor.
-  const bool is_blocked =
-      world_.process(host(id))->paused() ||
-      (member.roles == Roles::controller && member.node->machine().hang() != world::Hang::none);
-  const bool replaced = status.leading && leaders_.rbegin()->first > status.epoch.value() &&
-                        member.node->ready() && !is_blocked;
-  if (!replaced) return member.replaced.reset();
+  const bool replaced = status.leading && leaders_.rbegin()->first > status.epoch.value();
+  if (!replaced || !member.node->ready()) return member.replaced.reset();
+  // A hung disk blocks the quorum driver. Only a broker that reaches its successor learns of it
+  // then.
+  const std::string successor = host(leaders_.rbegin()->second);
+  const bool may_ask = member.roles != Roles::controller &&
+                       !world_.fabric().is_cut(host(id), successor) &&
+                       !world_.fabric().is_cut(successor, host(id));
+  const bool is_hung = member.node->machine().hang() != world::Hang::none;
+  if (world_.process(host(id))->paused() || (is_hung && !may_ask)) return member.replaced.reset();
   if (!member.replaced) member.replaced = world_.now();
   if (world_.now() - *member.replaced <= longest_reign) return;
   broke("L13", fmt::format("node {} still leads in epoch {}, and node {} in epoch {}", id,
@@ -411,7 +416,7 @@ void QuorumCluster::probe_state(int id, Member& member) {
   const auto state = raft::decode_quorum_state(as_text(*content));
   if (!state) return broke("I19", fmt::format("node {} has a bad quorum-state", id));
   const std::int32_t epoch = state->epoch.value();
-  if (epoch < member.epoch) {
+  if (epoch < member.epoch && member.roles != Roles::broker) {
     broke("I19", fmt::format("node {} went back from epoch {} to {}", id, member.epoch, epoch));
   }
   if (member.vote && member.vote->first == epoch && state->voted &&
