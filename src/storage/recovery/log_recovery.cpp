@@ -84,7 +84,8 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   const bool durable = clean && found_.end > Offset(0) && !made_;
   found_.durable = {.directory = durable, .partition_metadata = durable};
   CO_TRY(check_end());
-  if (request_.journal_corrupt || known_end_ > std::max(found_.end, found_.start)) {
+  const bool ends_early = known_end_ > std::max(found_.end, found_.start);
+  if (request_.journal_corrupt || ends_early || has_wrong_last_epoch_) {
     CO_TRY(co_await mark_loss(environment_.disk, request_, files_));
   }
   if (found_.start > found_.end) co_return std::move(found_);
@@ -432,8 +433,15 @@ runtime::Task<Result<bool>> LogRecovery::trust_clean_end() {
         follows_gap =
             is_indexed ? batch->last_offset() > entry->offset : batch->base_offset() > found_.end;
         found_.end = batch->next_offset();
+        const Epoch epoch = batch->leader_epoch();
+        has_wrong_last_epoch_ =
+            epoch != no_epoch && epochs_.epoch_of(batch->last_offset()).value_or(epoch) != epoch;
       }
       CO_TRY(more, co_await walk.fill());
+    }
+    if (has_wrong_last_epoch_) {
+      logging::warn("the leader epoch checkpoint contradicts the last batch: partition={}",
+                    request_.partition);
     }
     const bool is_raised = follows_gap && found_.end > known_end_ && !is_or_was_compacted(request_);
     if (walk.position() != last->size || (entry && found_.end <= entry->offset) || is_raised) {

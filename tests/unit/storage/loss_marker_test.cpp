@@ -139,6 +139,17 @@ TEST_F(LossMarkerTest, a_clean_shutdown_does_not_vouch_for_a_raised_last_batch) 
   EXPECT_TRUE(log().damage().loss());
 }
 
+// As the leader, this replica would make its followers truncate the records of the last epoch.
+TEST_F(LossMarkerTest, a_clean_shutdown_does_not_vouch_for_a_wrong_last_epoch) {
+  fill();
+  const std::string checkpoint = "/data/topic-0/leader-epoch-checkpoint";
+  restart_with(checkpoint, to_bytes("0\n2\n2 0\n4 12\n"));
+  EXPECT_FALSE(log().damage().loss());
+  restart_with(checkpoint, to_bytes("0\n2\n2 0\n5 12\n"));
+  EXPECT_EQ(log().log_end(), Offset(24));
+  EXPECT_TRUE(log().damage().loss());
+}
+
 // The topic was compacted under an earlier cleanup policy.
 TEST_F(LossMarkerTest, a_gap_that_a_follower_has_copied_before_a_crash_is_no_loss) {
   fill();
