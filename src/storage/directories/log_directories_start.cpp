@@ -189,9 +189,10 @@ void LogDirectories::note_forgotten(LogDirectory& directory, const std::vector<F
     for (const auto& [partition, offset] : directory.offsets(kind)) {
       if (here.contains(partition)) continue;
       removed_since_checkpoint_ = true;
-      if (kind == Checkpoint::high_watermark && offset > Offset(0)) {
-        directory.vanished[partition] = offset;
-      }
+      if (offset <= Offset(0)) continue;
+      // The recovery point also shows that records are gone, but not that they were committed.
+      if (kind == Checkpoint::recovery_point) directory.vanished.try_emplace(partition, Offset(0));
+      if (kind == Checkpoint::high_watermark) directory.vanished[partition] = offset;
     }
   }
 }

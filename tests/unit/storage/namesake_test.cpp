@@ -97,6 +97,18 @@ TEST(VanishedPartition, knows_that_it_had_records) {
   EXPECT_EQ(log->damage().loss(), std::nullopt);
 }
 
+TEST(VanishedPartition, knows_it_from_its_recovery_point_alone) {
+  Node node;
+  node.start();
+  node.fill(node.create(first), 3);
+  node.stage.run(node.directories->write_checkpoints());
+  node.crash();
+  ASSERT_TRUE(node.stage.run(node.stage.environment().disk.remove_all("/a/topic-0")));
+  node.stage.machine().damage("/a/replication-offset-checkpoint", to_bytes("0\n0\n"));
+  node.start();
+  EXPECT_EQ(node.create(first)->damage().loss(), Offset(0));
+}
+
 TEST(UnreadablePartition, takes_its_directory_offline_and_is_not_set_aside) {
   Node node;
   node.start();
