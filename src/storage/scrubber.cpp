@@ -2,6 +2,7 @@
 #include "scrubber.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <vector>
 
 #include <cairn/base/log.hpp>
@@ -64,6 +65,10 @@ void Scrubber::configure(const ScrubOptions& options) {
   if (std::exchange(options_, options) == options) return;
   throttle_.set_rate(static_cast<double>(options.bytes_per_second));
   changed_.set();
+}
+
+void Scrubber::stop() {
+  configure({.interval = {}, .bytes_per_second = std::numeric_limits<std::int64_t>::max()});
 }
 
 void Scrubber::resume() {

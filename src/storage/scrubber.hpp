@@ -24,6 +24,8 @@ class Scrubber {
   /// An unhealthy disk gets no further load: a pass waits until resume().
   void pause() { is_paused_ = true; }
   void resume();
+  /// Ends the current pass, including its wait for the rate.
+  void stop();
 
   /// Calls `pass` whenever one is due, until the task is cancelled or the directory is offline.
   runtime::Task<> schedule(std::function<runtime::Task<>()> pass);

@@ -96,6 +96,8 @@ runtime::Task<Result<>> LogDirectories::flush_together(LogDirectory& directory) 
 
 runtime::Task<LogDirectories::Closed> LogDirectories::close() {
   tasks_.cancel();
+  // The first shard waits for the scrub passes of all shards, and cancellation does not reach them.
+  for (const auto& directory : directories_) directory->scrubber.stop();
   co_await tasks_.join();
   co_await stop_recovery();
   for (const auto& directory : directories_) {

@@ -12,6 +12,7 @@ import time
 
 import pytest
 
+from node_metrics import metrics
 from waiting import wait_for_records, wait_until
 from wire import Client, record_batch
 
@@ -116,3 +117,12 @@ def test_a_restart_of_all_nodes_is_not_reported_as_a_failure(cluster, cli):
                   if "controlled shutdown failed" in line or "DUPLICATE_BROKER_REGISTRATION" in line
                   or ("warning fencing" in line and "process has exited" in line)]
         assert not alarms, alarms
+
+
+@pytest.mark.cluster(size=3, cairn_log_scrub_interval_ms=1000, cairn_log_scrub_bytes_per_second=100_000)
+def test_a_stop_does_not_wait_for_the_scrub(node, cli):
+    """The pass would take more than three minutes."""
+    cli("topic", "create", "t", "--partitions", 6)
+    cli("perf", "produce", "t", "--records", 20_000, "--size", 1000)
+    wait_until(lambda: sum(metrics(node).get("cairn_log_scrubbed_bytes_total", {}).values()) > 300_000, 30, "the scrub")
+    node.stop()
