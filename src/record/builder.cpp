@@ -182,4 +182,15 @@ Result<Bytes> recompress(const BatchView& batch, Codec codec, int level,
   return out;
 }
 
+Result<Bytes> renumber(const BatchView& batch, Codec codec, int level,
+                       const DecompressionLimit& limit) {
+  BatchBuilder builder({.codec = codec, .level = level, .base_offset = batch.base_offset()});
+  builder.set_producer(batch.producer_id(), batch.producer_epoch(), batch.base_sequence(),
+                       batch.is_transactional());
+  TRY(for_each_record(batch, limit, [&builder](const RecordView& record) {
+    builder.append(record.timestamp, record.key, record.value, record.headers.to_vector());
+  }));
+  return builder.build();
+}
+
 }  // namespace cairn::record

@@ -1,30 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// One codec, one pair of functions. Each decompressor appends to a Sink, which says how far it may
-// go.
+// The codecs. A decompressor produces its output in pieces, so that its caller bounds the memory
+// and can pause between them.
 #pragma once
+
+#include <memory>
 
 #include <cairn/record/compression.hpp>
 
 namespace cairn::record {
 
-/// Output that grows by doubling up to a hard limit.
-class Sink {
+/// Refers to its input. Errors: corrupt_message.
+class Decompressor {
  public:
-  explicit Sink(std::size_t limit) : limit_(limit) {}
+  Decompressor() = default;
+  Decompressor(const Decompressor&) = delete;
+  Decompressor& operator=(const Decompressor&) = delete;
+  virtual ~Decompressor() = default;
 
-  /// Writable room of at least one byte, or none at all when the limit is reached.
-  MutableBytes room(std::size_t wanted = 1);
-  /// Says how much of room() was written.
-  void wrote(std::size_t size) { used_ += size; }
-  std::size_t size() const { return used_; }
-  std::size_t left() const { return limit_ - used_; }
-  Bytes take();
-
- private:
-  std::size_t limit_;
-  std::size_t used_ = 0;
-  Bytes bytes_;
+  /// Returns the number of bytes written, which is 0 only at the end. REQUIRES: !into.empty().
+  virtual Result<std::size_t> read(MutableBytes into) = 0;
 };
+
+/// The limit applies only to a block that must be held whole. REQUIRES: codec is not none.
+std::unique_ptr<Decompressor> open_decompressor(Codec codec, BytesView from,
+                                                const DecompressionLimit& limit);
 
 inline std::unexpected<Error> grew_too_large() {
   return fail(ErrorCode::message_too_large, "the decompressed records exceed the size limit");
@@ -35,10 +34,13 @@ void compress_snappy(BytesView from, Bytes& to);
 void compress_lz4(int level, BytesView from, Bytes& to);
 void compress_zstd(int level, BytesView from, Bytes& to);
 
-Result<> decompress_gzip(BytesView from, Sink& to);
-Result<> decompress_snappy(BytesView from, Sink& to);
-Result<> decompress_lz4(BytesView from, Sink& to);
-Result<> decompress_zstd(BytesView from, Sink& to);
+std::unique_ptr<Decompressor> open_gzip(BytesView from);
+std::unique_ptr<Decompressor> open_snappy(BytesView from, std::size_t largest_block);
+std::unique_ptr<Decompressor> open_lz4(BytesView from);
+std::unique_ptr<Decompressor> open_zstd(BytesView from);
+
+/// The Java client cannot read an lz4 frame whose blocks depend on each other.
+bool has_dependent_lz4_blocks(BytesView frame);
 
 /// Message sets of magic 0 carry a wrong lz4 header checksum (KAFKA-3160): this is the right one
 /// for the frame descriptor given. XXH32 >> 8 as the lz4 frame format says.

@@ -11,36 +11,14 @@ namespace {
 
 constexpr std::size_t first_step = std::size_t{4} << 10;
 
-Result<> run(Codec codec, BytesView from, Sink& to) {
-  switch (codec) {
-    case Codec::gzip:
-      return decompress_gzip(from, to);
-    case Codec::snappy:
-      return decompress_snappy(from, to);
-    case Codec::lz4:
-      return decompress_lz4(from, to);
-    case Codec::zstd:
-      return decompress_zstd(from, to);
-    case Codec::none:
-      break;
-  }
-  return fail(ErrorCode::unsupported_compression_type, "unknown compression codec");
-}
-
 }  // namespace
 
-MutableBytes Sink::room(std::size_t wanted) {
-  const std::size_t free = bytes_.size() - used_;
-  if (free < wanted) {
-    const std::size_t doubled = std::max({first_step, bytes_.size() * 2, used_ + wanted});
-    bytes_.resize(std::min(limit_, doubled));
-  }
-  return MutableBytes(bytes_).subspan(used_);
-}
-
-Bytes Sink::take() {
-  bytes_.resize(used_);
-  return std::move(bytes_);
+std::unique_ptr<Decompressor> open_decompressor(Codec codec, BytesView from,
+                                                const DecompressionLimit& limit) {
+  ASSERT(codec != Codec::none, "only compressed bytes are decompressed");
+  if (codec == Codec::gzip) return open_gzip(from);
+  if (codec == Codec::snappy) return open_snappy(from, limit.max_output);
+  return codec == Codec::lz4 ? open_lz4(from) : open_zstd(from);
 }
 
 DecompressionLimit DecompressionLimit::for_topic(std::size_t max_message_bytes) {
@@ -84,9 +62,24 @@ Result<Bytes> decompress(Codec codec, BytesView from, const DecompressionLimit& 
     if (from.size() > limit.max_output) return grew_too_large();
     return to_bytes(from);
   }
-  Sink sink(limit.max_output);
-  TRY(run(codec, from, sink));
-  return sink.take();
+  if (codec > Codec::zstd) {
+    return fail(ErrorCode::unsupported_compression_type, "unknown compression codec");
+  }
+  const std::unique_ptr<Decompressor> decompressor = open_decompressor(codec, from, limit);
+  Bytes bytes;
+  for (std::size_t used = 0; used <= limit.max_output;) {
+    if (used == bytes.size()) {
+      // One byte beyond the limit tells too much output from exactly enough.
+      bytes.resize(std::min(std::max(first_step, 2 * used) - 1, limit.max_output) + 1);
+    }
+    TRY(const std::size_t read, decompressor->read(MutableBytes(bytes).subspan(used)));
+    if (read == 0) {
+      bytes.resize(used);
+      return bytes;
+    }
+    used += read;
+  }
+  return grew_too_large();
 }
 
 std::string_view to_string(Codec codec) {

@@ -17,21 +17,33 @@ Bytef* input(BytesView from) {
   return const_cast<Bytef*>(reinterpret_cast<const Bytef*>(from.data()));
 }
 
-class Inflater {
+class Inflater final : public Decompressor {
  public:
-  Inflater() { ok_ = inflateInit2(&stream_, gzip_window) == Z_OK; }
-  ~Inflater() {
+  explicit Inflater(BytesView from) : ok_(inflateInit2(&stream_, gzip_window) == Z_OK) {
+    stream_.next_in = input(from);
+    stream_.avail_in = static_cast<uInt>(from.size());
+  }
+  ~Inflater() override {
     if (ok_) inflateEnd(&stream_);
   }
-  Inflater(const Inflater&) = delete;
-  Inflater& operator=(const Inflater&) = delete;
 
-  bool ok() const { return ok_; }
-  z_stream& stream() { return stream_; }
+  Result<std::size_t> read(MutableBytes into) override {
+    if (!ok_) return fail(ErrorCode::unknown_server_error, "out of memory for gzip");
+    stream_.next_out = reinterpret_cast<Bytef*>(into.data());
+    stream_.avail_out = static_cast<uInt>(into.size());
+    while (!has_ended_ && stream_.avail_out == into.size()) {
+      int state = inflate(&stream_, Z_NO_FLUSH);
+      has_ended_ = state == Z_STREAM_END && stream_.avail_in == 0;
+      if (state == Z_STREAM_END) state = inflateReset(&stream_);  // another member may follow
+      if (state != Z_OK) return fail(ErrorCode::corrupt_message, "the records are not valid gzip");
+    }
+    return into.size() - stream_.avail_out;
+  }
 
  private:
   z_stream stream_{};
-  bool ok_ = false;
+  bool ok_;
+  bool has_ended_ = false;
 };
 
 }  // namespace
@@ -54,32 +66,6 @@ void compress_gzip(int level, BytesView from, Bytes& to) {
   deflateEnd(&stream);
 }
 
-Result<> decompress_gzip(BytesView from, Sink& to) {
-  Inflater inflater;
-  if (!inflater.ok()) return fail(ErrorCode::unknown_server_error, "out of memory for gzip");
-  z_stream& stream = inflater.stream();
-  stream.next_in = input(from);
-  stream.avail_in = static_cast<uInt>(from.size());
-  std::byte
-      spare;  // takes what would be one byte too many, to tell a full sink from a finished one
-  while (true) {
-    MutableBytes room = to.room();
-    const bool full = room.empty();
-    if (full) room = {&spare, 1};
-    stream.next_out = reinterpret_cast<Bytef*>(room.data());
-    stream.avail_out = static_cast<uInt>(room.size());
-    const int state = inflate(&stream, Z_NO_FLUSH);
-    const std::size_t written = room.size() - stream.avail_out;
-    if (full && written != 0) return grew_too_large();
-    if (!full) to.wrote(written);
-    if (state == Z_STREAM_END) {
-      if (stream.avail_in == 0) return {};
-      if (inflateReset(&stream) != Z_OK) break;  // another member
-      continue;
-    }
-    if (state != Z_OK) break;  // damaged, or cut: no progress is possible
-  }
-  return fail(ErrorCode::corrupt_message, "the records are not valid gzip");
-}
+std::unique_ptr<Decompressor> open_gzip(BytesView from) { return std::make_unique<Inflater>(from); }
 
 }  // namespace cairn::record

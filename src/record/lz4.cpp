@@ -31,6 +31,36 @@ std::uint32_t little_endian(const std::byte* from) {
   return std::byteswap(load_big_endian<std::uint32_t>(from));
 }
 
+class Lz4Decompressor final : public Decompressor {
+ public:
+  explicit Lz4Decompressor(BytesView from) : from_(from) {
+    LZ4F_dctx* raw = nullptr;
+    if (!LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION))) context_.reset(raw);
+  }
+
+  Result<std::size_t> read(MutableBytes into) override {
+    if (!context_) return fail(ErrorCode::unknown_server_error, "out of memory for lz4");
+    while (!has_ended_) {
+      std::size_t written = into.size(), taken = from_.size();
+      const std::size_t hint =
+          LZ4F_decompress(context_.get(), into.data(), &written, from_.data(), &taken, nullptr);
+      from_ = from_.subspan(taken);
+      has_ended_ = hint == 0;
+      const bool is_truncated = !has_ended_ && taken == 0 && written == 0;
+      if (LZ4F_isError(hint) || is_truncated || (has_ended_ && !from_.empty())) {
+        return fail(ErrorCode::corrupt_message, "the records are not a valid lz4 frame");
+      }
+      if (written > 0) return written;
+    }
+    return 0;
+  }
+
+ private:
+  BytesView from_;
+  std::unique_ptr<LZ4F_dctx, FreeDecompressor> context_;
+  bool has_ended_ = false;
+};
+
 }  // namespace
 
 void compress_lz4(int level, BytesView from, Bytes& to) {
@@ -43,32 +73,14 @@ void compress_lz4(int level, BytesView from, Bytes& to) {
   to.resize(before + size);
 }
 
-Result<> decompress_lz4(BytesView from, Sink& to) {
-  LZ4F_dctx* raw = nullptr;
-  if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION))) {
-    return fail(ErrorCode::unknown_server_error, "out of memory for lz4");
-  }
-  const std::unique_ptr<LZ4F_dctx, FreeDecompressor> context(raw);
-  std::byte spare;
-  while (true) {
-    MutableBytes room = to.room();
-    const bool full = room.empty();
-    if (full) room = {&spare, 1};
-    std::size_t written = room.size();
-    std::size_t read = from.size();
-    const std::size_t hint =
-        LZ4F_decompress(context.get(), room.data(), &written, from.data(), &read, nullptr);
-    if (LZ4F_isError(hint)) break;
-    if (full && written != 0) return grew_too_large();
-    if (!full) to.wrote(written);
-    from = from.subspan(read);
-    if (hint == 0) {  // end of the frame
-      if (from.empty()) return {};
-      break;
-    }
-    if (read == 0 && written == 0) break;  // cut
-  }
-  return fail(ErrorCode::corrupt_message, "the records are not a valid lz4 frame");
+std::unique_ptr<Decompressor> open_lz4(BytesView from) {
+  return std::make_unique<Lz4Decompressor>(from);
+}
+
+bool has_dependent_lz4_blocks(BytesView frame) {
+  constexpr std::size_t flags = 4;  // they follow the magic number
+  constexpr std::byte independent{0x20};
+  return frame.size() > flags && (frame[flags] & independent) != independent;
 }
 
 std::byte lz4_header_checksum(BytesView descriptor) {

@@ -3,6 +3,7 @@
 // each behind its compressed length. Some clients write one raw block instead; that is read, too.
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <snappy.h>
 
@@ -25,21 +26,61 @@ bool has_header(BytesView bytes) {
   return bytes.size() >= header_size && std::equal(magic.begin(), magic.end(), bytes.begin());
 }
 
-Result<> decompress_block(BytesView block, Sink& to) {
-  std::size_t size = 0;
-  const bool known = snappy::GetUncompressedLength(text(block), block.size(), &size);
-  if (!known || size > block.size() * greatest_growth + 64) {
-    return fail(ErrorCode::corrupt_message, "a snappy block declares an invalid length");
+class SnappyDecompressor final : public Decompressor {
+ public:
+  SnappyDecompressor(BytesView from, std::size_t largest_block)
+      : from_(from), largest_block_(largest_block), is_framed_(has_header(from)) {}
+
+  Result<std::size_t> read(MutableBytes into) override {
+    while (unread_.empty()) {
+      TRY(const std::optional<BytesView> block, next_block());
+      if (!block) return 0;
+      TRY(const std::size_t size, content_size(*block));
+      const bool fits = size <= into.size();
+      if (!fits) held_.resize(size);
+      char* const to = reinterpret_cast<char*>(fits ? into.data() : held_.data());
+      if (size > 0 && !snappy::RawUncompress(text(*block), block->size(), to)) {
+        return fail(ErrorCode::corrupt_message, "the records are not valid snappy");
+      }
+      if (fits && size > 0) return size;
+      if (!fits) unread_ = held_;
+    }
+    const std::size_t size = std::min(unread_.size(), into.size());
+    std::ranges::copy(unread_.first(size), into.begin());
+    unread_ = unread_.subspan(size);
+    return size;
   }
-  if (size > to.left()) return grew_too_large();
-  if (size == 0) return {};
-  const MutableBytes room = to.room(size);
-  if (!snappy::RawUncompress(text(block), block.size(), reinterpret_cast<char*>(room.data()))) {
-    return fail(ErrorCode::corrupt_message, "the records are not valid snappy");
+
+ private:
+  Result<std::optional<BytesView>> next_block() {
+    if (!std::exchange(is_framed_, true)) return std::exchange(from_, {});  // one raw block
+    // A header stands at the front, and again where streams were concatenated.
+    while (has_header(from_)) from_ = from_.subspan(header_size);
+    if (from_.empty()) return std::nullopt;
+    if (from_.size() < 4 || load_big_endian<std::uint32_t>(from_.data()) > from_.size() - 4) {
+      return fail(ErrorCode::corrupt_message, "a snappy chunk is truncated");
+    }
+    const BytesView block = from_.subspan(4, load_big_endian<std::uint32_t>(from_.data()));
+    from_ = from_.subspan(4 + block.size());
+    return block;
   }
-  to.wrote(size);
-  return {};
-}
+
+  Result<std::size_t> content_size(BytesView block) const {
+    std::size_t size = 0;
+    const bool known = snappy::GetUncompressedLength(text(block), block.size(), &size);
+    if (!known || size > block.size() * greatest_growth + 64) {
+      return fail(ErrorCode::corrupt_message, "a snappy block declares an invalid length");
+    }
+    if (size > largest_block_) return grew_too_large();
+    return size;
+  }
+
+  BytesView from_;
+  std::size_t largest_block_;
+  bool is_framed_;
+  Bytes held_;        // a block that did not fit into the caller's buffer
+  BytesView unread_;  // the rest of it
+};
 
 }  // namespace
 
@@ -61,21 +102,8 @@ void compress_snappy(BytesView from, Bytes& to) {
   }
 }
 
-Result<> decompress_snappy(BytesView from, Sink& to) {
-  if (!has_header(from)) return decompress_block(from, to);
-  while (!from.empty()) {
-    if (has_header(from)) {  // at the front, and again where streams were concatenated
-      from = from.subspan(header_size);
-      continue;
-    }
-    if (from.size() < 4) return fail(ErrorCode::corrupt_message, "a snappy chunk is truncated");
-    const auto size = load_big_endian<std::uint32_t>(from.data());
-    from = from.subspan(4);
-    if (size > from.size()) return fail(ErrorCode::corrupt_message, "a snappy chunk is truncated");
-    TRY(decompress_block(from.first(size), to));
-    from = from.subspan(size);
-  }
-  return {};
+std::unique_ptr<Decompressor> open_snappy(BytesView from, std::size_t largest_block) {
+  return std::make_unique<SnappyDecompressor>(from, largest_block);
 }
 
 }  // namespace cairn::record

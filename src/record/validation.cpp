@@ -3,20 +3,13 @@
 
 #include <cairn/record/validation.hpp>
 
-#include "cursor.hpp"
+#include "record_stream.hpp"
 
 namespace cairn::record {
 namespace {
 
 constexpr std::int16_t first_version_with_zstd = 7;
 constexpr std::size_t most_record_errors = 1000;  // a response names no more than these
-
-/// What the walk over the records found.
-struct Walked {
-  std::int64_t max_timestamp = no_timestamp;
-  bool bad_timestamp = false;
-  std::size_t refused = 0;
-};
 
 /// Bytes of the batch at the front; nothing if it is not there whole. As Kafka's reader of produced
 /// records sees it, which tells what can be no batch from what is cut.
@@ -103,11 +96,13 @@ class TimestampRange {
   std::int64_t latest_ = Limits::max();
 };
 
-/// Checks each record of a block that is not compressed (any more).
+/// Checks the records of a batch, one by one.
 class Walk {
  public:
   Walk(const BatchView& batch, const ProduceRules& rules, std::vector<RecordError>* errors)
-      : compacted_(rules.compacted),
+      : batch_(batch),
+        rules_(rules),
+        compacted_(rules.compacted),
         largest_(batch.is_compressed() ? rules.max_decompressed_record : unlimited_record),
         allowed_(rules),
         errors_(errors),
@@ -117,48 +112,56 @@ class Walk {
         fixed_(batch.timestamp_type() == TimestampType::log_append_time),
         fixed_timestamp_(batch.max_timestamp()) {}
 
-  Result<Walked> over(BytesView records) {
-    Cursor cursor(records);
-    RawRecord record;
-    for (std::int32_t index = 0; index < count_; ++index) {
-      if (cursor.left() == 0) return fail(ErrorCode::invalid_record, "records are missing");
-      if (const char* why = read_record(cursor, record)) {
-        return fail(ErrorCode::invalid_record, why);
-      }
-      if (record.size > largest_) {
-        return fail(ErrorCode::invalid_record,
-                    "a record is larger than max.decompressed.message.bytes");
-      }
-      if (record.offset_delta != index) {
-        return fail(ErrorCode::invalid_record, "offset deltas must count up from 0");
-      }
-      check(record, index);
+  /// Takes the next record. A literal that says why the whole batch is invalid, or null.
+  [[gnu::always_inline]] const char* take(const RawRecord& record) {
+    if (index_ == count_) return "bytes follow the last record";
+    if (record.size > largest_) return "a record is larger than max.decompressed.message.bytes";
+    misnumbered_ |= record.offset_delta != index_;
+    const std::int64_t timestamp =
+        fixed_ ? fixed_timestamp_ : add_wrapping(base_timestamp_, record.timestamp_delta);
+    if (timestamp > max_timestamp_) max_timestamp_ = timestamp;
+    if (compacted_ && record.key_size < 0) {
+      refuse("a compacted topic requires every record to have a key");
+    } else if (!allowed_.holds(timestamp)) {
+      bad_timestamp_ = true;
+      refuse("the timestamp is out of the range that the topic allows");
     }
-    if (cursor.left() != 0) {
-      return fail(ErrorCode::invalid_record, "bytes follow the last record");
+    ++index_;
+    return nullptr;
+  }
+
+  Result<Produced> finish() const {
+    if (index_ < count_) return fail(ErrorCode::invalid_record, "records are missing");
+    // Kafka stores such an uncompressed batch as it is, and consumers then skip records.
+    if (misnumbered_ && !batch_.is_compressed()) {
+      return fail(ErrorCode::invalid_record, "offset deltas must count up from 0");
     }
-    return walked_;
+    if (bad_timestamp_) {
+      return fail(ErrorCode::invalid_timestamp,
+                  "One or more records have been rejected due to invalid timestamp");
+    }
+    if (refused_) return fail(ErrorCode::invalid_record, "One or more records have been rejected");
+    const bool is_append_time = rules_.timestamp_type == TimestampType::log_append_time;
+    const std::int64_t max_timestamp = is_append_time ? rules_.now_ms : max_timestamp_;
+    return Produced{.batch = batch_,
+                    .record_count = count_,
+                    .max_timestamp = max_timestamp,
+                    .restamp = batch_.timestamp_type() != rules_.timestamp_type ||
+                               batch_.max_timestamp() != max_timestamp,
+                    .recompress = rules_.stored_codec && rules_.stored_codec != batch_.codec(),
+                    .renumber = misnumbered_};
   }
 
  private:
-  void check(const RawRecord& record, std::int32_t index) {
-    const std::int64_t timestamp =
-        fixed_ ? fixed_timestamp_ : add_wrapping(base_timestamp_, record.timestamp_delta);
-    if (timestamp > walked_.max_timestamp) walked_.max_timestamp = timestamp;
-    if (compacted_ && record.key_size < 0) {
-      refuse(index, "a compacted topic requires every record to have a key");
-    } else if (!allowed_.holds(timestamp)) {
-      walked_.bad_timestamp = true;
-      refuse(index, "the timestamp is out of the range that the topic allows");
-    }
-  }
-  void refuse(std::int32_t index, const char* why) {
-    ++walked_.refused;
+  void refuse(const char* why) {
+    refused_ = true;
     if (errors_ != nullptr && errors_->size() < most_record_errors) {
-      errors_->push_back({index, why});
+      errors_->push_back({index_, why});
     }
   }
 
+  BatchView batch_;
+  const ProduceRules& rules_;
   bool compacted_;
   std::int32_t largest_;
   TimestampRange allowed_;
@@ -167,46 +170,17 @@ class Walk {
   std::int32_t count_;
   bool fixed_;
   std::int64_t fixed_timestamp_;
-  Walked walked_;
+  std::int32_t index_ = 0;
+  std::int64_t max_timestamp_ = no_timestamp;
+  bool misnumbered_ = false, bad_timestamp_ = false, refused_ = false;
 };
 
-bool must_open(const BatchView& batch, const ProduceRules& rules) {
-  if (!batch.is_compressed()) return true;
-  // The maximum is what lookups by time and retention go by; Sarama before 1.45.1 sent -1.
-  const bool needs_timestamps =
-      rules.timestamp_type == TimestampType::create_time &&
-      (rules.timestamp_before_max_ms != std::numeric_limits<std::int64_t>::max() ||
-       batch.max_timestamp() < batch.base_timestamp());
-  return rules.compacted || needs_timestamps || rules.max_decompressed_record != unlimited_record ||
-         (rules.stored_codec && rules.stored_codec != batch.codec());
-}
-
-Result<Walked> walk(const BatchView& batch, const ProduceRules& rules,
-                    std::vector<RecordError>* errors) {
-  Walk steps(batch, rules, errors);
-  if (!batch.is_compressed()) return steps.over(batch.payload());
-  const auto limit = DecompressionLimit::for_topic(rules.max_message_bytes);
-  TRY(Bytes records, decompress(*batch.codec(), batch.payload(), limit));
-  return steps.over(records);
-}
-
-Result<Walked> check_records(const BatchView& batch, const ProduceRules& rules,
-                             std::vector<RecordError>* errors) {
-  Walked walked{.max_timestamp = batch.max_timestamp()};
-  if (must_open(batch, rules)) {
-    TRY(walked, walk(batch, rules, errors));
-  } else if (!TimestampRange(rules).holds(batch.max_timestamp())) {
-    walked.bad_timestamp = true;
-    walked.refused = 1;
-  }
-  if (walked.bad_timestamp) {
-    return fail(ErrorCode::invalid_timestamp,
-                "One or more records have been rejected due to invalid timestamp");
-  }
-  if (walked.refused != 0) {
-    return fail(ErrorCode::invalid_record, "One or more records have been rejected");
-  }
-  return walked;
+/// The cleaner and a recompression hold all records of a batch in memory.
+std::size_t largest_content(const BatchView& batch, const ProduceRules& rules) {
+  const bool is_opened =
+      rules.compacted || (rules.stored_codec && rules.stored_codec != batch.codec());
+  return is_opened ? DecompressionLimit::for_topic(rules.max_message_bytes).max_output
+                   : static_cast<std::size_t>(unlimited_record);
 }
 
 }  // namespace
@@ -223,6 +197,11 @@ Result<> check_size(std::size_t batch_size, const ProduceRules& rules) {
 
 Result<Produced> validate_produced(BytesView records, const ProduceRules& rules,
                                    std::vector<RecordError>* errors) {
+  TRY(const BatchView batch, validate_header(records, rules));
+  return validate_records(batch, rules, errors);
+}
+
+Result<BatchView> validate_header(BytesView records, const ProduceRules& rules) {
   TRY(const BatchView batch, only_batch(records));
   TRY(check_codec(batch, rules));
   TRY(check_size(batch.size(), rules));
@@ -230,15 +209,66 @@ Result<Produced> validate_produced(BytesView records, const ProduceRules& rules,
     return fail(ErrorCode::corrupt_message, "the record batch does not match its CRC");
   }
   TRY(check_header(batch, rules));
-  TRY(const Walked walked, check_records(batch, rules, errors));
+  if (batch.codec() == Codec::lz4 && has_dependent_lz4_blocks(batch.payload())) {
+    return fail(ErrorCode::invalid_record, "the blocks of an lz4 frame must be independent");
+  }
+  return batch;
+}
 
-  Produced produced{.batch = batch, .record_count = batch.record_count()};
-  produced.max_timestamp =
-      rules.timestamp_type == TimestampType::log_append_time ? rules.now_ms : walked.max_timestamp;
-  produced.restamp = batch.timestamp_type() != rules.timestamp_type ||
-                     batch.max_timestamp() != produced.max_timestamp;
-  produced.recompress = rules.stored_codec && rules.stored_codec != batch.codec();
-  return produced;
+Result<Produced> validate_records(const BatchView& batch, const ProduceRules& rules,
+                                  std::vector<RecordError>* errors) {
+  if (batch.is_compressed()) {
+    CompressedValidation validation(batch, rules, errors);
+    TRY(const std::optional<Produced> produced, validation.advance(SIZE_MAX));
+    return *produced;
+  }
+  Walk walk(batch, rules, errors);
+  Cursor cursor(batch.payload());
+  for (RawRecord record; cursor.left() > 0;) {
+    const char* why = read_record(cursor, record);
+    if (why == nullptr) why = walk.take(record);
+    if (why != nullptr) return fail(ErrorCode::invalid_record, why);
+  }
+  return walk.finish();
+}
+
+struct CompressedValidation::State {
+  Walk walk;
+  RecordStream records;
+  std::size_t largest_content;
+};
+
+CompressedValidation::CompressedValidation(const BatchView& batch, const ProduceRules& rules,
+                                           std::vector<RecordError>* errors)
+    : state_(std::make_unique<State>(
+          Walk(batch, rules, errors),
+          RecordStream(open_decompressor(batch.codec().value_or(Codec::none), batch.payload(),
+                                         DecompressionLimit::for_topic(rules.max_message_bytes))),
+          largest_content(batch, rules))) {}
+
+CompressedValidation::~CompressedValidation() = default;
+
+std::size_t CompressedValidation::decompressed() const { return state_->records.decompressed(); }
+
+Result<std::optional<Produced>> CompressedValidation::advance(std::size_t bytes) {
+  RecordStream& records = state_->records;
+  const std::size_t begin = records.decompressed();
+  RawRecord record;
+  while (!records.has_ended()) {
+    if (records.decompressed() - begin >= bytes) return std::nullopt;
+    if (const Result<> filled = records.fill(); !filled) {
+      // The CRC matches, so a retry, which CORRUPT_MESSAGE asks for, would send the same bytes.
+      if (filled.error().code != ErrorCode::corrupt_message) return std::unexpected(filled.error());
+      return fail(ErrorCode::invalid_record, filled.error());
+    }
+    if (records.decompressed() > state_->largest_content) return grew_too_large();
+    for (;;) {
+      TRY(const bool has_record, records.next(record));
+      if (!has_record) break;
+      if (const char* why = state_->walk.take(record)) return fail(ErrorCode::invalid_record, why);
+    }
+  }
+  return state_->walk.finish();
 }
 
 }  // namespace cairn::record

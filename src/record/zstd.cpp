@@ -27,13 +27,47 @@ ZSTD_CCtx* compressor() {
   return context.get();
 }
 
-ZSTD_DCtx* decompressor() {
-  thread_local const std::unique_ptr<ZSTD_DCtx, Free> context(ZSTD_createDCtx());
-  ASSERT(context, "zstd has memory for a decompressor");
-  ZSTD_DCtx_reset(context.get(), ZSTD_reset_session_and_parameters);
-  ZSTD_DCtx_setParameter(context.get(), ZSTD_d_windowLogMax, largest_window_log);
-  return context.get();
-}
+/// Borrows its thread's context. One that starts while another is paused creates its own.
+class ZstdDecompressor final : public Decompressor {
+ public:
+  explicit ZstdDecompressor(BytesView from)
+      : context_(std::move(spare())), input_{from.data(), from.size(), 0} {
+    if (!context_) context_.reset(ZSTD_createDCtx());
+    ASSERT(context_, "zstd has memory for a decompressor");
+    ZSTD_DCtx_reset(context_.get(), ZSTD_reset_session_and_parameters);
+    ZSTD_DCtx_setParameter(context_.get(), ZSTD_d_windowLogMax, largest_window_log);
+  }
+  ~ZstdDecompressor() override {
+    if (ZSTD_sizeof_DCtx(context_.get()) <= largest_kept_context) spare() = std::move(context_);
+  }
+
+  Result<std::size_t> read(MutableBytes into) override {
+    ZSTD_outBuffer output{into.data(), into.size(), 0};
+    while (!has_ended_ && output.pos == 0) {
+      const std::size_t before = input_.pos;
+      const std::size_t hint = ZSTD_decompressStream(context_.get(), &output, &input_);
+      has_ended_ = hint == 0 && input_.pos == input_.size;
+      if (ZSTD_isError(hint) || (!has_ended_ && output.pos == 0 && input_.pos == before)) {
+        return fail(ErrorCode::corrupt_message, "the records are not valid zstd");
+      }
+    }
+    return output.pos;
+  }
+
+ private:
+  using Context = std::unique_ptr<ZSTD_DCtx, Free>;
+  /// The windows of the levels up to 19 fit.
+  static constexpr std::size_t largest_kept_context = std::size_t{9} << 20;
+
+  static Context& spare() {
+    thread_local Context context;
+    return context;
+  }
+
+  Context context_;
+  ZSTD_inBuffer input_;
+  bool has_ended_ = false;
+};
 
 }  // namespace
 
@@ -50,24 +84,8 @@ void compress_zstd(int level, BytesView from, Bytes& to) {
   to.resize(before + size);
 }
 
-Result<> decompress_zstd(BytesView from, Sink& to) {
-  ZSTD_DCtx* const context = decompressor();
-  ZSTD_inBuffer input{from.data(), from.size(), 0};
-  std::byte spare;
-  while (true) {
-    MutableBytes room = to.room();
-    const bool full = room.empty();
-    if (full) room = {&spare, 1};
-    ZSTD_outBuffer output{room.data(), room.size(), 0};
-    const std::size_t before = input.pos;
-    const std::size_t hint = ZSTD_decompressStream(context, &output, &input);
-    if (ZSTD_isError(hint)) break;
-    if (full && output.pos != 0) return grew_too_large();
-    if (!full) to.wrote(output.pos);
-    if (hint == 0 && input.pos == input.size) return {};  // end of the last frame
-    if (output.pos == 0 && input.pos == before) break;    // cut
-  }
-  return fail(ErrorCode::corrupt_message, "the records are not valid zstd");
+std::unique_ptr<Decompressor> open_zstd(BytesView from) {
+  return std::make_unique<ZstdDecompressor>(from);
 }
 
 }  // namespace cairn::record

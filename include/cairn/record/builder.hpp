@@ -82,5 +82,8 @@ std::size_t single_record_batch_bound(OptionalBytes key, OptionalBytes value,
 /// flags).
 Result<Bytes> recompress(const BatchView& batch, Codec codec, int level,
                          const DecompressionLimit& limit);
+/// The same, but with offset deltas that count up from 0.
+Result<Bytes> renumber(const BatchView& batch, Codec codec, int level,
+                       const DecompressionLimit& limit);
 
 }  // namespace cairn::record

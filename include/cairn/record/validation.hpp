@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a broker checks of a batch that a client produced, before it stamps offset and epoch and
-// appends: framing, CRC, sizes, flags, counts, offsets, sequences, timestamps, keys. Uncompressed
-// records are walked; a compressed batch is opened only if a rule needs its records.
+// appends: framing, CRC, sizes, flags, counts, offsets, sequences, timestamps, keys. Every record
+// is parsed, so that no consumer is left with a batch that it cannot read.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include <cairn/record/record.hpp>
@@ -47,6 +48,8 @@ struct Produced {
   bool restamp = false;
   /// compression.type asks for another codec: recompress() is due.
   bool recompress = false;
+  /// The offset deltas of a compressed batch do not count up from 0: renumber() is due instead.
+  bool renumber = false;
 };
 
 /// message_too_large, record_list_too_large. Due again for what recompress() made.
@@ -60,5 +63,30 @@ Result<> check_size(std::size_t batch_size, const ProduceRules& rules);
 /// `errors`, if given, gets the refused records.
 Result<Produced> validate_produced(BytesView records, const ProduceRules& rules,
                                    std::vector<RecordError>* errors = nullptr);
+
+/// The two steps of validate_produced(): all that the header tells, and then the records.
+Result<BatchView> validate_header(BytesView records, const ProduceRules& rules);
+Result<Produced> validate_records(const BatchView& batch, const ProduceRules& rules,
+                                  std::vector<RecordError>* errors);
+
+/// validate_records() for a compressed batch, in steps between which the caller can yield. Its
+/// memory does not depend on the decompressed size, apart from the codec's window.
+class CompressedValidation {
+ public:
+  /// It refers to all three. `errors` may be null.
+  CompressedValidation(const BatchView& batch, const ProduceRules& rules,
+                       std::vector<RecordError>* errors);
+  ~CompressedValidation();
+  CompressedValidation(const CompressedValidation&) = delete;
+  CompressedValidation& operator=(const CompressedValidation&) = delete;
+
+  /// Decompresses and checks about `bytes` more. Returns nothing while records are left.
+  Result<std::optional<Produced>> advance(std::size_t bytes);
+  std::size_t decompressed() const;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
 
 }  // namespace cairn::record

@@ -65,6 +65,7 @@ class Turn {
 
   /// Returns when it is the caller's turn, also in a task that was cancelled.
   Task<Held> begin();
+  bool is_taken() const { return taken_; }
 
  private:
   friend Held;

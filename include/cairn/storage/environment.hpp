@@ -156,7 +156,8 @@ struct Environment {
   std::function<void()> return_memory;  // gives freed pages to the system; may be empty
   /// Called when a new corrupt range of a log is recorded. May be empty.
   std::function<void(PartitionLog&)> on_corruption;
-  DelayedDeletes deletes;  // LogDirectories runs it, or else the owner: spawn deletes.run()
+  DelayedDeletes deletes;         // LogDirectories runs it, or else the owner: spawn deletes.run()
+  runtime::Turn long_validation;  // of a compressed batch that takes several steps
   std::shared_ptr<Segment> unwritten_segment;  // of all logs that were never written to
   std::uint64_t high_watermark_moves = 0;      // of all logs: whether a checkpoint is due
   std::uint64_t first_writes = 0;              // that brought a log to the disk

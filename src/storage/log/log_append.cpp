@@ -10,6 +10,7 @@
 #include <cairn/record/legacy.hpp>
 
 #include "pending_append.hpp"
+#include "produced_batch.hpp"
 #include "segment.hpp"
 
 namespace cairn::storage {
@@ -72,22 +73,21 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
     record::ProduceRules rules = options().rules;
     rules.produce_version = append.produce_version;
     rules.now_ms = environment_.now_ms();
-    CO_TRY(const record::Produced produced,
-           record::validate_produced(append.batches, rules, append.errors));
-    pending.bytes = append.batches.first(produced.batch.size());
+    CO_TRY(const record::BatchView batch, record::validate_header(append.batches, rules));
+    record::Produced produced{.batch = batch};
+    if (batch.is_compressed()) {
+      CO_TRY(produced, co_await validate_compressed(environment_, batch, rules, append.errors));
+    } else {
+      CO_TRY(produced, record::validate_records(batch, rules, append.errors));
+    }
+    pending.bytes = append.batches.first(batch.size());
     const bool log_append_time = rules.timestamp_type == record::TimestampType::log_append_time;
-    if (produced.recompress) {
-      const auto limit = record::DecompressionLimit::for_topic(rules.max_message_bytes);
+    if (produced.recompress || produced.renumber) {
       const int level = options().compression_level;
-      Result<Bytes> recompressed;
-      co_await environment_.disk.compute([&] {
-        recompressed = record::recompress(produced.batch, *rules.stored_codec, level, limit);
-      });
-      CO_TRY(pending.recompressed, std::move(recompressed));
-      CO_TRY(record::check_size(pending.recompressed.size(), rules));
+      CO_TRY(pending.recompressed, co_await rewrite_produced(environment_, produced, rules, level));
       pending.bytes = pending.recompressed;
     }
-    if (produced.restamp) {
+    if (produced.restamp || produced.renumber) {
       record::stamp_max_timestamp(pending.bytes, rules.timestamp_type, produced.max_timestamp);
     }
     pending.offsets = std::int64_t{produced.batch.last_offset_delta()} + 1;

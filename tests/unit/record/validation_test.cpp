@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <cairn/base/random.hpp>
+#include <cairn/record/builder.hpp>
 #include <cairn/record/validation.hpp>
 
 #include "tests/unit/record/batches.hpp"
@@ -253,6 +254,111 @@ TEST(ProduceValidation, a_maximum_timestamp_that_is_missing_is_found_in_a_compre
   ASSERT_TRUE(produced);
   EXPECT_TRUE(produced->restamp);
   EXPECT_EQ(produced->max_timestamp, now + 1);
+}
+
+// As kafka-go's Conn sends it: the maximum is the timestamp of the last record.
+TEST(ProduceValidation, a_maximum_timestamp_that_is_too_low_is_corrected_in_a_compressed_batch) {
+  BatchBuilder builder({.codec = Codec::gzip});
+  for (const std::int64_t age : {9, 0, 8}) builder.append(now - age, {}, as_bytes("v"));
+  const Bytes bytes = changed(builder.build(), [](Bytes& b) {
+    store_big_endian(b.data() + layout::max_timestamp, now - 8);
+  });
+  const auto produced = validate_produced(bytes, rules());
+  ASSERT_TRUE(produced);
+  EXPECT_TRUE(produced->restamp);
+  EXPECT_EQ(produced->max_timestamp, now);
+}
+
+/// The header of `batch`, with this codec over `content`.
+Bytes with_content(const Bytes& batch, Codec codec, BytesView content) {
+  Bytes bytes = to_bytes(BytesView(batch).first(batch_header_size));
+  compress(codec, default_level, content, bytes);
+  store_big_endian(bytes.data() + layout::attributes, static_cast<std::int16_t>(codec));
+  store_big_endian(bytes.data() + layout::length,
+                   static_cast<std::int32_t>(bytes.size() - log_overhead));
+  stamp_crc(bytes);
+  return bytes;
+}
+
+constexpr Codec real_codecs[] = {Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
+
+TEST(ProduceValidation, rejects_a_batch_that_was_compressed_twice_or_is_truncated) {
+  for (const Codec codec : real_codecs) {
+    const Bytes once = batch_of({"a", "b"}, {.codec = codec}, now);
+    const Bytes twice = with_content(once, codec, BatchView::parse(once)->payload());
+    EXPECT_EQ(code_of(validate_produced(twice, rules())), ErrorCode::invalid_record);
+    const Bytes truncated = changed(once, [](Bytes& b) {
+      b.pop_back();
+      store_big_endian(b.data() + layout::length,
+                       static_cast<std::int32_t>(b.size() - log_overhead));
+    });
+    EXPECT_EQ(code_of(validate_produced(truncated, rules())), ErrorCode::invalid_record);
+  }
+}
+
+TEST(ProduceValidation, rejects_lz4_blocks_that_the_java_client_cannot_read) {
+  const Bytes dependent = changed(batch_of({"a"}, {.codec = Codec::lz4}, now), [](Bytes& b) {
+    std::byte* const descriptor = b.data() + batch_header_size + 4;
+    descriptor[0] &= ~std::byte{0x20};
+  });
+  const auto produced = validate_produced(dependent, rules());
+  ASSERT_FALSE(produced);
+  EXPECT_TRUE(std::string_view(produced.error().why).contains("independent"));
+}
+
+TEST(ProduceValidation, renumbers_the_offset_deltas_of_a_compressed_batch) {
+  BatchBuilder builder({.codec = Codec::zstd});
+  builder.append_at(Offset(0), now, as_bytes("k"), as_bytes("a"));
+  builder.append_at(Offset(2), now + 1, {}, as_bytes("b"));
+  const Bytes bytes = changed(
+      builder.build(), [](Bytes& b) { store_big_endian(b.data() + layout::last_offset_delta, 1); });
+  const auto produced = validate_produced(bytes, rules());
+  ASSERT_TRUE(produced && produced->renumber);
+  const Bytes rebuilt = renumber(produced->batch, Codec::zstd, default_level, {}).value();
+  EXPECT_EQ(lines_of(BatchView::parse(rebuilt).value()),
+            (std::vector<std::string>{"0|1000000|k|a", "1|1000001|null|b"}));
+}
+
+// Records of up to 300 KB cross the edges of the decompression buffer in every field.
+TEST(ProduceValidation, judges_compressed_records_as_it_judges_uncompressed_ones) {
+  Random random(5);
+  ProduceRules roomy = rules();
+  roomy.max_message_bytes = std::size_t{64} << 20;
+  const auto some_bytes = [&] { return Bytes(random.below(random.chance(0.01) ? 300'000 : 40)); };
+  for (int round = 0; round < 200; ++round) {
+    BatchBuilder builder;
+    for (std::int64_t left = random.between(1, 300); left > 0; --left) {
+      const Bytes key = some_bytes(), value = some_bytes(), header = some_bytes();
+      const std::vector<Header> headers(random.below(3), {as_text(key), header});
+      builder.append(now - random.between(0, 999), key, value, headers);
+    }
+    Bytes plain = builder.build();
+    if (round % 2 == 1) {  // the bytes that are not zero are those of the records' structure
+      std::size_t at = batch_header_size + random.below(plain.size() - batch_header_size);
+      while (plain[at] == std::byte{0}) --at;
+      plain[std::max(at, batch_header_size)] = static_cast<std::byte>(random.below(256));
+      stamp_crc(plain);
+    }
+    const Bytes packed = with_content(plain, real_codecs[random.below(4)],
+                                      BytesView(plain).subspan(batch_header_size));
+    const auto expected = validate_produced(plain, roomy),
+               actual = validate_produced(packed, roomy);
+    if (actual && actual->renumber) continue;
+    ASSERT_EQ(code_of(actual), code_of(expected)) << round;
+    if (actual) ASSERT_EQ(actual->max_timestamp, expected->max_timestamp);
+  }
+}
+
+TEST(ProduceValidation, reads_a_batch_beyond_the_cleaners_limit_in_steps) {
+  const std::string equal(std::size_t{65} << 20, 'x');
+  const Bytes bytes = batch_of({equal}, {.codec = Codec::zstd}, now);
+  ProduceRules topic = rules();
+  CompressedValidation validation(validate_header(bytes, topic).value(), topic, nullptr);
+  int steps = 1;
+  while (!validation.advance(std::size_t{1} << 20).value()) ++steps;
+  EXPECT_GE(steps, 60);
+  topic.compacted = true;
+  EXPECT_EQ(code_of(validate_produced(bytes, topic)), ErrorCode::message_too_large);
 }
 
 TEST(ProduceValidation, another_stored_codec_asks_for_recompression) {
