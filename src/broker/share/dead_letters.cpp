@@ -13,7 +13,7 @@ namespace cairn::broker {
 namespace {
 
 constexpr const char* dead_letter_key = "errors.deadletterqueue.group.enable";
-/// A quarter of the default max.message.bytes. A larger record is sent alone.
+/// A larger record is sent alone, if the topic accepts it.
 constexpr std::size_t dead_letter_batch_bytes = 256 << 10;
 
 class DeadLetterBatch {
@@ -28,12 +28,14 @@ class DeadLetterBatch {
 
   runtime::Task<std::optional<Offset>> run() {
     constexpr int attempts = 5;
-    Result<> sent = co_await read();
-    const bool is_read = sent.has_value();
+    Result<> sent;
     Duration pause = std::chrono::milliseconds(500);
-    for (int attempt = 1; is_read && !batch_.empty(); ++attempt, pause *= 2) {
-      sent = co_await send();
-      if (sent || !is_retriable(sent.error().code) || attempt == attempts) break;
+    for (int attempt = 1;; ++attempt, pause *= 2) {
+      sent = co_await send(attempt < attempts - 1 ? Unreadable::fails : Unreadable::is_omitted);
+      // The topic's limit may have been lowered meanwhile.
+      const bool may_pass = !sent && (is_retriable(sent.error().code) ||
+                                      sent.error().code == ErrorCode::message_too_large);
+      if (!may_pass || attempt == attempts) break;
       if (!co_await broker_.shard.clock().sleep_for(pause)) break;
     }
     if (co_await runtime::cancelled()) co_return std::nullopt;
@@ -52,7 +54,23 @@ class DeadLetterBatch {
   }
 
  private:
-  /// Shortens the range to what is in the batch.
+  /// What becomes of records that a repair may still make readable.
+  enum class Unreadable : std::uint8_t { fails, is_omitted };
+
+  /// Shortens the range to what is in the batch. As in Kafka, a record that cannot be read gets a
+  /// dead letter without its key and value.
+  runtime::Task<Result<>> build(Unreadable unreadable) {
+    batch_.clear(Offset(0));
+    const Result<> copied = co_await read();
+    if (copied) co_return copied;
+    const bool may_pass = copied.error().code == ErrorCode::corrupt_message ||
+                          copied.error().code == ErrorCode::kafka_storage_error;
+    if (may_pass && unreadable == Unreadable::fails) co_return copied;
+    batch_.clear(Offset(0));
+    for (Offset offset = range_.first; offset <= range_.last; ++offset) add(offset, {}, {});
+    co_return Result<>{};
+  }
+
   runtime::Task<Result<>> read() {
     const Offset log_start = source_.log().log_start();
     if (range_.first < log_start) {
@@ -74,16 +92,21 @@ class DeadLetterBatch {
     const Bytes batches = record::up_convert_all(slice.records.view());
     for (record::BatchIterator iterator(batches); const auto batch = iterator.next();) {
       if (batch->base_offset() > range_.last) break;
-      CO_TRY(record::for_each_record(*batch, {}, [this](const auto& record) { add(record); }));
+      if (batch->is_control()) continue;
+      CO_TRY(record::for_each_record(*batch, {}, [this](const record::RecordView& record) {
+        const bool copies = settings_.copies_dead_letters;
+        add(record.offset, copies ? record.key : std::nullopt,
+            copies ? record.value : std::nullopt);
+      }));
     }
     co_return Result<>{};
   }
 
-  void add(const record::RecordView& record) {
-    if (record.offset < range_.first || record.offset > range_.last) return;
+  void add(Offset offset, record::OptionalBytes key, record::OptionalBytes value) {
+    if (offset < range_.first || offset > range_.last) return;
     const std::array<std::string, 6> values{
         source_.id().topic, fmt::to_string(source_.id().partition.value()),
-        fmt::to_string(record.offset.value()), group_, fmt::to_string(range_.delivery_count),
+        fmt::to_string(offset.value()), group_, fmt::to_string(range_.delivery_count),
         // Consumers of Kafka's dead letters match these texts.
         range_.was_rejected ? "Offset rejected by client."
                             : "Offset delivery count exceeded the threshold."};
@@ -94,12 +117,13 @@ class DeadLetterBatch {
     for (std::size_t i = 0; i < names.size(); ++i)
       headers.push_back({names[i], as_bytes(values[i])});
     const std::int64_t timestamp = to_timestamp(broker_.shard.clock().wall());
-    const auto key = settings_.copies_dead_letters ? record.key : std::nullopt;
-    const auto value = settings_.copies_dead_letters ? record.value : std::nullopt;
+    if (record::batch_header_size + record::record_size(0, 0, key, value, headers) > topic_limit_) {
+      key = value = std::nullopt;
+    }
     const std::size_t size =
         batch_.uncompressed_size() + batch_.size_of(timestamp, key, value, headers);
-    if (!batch_.empty() && size > dead_letter_batch_bytes) {
-      range_.last = record.offset - 1;
+    if (!batch_.empty() && size > std::min(dead_letter_batch_bytes, topic_limit_)) {
+      range_.last = offset - 1;
     } else {
       batch_.append(timestamp, key, value, headers);
     }
@@ -127,14 +151,21 @@ class DeadLetterBatch {
     const auto own = broker_.image()->overrides(metadata::ResourceType::topic, name);
     const auto set = own->find(dead_letter_key);
     const config::Option& option = *config::find(config::Scope::topic, dead_letter_key);
-    if (set != own->end() && config::canonical(option, set->second) == "true") co_return Result<>{};
-    co_return invalid(fmt::format("the topic needs {}=true", dead_letter_key));
+    if (set == own->end() || config::canonical(option, set->second) != "true") {
+      co_return invalid(fmt::format("the topic needs {}=true", dead_letter_key));
+    }
+    const config::TopicConfig topic = config::topic_config(*broker_.effective_config(), *own);
+    topic_limit_ = static_cast<std::size_t>(
+        std::min<std::int64_t>(topic.max_message_bytes, topic.segment_bytes));
+    co_return Result<>{};
   }
 
-  runtime::Task<Result<>> send() {
+  runtime::Task<Result<>> send(Unreadable unreadable) {
     constexpr std::int32_t timeout_ms = 10'000;
     CO_TRY(co_await check_topic());
     const auto image = broker_.image();
+    CO_TRY(co_await build(unreadable));
+    if (batch_.empty()) co_return Result<>{};
     const metadata::Topic& topic = *image->topic(settings_.dead_letter_topic);
     const std::int32_t index = source_.id().partition.value() % topic.partition_count();
     protocol::ProduceRequest request{.acks = -1, .timeout_ms = timeout_ms};
@@ -160,6 +191,7 @@ class DeadLetterBatch {
   partition::Partition& source_;
   share::DeadLetterRange range_;
   record::BatchBuilder batch_;
+  std::size_t topic_limit_ = 0;  // the largest batch that the dead-letter topic accepts
 };
 
 }  // namespace
