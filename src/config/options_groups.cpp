@@ -14,10 +14,11 @@ std::span<const Option> groups() {
        internal, honoured, "",
        "Whether consumer and streams groups use shorter heartbeat intervals, and consumer groups "
        "compute assignments without waiting for a heartbeat; false gives Kafka's timing."},
-      {"cairn.group.share.fair.enable", Type::boolean, "true", any, read_only, internal, honoured,
+      {"cairn.group.share.fair.enable", Type::boolean, "false", any, read_only, internal, honoured,
        "",
        "Whether share groups assign each partition to several members, divide its records among "
-       "them and use shorter heartbeat intervals; false gives Kafka's behavior."},
+       "them and use shorter heartbeat intervals. Slow jobs can then run more than once, and "
+       "batches are sent several times."},
       {"errors.deadletterqueue.auto.create.topics.enable", Type::boolean, "false", any,
        cluster_wide, listed, honoured, "",
        "Whether a share group's dead-letter topic is created automatically."},

@@ -31,6 +31,8 @@ struct DeliveryWindow::Acquisition {
   Instant locked_until;
   std::int64_t left = 0;  // records
   std::int64_t room = 0;  // for new records
+  bool takes_abandoned = false;
+  std::optional<Offset> isolated{};  // only records with this batch_first may follow
   std::vector<AcquiredRange> ranges{};
 };
 
@@ -45,7 +47,9 @@ DeliveryWindow::DeliveryWindow(const ShareState& stored, Offset initial_start, D
                     Range{.last = batch.last,
                           .state = state_after_load(batch.state),
                           .delivery_count = batch.delivery_count,
-                          .was_rejected = batch.delivery_count < rules.delivery_count_limit});
+                          .was_rejected = batch.delivery_count < rules.delivery_count_limit,
+                          .batch_first = batch.first,
+                          .batch_size = batch.last - batch.first + 1});
     end_ = batch.last + 1;
   }
   normalize();
@@ -77,10 +81,15 @@ void DeliveryWindow::change(Range& range, DeliveryState to) {
 
 void DeliveryWindow::release(Range& range) {
   using enum DeliveryState;
-  range.was_rejected = false;
+  range.was_rejected = range.was_abandoned = false;
   const DeliveryState given_up = rules_.has_dead_letters && !MUTANT("Q2") ? archiving : archived;
   const bool may_retry = range.delivery_count < rules_.delivery_count_limit || MUTANT("Q1");
   change(range, may_retry ? available : given_up);
+}
+
+void DeliveryWindow::abandon(Range& range) {
+  release(range);
+  range.was_abandoned = true;
 }
 
 /// Moves the start offset over finished records, and joins ranges that no longer differ.
@@ -133,8 +142,29 @@ ShareState DeliveryWindow::changes_since(std::uint64_t version) const {
 
 // ---- fetching ----
 
-Offset DeliveryWindow::next_offset() const {
+/// With a limit of two, a single failure would deliver a whole batch record by record.
+bool DeliveryWindow::is_last_delivery(const Range& range) const {
+  return rules_.delivery_count_limit > 2 && range.delivery_count + 1 >= rules_.delivery_count_limit;
+}
+
+bool DeliveryWindow::is_abandoned(const Range& range) const {
+  return range.state == DeliveryState::available && range.was_abandoned && is_last_delivery(range);
+}
+
+bool DeliveryWindow::has_abandoned() const {
+  return std::ranges::any_of(ranges_, [this](const auto& one) { return is_abandoned(one.second); });
+}
+
+bool DeliveryWindow::may_take_abandoned(std::string_view member) const {
+  return rules_.delivers_abandoned && std::ranges::none_of(ranges_, [member](const auto& one) {
+           return one.second.state == DeliveryState::acquired && one.second.member == member;
+         });
+}
+
+Offset DeliveryWindow::next_offset(std::string_view member) const {
+  const bool skips_abandoned = has_abandoned() && !may_take_abandoned(member);
   for (const auto& [first, range] : ranges_) {
+    if (skips_abandoned && is_abandoned(range)) continue;
     if (range.state == DeliveryState::available) return first;
   }
   return end_;
@@ -149,10 +179,12 @@ std::int64_t DeliveryWindow::room() const {
   return std::max<std::int64_t>(std::min(locks - unfinished, longest - span), 0);
 }
 
-std::int64_t DeliveryWindow::acquirable(Offset log_end, std::size_t members) const {
-  if (next_offset() >= log_end) return 0;
+std::int64_t DeliveryWindow::acquirable(Offset log_end, std::size_t members,
+                                        std::string_view member) const {
+  const Offset next = next_offset(member);
+  if (next >= log_end) return 0;
   const std::int64_t fresh = std::clamp<std::int64_t>(log_end - end_, 0, room());
-  const std::int64_t free = count(DeliveryState::available) + fresh;
+  const std::int64_t free = (next < end_ ? count(DeliveryState::available) : 0) + fresh;
   const auto parts = static_cast<std::int64_t>(std::max<std::size_t>(members, 1));
   return std::min(free, (free + count(DeliveryState::acquired) + parts - 1) / parts);
 }
@@ -161,6 +193,7 @@ std::vector<AcquiredRange> DeliveryWindow::acquire(std::string_view member, Offs
                                                    std::span<const LogBatch> batches,
                                                    AcquireLimit limit, Instant now) {
   Acquisition taken{member, limit, now + rules_.lock_duration, limit.records, room()};
+  taken.takes_abandoned = has_abandoned() && may_take_abandoned(member);
   Offset next = std::max(from, start_);
   for (const LogBatch& batch : batches) {
     if (taken.left <= 0 || next > end_) break;
@@ -171,6 +204,13 @@ std::vector<AcquiredRange> DeliveryWindow::acquire(std::string_view member, Offs
       extend(taken, batch.last);
     }
     next = batch.last + 1;
+  }
+  for (const AcquiredRange& one : taken.ranges) {
+    if (one.delivery_count > 1) continue;
+    for_each_in(one.first, one.last, [&one](Range& range) {
+      range.batch_first = one.first;
+      range.batch_size = one.last - one.first + 1;
+    });
   }
   normalize();
   return std::move(taken.ranges);
@@ -185,25 +225,43 @@ void DeliveryWindow::skip(Offset first, Offset last) {
   });
 }
 
-/// Records that keep failing are delivered in smaller parts and at last alone, so that one bad
-/// record does not take its neighbors to the limit (KAFKA-17541).
 void DeliveryWindow::redeliver(Acquisition& taken, Offset first, Offset last) {
-  const int limit = rules_.delivery_count_limit;
-  const int isolated_from = std::max(2, (limit + 1) / 2);
   if (first > last) return;
   for (auto next = split_at(first); next != ranges_.end() && next->first <= last; ++next) {
     Range& range = next->second;
     if (range.state != DeliveryState::available) continue;
-    std::int64_t size = std::min(range.last, last) - next->first + 1;
-    const bool is_isolated = range.delivery_count >= isolated_from;
-    if (is_isolated && !taken.ranges.empty()) taken.left = 0;
+    if (is_abandoned(range) && !taken.takes_abandoned) continue;
+    isolate(taken, range);
     if (taken.left <= 0) return;
-    if (is_isolated) size = range.delivery_count + 1 >= limit ? 1 : (size + 1) / 2;
+    std::int64_t size = std::min(range.last, last) - next->first + 1;
     if (taken.limit.is_strict) size = std::min(size, taken.left);
     split_at(next->first + size);
     lock(taken, next->first, range);
-    if (is_isolated) taken.left = 0;
   }
+}
+
+/// From half the limit on, a fetch gets a half of one batch, then a quarter, and at last one
+/// record. So one bad record does not take its neighbors to the limit (KAFKA-17541).
+void DeliveryWindow::isolate(Acquisition& taken, const Range& range) const {
+  if (taken.isolated) {
+    if (range.batch_first != *taken.isolated || is_last_delivery(range)) taken.left = 0;
+    return;
+  }
+  const int halvings =
+      range.delivery_count - std::max(2, (rules_.delivery_count_limit + 1) / 2) + 1;
+  if (halvings <= 0) return;
+  if (!taken.ranges.empty()) {
+    taken.left = 0;
+    return;
+  }
+  const std::int64_t part =
+      is_last_delivery(range)
+          ? 1
+          : std::max<std::int64_t>(range.batch_size >> std::min(halvings, 62), 1);
+  taken.left = taken.limit.is_strict ? std::min(taken.left, part) : part;
+  taken.limit.is_strict = true;
+  taken.room = 0;
+  taken.isolated = range.batch_first;
 }
 
 void DeliveryWindow::extend(Acquisition& taken, Offset last) {
@@ -296,7 +354,7 @@ Result<> DeliveryWindow::acknowledge(std::string_view member,
 
 void DeliveryWindow::release_all(std::string_view member) {
   for (auto& [first, range] : ranges_) {
-    if (range.state == DeliveryState::acquired && range.member == member) release(range);
+    if (range.state == DeliveryState::acquired && range.member == member) abandon(range);
   }
   normalize();
 }
@@ -306,7 +364,7 @@ std::int64_t DeliveryWindow::expire_locks(Instant now) {
   for (auto& entry : ranges_) {
     if (entry.second.state != DeliveryState::acquired || entry.second.locked_until > now) continue;
     expired += size_of(entry);
-    release(entry.second);
+    abandon(entry.second);
   }
   if (expired > 0) normalize();
   return expired;

@@ -30,7 +30,7 @@ struct ShareGroupSettings {
   std::chrono::milliseconds lock_duration{30'000};
   std::int16_t delivery_count_limit = 5;
   std::int32_t max_record_locks = 2'000;
-  bool is_fair = true;  // cairn.group.share.fair.enable
+  bool is_fair = false;  // cairn.group.share.fair.enable
   bool reads_committed = false;
   bool may_renew = true;
   /// share.auto.offset.reset: how far back a new group starts. Nothing is latest, max() earliest.

@@ -9,6 +9,10 @@
 //   acquired -> archiving -> archived   the same with a dead-letter topic, except for a gap
 //   available -> archived       the offset has no record for consumers
 //
+// A record is *abandoned* if its member's session or lock has ended without an acknowledgement. The
+// member may have crashed on another record, so the last delivery goes only to a member that holds
+// nothing else.
+//
 // A change takes effect at once and is never rolled back. The owner stores it, and reports success
 // to a client only after that. Invariant: the ranges cover [start, end) without gaps.
 #pragma once
@@ -28,7 +32,9 @@ struct DeliveryRules {
   std::int16_t delivery_count_limit = 5;
   std::int32_t max_record_locks = 2'000;
   Duration lock_duration = std::chrono::seconds(30);
-  bool is_fair = true;  // finished records do not count as locks
+  bool is_fair = false;  // finished records do not count as locks
+  bool delivers_abandoned =
+      true;  // false: their last delivery waits for a turn (delivery_turn.hpp)
   bool may_renew = true;
   bool has_dead_letters = false;
 };
@@ -43,7 +49,7 @@ struct Acknowledgement {
 /// A record batch that was read from the log.
 struct LogBatch {
   Offset first, last;
-  bool is_skipped = false;  // a control batch, an empty batch, or one of an aborted transaction
+  bool is_skipped = false;  // an empty batch, or the records of an aborted transaction
 };
 
 struct AcquireLimit {
@@ -74,11 +80,14 @@ class DeliveryWindow {
   Offset start() const { return start_; }
   Offset end() const { return end_; }
 
-  /// The first offset that a fetch could acquire.
-  Offset next_offset() const;
-  /// How many records below `log_end` can be acquired now. With several `members`, a member gets at
-  /// most an equal part of the unfinished records.
-  std::int64_t acquirable(Offset log_end, std::size_t members = 1) const;
+  /// The first offset that the member could acquire. An empty name stands for any member.
+  Offset next_offset(std::string_view member = {}) const;
+  /// How many records below `log_end` the member can acquire now. With several `members`, it gets
+  /// at most an equal part of the unfinished records.
+  std::int64_t acquirable(Offset log_end, std::size_t members = 1,
+                          std::string_view member = {}) const;
+  /// Whether an abandoned record waits for its last delivery.
+  bool has_abandoned() const;
   /// `batches` are consecutive, and were read from the offset `from`.
   std::vector<AcquiredRange> acquire(std::string_view member, Offset from,
                                      std::span<const LogBatch> batches, AcquireLimit limit,
@@ -110,6 +119,10 @@ class DeliveryWindow {
     std::int16_t delivery_count = 0;
     std::uint64_t version = 0;  // of its last change that must be stored
     bool was_rejected = false;
+    bool was_abandoned = false;
+    // The range of the first delivery, which later ones halve.
+    Offset batch_first = no_offset;
+    std::int64_t batch_size = 0;
     std::string member{};    // while acquired
     Instant locked_until{};  // while acquired
   };
@@ -117,14 +130,19 @@ class DeliveryWindow {
   struct Acquisition;
 
   std::int64_t room() const;
+  bool is_last_delivery(const Range& range) const;
+  bool is_abandoned(const Range& range) const;
+  bool may_take_abandoned(std::string_view member) const;
   /// The range that begins at `offset`, after splitting one if necessary.
   Ranges::iterator split_at(Offset offset);
   template <class Visit>
   void for_each_in(Offset first, Offset last, Visit visit);
   void change(Range& range, DeliveryState to);
   void release(Range& range);
+  void abandon(Range& range);
   void skip(Offset first, Offset last);
   void redeliver(Acquisition& taken, Offset first, Offset last);
+  void isolate(Acquisition& taken, const Range& range) const;
   void extend(Acquisition& taken, Offset last);
   void lock(Acquisition& taken, Offset first, Range& range) const;
   Result<> check(std::string_view member, const Acknowledgement& acknowledgement) const;

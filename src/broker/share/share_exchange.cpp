@@ -40,7 +40,7 @@ class ShareFetchPart final : public ReadSource {
     Readable readable{.offers = {}, .partitions = wanted_.size(), .is_urgent = has_error_};
     for (std::size_t index = 0; index < wanted_.size(); ++index) {
       if (!wanted_[index].partition->check()) readable.is_urgent = true;
-      replication::ReadOffer offer = wanted_[index].partition->offer(limit_.records);
+      replication::ReadOffer offer = wanted_[index].partition->offer(member_, limit_.records);
       if (offer.records == 0) continue;
       offer.rank.position = *wanted_[index].entry->rank;
       offer.index = index;

@@ -96,7 +96,11 @@ runtime::Task<> SharePartition::run(std::shared_ptr<SharePartition> self) {
     } else {
       const std::optional<Instant> expiry = share.window_->next_expiry();
       if (share.is_unused() && !expiry && !share.sends_dead_letters_) break;
-      const Instant at_latest = clock.now() + share.settings_.lock_duration;
+      Instant at_latest = clock.now() + share.settings_.lock_duration;
+      if (share.settings_.is_fair && share.window_->has_abandoned()) {
+        share.on_change();  // its turn may have begun
+        at_latest = std::min(at_latest, clock.now() + share.turn().changes_in);
+      }
       co_await share.has_work_.wait_until(clock, std::min(expiry.value_or(at_latest), at_latest));
     }
     if (co_await runtime::cancelled()) break;
@@ -114,9 +118,17 @@ share::DeliveryRules SharePartition::read_settings() {
           .max_record_locks = settings_.max_record_locks,
           .lock_duration = settings_.lock_duration,
           .is_fair = settings_.is_fair,
+          .delivers_abandoned = !settings_.is_fair || turn().is_open,
           .may_renew = settings_.may_renew,
           .has_dead_letters = !settings_.dead_letter_topic.empty() &&
                               coordinator::has_dead_letters(*broker_.image())};
+}
+
+share::DeliveryTurn SharePartition::turn() const {
+  const auto image = broker_.image();
+  const metadata::Topic* topic = image->topic(key_.topic);
+  return share::delivery_turn(key_, topic != nullptr ? topic->partition_count() : 1,
+                              broker_.shard.clock().wall());
 }
 
 /// Also adopts the current settings.

@@ -13,6 +13,7 @@
 #include <list>
 
 #include <cairn/broker/shares.hpp>
+#include <cairn/share/delivery_turn.hpp>
 #include <cairn/share/delivery_window.hpp>
 
 #include "sharding/scattered_read.hpp"
@@ -45,7 +46,7 @@ class SharePartition final : private replication::FetchListener {
   Watch watch(Doorbell& changed) { return watchers_.insert(watchers_.end(), &changed); }
   void unwatch(Watch watch) { watchers_.erase(watch); }
   /// Its `records` are 0 if a fetch would acquire none. Without a rank and an index.
-  replication::ReadOffer offer(std::int64_t max_records) const;
+  replication::ReadOffer offer(std::string_view member, std::int64_t max_records) const;
   /// `limit.records` is ignored in favor of the planned number.
   runtime::Task<Result<AcquiredBatches>> fetch(std::string member, replication::PlannedRead read,
                                                share::AcquireLimit limit);
@@ -69,13 +70,14 @@ class SharePartition final : private replication::FetchListener {
   static runtime::Task<> send_dead_letters(std::shared_ptr<SharePartition> self);
   share::DeliveryRules read_settings();
   void expire();
+  share::DeliveryTurn turn() const;
   bool is_unused() const { return members_.empty() && watchers_.empty(); }
   void end(const Error& error);
   void on_change();
 
   // share_reads.cpp
   storage::ReadBound bound() const;
-  std::int64_t acquirable() const;
+  std::int64_t acquirable(std::string_view member = {}) const;
   std::size_t bytes_for(std::int64_t records) const;
   runtime::Task<Result<std::vector<share::LogBatch>>> classify(BytesView batches, Offset from,
                                                                Offset end);

@@ -27,10 +27,10 @@ storage::ReadBound SharePartition::bound() const {
                                    : storage::ReadBound::high_watermark;
 }
 
-std::int64_t SharePartition::acquirable() const {
+std::int64_t SharePartition::acquirable(std::string_view member) const {
   if (!is_active_) return 0;
   return window_->acquirable(partition_->log().bound_of(bound()),
-                             settings_.is_fair ? members_.size() : 1);
+                             settings_.is_fair ? members_.size() : 1, member);
 }
 
 /// A read of max_bytes would mostly return records that cannot be acquired.
@@ -38,11 +38,12 @@ std::size_t SharePartition::bytes_for(std::int64_t records) const {
   return static_cast<std::size_t>(bytes_per_record_ * static_cast<double>(records)) + batch_bytes_;
 }
 
-replication::ReadOffer SharePartition::offer(std::int64_t max_records) const {
-  const std::int64_t records = std::min(acquirable(), max_records);
+replication::ReadOffer SharePartition::offer(std::string_view member,
+                                             std::int64_t max_records) const {
+  const std::int64_t records = std::min(acquirable(member), max_records);
   if (records <= 0) return {};
   const storage::PartitionLog& log = partition_->log();
-  const Offset from = std::max(window_->next_offset(), log.log_start());
+  const Offset from = std::max(window_->next_offset(member), log.log_start());
   // The estimate leaves out the segments between the reader's and the active one.
   const std::uint64_t bytes =
       log.in_older_segment(from, bound()) ? UINT32_MAX : log.bytes_available(from, bound());
@@ -59,10 +60,10 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
   const runtime::Turn::Held turn = co_await read_turn_.begin();
   CO_TRY(check());
   expire();
-  limit.records = std::min(read.max_records, acquirable());
+  limit.records = std::min(read.max_records, acquirable(member));
   if (limit.records <= 0) co_return AcquiredBatches{};
   limit.is_strict = limit.is_strict || (settings_.is_fair && members_.size() > 1);
-  const Offset from = window_->next_offset();
+  const Offset from = window_->next_offset(member);
   const storage::LogRead request{
       .offset = from,
       .max_bytes = std::clamp<std::size_t>(read.max_bytes, 1, bytes_for(limit.records)),
@@ -123,13 +124,14 @@ runtime::Task<Result<std::vector<share::LogBatch>>> SharePartition::classify(Byt
   }
   for (const record::BatchView& batch : views) {
     const auto [first, last] = aborted.equal_range(batch.producer_id());
-    const bool is_aborted =
-        batch.is_transactional() && std::any_of(first, last, [&](const auto& one) {
-          return one.second.first_offset <= batch.last_offset() &&
-                 batch.base_offset() <= one.second.last_offset;
-        });
-    classified.push_back({batch.base_offset(), batch.last_offset(),
-                          is_aborted || batch.is_control() || batch.record_count() == 0});
+    const bool is_aborted = batch.is_transactional() && !batch.is_control() &&
+                            std::any_of(first, last, [&](const auto& one) {
+                              return one.second.first_offset <= batch.last_offset() &&
+                                     batch.base_offset() <= one.second.last_offset;
+                            });
+    // As in Kafka, a transaction marker is acquired, and the client acknowledges it as a gap.
+    classified.push_back(
+        {batch.base_offset(), batch.last_offset(), is_aborted || batch.record_count() == 0});
   }
   co_return classified;
 }

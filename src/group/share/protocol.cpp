@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The membership of share groups: heartbeats, assignments, session timeouts and descriptions.
+#include <set>
+
 #include <cairn/base/assert.hpp>
 #include <cairn/group/share/assignor.hpp>
 #include <cairn/group/share/protocol.hpp>
@@ -136,12 +138,12 @@ void ShareProtocol::remove_member(ShareDraft& draft, const std::string& member_i
 void ShareProtocol::assign(ShareDraft& draft, const config::ShareGroupSettings& settings) const {
   const ShareGroup group = draft.group();
   std::map<std::string_view, std::vector<std::size_t>> subscribers;
-  std::size_t members = 0;
+  std::vector<PartitionSet> current;
   for (const auto& [id, member] : group.members()) {
     for (const std::string& topic : member.subscribed_topic_names) {
-      subscribers[topic].push_back(members);
+      subscribers[topic].push_back(current.size());
     }
-    ++members;
+    current.push_back(from_rows(group.target(id).topic_partitions));
   }
   std::map<std::vector<std::size_t>, PartitionSet> by_subscribers;
   for (const auto& [topic, partitions] : assignable(group)) {
@@ -153,14 +155,14 @@ void ShareProtocol::assign(ShareDraft& draft, const config::ShareGroupSettings& 
   for (auto& [indexes, pooled] : by_subscribers) pools.push_back({std::move(pooled), indexes});
   std::vector<ShareGroup::Target> targets;
   const Sharing sharing = settings.is_fair ? Sharing::fair : Sharing::least;
-  for (const PartitionSet& target : assign_shares(pools, members, sharing)) {
+  for (const PartitionSet& target : assign_shares(pools, current, sharing)) {
     targets.push_back({.topic_partitions = to_rows<ShareGroup::Target::TopicPartition>(target)});
   }
   // A new group gets its partitions as soon as they are initialized. In a small group the assignor
   // is cheap, and the first member must not drain a backlog while the others wait for the interval.
   constexpr std::size_t most_members_without_interval = 32;
   const bool allows_next =
-      settings.is_fair && (pools.empty() || members < most_members_without_interval);
+      settings.is_fair && (pools.empty() || current.size() < most_members_without_interval);
   draft.set_targets(std::move(targets), allows_next ? 0 : to_timestamp(draft.now().wall));
 }
 
@@ -170,10 +172,11 @@ void ShareProtocol::advance_member(ShareDraft& draft, const std::string& member_
   const ShareGroup::Assignment& current = group.assignment(member_id);
   const std::int32_t epoch = group.target_epoch().assignment_epoch;
   if (current.member_epoch == epoch && !has_changed) return;
-  const auto& topics = group.members().find(member_id)->subscribed_topic_names;
+  const auto& names = group.members().find(member_id)->subscribed_topic_names;
+  const std::set<std::string_view> topics(names.begin(), names.end());
   ShareGroup::Assignment next{.member_epoch = epoch, .previous_member_epoch = current.member_epoch};
   for (const auto& row : group.target(member_id).topic_partitions) {
-    if (std::ranges::find(topics, cluster_->name_of(row.topic_id)) == topics.end()) continue;
+    if (!topics.contains(cluster_->name_of(row.topic_id))) continue;
     next.assigned_partitions.push_back({.topic_id = row.topic_id, .partitions = row.partitions});
   }
   draft.write(std::move(next), member_id);

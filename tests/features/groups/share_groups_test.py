@@ -9,7 +9,7 @@ import pytest
 from share_streams_wire import ACCEPT, NewerGroup
 from transaction_wire import Owner, coordinator_of
 from waiting import wait_for_records, wait_until
-from wire import Client, record_batch
+from wire import GZIP, Client, record_batch
 
 pytestmark = pytest.mark.cluster(offsets_topic_num_partitions=1, share_coordinator_state_topic_num_partitions=2)
 AN_HOUR_MS = 3_600_000
@@ -109,6 +109,31 @@ def test_rejected_and_exhausted_records_go_to_the_dead_letter_topic(node, cli):
     letters = cli("consume", "dlq.g", "--count", 2, "-f", "%s %h\\n").splitlines()
     assert letters[0].startswith("0 ") and "Offset rejected by client." in letters[0], letters
     assert letters[1].startswith("1 ") and "delivery.count=2" in letters[1] and "exceeded" in letters[1], letters
+
+
+def reject_into_dead_letters(node, cli, batch, count, *topic_settings):
+    """The values of the dead letters."""
+    cli("topic", "create", "t", "--partitions", 1)
+    cli("topic", "create", "dlq.g", "--partitions", 1)
+    cli("config", "set", "topic", "dlq.g", "errors.deadletterqueue.group.enable=true", *topic_settings)
+    set_group_config(node, "g", errors_deadletterqueue_topic_name="dlq.g", errors_deadletterqueue_copy_record_enable="true")
+    assert Client(node.bootstrap, 60).produce("t", 0, batch)[0] == 0
+    cli("consume", "t", "--share", "g", "--count", count, "--ack", "reject")
+    client = Client(node.bootstrap, 60)
+    wait_for_records(lambda: client.latest_offset("dlq.g") == count, 30, "the dead letters")
+    return cli("consume", "dlq.g", "--count", count).splitlines()
+
+
+@pytest.mark.asan
+def test_dead_letters_are_batched_within_the_limit_of_their_topic(node, cli):
+    values = [f"{i:01000}" for i in range(400)]
+    batch = record_batch([value.encode() for value in values])
+    assert reject_into_dead_letters(node, cli, batch, 400, "max.message.bytes=65536") == values
+
+
+def test_a_dead_letter_that_is_too_large_has_no_value(node, cli):
+    batch = record_batch([b"before", b"x" * 2_000_000, b"after"], attributes=GZIP)
+    assert reject_into_dead_letters(node, cli, batch, 3) == ["before", "", "after"]
 
 
 @pytest.mark.asan

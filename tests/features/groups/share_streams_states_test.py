@@ -213,9 +213,9 @@ def differences_of_fairness(on_kafka):
 @pytest.mark.asan
 @pytest.mark.cluster(**SETTINGS)
 def test_with_the_defaults(node, on_kafka):
-    assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences() | differences_of_fairness(on_kafka))
-
-
-@pytest.mark.cluster(**SETTINGS, cairn_group_consumer_fast_rebalance_enable="false", cairn_group_share_fair_enable="false")
-def test_with_kafkas_timing_and_without_fairness(node, on_kafka):
     assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences())
+
+
+@pytest.mark.cluster(**SETTINGS, cairn_group_consumer_fast_rebalance_enable="false", cairn_group_share_fair_enable="true")
+def test_with_kafkas_timing_and_with_fairness(node, on_kafka):
+    assert_same_as_kafka(outcomes_of(node), on_kafka, deliberate_differences() | differences_of_fairness(on_kafka))

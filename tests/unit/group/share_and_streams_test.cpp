@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Share groups and streams groups in the group coordinator. Their responses are compared with
 // Kafka's in tests/features/groups/share_streams_states_test.py.
+#include <numeric>
+
 #include <cairn/group/share/assignor.hpp>
 #include <cairn/group/streams/assignor.hpp>
 
@@ -71,6 +73,7 @@ class NewerGroups : public ::testing::Test {
 };
 
 TEST_F(NewerGroups, share_partitions_are_initialized_once_and_then_assigned_at_once_S5) {
+  topics->share.is_fair = true;
   const ShareHeartbeat first = share("a", 0);
   EXPECT_EQ(first.work.offsets.size(), 4u);
   EXPECT_EQ(first.response.heartbeat_interval_ms, 250);
@@ -80,6 +83,7 @@ TEST_F(NewerGroups, share_partitions_are_initialized_once_and_then_assigned_at_o
 }
 
 TEST_F(NewerGroups, share_partitions_are_not_assigned_while_a_later_initialization_can_reset_them) {
+  topics->share.is_fair = true;  // which assigns without an interval
   const auto partitions_of_a = [&] {
     return from_rows(share("a", 0).response.assignment->topic_partitions).size();
   };
@@ -94,6 +98,7 @@ TEST_F(NewerGroups, share_partitions_are_not_assigned_while_a_later_initializati
 }
 
 TEST_F(NewerGroups, share_members_of_a_small_group_do_not_wait_for_the_assignment_interval) {
+  topics->share.is_fair = true;
   finish(share("first", 0).work);
   const auto partitions_at_join = [&](int number) {
     const ShareHeartbeat joined = share(std::to_string(number), 0);
@@ -138,11 +143,47 @@ TEST(ShareAssignor, gives_a_partition_all_members_of_a_small_group_and_two_of_a_
       pool.partitions.push_back({{}, static_cast<std::int32_t>(i)});
       pool.members.push_back(i);
     }
-    return std::ranges::max(assign_shares({pool}, size, sharing), {}, &PartitionSet::size).size();
+    return std::ranges::max(assign_shares({pool}, std::vector<PartitionSet>(size), sharing), {},
+                            &PartitionSet::size)
+        .size();
   };
   EXPECT_EQ(most_per_member(8, Sharing::least), 1u);
   EXPECT_EQ(most_per_member(8, Sharing::fair), 8u);
   EXPECT_EQ(most_per_member(200, Sharing::fair), 2u);
+}
+
+TEST(ShareAssignor, covers_all_and_moves_little_while_members_come_and_go) {
+  Random random(7);
+  for (const std::size_t partitions : {1u, 3u, 6u, 40u}) {
+    SharePool pool;
+    for (std::size_t i = 0; i < partitions; ++i) {
+      pool.partitions.push_back({{}, static_cast<std::int32_t>(i)});
+    }
+    std::vector<PartitionSet> current;
+    for (int step = 0; step < 300; ++step) {
+      const bool joins = current.size() < 2 || random.chance(0.52);
+      const auto at = current.begin() + random.between(0, std::ssize(current) - (joins ? 0 : 1));
+      joins ? current.emplace(at) : current.erase(at);
+      pool.members.resize(current.size());
+      std::iota(pool.members.begin(), pool.members.end(), std::size_t{0});
+      const std::vector<PartitionSet> next = assign_shares({pool}, current, Sharing::least);
+      std::map<PartitionId, std::size_t> sharers;
+      std::size_t revoked = 0;
+      for (std::size_t member = 0; member < next.size(); ++member) {
+        ASSERT_FALSE(next[member].empty());
+        for (const PartitionId& partition : next[member]) ++sharers[partition];
+        for (const PartitionId& partition : current[member]) {
+          revoked += std::ranges::binary_search(next[member], partition) ? 0 : 1;
+        }
+      }
+      ASSERT_EQ(sharers.size(), partitions);
+      if (next.size() <= partitions && (joins || next.size() < partitions)) {
+        for (const auto& [partition, count] : sharers) ASSERT_EQ(count, 1u);
+        ASSERT_LE(revoked, joins ? partitions / next.size() : 0);
+      }
+      current = next;
+    }
+  }
 }
 
 TEST_F(NewerGroups,

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <cairn/base/random.hpp>
+#include <cairn/share/delivery_turn.hpp>
 #include <cairn/share/delivery_window.hpp>
 
 namespace cairn::share {
@@ -27,7 +28,7 @@ struct Queue {
     }
   }
   Ranges fetch(const char* member, std::int64_t records = 500, bool is_strict = false) {
-    return window.acquire(member, window.next_offset(), log, {records, is_strict}, now);
+    return window.acquire(member, window.next_offset(member), log, {records, is_strict}, now);
   }
   ErrorCode acknowledge(const char* member, Offset first, Offset last, AcknowledgeType type) {
     const std::array one{Acknowledgement{first, last, type}};
@@ -96,6 +97,52 @@ TEST(DeliveryWindow, archives_only_the_bad_record_of_a_batch_S2) {
   }
 }
 
+TEST(DeliveryWindow, halves_the_batch_of_the_first_delivery_as_kafka_does) {
+  Queue queue(100, 100);
+  for (std::int16_t count = 1; count <= 3; ++count) {
+    ASSERT_EQ(queue.fetch("a"), Ranges{range(0, 99, count)});
+    for (int offset = 0; offset < 100; ++offset) queue.acknowledge("a", offset, offset, release);
+  }
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(0, 49, 4)});
+  queue.acknowledge("a", 0, 49, accept);
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(50, 99, 4)});
+}
+
+// The member may have prefetched the second record when it crashes on the first.
+TEST(DeliveryWindow, makes_the_last_delivery_of_an_abandoned_record_to_a_member_without_others) {
+  Queue queue(3, 1, {.delivery_count_limit = 3});
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    queue.fetch("a", 2);
+    queue.window.release_all("a");
+  }
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(0, 0, 3)});
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(2, 2, 1)});
+  EXPECT_EQ(queue.window.acquirable(queue.end, 1, "a"), 0);
+  queue.window.configure({.delivery_count_limit = 3, .delivers_abandoned = false});
+  EXPECT_EQ(queue.window.acquirable(queue.end), 0);
+  queue.window.configure({.delivery_count_limit = 3});
+  EXPECT_EQ(queue.fetch("b"), Ranges{range(1, 1, 3)});
+}
+
+TEST(DeliveryTurn, is_open_for_one_partition_at_a_time_and_comes_to_each) {
+  for (const std::int32_t partitions : {1, 6, 30}) {
+    std::map<std::int32_t, WallTime> last_open;
+    for (WallTime now = from_timestamp(1'000'000); now < from_timestamp(1'031'000); now += 50ms) {
+      for (std::int32_t index = 0; index < partitions; ++index) {
+        const ShareKey key{"g", TopicId{3, 5}, index};
+        const DeliveryTurn turn = delivery_turn(key, partitions, now);
+        const WallTime later = now + std::chrono::ceil<std::chrono::milliseconds>(turn.changes_in);
+        ASSERT_NE(delivery_turn(key, partitions, later).is_open, turn.is_open);
+        if (!turn.is_open) continue;
+        for (const auto& [other, when] : last_open)
+          ASSERT_TRUE(other == index || now - when > 600ms);
+        last_open[index] = now;
+      }
+    }
+    EXPECT_EQ(std::ssize(last_open), partitions);
+  }
+}
+
 TEST(DeliveryWindow, keeps_a_dead_letter_until_it_is_archived_also_after_a_load_S11) {
   Queue queue(2, 2, {.has_dead_letters = true});
   queue.fetch("a");
@@ -139,7 +186,7 @@ TEST(DeliveryWindow, skips_gaps_and_batches_without_records_for_consumers) {
 }
 
 TEST(DeliveryWindow, gives_each_member_an_equal_part_and_does_not_wait_for_a_slow_one) {
-  Queue queue(10'000, 5'000);
+  Queue queue(10'000, 5'000, {.is_fair = true});
   for (int member = 0; member < 10; ++member) {
     ASSERT_EQ(queue.window.acquirable(queue.end, 10), 200);
     queue.fetch(member == 0 ? "slow" : "fast", 200, true);
