@@ -142,18 +142,17 @@ class AddressReader {
     return servers;
   }
 
-  /// It stands in meta.properties and in paths of monitoring: what Kafka's tool draws, or alike.
+  /// Kafka accepts any text. Blanks and control characters are mistakes in a file or variable.
   std::string cluster_id() {
     constexpr std::string_view key = "cairn.cluster.id";
     auto value = values_.text(key);
-    constexpr std::size_t longest = 64;
-    const bool plain = std::ranges::all_of(value, [](unsigned char c) {
-      return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '=';
-    });
-    if (!plain || value.size() > longest) {
-      problem(
-          key, value,
-          "expected up to 64 letters, digits, - and _, for example a 22-character base64url ID");
+    constexpr std::size_t longest = 255;
+    const bool is_visible =
+        std::ranges::all_of(value, [](unsigned char c) { return std::isgraph(c) != 0; });
+    if (!is_visible || value.size() > longest) {
+      problem(key, value,
+              "expected up to 255 ASCII characters without blanks, for example a 22-character "
+              "base64url ID");
     }
     return value;
   }

@@ -56,7 +56,8 @@ class CrossCheck {
           "node.id is missing: each node needs a unique ID when controller.quorum.voters or "
           "controller.quorum.bootstrap.servers is set");
     } else if (broker_id != nullptr && broker_id->origin != Origin::derived &&
-               broker_id->value != "-1" && broker_id->value != node_id->value) {
+               values_.int32("broker.id") != -1 &&
+               values_.int32("broker.id") != values_.int32("node.id")) {
       problem("broker.id", fmt::format("must equal node.id ({}); remove it", node_id->value));
     }
     if (!server_.broker_role && !server_.controller_role) {

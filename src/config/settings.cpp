@@ -140,6 +140,16 @@ std::string unknown_key(const Setting& setting) {
   return near.empty() ? line + "; remove it" : fmt::format("{}; did you mean {}?", line, near);
 }
 
+/// Kafka ignores commas at the end of most lists.
+void drop_trailing_commas(Setting& setting) {
+  const auto* option = find(Scope::broker, setting.key);
+  const bool is_map = setting.key == "listener.security.protocol.map" ||
+                      setting.key == "max.connections.per.ip.overrides";
+  if (option == nullptr || (option->type != Type::list && !is_map)) return;
+  if (!text::trim(setting.value).ends_with(',')) return;
+  setting.value.erase(setting.value.find_last_not_of(", \t\r\n") + 1);
+}
+
 /// Two variables name one key: each image would have looked at one of them.
 bool is_contradicted(const Setting& before, const Setting& setting) {
   return before.origin == Origin::environment && setting.origin == Origin::environment &&
@@ -214,6 +224,7 @@ void StaticConfig::add(std::vector<Setting> layer, Problems& problems) {
       }
       continue;
     }
+    drop_trailing_commas(setting);
     auto& settings = of_providers ? providers_ : settings_;
     auto [place, added] = settings.try_emplace(setting.key, setting);
     if (added || setting.origin < place->second.origin) continue;

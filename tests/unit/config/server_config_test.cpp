@@ -193,7 +193,23 @@ TEST(ServerConfig, takes_the_id_of_its_cluster_from_whoever_knows_it) {
   EXPECT_EQ(server().quorum.cluster_id, "");
   const std::string id = "4L6g3nShT-eMCtK--X86sw";
   EXPECT_EQ(server({{"cairn.cluster.id", id}}).quorum.cluster_id, id);
-  EXPECT_THAT(problems_of({{"cairn.cluster.id", "a b"}}), ElementsAre(HasSubstr("letters")));
+  EXPECT_THAT(problems_of({{"cairn.cluster.id", "a b"}}), ElementsAre(HasSubstr("without blanks")));
+  EXPECT_EQ(server({{"cairn.cluster.id", "shop.staging"}}).quorum.cluster_id, "shop.staging");
+}
+
+TEST(ServerConfig, reads_every_value_with_a_trailing_blank_or_comma_and_booleans_in_any_case) {
+  for (const Option& option : options(Scope::broker)) {
+    if (option.default_value == nullptr || *option.default_value == '\0') continue;
+    const std::string key(option.name), value = option.default_value;
+    if (!problems_of({{key, value}}).empty()) continue;
+    std::vector<std::string> variants = {value + " ", value + "\t"};
+    if (option.type == Type::boolean) variants.emplace_back(value == "true" ? "TRUE" : "FALSE");
+    if (option.type == Type::list || key.ends_with(".map")) variants.push_back(value + ", ");
+    for (const std::string& variant : variants) {
+      ASSERT_THAT(problems_of({{key, variant}}), ElementsAre()) << key << "=" << variant;
+      EXPECT_EQ(value_of(server({{key, variant}}), key), value_of(server({{key, value}}), key));
+    }
+  }
 }
 
 TEST(ServerConfig, reads_ipv6_and_empty_hosts) {
