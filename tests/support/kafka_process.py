@@ -133,9 +133,9 @@ class Kafka:
             path.write_text(text)
         return path
 
-    def format(self, *arguments):
+    def format(self, *arguments, cluster_id="Y2Fpcm4tdGVzdC1rYWZrYQ"):
         standalone = ["--standalone"] if self.dynamic and "--initial-controllers" not in arguments else []
-        words = ("format", "-t", "Y2Fpcm4tdGVzdC1rYWZrYQ", *standalone, *arguments, "-c", self.properties())
+        words = ("format", "-t", cluster_id, *standalone, *arguments, "-c", self.properties())
         if self.tools and self.version == VERSION:
             self.tools("storage", *words)
         else:

@@ -142,7 +142,10 @@ class MixedCluster(Cluster):
         return run(*self.command(*words))
 
     def check(self, *words, file=None):
-        """The exit code and the JSON of `cairn migrate check`."""
+        """The exit code and the JSON of `cairn migrate check`. Before Kafka 3.7, it needs the file of the next node."""
+        if file is None and self.version.startswith("3.5"):
+            next_id = self.check(*words[:2] if words[:1] == ("--to",) else (), file=self.brokers[0].properties())[1].get("next")
+            file = next_id and self.nodes[next_id - 1].properties()
         command = self.command("migrate", "check", "--json", "--config", file or self.brokers[0].properties(), *words)
         done = subprocess.run(command, capture_output=True, timeout=300, check=False)
         return done.returncode, json.loads(done.stdout or "null") or {"error": done.stderr}

@@ -5,18 +5,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "changed_settings.hpp"
+#include "kafka/clients.hpp"
 #include "kafka/metadata_versions.hpp"
 #include "node_settings.hpp"
 
 namespace cairn::cli::migration {
 namespace {
-
-std::string first_names(const std::vector<std::string>& names) {
-  constexpr std::size_t shown = 5;
-  if (names.size() <= shown) return fmt::to_string(fmt::join(names, ", "));
-  return fmt::format("{} and {} more", fmt::join(std::span(names).first(shown), ", "),
-                     names.size() - shown);
-}
 
 /// A Kafka controller over Cairn brokers changes the least, so Cairn's controllers come last and
 /// leave first. Replacing the active controller last costs only one election.
@@ -69,11 +64,15 @@ void check_group_types(const Survey& survey, std::vector<Finding>& findings) {
 }
 
 void check_tiered_topics(const Survey& survey, std::vector<Finding>& findings) {
-  if (!survey.tiered_topics.empty()) {
+  std::vector<std::string> tiered;
+  for (const auto& [topic, settings] : survey.topic_settings) {
+    const std::string value = survey.topic_setting(topic, "remote.storage.enable");
+    if (kafka::is_true(value)) tiered.push_back(topic);
+  }
+  if (!tiered.empty()) {
     findings.push_back(
         {Severity::blocker, "tiered-storage",
-         "Cairn has no tiered storage, which these topics use: " +
-             first_names(survey.tiered_topics),
+         "Cairn has no tiered storage, which these topics use: " + first_names(tiered),
          "copy the records to topics without it and delete these, or discard the remote "
          "records with remote.storage.enable=false,remote.log.delete.on.disable=true"});
   }
@@ -106,6 +105,45 @@ void check_nodes(const Survey& survey, std::vector<Finding>& findings) {
        is_removable ? "start it, or run kafka-cluster.sh unregister-controller"
                     : "run kafka-cluster.sh unregister-controller once metadata.version is 4.4",
        survey.departed_controllers});
+}
+
+/// The check may call a step safe only if it has seen everything that the step depends on.
+void check_coverage(const Survey& survey, const Assessment& assessment,
+                    std::vector<Finding>& findings) {
+  if (!survey.hidden_topics.empty()) {
+    findings.push_back(
+        {Severity::blocker, "not-verified",
+         "the user may not describe these topics: " + first_names(survey.hidden_topics),
+         "use credentials with Describe and DescribeConfigs on all topics"});
+  }
+  for (const std::string& failure : survey.failed_queries) {
+    findings.push_back({Severity::blocker, "not-verified", failure,
+                        "repeat the check, with Describe on the cluster"});
+  }
+  if (assessment.remaining.empty()) return;
+  const SurveyedNode& next = *survey.node(assessment.remaining.front());
+  const bool has_file =
+      survey.file && survey.file->config && survey.file->config->node_id == next.id;
+  if (next.implementation == Implementation::unknown || !next.settings.empty() || has_file) return;
+  findings.push_back({Severity::blocker,
+                      "not-verified",
+                      "the controller does not report its settings",
+                      "run this command on its host, with --config FILE",
+                      {next.id}});
+}
+
+void check_zookeeper_migration(const Survey& survey, std::vector<Finding>& findings) {
+  for (const SurveyedNode& node : survey.nodes) {
+    const client::ConfigEntry* roles = node.entry("process.roles");
+    const bool has_no_role = roles != nullptr && node.setting("process.roles").empty();
+    if (!node.migrates_from_zookeeper && !has_no_role) continue;
+    add_finding(findings, {Severity::blocker,
+                           "zookeeper",
+                           "the migration from ZooKeeper is not finished",
+                           "restart all brokers in KRaft mode, and then the controllers without "
+                           "zookeeper.metadata.migration.enable",
+                           {node.id}});
+  }
 }
 
 void check_health(const Survey& survey, std::vector<Finding>& findings) {
@@ -204,12 +242,15 @@ Assessment assess(const Survey& survey, MigrationGoal goal) {
     return assessment;
   }
   check_nodes(survey, findings);
+  check_zookeeper_migration(survey, findings);
+  check_coverage(survey, assessment, findings);
   check_health(survey, findings);
   if (!assessment.remaining.empty()) {
     check_feature_levels(survey, goal.target, findings);
     if (goal.target == Implementation::cairn) {
       check_group_types(survey, findings);
       check_tiered_topics(survey, findings);
+      check_changed_settings(survey, findings);
     }
     check_redundancy(survey, goal, assessment);
     check_settings(survey, goal.target, findings);

@@ -4,8 +4,11 @@
 #pragma once
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <vector>
+
+#include <fmt/ranges.h>
 
 #include <cairn/base/ids.hpp>
 
@@ -20,6 +23,13 @@ struct Finding {
   std::string remedy;
   std::vector<BrokerId> nodes = {};  // empty: it concerns the cluster
 };
+
+inline std::string first_names(const std::vector<std::string>& names) {
+  constexpr std::size_t shown = 5;
+  if (names.size() <= shown) return fmt::to_string(fmt::join(names, ", "));
+  return fmt::format("{} and {} more", fmt::join(std::span(names).first(shown), ", "),
+                     names.size() - shown);
+}
 
 /// A finding that several nodes have in common is listed once.
 inline void add_finding(std::vector<Finding>& findings, Finding finding) {

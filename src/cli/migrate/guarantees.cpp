@@ -16,11 +16,11 @@ void count_flushed_partitions(const Survey& survey, Guarantees& out) {
     defaults[node.id] = node.setting("log.flush.interval.messages");
   }
   for (const client::TopicMetadata& topic : survey.status.topics) {
-    const auto own = survey.flush_messages.find(topic.name);
+    const std::string own = survey.topic_setting(topic.name, "flush.messages");
     const auto flushes = [&](BrokerId id) {
       const auto broker = defaults.find(id);
       if (broker == defaults.end()) return false;
-      return (own == survey.flush_messages.end() ? broker->second : own->second) == "1";
+      return (own.empty() ? broker->second : own) == "1";
     };
     for (const client::PartitionMetadata& partition : topic.partitions) {
       ++out.partitions;

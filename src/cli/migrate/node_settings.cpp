@@ -190,7 +190,7 @@ NodeSettings read_settings(const SurveyedNode& node) {
 void check_settings(const Survey& survey, Implementation target, std::vector<Finding>& findings) {
   std::map<std::string, std::vector<BrokerId>> setups;
   for (const SurveyedNode& node : survey.nodes) {
-    if (node.implementation == Implementation::unknown) continue;
+    if (node.implementation == Implementation::unknown || node.settings.empty()) continue;
     const NodeSettings settings = read_settings(node);
     if (target == Implementation::cairn && node.implementation == Implementation::kafka) {
       check_for_cairn(node, settings, findings);

@@ -10,9 +10,21 @@ std::string_view SurveyedNode::roles() const {
   return is_broker ? "broker,controller" : "controller";
 }
 
-std::string SurveyedNode::setting(std::string_view key) const {
+const client::ConfigEntry* SurveyedNode::entry(std::string_view key) const {
   const auto found = std::ranges::find(settings, key, &client::ConfigEntry::name);
-  return found == settings.end() ? "" : found->value.value_or("");
+  return found == settings.end() ? nullptr : &*found;
+}
+
+std::string SurveyedNode::setting(std::string_view key) const {
+  const client::ConfigEntry* found = entry(key);
+  return found == nullptr ? "" : found->value.value_or("");
+}
+
+std::string Survey::topic_setting(const std::string& topic, std::string_view key) const {
+  const auto settings = topic_settings.find(topic);
+  if (settings == topic_settings.end()) return "";
+  const auto found = settings->second.find(key);
+  return found == settings->second.end() ? "" : found->second;
 }
 
 const SurveyedNode* Survey::node(BrokerId id) const {

@@ -8,6 +8,7 @@
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
+#include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/setup/preflight.hpp>
 
 #include "cluster/cluster_status.hpp"
@@ -68,31 +69,47 @@ Task<Result<std::vector<client::ConfigEntry>>> settings_of(
   co_return entries;
 }
 
-Task<Result<Implementation>> identify(Session& session, ConnectionSecurity security,
-                                      const SurveyedNode& node) {
+Task<Result<>> describe_node(Session& session, ConnectionSecurity security, SurveyedNode& node) {
+  protocol::ApiVersionsRequest request = features_request();
+  CO_TRY(const auto versions,
+         co_await call_node(session, security, node.address, std::move(request)));
+  node.migrates_from_zookeeper = versions.zk_migration_ready;
+  auto settings = co_await settings_of(session, security, node, std::nullopt);
+  if (!node.is_broker && code_of(settings) == ErrorCode::unsupported_version) {
+    node.implementation = Implementation::kafka;
+    co_return Result<>{};
+  }
+  CO_TRY(node.settings, std::move(settings));
   std::vector<std::string> keys{std::string(config::status_version_key)};
   CO_TRY(const auto status, co_await settings_of(session, security, node, std::move(keys)));
-  if (!status.empty()) co_return Implementation::cairn;
   // Earlier releases of Cairn do not report their version.
-  protocol::ApiVersionsRequest request = features_request();
-  CO_TRY(const auto response,
-         co_await call_node(session, std::move(security), node.address, std::move(request)));
   decltype(metadata::Broker::features) features;
-  for (const auto& one : response.supported_features) {
+  for (const auto& one : versions.supported_features) {
     features[one.name] = {one.min_version, one.max_version};
   }
-  co_return metadata::implementation_of(features);
-}
-
-Task<Result<>> describe_node(Session& session, ConnectionSecurity security, SurveyedNode& node) {
-  CO_TRY(node.settings, co_await settings_of(session, security, node, std::nullopt));
-  CO_TRY(node.implementation, co_await identify(session, std::move(security), node));
+  node.implementation =
+      status.empty() ? metadata::implementation_of(features) : Implementation::cairn;
   co_return Result<>{};
 }
 
 Task<> survey_node(Session& session, ConnectionSecurity security, SurveyedNode& node) {
   const Result<> described = co_await describe_node(session, std::move(security), node);
   if (!described) node.failure = described.error().message();
+}
+
+/// Before Kafka 3.9, only the brokers' settings have the addresses of the controllers.
+void add_configured_addresses(Survey& survey) {
+  for (const SurveyedNode& broker : survey.nodes) {
+    for (const std::string& voter :
+         config::split_list(broker.setting("controller.quorum.voters"))) {
+      const std::size_t at = voter.find('@');
+      const auto addresses = client::parse_bootstrap(voter.substr(at + 1));
+      for (SurveyedNode& node : survey.nodes) {
+        const bool is_voter = voter.substr(0, at) == fmt::format("{}", node.id);
+        if (is_voter && addresses && node.address.host.empty()) node.address = addresses->front();
+      }
+    }
+  }
 }
 
 /// Only controllers list the registered controllers. Empty if none responds.
@@ -150,22 +167,45 @@ Task<Result<>> add_topic_settings(client::Admin& admin, Survey& survey) {
   constexpr std::size_t per_request = 1'000;
   const auto& topics = survey.status.topics;
   for (std::size_t first = 0; first < topics.size(); first += per_request) {
-    std::vector<std::string> names, keys{"remote.storage.enable", "flush.messages"};
+    std::vector<std::string> names;
     for (std::size_t i = first; i < std::min(first + per_request, topics.size()); ++i) {
       names.push_back(topics[i].name);
     }
-    CO_TRY(const auto described,
-           co_await admin.describe_topic_configs(std::move(names), std::move(keys)));
+    CO_TRY(const auto described, co_await admin.describe_topic_configs(std::move(names), {}));
     for (const auto& [topic, entries] : described) {
       for (const client::ConfigEntry& entry : entries) {
         if (config::ConfigSource(entry.source) != config::ConfigSource::dynamic_topic) continue;
-        if (entry.name == "flush.messages") {
-          survey.flush_messages[topic] = entry.value.value_or("");
-        } else if (entry.value == "true") {
-          survey.tiered_topics.push_back(topic);
-        }
+        survey.topic_settings[topic][entry.name] = entry.value.value_or("");
       }
     }
+  }
+  co_return Result<>{};
+}
+
+/// Metadata omits the topics that the user may not describe, but DescribeLogDirs lists them.
+Task<Result<>> add_hidden_topics(client::Admin& admin, Survey& survey) {
+  CO_TRY(co_await admin.cluster().refresh(admin.cluster().api_deadline()));
+  std::set<std::string> unlisted;
+  for (const client::BrokerNode& broker : survey.status.cluster.brokers) {
+    protocol::DescribeLogDirsRequest request;
+    request.topics = std::nullopt;
+    CO_TRY(const auto response,
+           co_await admin.cluster().call(broker.id, client::Channel::control, std::move(request),
+                                         admin.cluster().api_deadline()));
+    if (response.error_code != ErrorCode::none) {
+      co_return fail(response.error_code, "DescribeLogDirs failed", to_string(response.error_code));
+    }
+    for (const auto& directory : response.results) {
+      for (const auto& topic : directory.topics) unlisted.insert(topic.name);
+    }
+  }
+  for (const client::TopicMetadata& topic : survey.status.topics) unlisted.erase(topic.name);
+  if (unlisted.empty()) co_return Result<>{};
+  std::vector<std::string> names(unlisted.begin(), unlisted.end());
+  CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
+  for (const client::TopicMetadata& topic : topics) {
+    if (topic.error != ErrorCode::topic_authorization_failed) continue;
+    survey.hidden_topics.push_back(topic.name);
   }
   co_return Result<>{};
 }
@@ -181,8 +221,15 @@ Task<Result<>> add_cluster_facts(Session& session, Globals globals, client::Admi
     if (feature.level > 0) survey.features[feature.name] = feature.level;
   }
   CO_TRY(co_await add_topic_settings(admin, survey));
-  // A coordinator may be down, which is reported as such.
+  // A broker may be down, which is reported as such.
+  const auto note_failure = [&survey](std::string_view subject, const Error& error) {
+    survey.failed_queries.push_back(
+        fmt::format("{} cannot be listed: {}", subject, error.message()));
+  };
+  const Result<> searched = co_await add_hidden_topics(admin, survey);
+  if (!searched) note_failure("the brokers' replicas", searched.error());
   auto groups = co_await admin.list_groups();
+  if (!groups) note_failure("the groups", groups.error());
   if (groups) survey.groups = *std::move(groups);
   co_return Result<>{};
 }
@@ -242,12 +289,16 @@ Task<Result<Survey>> take_survey(Session& session, Globals globals, std::string 
   const ConnectionSecurity& to_controllers = own.config ? own.to_controllers : globals.security;
   auto registered = co_await registered_controllers(session, to_controllers, survey);
   list_nodes(survey, std::move(registered));
-  std::vector<Task<>> questions;
+  std::vector<Task<>> of_brokers, of_controllers;
   for (SurveyedNode& node : survey.nodes) {
-    const ConnectionSecurity& security = node.is_broker ? globals.security : to_controllers;
-    questions.push_back(survey_node(session, security, node));
+    if (node.is_broker) of_brokers.push_back(survey_node(session, globals.security, node));
   }
-  co_await runtime::do_all(session.shard.context(), std::move(questions));
+  co_await runtime::do_all(session.shard.context(), std::move(of_brokers));
+  add_configured_addresses(survey);
+  for (SurveyedNode& node : survey.nodes) {
+    if (!node.is_broker) of_controllers.push_back(survey_node(session, to_controllers, node));
+  }
+  co_await runtime::do_all(session.shard.context(), std::move(of_controllers));
   if (own.config) co_await try_logins(session, own, survey);
   co_return survey;
 }

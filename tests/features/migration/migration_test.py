@@ -22,13 +22,15 @@ from wire import API_VERSIONS, Client
 
 LOAD = ROOT / "tests/clients/kafka/MigrationLoad.java"
 SMALL = {f"{topic}.num.partitions": 3 for topic in ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")}
+KAFKA_3 = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3, "log.message.timestamp.after.max.ms": 3_600_000}
 VARIANTS = {
     "small": SMALL,
     "partitions": {"partitions": 3000},
     "cut": {"gated": True, **SMALL},
     "secure": {"secure": True, "dynamic": True, **SMALL},
     "dedicated": {"version": BEFORE, "layout": DEDICATED, **SMALL},
-    "old": {"version": "3.9.1", "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3},
+    "old": {"version": "3.9.1", **KAFKA_3},
+    "oldest": {"version": "3.5.2", "layout": DEDICATED, **KAFKA_3},
 }
 PLAIN_TEXT = "nrecognized"  # Java says "Unrecognized" or "Unsupported or unrecognized"
 COMPARED = ("input", "wide", "output", "counts", "__consumer_offsets", "__transaction_state")

@@ -102,7 +102,7 @@ TEST_F(Migration, is_blocked_by_a_running_group_without_its_feature) {
 }
 
 TEST_F(Migration, is_blocked_by_each_trace_of_tiered_storage) {
-  survey.tiered_topics = {"orders"};
+  survey.topic_settings["orders"]["remote.storage.enable"] = "true";
   survey.status.topics.push_back({.name = "__remote_log_metadata", .id = {}, .partitions = {}});
   set(2, "remote.log.storage.system.enable", "true");
   EXPECT_THAT(blockers(), ElementsAre("tiered-storage", "tiered-storage", "tiered-storage"));
@@ -157,6 +157,37 @@ TEST_F(Migration, is_blocked_by_zookeeper) {
   EXPECT_THAT(blockers(), ElementsAre("zookeeper"));
 }
 
+TEST_F(Migration, is_blocked_while_a_node_takes_part_in_a_zookeeper_migration) {
+  node(1).migrates_from_zookeeper = true;
+  EXPECT_THAT(blockers(), ElementsAre("zookeeper"));
+}
+
+TEST_F(Migration, is_blocked_by_what_it_has_not_seen) {
+  survey.hidden_topics = {"payroll"};
+  survey.failed_queries = {"the groups cannot be listed"};
+  node(2).settings.clear();
+  EXPECT_THAT(blockers(), ElementsAre("not-verified", "not-verified", "not-verified"));
+}
+
+TEST_F(Migration, is_blocked_by_topic_settings_that_would_change_their_meaning) {
+  auto& settings = survey.topic_settings["orders"];
+  settings = {{"segment.bytes", "100000"}, {"message.timestamp.difference.max.ms", "5"}};
+  EXPECT_THAT(blockers(), ElementsAre("changed-meaning", "changed-meaning"));
+  settings["segment.bytes"] = "1048576";
+  settings["message.timestamp.before.max.ms"] = settings["message.timestamp.after.max.ms"] = "5";
+  EXPECT_THAT(blockers(), IsEmpty());
+}
+
+TEST_F(Migration, is_blocked_until_kafka_3_has_an_explicit_timestamp_limit) {
+  constexpr std::int8_t by_default = 5;
+  set(1, "log.message.format.version", "3.0-IV1", by_default);
+  EXPECT_THAT(blockers(), ElementsAre("changed-meaning"));
+  set(1, "log.message.timestamp.after.max.ms", "3600000");
+  EXPECT_THAT(blockers(), IsEmpty());
+  set(1, "log.message.timestamp.difference.max.ms", "5");
+  EXPECT_THAT(blockers(), ElementsAre("changed-meaning"));
+}
+
 TEST_F(Migration, has_the_guarantees_of_its_weakest_node) {
   EXPECT_EQ(guarantees_of(survey).after_exit, 9s);
   for (const int id : {1, 2, 3}) {
@@ -168,7 +199,7 @@ TEST_F(Migration, has_the_guarantees_of_its_weakest_node) {
   }
   EXPECT_EQ(guarantees_of(survey).flushed_partitions, 1);
   EXPECT_EQ(guarantees_of(survey).after_stall, 1s);
-  survey.flush_messages["orders"] = "100";
+  survey.topic_settings["orders"]["flush.messages"] = "100";
   EXPECT_EQ(guarantees_of(survey).flushed_partitions, 0);
 }
 
