@@ -182,9 +182,14 @@ Reply delete_topic(Call call) {
   std::vector<std::string> names = {name};
   change.add_words(names);
   CO_TRY(call.arguments.check());
-  if (change.is_preview) {
-    CO_TRY(co_await describe_topic(call.workspace, name));
-  } else {
+  CO_TRY(const auto topic, co_await describe_topic(call.workspace, name));
+  if (topic.internal) {
+    co_return fail(ErrorCode::invalid_request, "the console does not delete internal topics",
+                   fmt::format("{} holds the state of all groups or transactions, so the console "
+                               "does not delete it",
+                               name));
+  }
+  if (!change.is_preview) {
     CO_TRY(const auto results, co_await call.workspace.admin().delete_topics(std::move(names)));
     for (const client::Answered& result : results) {
       CO_TRY(outcome_of(result));

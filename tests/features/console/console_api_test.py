@@ -520,6 +520,15 @@ def test_a_topic_is_created_configured_and_deleted(site):
     assert_equal(console.rejection("POST", "/topic/delete", {"name": by_console}).status, 404)
 
 
+def test_an_internal_topic_is_not_deleted(site):
+    site.create("committed", 1)
+    site.cairn("group", "reset", "kept", "--topic", "committed", "--to", "beginning")
+    for is_preview in (True, False):
+        rejection = site.console.rejection("POST", "/topic/delete", {"name": "__consumer_offsets", "preview": is_preview})
+        assert rejection.status == 400 and "state of all groups" in rejection.message, rejection
+    assert site.leaders("__consumer_offsets")
+
+
 def test_a_record_is_produced(site):
     site.create("produced", 2)
     site.create("keyed", 3)
