@@ -17,6 +17,10 @@ Result<std::vector<runtime::Endpoint>> parse_bootstrap(std::string_view text) {
     const auto comma = text.find(',');
     std::string_view one = text.substr(0, comma);
     text = comma == std::string_view::npos ? "" : text.substr(comma + 1);
+    // Java's clients also accept blanks around an address, and a listener's "NAME://" before it.
+    one.remove_prefix(std::min(one.find_first_not_of(" \t"), one.size()));
+    one = one.substr(0, one.find_last_not_of(" \t") + 1);
+    if (const auto slashes = one.find("://"); slashes != one.npos) one.remove_prefix(slashes + 3);
     if (one.empty()) continue;
     std::string_view host = one;
     std::string_view port;

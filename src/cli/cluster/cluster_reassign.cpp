@@ -7,6 +7,7 @@
 
 #include "cluster_commands.hpp"
 #include "core/output.hpp"
+#include "directory_moves.hpp"
 #include "reassign_plan.hpp"
 #include "reassign_wait.hpp"
 #include "throttle.hpp"
@@ -85,18 +86,21 @@ Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArgum
     placements.emplace(id, std::nullopt);
   }
   client::PartitionAnswers answers;
-  if (!placements.empty()) {
+  if (!placements.empty() && !arguments.dry_run) {
     auto answered = co_await admin.alter_reassignments(std::move(placements));
     if (!answered) co_return report(globals, "cancel the reassignments", answered.error());
     answers = *std::move(answered);
   }
-  const auto [done, code] = accepted(chosen, answers, "cancel the reassignment of ");
+  const auto [done, code] = arguments.dry_run
+                                ? std::pair(chosen, 0)
+                                : accepted(chosen, answers, "cancel the reassignment of ");
   Printer out;
   if (globals.json) {
     out.line(write_reassignment(done));
   } else {
     for (const auto& [id, replicas] : done) {
-      out.line(fmt::format("cancelled the reassignment of {}", id));
+      out.line(fmt::format("{} the reassignment of {}",
+                           arguments.dry_run ? "would cancel" : "cancelled", id));
     }
     if (chosen.empty()) out.line("nothing to cancel: no matching reassignment is in progress");
   }
@@ -118,17 +122,31 @@ void print_moves(const Globals& globals, const Moves& moves, const Plan& done) {
   if (!table.empty()) out.buffer() = table.text();
 }
 
+Task<int> move_directories(const Globals& globals, Admin& admin, const ReassignArguments& arguments,
+                           const PlannedDirectories& directories) {
+  if (!arguments.dry_run) {
+    const Result<> started = co_await start_directory_moves(admin, directories);
+    if (!started) co_return report(globals, "move replicas to their directories", started.error());
+  }
+  for (const auto& [replica, path] : directories) {
+    if (globals.json) break;
+    say("{} {} on broker {} to {}\n", arguments.dry_run ? "would move" : "moving", replica.of,
+        replica.broker, path);
+  }
+  co_return 0;
+}
+
 Task<int> move(Session& session, const Globals& globals, Admin& admin,
                const ReassignArguments& arguments) {
   const auto moves = co_await plan_moves(session, globals, admin, arguments);
   if (!moves) co_return moves.error();
-  if (moves->to.empty() && !globals.json) {
+  if (moves->to.empty() && moves->directories.empty() && !globals.json) {
     say("nothing to reassign: all replicas are already on the requested brokers\n");
     co_return 0;
   }
   if (arguments.dry_run || moves->to.empty()) {
     print_moves(globals, *moves, moves->to);
-    co_return 0;
+    co_return co_await move_directories(globals, admin, arguments, moves->directories);
   }
   client::Placements placements;
   for (const auto& [id, replicas] : moves->to) placements.emplace(id, replicas);
@@ -142,6 +160,7 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
   if (!answers) co_return report(globals, "start the reassignments", answers.error());
   auto [started, code] = accepted(moves->to, *answers, "reassign ");
   print_moves(globals, *moves, started);
+  if (code == 0) code = co_await move_directories(globals, admin, arguments, moves->directories);
   if (!arguments.wait || started.empty()) {
     if (throttles && !globals.json) {
       say("the throttle remains in effect until you run `cairn cluster reassign --unthrottle`\n");
@@ -158,7 +177,11 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
 }
 
 /// Moves that go on are as fast then as they can be.
-Task<int> unthrottle(Admin& admin, const Globals& globals) {
+Task<int> unthrottle(Admin& admin, const Globals& globals, const ReassignArguments& arguments) {
+  if (arguments.dry_run) {
+    if (!globals.json) say("would remove all replication throttles\n");
+    co_return 0;
+  }
   const auto topics = co_await admin.list_topics();
   if (!topics) co_return report(globals, "list topics", topics.error());
   std::vector<std::string> names;
@@ -177,7 +200,7 @@ Task<int> reassign(Session& session, Globals globals, ReassignArguments argument
   } else if (arguments.cancel) {
     code = co_await cancel_moves(admin, globals, arguments);
   } else if (arguments.unthrottle) {
-    code = co_await unthrottle(admin, globals);
+    code = co_await unthrottle(admin, globals, arguments);
   } else {
     code = co_await move(session, globals, admin, arguments);
   }
@@ -243,7 +266,8 @@ void add_cluster_reassign(CLI::App& cluster, Program& program) {
   command->add_flag(
       "--cancel", arguments->cancel,
       "Cancel the reassignments in progress: all, or those selected by --topic and --partition");
-  command->add_flag("-n,--dry-run", arguments->dry_run, "Print the plan without starting it");
+  command->add_flag("-n,--dry-run", arguments->dry_run,
+                    "Print what would change, and change nothing");
   command->add_flag("-w,--wait", arguments->wait, "Wait until the reassignments are complete");
   command
       ->add_option("--throttle", arguments->bytes_per_second,

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "core/text_file.hpp"
+#include "directory_moves.hpp"
 #include "spread.hpp"
 
 namespace cairn::cli {
@@ -27,7 +28,7 @@ Plan places_of(const Topics& topics) {
   return out;
 }
 
-Task<std::expected<Plan, int>> plan_from_file(Session& session, std::string file) {
+Task<std::expected<ReassignmentFile, int>> plan_from_file(Session& session, std::string file) {
   const auto text = co_await read_text_file(session, file);
   if (!text) co_return std::unexpected(refuse(text.error().message()));
   auto plan = read_reassignment(*text);
@@ -85,13 +86,13 @@ std::expected<Plan, int> plan_spread(const client::ClusterDescription& cluster,
   for (const auto& topic : topics) {
     std::vector<Replicas> current;
     for (const auto& partition : topic.partitions) current.push_back(partition.replicas);
-    const std::size_t factor = arguments.replication_factor > 0
-                                   ? static_cast<std::size_t>(arguments.replication_factor)
-                                   : current.front().size();
+    std::optional<std::size_t> factor;
+    if (arguments.replication_factor > 0) factor = arguments.replication_factor;
     auto placed = spread.place(current, factor);
     if (!placed) {
       return std::unexpected(
-          refuse(fmt::format("topic {} needs {} replicas, but {} fewer brokers", topic.name, factor,
+          refuse(fmt::format("topic {} needs {} replicas, but {} fewer brokers", topic.name,
+                             factor.value_or(std::ranges::max(current, {}, &Replicas::size).size()),
                              arguments.brokers.empty() ? "the cluster has" : "--brokers lists")));
     }
     for (std::size_t i = 0; i < current.size(); i++) {
@@ -159,10 +160,14 @@ Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& glob
                                            const ReassignArguments& arguments) {
   const bool spreads = arguments.spreads();
   std::expected<Plan, int> plan = Plan{};
+  PlannedDirectories directories;
   if (!spreads && arguments.file.empty()) {
     plan = plan_by_hand(arguments);
   } else if (!spreads) {
-    plan = co_await plan_from_file(session, arguments.file);
+    auto file = co_await plan_from_file(session, arguments.file);
+    if (!file) co_return std::unexpected(file.error());
+    plan = std::move(file->plan);
+    directories = std::move(file->directories);
   }
   if (!plan) co_return std::unexpected(plan.error());
   const auto under_way = co_await admin.list_reassignments();
@@ -182,7 +187,15 @@ Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& glob
     plan = plan_spread(*cluster, *topics, arguments);
     if (!plan) co_return std::unexpected(plan.error());
   }
-  co_return compare(*std::move(plan), places_of(*topics), *under_way);
+  const auto found = co_await find_directories(admin, directories);
+  if (!found) co_return std::unexpected(report(globals, "describe log directories", found.error()));
+  std::erase_if(directories, [&](const auto& wanted) {
+    const ReplicaDirectory& now = found->at(wanted.first);
+    return now.current == wanted.second && now.future.empty();
+  });
+  Moves moves = compare(*std::move(plan), places_of(*topics), *under_way);
+  moves.directories = std::move(directories);
+  co_return moves;
 }
 
 }  // namespace cairn::cli

@@ -30,8 +30,9 @@ struct ReassignArguments {
 };
 
 struct Moves {
-  Plan from;  // as it is
-  Plan to;    // of those partitions that are not as they shall be
+  Plan from;                            // as it is
+  Plan to;                              // of those partitions that are not as they shall be
+  PlannedDirectories directories = {};  // of the replicas that are not in theirs
 };
 
 /// The topics a plan names.

@@ -58,16 +58,24 @@ std::expected<std::vector<BrokerId>, std::string> replicas_from(const Value& ent
   return out;
 }
 
-/// Whether no replica is told which directory of its broker to lie in.
-bool leaves_directories_open(const Value& entry) {
-  const Value* directories = list(entry, "log_dirs");
-  return !directories ||
-         std::ranges::all_of(*directories, [](const Value& each) { return each == "any"; });
+/// False unless "log_dirs" is absent, or has a path or "any" for each replica.
+bool add_directories(const Value& entry, const TopicPartition& id,
+                     const std::vector<BrokerId>& replicas, PlannedDirectories& directories) {
+  const Value* paths = list(entry, "log_dirs");
+  if (!paths) return true;
+  if (std::ranges::all_of(*paths, [](const Value& each) { return each == "any"; })) return true;
+  if (paths->size() != replicas.size()) return false;
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    const Value& path = (*paths)[i];
+    if (!path.is_string()) return false;
+    if (path != "any") directories[{id, replicas[i]}] = path.get<std::string>();
+  }
+  return true;
 }
 
 }  // namespace
 
-std::expected<Plan, std::string> read_reassignment(std::string_view text) {
+std::expected<ReassignmentFile, std::string> read_reassignment(std::string_view text) {
   Value root;
   try {
     root = Value::parse(text);
@@ -80,6 +88,7 @@ std::expected<Plan, std::string> read_reassignment(std::string_view text) {
   const Value* entries = list(root, "partitions");
   if (!entries) return Refusal("the \"partitions\" array is missing");
   Plan plan;
+  PlannedDirectories directories;
   for (const Value& entry : *entries) {
     const Value* topic = member(entry, "topic");
     const std::string name = topic && topic->is_string() ? topic->get<std::string>() : "";
@@ -90,18 +99,15 @@ std::expected<Plan, std::string> read_reassignment(std::string_view text) {
     const TopicPartition id{name, PartitionIndex(*index)};
     auto replicas = replicas_from(entry, id);
     if (!replicas) return Refusal(replicas.error());
-    if (!leaves_directories_open(entry)) {
-      return Refusal(
-          fmt::format("{}: this command cannot move replicas between log directories "
-                      "(\"log_dirs\"); use kafka-reassign-partitions",
-                      id));
+    if (!add_directories(entry, id, *replicas, directories)) {
+      return Refusal(fmt::format(R"({}: "log_dirs" needs a path or "any" for each replica)", id));
     }
     if (!plan.emplace(id, *std::move(replicas)).second) {
       return Refusal(fmt::format("{}: the partition is listed twice", id));
     }
   }
   if (plan.empty()) return Refusal("the \"partitions\" array is empty");
-  return plan;
+  return ReassignmentFile{std::move(plan), std::move(directories)};
 }
 
 std::string write_reassignment(const Plan& plan) {

@@ -16,9 +16,22 @@ namespace cairn::cli {
 
 using Plan = std::map<TopicPartition, std::vector<BrokerId>>;
 
-/// The plan, or what is wrong with the text: a partition twice, a broker twice in one partition, a
-/// move between the directories of a broker (which another request makes).
-std::expected<Plan, std::string> read_reassignment(std::string_view text);
+struct PlannedReplica {
+  TopicPartition of;
+  BrokerId broker;
+
+  auto operator<=>(const PlannedReplica&) const = default;
+};
+/// The log directory of each replica for which the plan names one.
+using PlannedDirectories = std::map<PlannedReplica, std::string>;
+
+struct ReassignmentFile {
+  Plan plan;
+  PlannedDirectories directories = {};
+};
+
+/// The plan, or what is wrong with the text, such as a partition that is listed twice.
+std::expected<ReassignmentFile, std::string> read_reassignment(std::string_view text);
 std::string write_reassignment(const Plan& plan);
 
 /// "1,2,3": brokers, each once; nothing if it is not that.

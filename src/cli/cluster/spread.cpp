@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <numeric>
 #include <set>
 
 namespace cairn::cli {
@@ -19,12 +20,12 @@ std::size_t rounded_up(std::size_t a, std::size_t b) { return (a + b - 1) / b; }
 /// One topic.
 class Spreading {
  public:
-  Spreading(const std::vector<Replicas>& current, std::size_t replication_factor,
+  Spreading(const std::vector<Replicas>& current, std::vector<std::size_t> factors,
             const std::map<BrokerId, std::string>& racks,
             const std::map<BrokerId, Spread::Load>& before)
       : current_(current),
         placed_(current.size()),
-        factor_(replication_factor),
+        factors_(std::move(factors)),
         racks_(racks),
         before_(before) {
     for (const auto& [id, rack] : racks_) {
@@ -69,7 +70,7 @@ class Spreading {
 
   const std::vector<Replicas>& current_;
   std::vector<Replicas> placed_;
-  std::size_t factor_;
+  std::vector<std::size_t> factors_;  // the replication factor of each partition
   const std::map<BrokerId, std::string>& racks_;
   const std::map<BrokerId, Spread::Load>& before_;
   std::map<BrokerId, std::size_t> load_;
@@ -80,12 +81,13 @@ class Spreading {
 void Spreading::keep() {
   std::set<std::string> racks;
   for (const auto& [id, rack] : racks_) racks.insert(rack);
-  const std::size_t share = rounded_up(current_.size() * factor_, racks_.size());
-  const std::size_t rack_share = rounded_up(factor_, racks.size());
+  const std::size_t share =
+      rounded_up(std::reduce(factors_.begin(), factors_.end()), racks_.size());
   for (std::size_t i = 0; i < current_.size(); i++) {
+    const std::size_t rack_share = rounded_up(factors_[i], racks.size());
     for (const auto id : current_[i]) {
       const auto rack = racks_.find(id);
-      if (rack == racks_.end() || load_[id] >= share || placed_[i].size() >= factor_) continue;
+      if (rack == racks_.end() || load_[id] >= share || placed_[i].size() >= factors_[i]) continue;
       if (on_rack(placed_[i], rack->second) >= rack_share) continue;
       placed_[i].push_back(id);
       load_[id]++;
@@ -96,7 +98,7 @@ void Spreading::keep() {
 /// The rest goes to racks that have least of the partition, there to the brokers that have least.
 void Spreading::fill() {
   for (std::size_t i = 0; i < placed_.size(); i++) {
-    while (placed_[i].size() < factor_) {
+    while (placed_[i].size() < factors_[i]) {
       std::optional<BrokerId> best;
       const auto cost = [&](BrokerId id) {
         const bool moves = !holds(current_[i], id);
@@ -214,12 +216,15 @@ Spread::Spread(std::vector<SpreadTarget> targets) {
 }
 
 Result<std::vector<Replicas>> Spread::place(const std::vector<Replicas>& current,
-                                            std::size_t replication_factor) {
-  if (replication_factor == 0 || replication_factor > racks_.size()) {
+                                            std::optional<std::size_t> replication_factor) {
+  std::vector<std::size_t> factors;
+  for (const Replicas& replicas : current) {
+    factors.push_back(replication_factor.value_or(replicas.size()));
+    if (factors.back() > 0 && factors.back() <= racks_.size()) continue;
     return fail(ErrorCode::invalid_replication_factor,
                 "the replication factor must be between 1 and the number of brokers");
   }
-  auto placed = Spreading(current, replication_factor, racks_, before_).run();
+  auto placed = Spreading(current, std::move(factors), racks_, before_).run();
   for (const auto& replicas : placed) {
     before_[replicas.front()].leaders++;
     for (const auto id : replicas) before_[id].replicas++;

@@ -28,9 +28,10 @@ class Spread {
 
   /// Places one topic evenly. Where that leaves a choice, what was placed before decides, so that
   /// many small topics do not gather on a few brokers. invalid_replication_factor if there are
-  /// fewer targets than replicas to place, or none are.
+  /// fewer targets than replicas to place, or none are. Without a replication factor, each
+  /// partition keeps its own.
   Result<std::vector<Replicas>> place(const std::vector<Replicas>& current,
-                                      std::size_t replication_factor);
+                                      std::optional<std::size_t> replication_factor);
 
   struct Load {
     std::size_t replicas = 0;

@@ -41,6 +41,8 @@ Task<Result<>> configure(Admin& admin, ResourceKind kind, std::string name,
   co_return Result<>{};
 }
 
+constexpr const char* directory_rate = "replica.alter.log.dirs.io.max.bytes.per.second";
+
 client::Configs rates(std::optional<std::string> rate) {
   return {{"leader.replication.throttled.rate", rate},
           {"follower.replication.throttled.rate", rate}};
@@ -78,11 +80,24 @@ Task<Result<>> throttle_moves(Admin& admin, Plan from, Plan to, std::int64_t byt
   co_return Result<>{};
 }
 
+Task<Result<>> throttle_directory_moves(Admin& admin, PlannedDirectories moves,
+                                        std::int64_t bytes_per_second) {
+  std::set<BrokerId> brokers;
+  for (const auto& [replica, path] : moves) brokers.insert(replica.broker);
+  const client::Configs rate = {{directory_rate, fmt::to_string(bytes_per_second)}};
+  for (const auto broker : brokers) {
+    CO_TRY(co_await configure(admin, ResourceKind::broker, fmt::to_string(broker.value()), rate));
+  }
+  co_return Result<>{};
+}
+
 Task<Result<>> clear_throttles(Admin& admin, std::vector<std::string> topics) {
+  client::Configs no_rates = rates(std::nullopt);
+  no_rates[directory_rate] = std::nullopt;
   CO_TRY(const auto cluster, co_await admin.describe_cluster());
   for (const auto& broker : cluster.brokers) {
     CO_TRY(co_await configure(admin, ResourceKind::broker, fmt::to_string(broker.id.value()),
-                              rates(std::nullopt)));
+                              no_rates));
   }
   for (const auto& topic : topics) {
     CO_TRY(co_await configure(admin, ResourceKind::topic, topic,

@@ -13,7 +13,9 @@ namespace cairn::cli {
 /// share the same rate.
 runtime::Task<Result<>> throttle_moves(client::Admin& admin, Plan from, Plan to,
                                        std::int64_t bytes_per_second);
-/// Removes the rate from all brokers, and the throttled replicas from these topics.
+runtime::Task<Result<>> throttle_directory_moves(client::Admin& admin, PlannedDirectories moves,
+                                                 std::int64_t bytes_per_second);
+/// Removes the rates from all brokers, and the throttled replicas from these topics.
 runtime::Task<Result<>> clear_throttles(client::Admin& admin, std::vector<std::string> topics);
 
 }  // namespace cairn::cli

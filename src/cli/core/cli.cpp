@@ -13,6 +13,7 @@
 #include <cairn/base/version.hpp>
 
 #include "aliases.hpp"
+#include "client_properties.hpp"
 #include "completion.hpp"
 #include "diagnosis.hpp"
 #include "kafka/clients.hpp"
@@ -28,9 +29,10 @@ client::ClientOptions Globals::client_options() const {
   auto addresses = client::parse_bootstrap(bootstrap);
   ASSERT(addresses, "run() refuses others");
   options.bootstrap = *std::move(addresses);
-  options.client_id = client_id;
+  options.client_id = "cairn-cli";
   options.security = security;
   options.api_timeout = duration_of(timeout_seconds);
+  options = kafka::tuned_options(properties, options).value_or(options);  // run() has checked them
   options.request_timeout = std::min<Duration>(options.request_timeout, options.api_timeout);
   return options;
 }
@@ -144,22 +146,10 @@ bool is_controller(const transport::Peer& peer) {
   return !peer.advertised().contains(metadata) && peer.advertised().contains(vote);
 }
 
-/// Applies --command-config and --command-property to all connections of the command.
-runtime::Task<int> run_protected(Session& session, Globals& globals, Command command) {
-  const std::string& file = globals.client_properties;
-  if (!file.empty() || !globals.more_properties.empty()) {
-    kafka::Properties over = kafka::read_properties(globals.more_properties);
-    auto properties = co_await kafka::load_properties(session, file, std::move(over));
-    if (!properties)
-      co_return refuse(fmt::format("--command-config: {}", properties.error().message()));
-    if (properties->contains("client.id")) globals.client_id = properties->at("client.id");
-    auto security = co_await kafka::load_security(session, *std::move(properties));
-    if (!security) {
-      const std::string from = file.empty() ? "--command-property" : "--command-config " + file;
-      co_return refuse(fmt::format("{}: {}", from, security.error().message()));
-    }
-    globals.security = *std::move(security);
-  }
+runtime::Task<int> run_with_properties(Session& session, const CLI::App& app, Globals& globals,
+                                       Command command) {
+  const Result<> loaded = co_await load_client_properties(session, app, globals);
+  if (!loaded) co_return refuse(loaded.error().message());
   co_return co_await command(session);
 }
 
@@ -172,7 +162,10 @@ runtime::Task<int> run_with_cluster(Session& session, Globals& globals, Command 
     co_await cluster.stop();
     co_return code;
   }
+  Result<> admitted;
+  if (reached && !is_controller(**reached)) admitted = co_await kafka::check_login(cluster);
   co_await cluster.stop();
+  if (!admitted) co_return report(globals, "connect to the cluster", admitted.error());
   if (!reached && session.stop.is_set()) co_return report_stopped("any broker responded");
   if (!reached) co_return report(globals, "connect to the cluster", reached.error());
   globals.was_reached = true;
@@ -247,7 +240,7 @@ void declare(CLI::App& app, Program& program) {
          "Bootstrap brokers, as host:port[,host:port...]; environment variable: CAIRN_BOOTSTRAP")
       ->capture_default_str();
   app.add_option("--command-config", globals.client_properties,
-                 "Kafka client properties file (client.id, security.protocol, ssl.*, sasl.*); "
+                 "Kafka client properties file; a property without effect is named in a warning; "
                  "environment variable: CAIRN_COMMAND_CONFIG");
   app.add_option("-X,--command-property", globals.more_properties,
                  "Set a client property, as key=value; overrides --command-config; repeatable")
@@ -295,11 +288,48 @@ std::optional<int> run_as_kafka(std::span<const char* const> words, Machine& mac
   return std::nullopt;
 }
 
+void add_options_with_values(const CLI::App& app, std::set<std::string, std::less<>>& names) {
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_items_expected_min() == 0) continue;
+    for (const std::string& name : option->get_lnames()) names.insert("--" + name);
+    for (const std::string& name : option->get_snames()) names.insert("-" + name);
+  }
+  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+    add_options_with_values(*command, names);
+  }
+}
+
+/// The arguments in the order that CLI11 expects. It would take the word after `--key=` as the
+/// value, so such an option gets an empty word.
+std::vector<std::string> reversed_words(const CLI::App& app, std::span<const char* const> argv) {
+  std::set<std::string, std::less<>> with_values;
+  add_options_with_values(app, with_values);
+  std::vector<std::string> words;
+  bool is_value = false, is_positional = false;
+  for (const std::string_view word : argv.subspan(1)) {
+    const bool is_option = !std::exchange(is_value, false) && !is_positional;
+    const std::string_view name = word.substr(0, word.size() - 1);
+    if (is_option && word.starts_with("--") && word.ends_with('=') && with_values.contains(name)) {
+      words.emplace_back(name);
+      words.emplace_back();
+      continue;
+    }
+    words.emplace_back(word);
+    is_value = is_option && with_values.contains(word);
+    is_positional = is_positional || (is_option && word == "--");
+  }
+  std::ranges::reverse(words);
+  return words;
+}
+
 int run_line(int argc, const char* const* argv, Machine& machine) {
   if (const auto done = run_as_kafka({argv, static_cast<std::size_t>(argc)}, machine)) return *done;
   Program program(machine);
   program.globals.errors_go_to_terminal = machine.errors_go_to_terminal();
-  if (auto bootstrap = machine.variable("CAIRN_BOOTSTRAP")) program.globals.bootstrap = *bootstrap;
+  if (auto bootstrap = machine.variable("CAIRN_BOOTSTRAP")) {
+    program.globals.bootstrap = *bootstrap;
+    program.globals.has_bootstrap_variable = true;
+  }
   if (auto file = machine.variable("CAIRN_COMMAND_CONFIG")) {
     program.globals.client_properties = *file;
   }
@@ -309,7 +339,7 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
     return complete_line(app, program, argv[2]);
   }
   try {
-    app.parse(argc, argv);
+    app.parse(reversed_words(app, {argv, static_cast<std::size_t>(argc)}));
   } catch (const CLI::Success& early_exit) {  // for help or the version
     return app.exit(early_exit);
   } catch (const CLI::ParseError& error) {
@@ -322,8 +352,9 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
   const auto addresses = client::parse_bootstrap(program.globals.bootstrap);
   if (!addresses) return refuse(fmt::format("--bootstrap: {}", addresses.error().why));
   const auto run = [&](const Command& command) {
-    return machine.run(
-        [&](Session& session) { return run_protected(session, program.globals, command); });
+    return machine.run([&](Session& session) {
+      return run_with_properties(session, app, program.globals, command);
+    });
   };
   if (program.awaits_cluster) return run(program.chosen);
   const Command whole = [&program](Session& session) {

@@ -15,9 +15,10 @@ namespace cairn::cli {
 struct Globals {
   std::string bootstrap = "127.0.0.1:9092";
   std::string client_properties;  // a file that says how to connect; empty: plain text, no login
-  std::vector<std::string> more_properties;  // key=value, over those of the file
-  transport::ConnectionSecurity security;    // what they say
-  std::string client_id = "cairn-cli";
+  std::vector<std::string> more_properties;                    // key=value, over those of the file
+  transport::ConnectionSecurity security;                      // what they say
+  std::map<std::string, std::string, std::less<>> properties;  // the others that take effect
+  bool has_bootstrap_variable = false;
   bool json = false;
   bool verbose = false;
   double timeout_seconds = 15;

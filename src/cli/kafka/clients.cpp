@@ -3,12 +3,17 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
+#include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/client/producer.hpp>
 #include <cairn/client/security.hpp>
 #include <cairn/config/settings.hpp>
+#include <cairn/protocol/messages/metadata.hpp>
+#include <cairn/protocol/messages/sasl_handshake.hpp>
 
 #include "client_logins.hpp"
 #include "core/text_file.hpp"
@@ -22,7 +27,10 @@ namespace {
 /// Copies the properties that are set into options, and keeps the first error.
 class PropertyReader {
  public:
-  explicit PropertyReader(const Properties& properties) : properties_(properties) {}
+  /// Java's clients trim every value.
+  explicit PropertyReader(const Properties& properties) {
+    for (const auto& [key, value] : properties) properties_.emplace(key, trimmed(value));
+  }
 
   void time(std::string_view key, Duration& into) {
     if (const auto ms = number(key)) into = std::chrono::milliseconds(*ms);
@@ -36,8 +44,8 @@ class PropertyReader {
               std::initializer_list<std::pair<std::string_view, Choice>> choices) {
     const std::string* text = find(key);
     if (!text) return;
-    const auto found =
-        std::ranges::find(choices, *text, &std::pair<std::string_view, Choice>::first);
+    const auto found = std::ranges::find(choices, CLI::detail::to_lower(*text),
+                                         &std::pair<std::string_view, Choice>::first);
     if (found == choices.end()) return refuse(key, *text);
     into = found->second;
   }
@@ -73,7 +81,7 @@ class PropertyReader {
     return std::min<std::int64_t>(value, std::numeric_limits<std::int32_t>::max());
   }
 
-  const Properties& properties_;
+  Properties properties_;
   std::string complaint_;
 };
 
@@ -89,6 +97,14 @@ Result<client::ClientOptions> plain_options(const Properties& properties) {
         fmt::format("Invalid url in bootstrap.servers: {}: {}", *bootstrap, addresses.error().why));
   }
   options.bootstrap = *std::move(addresses);
+  return tuned_options(properties, std::move(options));
+}
+
+}  // namespace
+
+Result<client::ClientOptions> tuned_options(const Properties& properties,
+                                            client::ClientOptions options) {
+  PropertyReader read(properties);
   if (const std::string* id = read.find("client.id")) options.client_id = *id;
   read.time("request.timeout.ms", options.request_timeout);
   read.time("default.api.timeout.ms", options.api_timeout);
@@ -98,8 +114,6 @@ Result<client::ClientOptions> plain_options(const Properties& properties) {
   options.retry_backoff_max = std::max(options.retry_backoff_max, options.retry_backoff);
   return read.result(std::move(options));
 }
-
-}  // namespace
 
 int complain(std::string_view why) {
   std::fflush(stdout);
@@ -138,31 +152,39 @@ Task<Result<Properties>> load_properties(Session& session, std::string file, Pro
 Task<Result<client::ClientOptions>> client_options(Session& session, Properties properties) {
   Result<client::ClientOptions> options = plain_options(properties);
   if (!options) co_return options;
-  CO_TRY(auto security, co_await load_security(session, std::move(properties)));
+  CO_TRY(auto security, co_await take_security(session, properties));
   options->security = std::move(security);
   co_return options;
 }
 
-Task<Result<transport::ConnectionSecurity>> load_security(Session& session, Properties properties) {
-  CO_TRY(auto complete, co_await complete_logins(session, std::move(properties)));
-  auto property = [properties = std::move(complete)](std::string_view key) {
-    const auto found = properties.find(key);
-    return found == properties.end() ? std::nullopt : std::optional(found->second);
+Task<Result<transport::ConnectionSecurity>> take_security(Session& session,
+                                                          Properties& properties) {
+  CO_TRY(properties, co_await complete_logins(session, std::move(properties)));
+  const auto used = std::make_shared<std::set<std::string>>();
+  auto property = [all = properties, used](std::string_view key) {
+    used->emplace(key);
+    const auto found = all.find(key);
+    return found == all.end() ? std::nullopt : std::optional(found->second);
   };
   auto security = co_await client::load_security(session.disk, std::move(property));
   if (!security) co_return invalid(security.error());
+  // The type of a store is detected from its content.
+  if (security->tls != nullptr) used->insert({"ssl.keystore.type", "ssl.truststore.type"});
+  std::erase_if(properties, [&](const auto& one) {
+    return used->contains(one.first) || one.first.starts_with("config.providers");
+  });
   co_return *std::move(security);
 }
 
-Result<client::ProducerOptions> producer_options(const Properties& properties) {
+Result<client::ProducerOptions> producer_options(const Properties& properties,
+                                                 client::ProducerOptions options) {
   using client::Acks;
   using client::PartitionerKind;
-  client::ProducerOptions options;
   PropertyReader read(properties);
   read.choice<Acks>(
       "acks", options.acks,
       {{"0", Acks::none}, {"1", Acks::leader}, {"all", Acks::all}, {"-1", Acks::all}});
-  options.idempotent = options.acks == Acks::all;
+  options.idempotent = options.idempotent && options.acks == Acks::all;
   read.flag("enable.idempotence", options.idempotent);
   read.time("linger.ms", options.linger);
   read.time("max.block.ms", options.max_block);
@@ -189,10 +211,10 @@ Result<client::ProducerOptions> producer_options(const Properties& properties) {
   return read.result(std::move(options));
 }
 
-Result<client::ConsumerOptions> consumer_options(const Properties& properties) {
+Result<client::ConsumerOptions> consumer_options(const Properties& properties,
+                                                 client::ConsumerOptions options) {
   using client::Isolation;
   using client::OffsetReset;
-  client::ConsumerOptions options;
   PropertyReader read(properties);
   read.choice<OffsetReset>("auto.offset.reset", options.offset_reset,
                            {{"earliest", OffsetReset::earliest},
@@ -222,6 +244,25 @@ Result<client::ConsumerOptions> consumer_options(const Properties& properties) {
   return read.result(std::move(options));
 }
 
+Task<Result<>> check_login(client::Cluster& cluster) {
+  const transport::ConnectionSecurity& security = cluster.options().security;
+  if (security.login) co_return Result<>{};
+  const Instant deadline =
+      std::min(cluster.api_deadline(), cluster.now() + std::chrono::seconds(1));
+  protocol::MetadataRequest metadata;
+  metadata.topics.emplace();
+  const auto served = co_await cluster.call_any(std::move(metadata), deadline);
+  if (code_of(served) != ErrorCode::network_exception) co_return Result<>{};
+  const auto offered = co_await cluster.call_any(protocol::SaslHandshakeRequest{}, deadline);
+  if (!offered || offered->error_code != ErrorCode::unsupported_sasl_mechanism)
+    co_return Result<>{};
+  co_return fail(ErrorCode::sasl_authentication_failed, "the listener requires SASL",
+                 fmt::format("the listener requires SASL: set security.protocol={}, "
+                             "sasl.mechanism ({}) and sasl.jaas.config",
+                             security.tls == nullptr ? "SASL_PLAINTEXT" : "SASL_SSL",
+                             fmt::join(offered->mechanisms, " or ")));
+}
+
 Task<Result<>> await_broker(Session& session, client::ClientOptions options,
                             std::optional<Duration> timeout) {
   const auto first = options.bootstrap.front();
@@ -238,6 +279,7 @@ Task<Result<>> await_broker(Session& session, client::ClientOptions options,
     complain(fmt::format("WARN Connection to {} could not be established: {}. Trying on.",
                          to_string(first), reached.error().message()));
   }
+  if (outcome) outcome = co_await check_login(cluster);
   co_await cluster.stop();
   co_return outcome;
 }

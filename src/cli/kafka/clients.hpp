@@ -26,14 +26,23 @@ bool is_true(std::string_view text);
 runtime::Task<Result<Properties>> load_properties(Session& session, std::string file,
                                                   Properties over);
 
-/// Loads the TLS and SASL settings.
-runtime::Task<Result<transport::ConnectionSecurity>> load_security(Session& session,
-                                                                   Properties properties);
+/// Loads the TLS and SASL settings, and removes the properties that it has used.
+runtime::Task<Result<transport::ConnectionSecurity>> take_security(Session& session,
+                                                                   Properties& properties);
+/// Applies the client ID and the timeouts.
+Result<client::ClientOptions> tuned_options(const Properties& properties,
+                                            client::ClientOptions options);
 /// Includes TLS and SASL, and reads the files that those settings name.
 runtime::Task<Result<client::ClientOptions>> client_options(Session& session,
                                                             Properties properties);
-Result<client::ProducerOptions> producer_options(const Properties& properties);
-Result<client::ConsumerOptions> consumer_options(const Properties& properties);
+Result<client::ProducerOptions> producer_options(const Properties& properties,
+                                                 client::ProducerOptions options = {});
+Result<client::ConsumerOptions> consumer_options(const Properties& properties,
+                                                 client::ConsumerOptions options = {});
+
+/// Fails if the listener requires SASL and the client has no login. Such a listener only closes the
+/// connection.
+runtime::Task<Result<>> check_login(client::Cluster& cluster);
 
 /// Waits until a broker responds, as Kafka's clients do, and warns after the first failure. The
 /// default timeout is the API timeout. A zero timeout allows one attempt.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "clients.hpp"
 #include "columns.hpp"
@@ -10,6 +11,7 @@
 #include "core/output.hpp"
 #include "core/shared_logic.hpp"
 #include "core/text_file.hpp"
+#include "csv.hpp"
 #include "exceptions.hpp"
 #include "iso_duration.hpp"
 #include "records/format.hpp"
@@ -26,8 +28,10 @@ using ResetPlan = std::map<std::string, std::map<TopicPartition, Offset>>;
 
 Result<ResetPlan> read_plan(std::string_view text, const std::vector<std::string>& groups) {
   ResetPlan plan;
-  for (const auto& line : split(text, '\n')) {
-    auto cells = split(line, ',');
+  TRY(auto lines, read_csv(text));
+  for (auto& cells : lines) {
+    const std::string line = fmt::to_string(fmt::join(cells, ","));
+    if (cells.size() > 3 && cells.back().empty()) cells.pop_back();
     if (cells.size() == 3 && groups.size() == 1) cells.insert(cells.begin(), groups.front());
     const auto partition = cells.size() == 4 ? read_number(cells[2]) : std::nullopt;
     const auto offset = cells.size() == 4 ? read_number(cells[3]) : std::nullopt;
@@ -126,8 +130,8 @@ void print_reset(const Given& given,
       const auto offset = fmt::to_string(committed.offset.value());
       table.add({group, partition.topic, index, offset});
       if (!given.has("export")) continue;
-      out.line(fmt::format("{}{}{},{},{}", names_group ? group : "", names_group ? "," : "",
-                           partition.topic, index, offset));
+      out.line(fmt::format("{}{},{},{}", names_group ? csv_field(group) + "," : "",
+                           csv_field(partition.topic), index, offset));
     }
   }
   out.line("");

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-producer-perf-test
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "clients.hpp"
 #include "core/output.hpp"
+#include "core/text_file.hpp"
 #include "exceptions.hpp"
 #include "records/perf.hpp"
 #include "tool_list.hpp"
@@ -26,7 +28,8 @@ constexpr Option producer_perf_options[] = {
     other_name("producer.config", "command-config"),
     {"print-metrics", Takes::nothing, "Ignored"},
     {"reporting-interval", Takes::number, "Ignored: progress is shown on a terminal"},
-    {"payload-file", Takes::text, "Not supported: see cairn produce TOPIC FILE --report"},
+    {"payload-file", Takes::text, "File with the values, which are chosen at random"},
+    {"payload-delimiter", Takes::text, "Regular expression between the values; default: a newline"},
     {"payload-monotonic", Takes::nothing, "Not supported"},
     {"transactional-id", Takes::text, "Not supported: see cairn produce --transactional-id"},
     {"transaction-duration-ms", Takes::number, "Not supported"},
@@ -35,11 +38,10 @@ constexpr Option producer_perf_options[] = {
 std::string check_producer_perf(const Given& given) {
   Rules rules(given);
   rules.needs("topic").needs("num-records").needs("throughput");
-  for (const auto* name :
-       {"payload-file", "payload-monotonic", "transactional-id", "transaction-duration-ms"}) {
+  for (const auto* name : {"payload-monotonic", "transactional-id", "transaction-duration-ms"}) {
     rules.demand(!given.has(name), fmt::format("--{}: cairn does not have it", name));
   }
-  rules.demand(given.number("record-size").value_or(0) > 0,
+  rules.demand((given.number("record-size").value_or(0) > 0) != given.has("payload-file"),
                "one of the arguments --record-size --payload-file --payload-monotonic is required");
   rules.demand(given.number("num-records").value_or(1) > 0,
                "--num-records should be greater than 0");
@@ -68,6 +70,26 @@ void print_produced(const Measured& measured) {
   say("{}.\n", line);
 }
 
+Task<Result<std::vector<std::string>>> read_payloads(Session& session, Given given) {
+  const std::string file = given.text("payload-file");
+  CO_TRY(const std::string text, co_await read_text_file(session, file));
+  const re2::RE2 delimiter(given.text("payload-delimiter", "\n"), re2::RE2::Quiet);
+  if (!delimiter.ok() || re2::RE2::FullMatch("", delimiter)) {
+    co_return invalid("--payload-delimiter: expected a regular expression that is never empty");
+  }
+  std::vector<std::string> payloads;
+  for (std::size_t from = 0; from < text.size();) {
+    re2::StringPiece found(text.data() + text.size(), 0);
+    (void)delimiter.Match(text, from, text.size(), re2::RE2::UNANCHORED, &found, 1);
+    const auto end = static_cast<std::size_t>(found.data() - text.data());
+    payloads.push_back(text.substr(from, end - from));
+    from = std::max(end + found.size(), from + 1);
+  }
+  if (payloads.empty()) co_return invalid(fmt::format("{} is empty", file));
+  say("Reading payloads from: {}\nNumber of messages read: {}\n", file, payloads.size());
+  co_return payloads;
+}
+
 Task<int> run_producer_perf(Session& session, Given given) {
   Properties over = read_properties(given.texts("command-property"));
   if (given.has("bootstrap-server")) over["bootstrap.servers"] = given.text("bootstrap-server");
@@ -81,7 +103,12 @@ Task<int> run_producer_perf(Session& session, Given given) {
   PerfArguments arguments;
   arguments.topic = given.text("topic");
   arguments.records = static_cast<std::uint64_t>(*given.number("num-records"));
-  arguments.size = static_cast<std::size_t>(*given.number("record-size"));
+  arguments.size = static_cast<std::size_t>(given.number("record-size").value_or(0));
+  if (given.has("payload-file")) {
+    auto payloads = co_await read_payloads(session, given);
+    if (!payloads) co_return complain(payloads.error());
+    arguments.payloads = *std::move(payloads);
+  }
   arguments.rate = std::max(std::strtod(given.text("throughput").c_str(), nullptr), 0.0);
   if (const auto reached = co_await await_broker(session, *client); !reached) {
     co_return complain(exception_text(reached.error().code));

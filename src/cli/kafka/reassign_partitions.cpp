@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "clients.hpp"
+#include "cluster/directory_moves.hpp"
 #include "cluster/reassignment_file.hpp"
 #include "cluster/spread.hpp"
 #include "cluster/throttle.hpp"
@@ -41,7 +42,8 @@ constexpr Option reassign_options[] = {
     {"preserve-throttles", Takes::nothing, "Verify, cancel: do not remove throttles"},
     {"additional", Takes::nothing, "Execute: proceed even if other reassignments are in progress"},
     {"timeout", Takes::number, "Timeout in milliseconds"},
-    {"replica-alter-log-dirs-throttle", Takes::number, "Ignored"},
+    {"replica-alter-log-dirs-throttle", Takes::number,
+     "Execute: limit moves between log directories to this many bytes per second"},
     {"disallow-replication-factor-change", Takes::nothing,
      "Execute: fail if the replication factor of a partition would change"},
 };
@@ -137,10 +139,11 @@ Task<Result<>> propose(Session& session, Admin& admin, Given given) {
     for (const auto& [id, replicas] : now) {
       if (id.topic == topic) current.push_back(replicas);
     }
-    const auto placed = spread.place(current, current.front().size());
+    const auto placed = spread.place(current, std::nullopt);
     if (!placed) {
       co_return invalid(fmt::format("Replication factor: {} larger than available brokers: {}.",
-                                    current.front().size(), brokers->size()));
+                                    std::ranges::max(current, {}, &Replicas::size).size(),
+                                    brokers->size()));
     }
     for (std::size_t i = 0; i < placed->size(); i++) {
       proposed[{topic, PartitionIndex(static_cast<std::int32_t>(i))}] = (*placed)[i];
@@ -170,7 +173,32 @@ Task<Result<Plan>> places_before(Admin& admin, Given given, const Plan& plan) {
   co_return before;
 }
 
-Task<Result<>> execute(Admin& admin, Given given, Plan plan) {
+Task<Result<>> move_to_directories(Admin& admin, PlannedDirectories directories) {
+  const Result<> started = co_await start_directory_moves(admin, directories);
+  if (!started) co_return invalid(exception_text(started.error().code, started.error().message()));
+  for (const auto& [replica, path] : directories) {
+    say("Successfully started moving log directory to {} for replica {} with broker {} \n", path,
+        replica.of, replica.broker);
+  }
+  co_return Result<>{};
+}
+
+std::string directory_status(const PlannedReplica& replica, const std::string& wanted,
+                             const ReplicaDirectory& now) {
+  const std::string subject = fmt::format("Partition {} on broker {}", replica.of, replica.broker);
+  const std::string move = fmt::format("Reassignment of replica {}-{}", replica.of, replica.broker);
+  if (now.current.empty()) return subject + " is not found in any live log dir.";
+  if (now.future == wanted) return move + " is still in progress.";
+  if (!now.future.empty()) {
+    return fmt::format("{} is being moved to log dir {} instead of {}.", subject, now.future,
+                       wanted);
+  }
+  if (now.current == wanted) return move + " completed successfully.";
+  return fmt::format("{} is not being moved from log dir {} to {}.", subject, now.current, wanted);
+}
+
+Task<Result<>> execute(Admin& admin, Given given, ReassignmentFile file) {
+  const Plan& plan = file.plan;
   const auto under_way = co_await admin.list_reassignments();
   if (!under_way) co_return invalid(exception_text(under_way.error().code));
   if (!under_way->empty() && !given.has("additional")) {
@@ -189,6 +217,11 @@ Task<Result<>> execute(Admin& admin, Given given, Plan plan) {
     if (!throttled) co_return invalid(exception_text(throttled.error().code));
     say("The inter-broker throttle limit was set to {} B/s\n", *rate);
   }
+  if (const auto rate = given.number("replica-alter-log-dirs-throttle"); rate && *rate >= 0) {
+    const auto throttled = co_await throttle_directory_moves(admin, file.directories, *rate);
+    if (!throttled) co_return invalid(exception_text(throttled.error().code));
+    say("The replica-alter-dir throttle limit was set to {} B/s\n", *rate);
+  }
   client::Placements placements;
   for (const auto& [id, replicas] : plan) placements[id] = replicas;
   const auto results = co_await admin.alter_reassignments(std::move(placements));
@@ -200,7 +233,7 @@ Task<Result<>> execute(Admin& admin, Given given, Plan plan) {
   if (!errors.empty()) co_return invalid("Error reassigning partition(s):" + errors);
   say("Successfully started partition reassignment{} for {}\n", plan.size() == 1 ? "" : "s",
       names_of_partitions(plan));
-  co_return Result<>{};
+  co_return co_await move_to_directories(admin, file.directories);
 }
 
 Task<Result<>> clear(Admin& admin, const Plan& plan) {
@@ -218,7 +251,10 @@ Task<Result<>> clear(Admin& admin, const Plan& plan) {
   co_return Result<>{};
 }
 
-Task<Result<>> verify(Admin& admin, Given given, Plan plan) {
+Task<Result<>> verify(Admin& admin, Given given, ReassignmentFile file) {
+  const Plan& plan = file.plan;
+  const auto directories = co_await find_directories(admin, file.directories);
+  if (!directories) co_return invalid(exception_text(directories.error().code));
   const auto under_way = co_await admin.list_reassignments();
   if (!under_way) co_return invalid(exception_text(under_way.error().code));
   const auto now = co_await admin.describe_topics(topics_in(plan));
@@ -243,13 +279,19 @@ Task<Result<>> verify(Admin& admin, Given given, Plan plan) {
                       id, fmt::join(places[id], ","), fmt::join(wanted, ",")));
     }
   }
-  out.line("");
+  bool is_moving = !under_way->empty();
+  for (const auto& [replica, found] : *directories) {
+    out.line(directory_status(replica, file.directories[replica], found));
+    is_moving = is_moving || !found.future.empty();
+  }
+  if (directories->empty()) out.line("");
   out.flush();
-  if (!under_way->empty() || given.has("preserve-throttles")) co_return Result<>{};
+  if (is_moving || given.has("preserve-throttles")) co_return Result<>{};
   co_return co_await clear(admin, plan);
 }
 
-Task<Result<>> cancel(Admin& admin, Given given, Plan plan) {
+Task<Result<>> cancel(Admin& admin, Given given, ReassignmentFile file) {
+  const Plan& plan = file.plan;
   const auto under_way = co_await admin.list_reassignments();
   if (!under_way) co_return invalid(exception_text(under_way.error().code));
   client::Placements placements;
@@ -269,6 +311,13 @@ Task<Result<>> cancel(Admin& admin, Given given, Plan plan) {
     say("Successfully cancelled partition reassignment{} for: {}\n",
         placements.size() == 1 ? "" : "s", names_of_partitions(placements));
   }
+  const auto directories = co_await find_directories(admin, file.directories);
+  if (!directories) co_return invalid(exception_text(directories.error().code));
+  PlannedDirectories back;
+  for (const auto& [replica, found] : *directories) {
+    if (!found.future.empty()) back[replica] = found.current;
+  }
+  CO_TRY(co_await move_to_directories(admin, std::move(back)));
   if (given.has("preserve-throttles")) co_return Result<>{};
   co_return co_await clear(admin, plan);
 }

@@ -77,6 +77,9 @@ Task<int> run_with_admin(const Tool& tool, Session& session, Given given) {
   if (!options) co_return complain(options.error());
   const auto timeout = tool.awaits_broker ? std::nullopt : std::optional(Duration::zero());
   if (const auto reached = co_await await_broker(session, *options, timeout); !reached) {
+    if (reached.error().code == ErrorCode::sasl_authentication_failed) {
+      co_return complain(reached.error());
+    }
     co_return complain(
         fmt::format("Timed out waiting for a node assignment: no broker answers at {}: {}",
                     properties->at("bootstrap.servers"), reached.error().message()));

@@ -183,7 +183,7 @@ Task<Result<Globals>> globals_of(Session& session, Globals globals, const LocalC
   if (const auto password = co_await node_password_of(session, cluster)) {
     properties["sasl.jaas.config"] = jaas_line(node_user, *password);
   }
-  auto security = co_await kafka::load_security(session, std::move(properties));
+  auto security = co_await kafka::take_security(session, properties);
   if (!security) {
     co_return invalid(fmt::format("{}: {}", cluster.client_file(), security.error().message()));
   }

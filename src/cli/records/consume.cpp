@@ -12,6 +12,7 @@
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "end_of_reading.hpp"
+#include "kafka/clients.hpp"
 
 namespace cairn::cli {
 
@@ -399,6 +400,25 @@ Task<int> consume(Session& session, Globals globals, ConsumeArguments arguments,
   co_return co_await consuming.run();
 }
 
+namespace {
+
+Task<int> start_consuming(Session& session, Globals globals, ConsumeArguments arguments,
+                          ConsumePlan plan) {
+  auto options = kafka::consumer_options(globals.properties, plan.options);
+  if (!options) co_return refuse(options.error().message());
+  plan.options = *std::move(options);
+  if (!globals.properties.contains("heartbeat.interval.ms")) {
+    plan.options.heartbeat_interval =
+        std::min(plan.options.heartbeat_interval, plan.options.session_timeout / 3);
+  }
+  globals.properties.try_emplace("metadata.max.age.ms", "10000");  // new partitions appear soon
+  const auto run = arguments.share.empty() ? consume : consume_share;
+  co_return co_await run(session, globals, std::move(arguments), std::move(plan),
+                         globals.client_options());
+}
+
+}  // namespace
+
 void add_consume(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ConsumeArguments>();
   auto* command = add_command(app, "consume",
@@ -420,10 +440,7 @@ void add_consume(CLI::App& app, Program& program) {
       };
     }
     program.chosen = [&program, arguments, plan = *plan](Session& session) {
-      auto client_options = program.globals.client_options();
-      client_options.metadata_max_age = std::chrono::seconds(10);  // somebody watches
-      const auto run = arguments->share.empty() ? consume : consume_share;
-      return run(session, program.globals, *arguments, plan, std::move(client_options));
+      return start_consuming(session, program.globals, *arguments, plan);
     };
   });
 }

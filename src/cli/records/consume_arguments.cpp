@@ -47,7 +47,6 @@ client::ConsumerOptions options_of(const ConsumeArguments& arguments, const Star
   options.isolation = arguments.isolation == "committed" ? client::Isolation::read_committed
                                                          : client::Isolation::read_uncommitted;
   options.session_timeout = duration_of(arguments.session_seconds);
-  options.heartbeat_interval = std::min(options.heartbeat_interval, options.session_timeout / 3);
   if (arguments.group_protocol == "consumer") {
     options.group_protocol = client::GroupProtocol::consumer;
     if (!arguments.assignors.empty()) options.remote_assignor = arguments.assignors.front();

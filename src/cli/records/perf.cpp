@@ -12,6 +12,7 @@
 
 #include "core/output.hpp"
 #include "end_of_reading.hpp"
+#include "kafka/clients.hpp"
 #include "transaction/transactions.hpp"
 
 namespace cairn::cli {
@@ -84,6 +85,7 @@ class ProduceLoad {
   struct UnderWay {
     client::Delivery delivery;
     Instant due;
+    std::size_t bytes;
   };
 
   Task<Result<>> send_all();
@@ -131,10 +133,13 @@ Task<Result<>> ProduceLoad::send_all() {
       if (due > clock.now()) co_await clock.sleep_until(due);
     }
     CO_TRY(co_await transactions_.make_room());
+    if (const auto& payloads = arguments_.payloads; !payloads.empty()) {
+      record.value = as_bytes(payloads[session_.shard.random().below(payloads.size())]);
+    }
     auto sent = producer_.try_send(record);
     if (!sent) sent = co_await producer_.send(record);
     if (!*sent) co_return std::unexpected(sent->error());
-    under_way_.push_back({**std::move(sent), due});
+    under_way_.push_back({**std::move(sent), due, record.value->size()});
     if (i % 512 != 511) continue;
     reap();
     if (progress_.due(clock.now())) {
@@ -152,7 +157,7 @@ void ProduceLoad::reap() {
     const auto result = front.delivery.result();
     if (result) {
       measured_.records++;
-      measured_.bytes += arguments_.size;
+      measured_.bytes += front.bytes;
       measured_.latencies.add(front.delivery.settled_at() - front.due);
     } else {
       if (measured_.failed++ == 0) measured_.why = result.error();
@@ -163,7 +168,8 @@ void ProduceLoad::reap() {
 
 Task<int> produce(Session& session, Globals globals, PerfArguments arguments) {
   auto options = arguments.producer.options();
-  if (!options) co_return refuse(options.error().why);
+  if (options) options = kafka::producer_options(globals.properties, *options);
+  if (!options) co_return refuse(options.error().message());
   const auto client_options = globals.client_options();
   auto measured = co_await measure_producing(session, globals, arguments, client_options, *options);
   if (!measured) co_return report(globals, "produce to " + arguments.topic, measured.error());
@@ -259,7 +265,9 @@ Task<int> consume(Session& session, Globals globals, PerfArguments arguments) {
   options.group_id = arguments.group;
   options.offset_reset = client::OffsetReset::earliest;
   options.max_poll_records = std::clamp<std::uint64_t>(arguments.records, 1, 10000);
-  auto measured = co_await measure_consuming(session, arguments, globals.client_options(), options);
+  const auto tuned = kafka::consumer_options(globals.properties, options);
+  if (!tuned) co_return refuse(tuned.error().message());
+  auto measured = co_await measure_consuming(session, arguments, globals.client_options(), *tuned);
   if (!measured) co_return report(globals, "consume " + arguments.topic, measured.error());
   print(globals, *measured);
   co_return 0;
@@ -374,10 +382,13 @@ Task<Result<>> LatencyRun::receive() {
 
 Task<int> latency(Session& session, Globals globals, PerfArguments arguments) {
   auto options = arguments.producer.options();
-  if (!options) co_return refuse(options.error().why);
+  if (options) options = kafka::producer_options(globals.properties, *options);
+  if (!options) co_return refuse(options.error().message());
   client::ConsumerOptions consumer_options;
   consumer_options.max_poll_records = 10000;
-  LatencyRun run(session, arguments, globals.client_options(), *options, consumer_options);
+  const auto tuned = kafka::consumer_options(globals.properties, consumer_options);
+  if (!tuned) co_return refuse(tuned.error().message());
+  LatencyRun run(session, arguments, globals.client_options(), *options, *tuned);
   auto measured = co_await run.run();
   if (!measured)
     co_return report(globals, "measure latency on " + arguments.topic, measured.error());

@@ -13,6 +13,7 @@ struct PerfArguments {
   std::string topic;
   std::uint64_t records = 1000000;
   std::size_t size = 100;
+  std::vector<std::string> payloads;  // values to choose from at random, instead of `size`
   double rate = 0;
   double seconds = 10;
   std::string group;

@@ -13,6 +13,7 @@
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "format.hpp"
+#include "kafka/clients.hpp"
 #include "line_format.hpp"
 #include "line_source.hpp"
 #include "producer_arguments.hpp"
@@ -437,6 +438,9 @@ Task<> Producing::explain_delay() {
 Task<int> produce(Session& session, Globals globals, ProduceArguments arguments, ProducePlan plan) {
   const auto client_options = globals.client_options();
   plan.options.max_block = client_options.api_timeout;
+  auto options = kafka::producer_options(globals.properties, plan.options);
+  if (!options) co_return refuse(options.error().message());
+  plan.options = *std::move(options);
   Producing producing(session, std::move(globals), std::move(arguments), std::move(plan),
                       client_options);
   co_return co_await producing.run();
@@ -456,7 +460,10 @@ void add_produce(CLI::App& app, Program& program) {
   command->add_option("--header-separator", arguments->header_separator,
                       "Separator that ends the headers (name=value,name=value) at the start of a "
                       "line; a line without it has no headers");
-  command->add_option("-k,--key", arguments->key, "Use this key for every record");
+  // CLI11 would take an empty key for an absent one.
+  command->add_option_function<std::string>(
+      "-k,--key", [arguments](const std::string& key) { arguments->key = key; },
+      "Use this key for every record");
   command->add_option("-D,--delimiter", arguments->delimiter, "Delimiter between records")
       ->capture_default_str();
   command->add_option("-H,--header", arguments->headers,

@@ -41,6 +41,7 @@ from wire import (
 )
 
 TOPIC_DENIED, GROUP_DENIED, CLUSTER_DENIED, ID_DENIED = 29, 30, 31, 53
+INVALID_RECORD = 87
 TOPIC, BROKER = 2, 4
 
 pytestmark = [pytest.mark.cluster(start=False), pytest.mark.asan]
@@ -138,7 +139,13 @@ def test_a_record_with_a_huge_size_field_does_not_stop_the_cleaner_CVE_2026_1143
         settings = {"internal_segment_bytes": 200, "min_cleanable_dirty_ratio": 0.01}
         assert client.create_topic("bad", **settings) == 0 and client.create_topic("good", **settings) == 0
         huge = record_batch([b"v"], attributes=GZIP, payload=gzip.compress(varint(2**31 - 1) + bytes(20)))
-        wait_until(lambda: client.produce("bad", 0, huge)[0] == 0 and client.latest_offset("good") is not None, 10, "the leaders")
+        stand_in = record_batch([b"v" * 50])
+        wait_until(lambda: client.produce("bad", 0, stand_in)[0] == 0 and client.latest_offset("good") is not None, 10, "the leaders")
+        assert client.produce("bad", 0, huge)[0] == INVALID_RECORD
+        node.stop()  # Kafka and earlier releases can have stored such a batch
+        (node.directory / "data/bad-0" / f"{0:020}.log").write_bytes(huge[:12] + bytes(4) + huge[16:])
+        node.start()
+        client = Client(node.bootstrap)
         for topic in ("bad", "good"):
             for _ in range(10):
                 assert client.produce(topic, 0, record_batch([b"v" * 50], keys=[b"k"]))[0] == 0

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "src/cli/kafka/columns.hpp"
+#include "src/cli/kafka/csv.hpp"
 #include "src/cli/kafka/exceptions.hpp"
 #include "src/cli/kafka/iso_duration.hpp"
 #include "src/cli/kafka/line_reader.hpp"
@@ -27,6 +28,15 @@ constexpr Option options[] = {{"topic", Takes::text, "", 't'},
                               other_name("settings", "config")};
 
 Result<Given> read(std::vector<std::string> words) { return Given::read(options, words); }
+
+TEST(KafkaCsv, reads_quoted_fields_and_rejects_broken_ones) {
+  using Lines = std::vector<std::vector<std::string>>;
+  EXPECT_EQ(*read_csv("a, b\r\n\n\"x,\"\"y\"\"\n\",\"\",1"),
+            (Lines{{"a", "b"}, {"x,\"y\"\n", "", "1"}}));
+  EXPECT_EQ(*read_csv(csv_field("x,\"y\"") + ","), (Lines{{"x,\"y\"", ""}}));
+  EXPECT_FALSE(read_csv("\"open,1"));
+  EXPECT_FALSE(read_csv("\"closed\"text,1"));
+}
 
 TEST(KafkaOptions, are_read_in_each_way_that_the_tools_allow) {
   for (const std::vector<std::string>& words :

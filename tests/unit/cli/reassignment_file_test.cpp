@@ -15,8 +15,17 @@ TEST(ReassignmentFile, reads_what_kafka_writes) {
   ASSERT_TRUE(plan) << plan.error();
   const Plan expected = {{{"a", PartitionIndex(2)}, {BrokerId(2)}},
                          {{"b", PartitionIndex(0)}, {BrokerId(3), BrokerId(1)}}};
-  EXPECT_EQ(*plan, expected);
-  EXPECT_EQ(*read_reassignment(write_reassignment(*plan)), *plan);
+  EXPECT_EQ(plan->plan, expected);
+  EXPECT_TRUE(plan->directories.empty());
+  EXPECT_EQ(read_reassignment(write_reassignment(expected))->plan, expected);
+}
+
+TEST(ReassignmentFile, reads_the_log_directory_of_each_replica) {
+  const auto plan = read_reassignment(
+      R"({"partitions":[{"topic":"a","partition":0,"replicas":[3,1],"log_dirs":["any","/x"]}]})");
+  ASSERT_TRUE(plan) << plan.error();
+  const PlannedDirectories expected = {{{{"a", PartitionIndex(0)}, BrokerId(1)}, "/x"}};
+  EXPECT_EQ(plan->directories, expected);
 }
 
 TEST(ReassignmentFile, refuses_what_cannot_be_meant) {
@@ -38,9 +47,10 @@ TEST(ReassignmentFile, refuses_what_cannot_be_meant) {
                                   {"topic":"a","partition":0,"replicas":[2]}]})")
                 .find("a-0"),
             std::string::npos);
-  EXPECT_NE(why(R"({"partitions":[{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/x"]}]})")
-                .find("log_dirs"),
-            std::string::npos);
+  EXPECT_NE(
+      why(R"({"partitions":[{"topic":"a","partition":0,"replicas":[1,2],"log_dirs":["/x"]}]})")
+          .find("log_dirs"),
+      std::string::npos);
 }
 
 TEST(BrokerIds, are_numbers_each_once) {

@@ -45,6 +45,13 @@ int moved(const std::vector<Replicas>& from, const std::vector<Replicas>& to) {
   return count;
 }
 
+TEST(Spread, keeps_the_replica_count_of_each_partition) {
+  const std::vector<Replicas> current = {on_brokers({1}), on_brokers({1, 2, 3}),
+                                         on_brokers({1, 2})};
+  const auto placed = *Spread(targets(4)).place(current, std::nullopt);
+  for (std::size_t i = 0; i < current.size(); ++i) EXPECT_EQ(placed[i].size(), current[i].size());
+}
+
 TEST(Spread, leaves_an_even_topic_as_it_is) {
   const std::vector<Replicas> current = {on_brokers({1, 2, 3}), on_brokers({2, 3, 1}),
                                          on_brokers({3, 1, 2})};
