@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/group/streams/topology.hpp>
+#include <cairn/machine/placement.hpp>
 
 namespace cairn::group {
 namespace {
@@ -65,6 +66,20 @@ Result<> check_subtopology(const Subtopology& part) {
   return {};
 }
 
+/// The order in which Kafka visits them: that of a java.util.HashMap of their IDs. It decides the
+/// partition count of a repartition topic that several subtopologies write to.
+std::vector<const Subtopology*> in_kafka_order(const Topology& topology) {
+  std::uint32_t buckets = 16;
+  while (topology.subtopologies.size() > buckets / 4 * 3) buckets *= 2;
+  std::vector<const Subtopology*> parts;
+  for (const Subtopology& part : topology.subtopologies) parts.push_back(&part);
+  std::ranges::sort(parts, {}, [buckets](const Subtopology* part) {
+    const auto hash = static_cast<std::uint32_t>(machine::java_string_hash(part->subtopology_id));
+    return std::pair((hash ^ hash >> 16) % buckets, part);
+  });
+  return parts;
+}
+
 /// Decides the partition counts in Kafka's order of steps, so that both accept the same topics.
 class TopologyPlan {
  public:
@@ -75,8 +90,8 @@ class TopologyPlan {
     for_each_topic(topology_.subtopologies, [this](const std::string& name) { add_to_hash(name); });
     if (!has_sources()) return std::move(plan_);
     TRY(decide_repartition_topics());
-    for (const Subtopology& part : topology_.subtopologies) {
-      for (const auto& group : part.copartition_groups) copartition(part, group);
+    for (const Subtopology* part : in_kafka_order(topology_)) {
+      for (const auto& group : part->copartition_groups) copartition(*part, group);
     }
     if (plan_.problem) return std::move(plan_);
     TRY(decide_tasks());
@@ -120,12 +135,11 @@ class TopologyPlan {
 
   Result<> decide_repartition_topics() {
     PartitionCounts& counts = plan_.internal_partitions;
-    std::vector<const Subtopology*> undecided;
-    for (const Subtopology& part : topology_.subtopologies) {
-      for (const auto& topic : part.repartition_source_topics) {
+    std::vector<const Subtopology*> undecided = in_kafka_order(topology_);
+    for (const Subtopology* part : undecided) {
+      for (const auto& topic : part->repartition_source_topics) {
         if (topic.partitions != 0) counts[topic.name] = topic.partitions;
       }
-      undecided.push_back(&part);
     }
     const auto decide = [&](const Subtopology* part) {
       std::int32_t most = 0;
