@@ -18,15 +18,6 @@ std::shared_ptr<const Request> shared(Request&& request) {
   return std::make_shared<const Request>(std::move(request));
 }
 
-template <class Response>
-runtime::Task<Result<Response>> perform(Result<std::shared_ptr<GroupActor>> actor,
-                                        GroupActor::Input input) {
-  if (!actor) co_return std::unexpected(actor.error());
-  Result<Machine::Reply> reply = co_await (*actor)->perform(std::move(input));
-  if (!reply) co_return fail(coordinator_error(reply.error().code), reply.error());
-  co_return std::get<Response>(*std::move(reply));
-}
-
 /// Or an answer with nothing but the error.
 template <class Response>
 Response answer_of(Result<Response> reply) {
@@ -64,6 +55,11 @@ bool ends_membership(ErrorCode code) {
 /// have another owner by now.
 bool is_harmful_if_stale(const group::Reply& reply) {
   if (const auto* rejection = std::get_if<Error>(&reply)) return ends_membership(rejection->code);
+  if (const auto* commit = std::get_if<protocol::OffsetCommitResponse>(&reply)) {
+    // Such an error applies to all partitions of the request.
+    const bool has_partition = !commit->topics.empty() && !commit->topics[0].partitions.empty();
+    return has_partition && ends_membership(commit->topics[0].partitions[0].error_code);
+  }
   if (const auto* classic = std::get_if<protocol::HeartbeatResponse>(&reply)) {
     return ends_membership(classic->error_code);
   }
@@ -93,14 +89,14 @@ runtime::Task<Result<group::Reply>> GroupCoordinator::decide_any(std::string gro
 
 runtime::Task<protocol::JoinGroupResponse> GroupCoordinator::join(
     Caller caller, protocol::JoinGroupRequest request) {
-  auto actor = actor_for(request.group_id);
+  std::string group_id = request.group_id;
   const std::string member_id = request.member_id;
   // It may wait for minutes: what the machine took of the request is all that is kept of it.
   GroupActor::Input input = [request = std::move(request), caller = std::move(caller)](
                                 Machine& machine, RequestId id, Now now, Random& random) {
     return machine.join(id, caller, request, now, random);
   };
-  auto reply = co_await perform<protocol::JoinGroupResponse>(std::move(actor), std::move(input));
+  auto reply = co_await decide<protocol::JoinGroupResponse>(std::move(group_id), std::move(input));
   if (reply) co_return *std::move(reply);
   protocol::JoinGroupResponse refused;
   refused.error_code = reply.error().code;
@@ -111,7 +107,7 @@ runtime::Task<protocol::JoinGroupResponse> GroupCoordinator::join(
 
 runtime::Task<protocol::SyncGroupResponse> GroupCoordinator::sync(
     protocol::SyncGroupRequest request) {
-  auto actor = actor_for(request.group_id);
+  std::string group_id = request.group_id;
   GroupActor::Input input = [request = std::move(request), &rebalances = completed_rebalances_](
                                 Machine& machine, RequestId id, Now now, Random&) {
     Machine::Decision decision = machine.sync(id, request, now);
@@ -119,7 +115,7 @@ runtime::Task<protocol::SyncGroupResponse> GroupCoordinator::sync(
     return decision;
   };
   co_return answer_of(
-      co_await perform<protocol::SyncGroupResponse>(std::move(actor), std::move(input)));
+      co_await decide<protocol::SyncGroupResponse>(std::move(group_id), std::move(input)));
 }
 
 runtime::Task<protocol::HeartbeatResponse> GroupCoordinator::heartbeat(
@@ -143,7 +139,7 @@ runtime::Task<protocol::LeaveGroupResponse> GroupCoordinator::leave(
     return machine.leave(id, *asked, now);
   };
   co_return answer_of(
-      co_await perform<protocol::LeaveGroupResponse>(actor_for(asked->group_id), std::move(input)));
+      co_await decide<protocol::LeaveGroupResponse>(asked->group_id, std::move(input)));
 }
 
 runtime::Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heartbeat(
@@ -154,6 +150,12 @@ runtime::Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consum
       group::ConsumerProtocol::check(request, caller.version, machine_config_.consumer);
   if (!valid) co_return group::heartbeat_failure(valid.error());
   std::string group_id = request.group_id;
+  const std::string regex = request.subscribed_topic_regex.value_or("");
+  if (const Machine* machine = regex.empty() ? nullptr : machine_of(group_id)) {
+    // Only a new expression waits, so that a slow one cannot delay the heartbeats of other groups.
+    const auto* known = std::get_if<group::ConsumerGroup>(machine->find(group_id));
+    if (!known || !known->resolved_regexes().contains(regex)) co_await regexes_.wait_for(regex);
+  }
   GroupActor::Input input = [request = std::move(request), caller = std::move(caller)](
                                 Machine& machine, RequestId id, Now now, Random& random) {
     return machine.consumer_heartbeat(id, caller, request, now, random);
@@ -167,8 +169,7 @@ runtime::Task<protocol::OffsetCommitResponse> GroupCoordinator::commit_offsets(
   GroupActor::Input input = [asked, version](Machine& machine, RequestId id, Now now, Random&) {
     return machine.commit_offsets(id, version, *asked, now);
   };
-  auto reply = co_await perform<protocol::OffsetCommitResponse>(actor_for(asked->group_id),
-                                                                std::move(input));
+  auto reply = co_await decide<protocol::OffsetCommitResponse>(asked->group_id, std::move(input));
   if (reply) co_return *std::move(reply);
   co_return group::refuse_commit<protocol::OffsetCommitResponse>(*asked, reply.error().code);
 }
@@ -179,8 +180,8 @@ runtime::Task<protocol::OffsetDeleteResponse> GroupCoordinator::delete_offsets(
   GroupActor::Input input = [asked](Machine& machine, RequestId id, Now, Random&) {
     return machine.delete_offsets(id, *asked);
   };
-  co_return answer_of(co_await perform<protocol::OffsetDeleteResponse>(actor_for(asked->group_id),
-                                                                       std::move(input)));
+  co_return answer_of(
+      co_await decide<protocol::OffsetDeleteResponse>(asked->group_id, std::move(input)));
 }
 
 runtime::Task<protocol::DeleteGroupsResponse::DeletableGroupResult> GroupCoordinator::delete_group(
@@ -189,7 +190,7 @@ runtime::Task<protocol::DeleteGroupsResponse::DeletableGroupResult> GroupCoordin
   GroupActor::Input input = [group](Machine& machine, RequestId id, Now, Random&) {
     return machine.delete_group(id, group);
   };
-  auto reply = co_await perform<Answer>(actor_for(group), std::move(input));
+  auto reply = co_await decide<Answer>(group, std::move(input));
   if (reply) co_return *std::move(reply);
   Answer refused;
   refused.group_id = group;

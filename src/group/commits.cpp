@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests that commit offsets, with or without a transaction (KIP-98, KIP-447), and that delete
-// them.
+// Requests that commit offsets, with or without a transaction (KIP-98, KIP-447), and that read or
+// delete them.
 #include <cairn/group/group_machine.hpp>
 #include <cairn/group/offset_commits.hpp>
 
@@ -27,6 +27,13 @@ Committer committer_of(const Request& request, std::int16_t version) {
           std::same_as<Request, protocol::TxnOffsetCommitRequest>, version};
 }
 
+/// Other types of groups pass.
+Result<> check_exclusive(const Group* group, const auto& check) {
+  if (const auto* consumer = std::get_if<ConsumerGroup>(group)) return check(*consumer);
+  if (const auto* streams = std::get_if<StreamsGroup>(group)) return check(*streams);
+  return {};
+}
+
 }  // namespace
 
 template <class Request>
@@ -36,17 +43,39 @@ Result<> GroupMachine::may_commit(const Request& request, const Committer& who,
   if (who.in_transaction && !who.is_member() && !std::get_if<ShareGroup>(group)) return {};
   if (!group) return who.generation < 0 ? Result<>() : fail(if_unknown, "the group does not exist");
   TRY(cairn::group::may_commit(*group, who));
-  const auto* consumer = std::get_if<ConsumerGroup>(group);
-  const auto* streams = std::get_if<StreamsGroup>(group);
-  if (!consumer && !streams) return {};
-  for (const auto& topic : request.topics) {
-    for (const auto& partition : topic.partitions) {
-      const std::int32_t index = partition.partition_index;
-      TRY(consumer ? consumer->may_commit_partition(who, {topic.topic_id, index})
-                   : streams->may_commit_partition(who, topic.name, index));
+  return check_exclusive(group, [&](const auto& exclusive) -> Result<> {
+    for (const auto& topic : request.topics) {
+      for (const auto& one : topic.partitions) {
+        TRY(exclusive.may_use(who.member_id, who.generation,
+                              exclusive.unit_of(topic, one.partition_index)));
+      }
     }
-  }
-  return {};
+    return {};
+  });
+}
+
+/// With fast rebalances, a member's epoch often rises while its request is in flight. An older
+/// epoch then passes as it does in a commit.
+GroupMachine::FetchedGroup GroupMachine::fetch_offsets(const OffsetTable::AskedGroup& request,
+                                                       Offset end, Stability wanted) const {
+  const auto may_fetch = [&](const auto& group) -> Result<> {
+    if (!request.member_id && request.member_epoch < 0) return {};
+    const std::string member = request.member_id.value_or("");
+    TRY(group.validate(member, std::nullopt));
+    const bool is_older = request.member_epoch < group.assignment(member).epoch;
+    if (!is_older || !config_.consumer.fast_rebalance || !request.topics) {
+      return group.may_use(member, request.member_epoch, std::nullopt);
+    }
+    for (const auto& topic : *request.topics) {
+      for (const std::int32_t index : topic.partition_indexes) {
+        TRY(group.may_use(member, request.member_epoch, group.unit_of(topic, index)));
+      }
+    }
+    return {};
+  };
+  const Result<> allowed = check_exclusive(find(request.group_id), may_fetch);
+  if (allowed) return offsets_.fetch(request, end, wanted);
+  return {.group_id = request.group_id, .error_code = allowed.error().code};
 }
 
 /// Adds the record of a committed offset. `common`: the fields that the request's offsets share.

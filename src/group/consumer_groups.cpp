@@ -1,62 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of GroupMachine that keeps consumer groups (KIP-848): their records, the requests that
-// find or create one, and their deadlines.
+// The part of GroupMachine that keeps consumer groups (KIP-848): the requests that find or
+// create one.
 #include <cairn/base/log.hpp>
 #include <cairn/group/group_machine.hpp>
 
 #include "consumer/draft.hpp"
-#include "heartbeat_rules.hpp"
 
 namespace cairn::group {
 
 const ConsumerGroup* GroupMachine::find_consumer(std::string_view group) const {
   return std::get_if<ConsumerGroup>(find(group));
 }
-
-// ---- records and deadlines ----
-
-void GroupMachine::apply_consumer(ConsumerRecord record) {
-  const std::string& id = record.group;
-  const bool tombstone = is_tombstone(record.entry);
-  // Compaction leaves tombstones of groups that no longer exist (KAFKA-17306).
-  if (tombstone && !(durable_.contains(id) && durable_[id].consumer)) return;
-  DurableGroup& durable = durable_[id];
-  if (tombstone && std::holds_alternative<GroupEpochEntry>(record.entry)) {
-    durable.consumer.reset();
-    consumer_.forget_group(id);
-    if (find_consumer(id)) groups_.erase(id);
-    return forget_if_empty(id);
-  }
-  if (const auto* profile = std::get_if<ProfileEntry>(&record.entry); profile && tombstone) {
-    consumer_.forget_member(id, profile->key);
-  }
-  if (!durable.consumer) durable.consumer = ConsumerGroup();
-  const std::int32_t epoch_before = durable.consumer->epoch().epoch;
-  durable.consumer->apply(std::move(record.entry));
-  if (!tombstone) durable.keep_only<ConsumerGroup>();
-  // A classic join replaces an empty consumer group before the tombstones are applied.
-  if (!loaded_ || (tombstone && !find_consumer(id))) return;
-  if (find_classic(id)) classic_.forget(id);
-  if (rebalances_.consumer && durable.consumer->epoch().epoch > epoch_before) {
-    rebalances_.consumer->add();
-  }
-  groups_.insert_or_assign(id, *durable.consumer);
-}
-
-void GroupMachine::load_consumer(const std::string& id, const ConsumerGroup& group, Now now) {
-  groups_.emplace(id, group);
-  consumer_.start_timers(consumer_.open(id, group, now));
-}
-
-void GroupMachine::expire_consumer(Decision& out, const DeadlineKey& due, Now now) {
-  const ConsumerGroup* group = find_consumer(due.group);
-  if (group == nullptr) return;
-  Draft draft = consumer_.open(due.group, *group, now);
-  consumer_.expire(draft, due);
-  out.records = draft.take_records();
-}
-
-// ---- the consumer protocol ----
 
 Decision GroupMachine::consumer_heartbeat(RequestId id, const Caller& caller,
                                           const ConsumerProtocol::Request& request, Now now,
@@ -73,7 +27,8 @@ Decision GroupMachine::consumer_heartbeat(RequestId id, const Caller& caller,
       classic_.interrupt(out, request.group_id, *classic, now);
       consumer_.start_timers(draft);
     }
-    draft.finish(out, id, std::move(response));
+    out.records = draft.take_records();
+    out.answer(id, std::move(response), When::once_committed);
     return {};
   };
   if (const auto decided = decide(); !decided) out.answer(id, heartbeat_failure(decided.error()));
@@ -111,17 +66,6 @@ Decision GroupMachine::describe_consumer(RequestId id, const std::string& group_
              ConsumerProtocol::DescribedGroup{
                  .error_code = error.code, .error_message = error.message(), .group_id = group_id});
   return out;
-}
-
-GroupMachine::FetchedGroup GroupMachine::fetch_offsets(const OffsetTable::AskedGroup& request,
-                                                       Offset end, Stability wanted) const {
-  const ConsumerGroup* group = find_consumer(request.group_id);
-  auto allowed = group != nullptr ? consumer_.may_fetch(*group, request) : Result<>();
-  if (const auto* streams = std::get_if<StreamsGroup>(find(request.group_id))) {
-    allowed = streams->may_fetch(request.member_id, request.member_epoch);
-  }
-  if (allowed) return offsets_.fetch(request, end, wanted);
-  return {.group_id = request.group_id, .error_code = allowed.error().code};
 }
 
 }  // namespace cairn::group

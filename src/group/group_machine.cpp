@@ -15,10 +15,10 @@ class NoTopics : public ClusterView {
   std::optional<TopicSize> topic(std::string_view) const override { return std::nullopt; }
   std::string_view name_of(const TopicId&) const override { return {}; }
   std::int64_t topics_offset() const override { return 0; }
-  Result<std::vector<std::string>> match(const std::string&, const Caller&) const override {
-    return {};
+  Result<std::optional<RegexMatch>> match(const std::string&, const Caller&) const override {
+    return RegexMatch();
   }
-  GroupTimes times_of(std::string_view) const override { return {}; }
+  config::MembershipSettings consumer_settings(std::string_view) const override { return {}; }
   config::ShareGroupSettings share_settings(std::string_view) const override { return {}; }
   config::StreamsGroupSettings streams_settings(std::string_view) const override { return {}; }
 };
@@ -29,10 +29,7 @@ std::shared_ptr<const ClusterView> or_no_topics(const std::shared_ptr<const Clus
 
 void append_tombstones(std::vector<Record>& records, const std::string& id,
                        const DurableGroup& group) {
-  if (group.consumer) {
-    for (const auto& entry : group.consumer->deletion())
-      records.push_back(consumer_record(id, entry));
-  }
+  if (group.consumer) group.consumer->remove(id, records);
   if (group.share) group.share->remove(id, records);
   if (group.streams) group.streams->remove(id, records);
 }
@@ -123,7 +120,7 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
     // The tombstones of a conversion, just before this record, end a group without offsets.
     if (loaded_ && !tombstone && !find(stored->group)) {
       groups_.emplace(stored->group, ClassicGroup(*stored->value));
-      if (is_downgraded(*stored->value)) {
+      if (!stored->value->members.empty()) {
         deadlines_.arm({stored->group, DeadlineKind::downgrade, ""}, Instant());
       }
     }
@@ -133,8 +130,8 @@ Result<> GroupMachine::apply(BytesView key, std::optional<BytesView> value, mach
       if (group) group->pending_joins.clear();
       forget_if_empty(stored->group);
     }
-  } else if (auto* consumer = std::get_if<ConsumerRecord>(&parsed)) {
-    apply_consumer(std::move(*consumer));
+  } else if (auto* consumer = std::get_if<RecordOf<ConsumerGroup>>(&parsed)) {
+    apply_recorded(std::move(*consumer));
   } else if (auto* share = std::get_if<RecordOf<ShareGroup>>(&parsed)) {
     apply_recorded(std::move(*share));
   } else if (auto* streams = std::get_if<RecordOf<StreamsGroup>>(&parsed)) {
@@ -180,7 +177,7 @@ Decision GroupMachine::loaded(Now now) {
   offsets_.loaded();
   for (const auto& [id, stored] : durable_) {
     if (!stored.metadata) {
-      if (stored.consumer) load_consumer(id, *stored.consumer, now);
+      if (stored.consumer) load_recorded(groups_, consumer_, id, *stored.consumer, now);
       if (stored.share) load_recorded(groups_, share_, id, *stored.share, now);
       if (stored.streams) load_recorded(groups_, streams_, id, *stored.streams, now);
       continue;

@@ -7,8 +7,10 @@
 
 #include <fmt/format.h>
 
-#include <cairn/group/consumer/records.hpp>
+#include <cairn/config/group_settings.hpp>
+#include <cairn/group/config.hpp>
 #include <cairn/group/decision.hpp>
+#include <cairn/group/member_assignment.hpp>
 
 namespace cairn::group {
 
@@ -67,12 +69,22 @@ inline std::unexpected<Error> unreleased_instance() {
               "timeout has expired.");
 }
 
-/// Zero once `interval` has passed since the targets were computed at `timestamp`.
-inline Milliseconds until_next_assignment(std::int64_t timestamp, Milliseconds interval, Now now) {
-  const Milliseconds elapsed(to_timestamp(now.wall) - timestamp);
-  // A negative time means that the previous coordinator's clock is ahead of this one's.
-  if (elapsed < Milliseconds(0) || elapsed >= interval) return Milliseconds(0);
-  return interval - elapsed;
+/// The gap between the two sizes keeps the heartbeat interval from alternating; the Java client
+/// logs each change.
+inline bool is_large_group(std::size_t members, bool was_large) {
+  constexpr std::size_t becomes_large_above = 1'200, becomes_small_at = 1'000;
+  return members > (was_large ? becomes_small_at : becomes_large_above);
+}
+
+enum class Pace : std::uint8_t { rebalancing, small_group, large_group };
+
+/// A rebalance advances only with heartbeats. Clients adopt the interval of every response, so a
+/// shorter one speeds it up without changing the protocol.
+inline Milliseconds fast_interval(const config::MembershipSettings& settings, Pace pace) {
+  const Milliseconds configured = settings.heartbeat_interval;
+  if (pace == Pace::rebalancing) return std::min(configured, interval_in_rebalance);
+  if (pace == Pace::large_group || settings.heartbeat_interval_is_set) return configured;
+  return std::min(configured, interval_of_small_group);
 }
 
 }  // namespace cairn::group

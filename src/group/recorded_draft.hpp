@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One decision about a share group or a streams group in progress: the records to write, and a copy
-// of the group with those records applied. A request that fails discards it. Owned by the function
-// that decides.
+// One decision about a consumer, share or streams group in progress: the records to write, and a
+// copy of the group with those records applied. Each step therefore sees the steps before it, and a
+// request that fails changes nothing. Owned by the function that decides.
 #pragma once
 
 #include <cairn/base/assert.hpp>
@@ -39,31 +39,55 @@ class RecordedDraft {
     }
     add(Stored<Value>{member, std::move(value)});
   }
+  /// For records that are not applied to the copy.
+  void write_other(machine::Record record) { records_.push_back(std::move(record)); }
+  template <class Value>
+  void erase(const std::string& key = "") {
+    add(Stored<Value>{key, {}});
+  }
+
+  /// REQUIRES: called before the member is removed.
+  RebalanceTrigger trigger_of(std::string_view member) const {
+    return RebalanceTrigger::of(member, group_.members().find(member));
+  }
   void remove_member(const std::string& member) {
-    removed_ = RebalanceTrigger::of(member, group_.members().find(member));
-    add(Stored<typename G::Assignment>{member, {}});
-    add(Stored<typename G::Target>{member, {}});
-    add(Stored<typename G::Profile>{member, {}});
+    erase<typename G::Assignment>(member);
+    erase<typename G::Target>(member);
+    erase<typename G::Profile>(member);
+  }
+  /// A static member passes its target and its assignment to its successor.
+  void replace_member(const std::string& old_id, const std::string& new_id) {
+    const G before = group_;
+    typename G::Assignment assignment = before.assignment(old_id);
+    assignment.epoch = assignment.previous_epoch = joining_epoch;
+    remove_member(old_id);
+    write(*before.members().find(old_id), new_id);
+    write(before.target(old_id), new_id);
+    write(std::move(assignment), new_id);
   }
 
   /// Writes `metadata` with the next epoch. The other arguments are for the log and the history.
-  void raise_epoch(typename G::Metadata metadata, std::string_view member, RebalanceReason reason,
+  void raise_epoch(typename G::Metadata metadata, RebalanceTrigger trigger, RebalanceReason reason,
                    History* history) {
     metadata.epoch = group_.epoch() + 1;
     write(std::move(metadata));
     // The next member of an empty group does not wait for the assignment interval (KAFKA-20442).
     if (group_.is_empty()) write(typename G::TargetEpoch{.assignment_epoch = group_.epoch()});
     logging::info("group {} is rebalancing epoch={} members={} member={} reason={}", id_,
-                  group_.epoch(), group_.members().size(), member, reason.text);
-    record_rebalance(history, id_, group_.members().size(),
-                     removed_.member == member
-                         ? removed_
-                         : RebalanceTrigger::of(member, group_.members().find(member)),
-                     std::move(reason), now_.wall);
+                  group_.epoch(), group_.members().size(), trigger.member, reason.text);
+    record_rebalance(history, id_, group_.members().size(), std::move(trigger), std::move(reason),
+                     now_.wall);
+  }
+  /// Zero once `interval` has passed since the targets were computed.
+  Milliseconds until_assignment(Milliseconds interval) const {
+    const Milliseconds elapsed(to_timestamp(now_.wall) -
+                               group_.target_epoch().assignment_timestamp);
+    // A negative time means that the previous coordinator's clock is ahead of this one's.
+    if (elapsed < Milliseconds(0) || elapsed >= interval) return Milliseconds(0);
+    return interval - elapsed;
   }
   bool is_assignment_due(Milliseconds interval) const {
-    const std::int64_t last = group_.target_epoch().assignment_timestamp;
-    return group_.needs_targets() && until_next_assignment(last, interval, now_).count() == 0;
+    return group_.needs_targets() && until_assignment(interval).count() == 0;
   }
   /// `targets` are in the order of the members. A `timestamp` of 0 allows the next ones at once.
   void set_targets(std::vector<typename G::Target> targets, std::int64_t timestamp) {
@@ -93,7 +117,6 @@ class RecordedDraft {
   std::string id_;
   G group_;
   Now now_;
-  RebalanceTrigger removed_;
   std::vector<machine::Record> records_;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of GroupMachine that keeps share groups and streams groups: their records, and the
+// The part of GroupMachine that keeps consumer, share and streams groups: their records, and the
 // replacement of an empty classic group.
 #include <cairn/group/group_machine.hpp>
 
@@ -26,11 +26,15 @@ void GroupMachine::apply_recorded(RecordOf<G> record, std::optional<G> DurableGr
   const std::int32_t epoch_before = group->epoch();
   group->apply(std::move(record.entry));
   if (!tombstone) durable_[id].template keep_only<G>();
-  // A classic join replaces an empty streams group before the tombstones are applied.
+  // A classic join replaces an empty group before the tombstones are applied.
   if (!loaded_ || (tombstone && !is_current)) return;
   if (find_classic(id)) classic_.forget(id);
   if (rebalances && group->epoch() > epoch_before) rebalances->add();
   groups_.insert_or_assign(id, *group);
+}
+
+void GroupMachine::apply_recorded(RecordOf<ConsumerGroup> record) {
+  apply_recorded(std::move(record), &DurableGroup::consumer, consumer_, rebalances_.consumer);
 }
 
 void GroupMachine::apply_recorded(RecordOf<ShareGroup> record) {

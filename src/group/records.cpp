@@ -43,11 +43,6 @@ Result<ParsedRecord> parse_group_metadata(GroupMetadataKey id, std::optional<Byt
   return parsed;
 }
 
-bool is_consumer_type(std::int16_t type) {
-  return (type >= GroupEpochEntry::type && type <= AssignmentEntry::type) ||
-         type == RegexEntry::type;
-}
-
 }  // namespace
 
 Result<ParsedRecord> parse_record(BytesView key, std::optional<BytesView> value) {
@@ -59,8 +54,8 @@ Result<ParsedRecord> parse_record(BytesView key, std::optional<BytesView> value)
   } else if (type == GroupMetadataKey::type) {
     auto id = protocol::decode<GroupMetadataKey>(key, 0);
     if (id) return parse_group_metadata(*std::move(id), value);
-  } else if (is_consumer_type(type)) {
-    TRY(auto record, parse_consumer_record(type, key, value));
+  } else if (ConsumerGroup::has_type(type)) {
+    TRY(auto record, ConsumerGroup::parse<ConsumerGroup>(type, key, value));
     if (record) return *std::move(record);
   } else if (ShareGroup::has_type(type)) {
     TRY(auto record, ShareGroup::parse<ShareGroup>(type, key, value));

@@ -20,7 +20,7 @@ Decision GroupMachine::expire(Now now) {
   } else if (const auto due = classic_.take_due(now)) {
     if (ClassicGroup* group = find_classic(due->group)) classic_.expire(out, *due, *group, now);
   } else if (const auto of_consumer = consumer_.take_due(now)) {
-    expire_consumer(out, *of_consumer, now);
+    out.records = consumer_.expire(*of_consumer, find(of_consumer->group), now);
   } else if (const auto of_share = share_.take_due(now)) {
     out.records = share_.expire(*of_share, find(of_share->group), now);
   } else if (const auto of_streams = streams_.take_due(now)) {
@@ -32,7 +32,11 @@ Decision GroupMachine::expire(Now now) {
 void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
   if (due.kind == DeadlineKind::retention) return sweep_offsets(out, now);
   if (due.kind == DeadlineKind::deleted_topics) return remove_deleted_topics(out, now);
-  if (ClassicGroup* group = find_classic(due.group)) classic_.adopt(out, due.group, *group, now);
+  ClassicGroup* const group = find_classic(due.group);
+  const auto stored = durable_.find(due.group);
+  if (group == nullptr || stored == durable_.end() || !stored->second.metadata) return;
+  if (stored->second.metadata->leader) return classic_.loaded(out, due.group, *group, now);
+  classic_.adopt(out, due.group, *group, now);
 }
 
 /// One step of the sweep: visits groups in order, until the batch is full or all are visited.

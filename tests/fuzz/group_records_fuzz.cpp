@@ -33,10 +33,7 @@ void check_record(BytesView key, BytesView value) {
   }
   if (machine.apply(key, std::nullopt, {Offset(1)})) {
     // As in Kafka, a newer group outlives its members: only the tombstone of its epoch ends it.
-    if (const auto* consumer = std::get_if<group::ConsumerRecord>(&*parsed)) {
-      const auto end = group::consumer_record(consumer->group, group::GroupEpochEntry{});
-      ASSERT(machine.apply(end.key, std::nullopt, {Offset(2)}), "a machine reads what it writes");
-    }
+    end_group<group::ConsumerGroup>(machine, *parsed);
     end_group<group::ShareGroup>(machine, *parsed);
     end_group<group::StreamsGroup>(machine, *parsed);
     ASSERT(machine.is_blank(), "a tombstone leaves nothing of its record");

@@ -15,7 +15,7 @@ enum class DeadlineKind {
   sync,            // members of the new generation must have asked for their assignment
   revocation,      // a member of a consumer group must have released its revoked partitions
   assignment,      // the targets of a consumer group are to be computed
-  downgrade,       // a classic group that was a consumer group is to rebalance; the machine's
+  downgrade,       // a classic group that was a consumer group is to start; the machine's
   retention,       // a sweep for expired offsets; the machine's, not a group's
   deleted_topics,  // offsets of deleted topics are to be removed; the machine's
 };
@@ -29,6 +29,14 @@ struct DeadlineKey {
 };
 
 using Deadlines = machine::Deadlines<DeadlineKey>;
+
+inline void cancel_member(Deadlines& deadlines, const std::string& group,
+                          const std::string& member) {
+  using enum DeadlineKind;
+  for (const DeadlineKind kind : {session, join, sync, revocation}) {
+    deadlines.cancel({group, kind, member});
+  }
+}
 
 /// Forgets the deadlines of a group; those of the machine stay.
 inline void cancel_group(Deadlines& deadlines, const std::string& group) {

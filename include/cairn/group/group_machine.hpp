@@ -159,12 +159,10 @@ class GroupMachine {
 
   // consumer_groups.cpp
   const ConsumerGroup* find_consumer(std::string_view group) const;
-  void apply_consumer(ConsumerRecord record);
-  void load_consumer(const std::string& id, const ConsumerGroup& group, Now now);
-  void expire_consumer(Decision& out, const DeadlineKey& due, Now now);
   Result<Draft> draft_for(const ConsumerProtocol::Request& request, Now now) const;
 
   // recorded_groups.cpp
+  void apply_recorded(RecordOf<ConsumerGroup> record);
   void apply_recorded(RecordOf<ShareGroup> record);
   void apply_recorded(RecordOf<StreamsGroup> record);
   template <class G, class Protocol>

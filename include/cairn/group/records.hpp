@@ -11,7 +11,7 @@
 #include <cairn/base/bytes.hpp>
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
-#include <cairn/group/consumer/records.hpp>
+#include <cairn/group/consumer/group.hpp>
 #include <cairn/group/share/group.hpp>
 #include <cairn/group/streams/group.hpp>
 #include <cairn/machine/decision.hpp>
@@ -61,7 +61,7 @@ struct UnknownRecord {
   std::int16_t type;
 };
 
-using ParsedRecord = std::variant<OffsetCommitted, GroupStored, ConsumerRecord,
+using ParsedRecord = std::variant<OffsetCommitted, GroupStored, RecordOf<ConsumerGroup>,
                                   RecordOf<ShareGroup>, RecordOf<StreamsGroup>, UnknownRecord>;
 
 /// CORRUPT_MESSAGE if the value of a known key is malformed or newer than we are: the load must

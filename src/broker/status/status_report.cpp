@@ -180,11 +180,11 @@ void add_awaited(const std::string& id, const group::Group& group, status::Repor
   } else if (const auto* consumer = std::get_if<group::ConsumerGroup>(&group)) {
     for (const auto& [name, member] : consumer->members()) {
       if (consumer->assignment(name).revoking.empty()) continue;
-      add(name, member, Step::revocation, consumer->target_epoch().timestamp);
+      add(name, member, Step::revocation, consumer->target_epoch().assignment_timestamp);
     }
   } else if (const auto* streams = std::get_if<group::StreamsGroup>(&group)) {
     for (const auto& [name, member] : streams->members()) {
-      if (streams->assignment(name).active_tasks_pending_revocation.empty()) continue;
+      if (streams->assignment(name).revoking.empty()) continue;
       add(name, member, Step::revocation, streams->target_epoch().assignment_timestamp);
     }
   }

@@ -9,7 +9,7 @@
 #include "classic/replies.hpp"
 #include "classic_format.hpp"
 #include "draft.hpp"
-#include "reconcile.hpp"
+#include "membership.hpp"
 
 namespace cairn::group {
 namespace {
@@ -45,8 +45,8 @@ MemberProfile joined_profile(const MemberProfile* old, const Caller& caller,
   profile.client_id = caller.client_id;
   profile.client_host = "/" + caller.client_host;
   const bool has_own = request.rebalance_timeout_ms >= 0;  // version 0 has none
-  profile.rebalance_timeout =
-      Milliseconds(has_own ? request.rebalance_timeout_ms : request.session_timeout_ms);
+  profile.rebalance_timeout_ms =
+      has_own ? request.rebalance_timeout_ms : request.session_timeout_ms;
   profile.classic = ClassicMembership{Milliseconds(request.session_timeout_ms), request.protocols};
   return profile;
 }
@@ -59,9 +59,9 @@ Decision ConsumerProtocol::join(RequestId id, const Caller& caller,
   Decision out;
   Draft draft = open(request.group_id, group, now);
   if (auto response = join(draft, caller, request, random)) {
-    draft.finish(out, id, *std::move(response));
+    out = draft.finish(id, *std::move(response));
   } else {
-    out.answer(id, join_refused(response.error().code, request.member_id));
+    out.answer(id, join_refused(response.error().code, ""));
   }
   return out;
 }
@@ -71,7 +71,7 @@ Decision ConsumerProtocol::sync(RequestId id, const protocol::SyncGroupRequest& 
   Decision out;
   Draft draft = open(request.group_id, group, now);
   if (auto response = sync(draft, request)) {
-    draft.finish(out, id, *std::move(response));
+    out = draft.finish(id, *std::move(response));
   } else {
     out.answer(id, sync_refused(response.error().code));
   }
@@ -105,9 +105,7 @@ Decision ConsumerProtocol::leave(RequestId id, const protocol::LeaveGroupRequest
                          "it left; client reason: " + leaving.reason.value_or("not provided")});
   }
   if (draft.group().members().size() < group.members().size()) after_removal(draft);
-  Decision out;
-  draft.finish(out, id, std::move(response));
-  return out;
+  return draft.finish(id, std::move(response));
 }
 
 Result<protocol::JoinGroupResponse> ConsumerProtocol::join(
@@ -115,7 +113,7 @@ Result<protocol::JoinGroupResponse> ConsumerProtocol::join(
   const ConsumerGroup before = draft.group();
   const auto& instance_id = request.group_instance_id;
   const bool is_migrating = config_.consumer.may_upgrade || config_.consumer.may_downgrade;
-  TRY(check_size(before, request.member_id, instance_id));
+  TRY(check_size(before, request.member_id, instance_id, "consumer", config_.consumer.max_size));
   if (!is_migrating || !shares_protocol(before, request)) {
     return fail(ErrorCode::inconsistent_group_protocol, "the group cannot accept this protocol");
   }
@@ -138,13 +136,19 @@ Result<protocol::JoinGroupResponse> ConsumerProtocol::join(
 
   MemberProfile profile =
       joined_profile(draft.group().members().find(member_id), caller, request, *subscription);
-  const Milliseconds rebalance_timeout = profile.rebalance_timeout;
-  const MemberReport report{by_topic_id(subscription->owned, *cluster_),
-                            draft.set_member(member_id, std::move(profile))};
+  const Milliseconds rebalance_timeout(profile.rebalance_timeout_ms);
+  auto report = report_of(draft, member_id, by_topic_id(subscription->owned, *cluster_));
+  report.subscription_changed = draft.set_member(member_id, std::move(profile));
   TRY(advance_member(draft, member_id, report));
   deadlines_.cancel({draft.id(), DeadlineKind::join, member_id});
   arm(draft, DeadlineKind::sync, member_id, rebalance_timeout);
   response.generation_id = draft.group().assignment(member_id).epoch;
+  // A static member may have replaced the last one that used the consumer protocol.
+  const bool was_static = instance_id && before.static_member(*instance_id) != nullptr;
+  if (was_static && draft.group().classic_members() == draft.group().members().size()) {
+    const bool is_stable = draft.group().state() == ConsumerGroupState::stable;
+    downgrade(draft, is_stable ? std::optional(member_id) : std::nullopt);
+  }
   response.protocol_type = std::string(consumer_protocol_type);
   response.protocol_name = request.protocols.front().name;
   return response;
@@ -159,30 +163,30 @@ Result<protocol::SyncGroupResponse> ConsumerProtocol::sync(
       (request.protocol_name && *request.protocol_name != name)) {
     return fail(ErrorCode::inconsistent_group_protocol, "the member joined with another protocol");
   }
-  const MemberAssignment& current = group.assignment(request.member_id);
+  const ConsumerGroup::Assignment& current = group.assignment(request.member_id);
   // A member that must release partitions learns which ones from this response.
-  if (current.epoch < group.target_epoch().epoch && current.state != MemberState::unrevoked) {
+  if (current.epoch < group.target_epoch().assignment_epoch &&
+      current.state != MemberState::unrevoked) {
     return fail(ErrorCode::rebalance_in_progress, "the group has newer targets");
   }
   deadlines_.cancel({draft.id(), DeadlineKind::sync, request.member_id});
-  arm_session(draft, request.member_id);
+  arm_session(deadlines_, draft, request.member_id, draft.settings().session_timeout);
   protocol::SyncGroupResponse response;
   response.protocol_type = request.protocol_type;
   response.protocol_name = request.protocol_name;
   response.assignment =
       classic_assignment(std::views::keys(current.assigned), *member->classic, *cluster_);
-  // A static member may have replaced the last one that used the consumer protocol.
-  downgrade(draft);
   return response;
 }
 
 ErrorCode ConsumerProtocol::heartbeat(Draft& draft, const protocol::HeartbeatRequest& request) {
   const auto member = classic_member(draft.group(), request);
   if (!member) return member.error().code;
-  const Milliseconds rebalance_timeout = (*member)->rebalance_timeout;
-  arm_session(draft, request.member_id);
-  update_targets(draft, request.member_id);
-  const auto next = reconcile(draft.group(), request.member_id, {}, *cluster_);
+  const Milliseconds rebalance_timeout((*member)->rebalance_timeout_ms);
+  arm_session(deadlines_, draft, request.member_id, draft.settings().session_timeout);
+  update_targets(draft);
+  const auto report = report_of(draft, request.member_id, std::nullopt);
+  const auto next = Reconciliation(draft.group(), request.member_id, report).step();
   const bool must_revoke =
       draft.group().assignment(request.member_id).state == MemberState::unrevoked;
   if (next && !*next && !must_revoke) return ErrorCode::none;

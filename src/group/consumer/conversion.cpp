@@ -48,7 +48,7 @@ Result<ConvertedMember> convert_member(std::string_view group_id, const ClassicG
   to.profile.instance_id = member.instance_id;
   to.profile.client_id = member.client_id;
   to.profile.client_host = member.client_host;
-  to.profile.rebalance_timeout = member.rebalance_timeout;
+  to.profile.rebalance_timeout_ms = static_cast<std::int32_t>(member.rebalance_timeout.count());
   to.profile.classic = ClassicMembership{member.session_timeout, member.protocols};
   return to;
 }
@@ -97,45 +97,43 @@ Result<> ConsumerProtocol::upgrade(Draft& draft, const ClassicGroup& classic) co
 
   const std::int32_t generation = classic.generation();
   const std::int32_t epoch = std::max(generation, first_group_epoch);
-  for (const ConvertedMember& member : members)
-    draft.write(ProfileEntry{member.id, member.profile});
+  for (const ConvertedMember& member : members) draft.write(member.profile, member.id);
   // The hash 0 forces new targets, even if the first consumer member replaces a static one: the
   // classic group may have been in a rebalance.
   const bool is_stable = classic.state() == GroupState::stable;
-  draft.write(GroupEpochEntry{"", GroupEpoch{epoch, is_stable ? draft.metadata_hash() : 0}});
+  draft.write(ConsumerGroup::Metadata{.epoch = epoch,
+                                      .metadata_hash = is_stable ? draft.metadata_hash() : 0});
   draft.check_topics();
-  for (const ConvertedMember& member : members)
-    draft.write(TargetEntry{member.id, member.assigned});
-  draft.write(TargetEpochEntry{"", TargetEpoch{epoch, 0}});
+  for (const ConvertedMember& member : members) draft.write(member.assigned, member.id);
+  draft.write(ConsumerGroup::TargetEpoch{.assignment_epoch = epoch});
   for (const ConvertedMember& member : members) {
-    MemberAssignment assignment;
-    assignment.epoch = assignment.previous_epoch = generation;
-    for (const PartitionId& partition : member.assigned)
-      assignment.assigned[partition] = generation;
-    draft.write(AssignmentEntry{member.id, std::move(assignment)});
+    ConsumerGroup::Assignment assignment{.epoch = generation, .previous_epoch = generation};
+    for (const PartitionId& one : member.assigned) assignment.assigned[one].since = generation;
+    draft.write(std::move(assignment), member.id);
   }
   return {};
 }
 
-bool ConsumerProtocol::downgrade(Draft& draft) const {
+bool ConsumerProtocol::downgrade(Draft& draft, std::optional<std::string> leader) const {
   const ConsumerGroup group = draft.group();
   const std::size_t size = group.members().size();
   if (!config_.consumer.may_downgrade || size == 0 || group.classic_members() < size) return false;
   const std::string* protocol_name = common_protocol(group);
   if (!protocol_name || size > static_cast<std::size_t>(config_.group_max_size)) return false;
 
-  // The record names no leader, which marks the group for a rebalance, also after a failover.
+  // A record without a leader marks the group for a rebalance, also after a failover.
   protocol::GroupMetadataValue value = ClassicGroup(draft.now().wall).stored();
   value.protocol_type = consumer_protocol_type;
   value.protocol = *protocol_name;
-  value.generation = group.epoch().epoch;
+  value.generation = group.epoch();
+  value.leader = std::move(leader);
   for (const auto& [id, member] : group.members()) {
     auto& to = value.members.emplace_back();
     to.member_id = id;
     to.group_instance_id = member.instance_id;
     to.client_id = member.client_id;
     to.client_host = member.client_host;
-    to.rebalance_timeout = static_cast<std::int32_t>(member.rebalance_timeout.count());
+    to.rebalance_timeout = member.rebalance_timeout_ms;
     to.session_timeout = static_cast<std::int32_t>(member.classic->session_timeout.count());
     to.subscription =
         std::ranges::find(member.classic->protocols, *protocol_name, &MemberProtocol::name)
@@ -143,7 +141,9 @@ bool ConsumerProtocol::downgrade(Draft& draft) const {
     to.assignment = classic_assignment(std::views::keys(group.assignment(id).assigned),
                                        *member.classic, *cluster_);
   }
-  for (ConsumerEntry& tombstone : group.deletion()) draft.write(std::move(tombstone));
+  std::vector<machine::Record> tombstones;
+  group.remove(draft.id(), tombstones);
+  for (machine::Record& tombstone : tombstones) draft.write_other(std::move(tombstone));
   draft.write_other(group_metadata_record(draft.id(), value));
   logging::info("group {} is converted to a classic group: all {} members use that protocol",
                 draft.id(), size);

@@ -3,11 +3,8 @@
 
 #include <map>
 
-#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/group/consumer/server_assignor.hpp>
-
-#include "heartbeat_rules.hpp"
 
 namespace cairn::group {
 namespace {
@@ -49,7 +46,8 @@ AssignorInput assignor_input(const ConsumerGroup& group, const ClusterView& clus
       if (is_distinct) input.subscriptions.push_back(std::move(indexes));
       known->second = same->second;
     }
-    input.members.push_back({member.instance_id, known->second, group.target(id)});
+    input.members.push_back(
+        {member.instance_id, known->second, group.has_target(id) ? &group.target(id) : nullptr});
   }
   return input;
 }
@@ -64,41 +62,30 @@ std::string_view preferred_assignor(const ConsumerGroup& group, const ConsumerCo
   return *std::ranges::max_element(config.assignors, {}, votes);
 }
 
-Draft::Draft(std::string id, ConsumerGroup group, const ConsumerConfig& config,
+Draft::Draft(const std::string& id, ConsumerGroup group, const ConsumerConfig& config,
              const ClusterView& cluster, Now now)
-    : id_(std::move(id)),
-      group_(std::move(group)),
+    : RecordedDraft(id, std::move(group), now),
       config_(&config),
       cluster_(&cluster),
-      times_(cluster.times_of(id_)),
-      now_(now) {}
-
-void Draft::write(ConsumerEntry entry) {
-  if (const auto* assignment = std::get_if<AssignmentEntry>(&entry)) {
-    ASSERT(!assignment->value || group_.members().contains(assignment->key),
-           "only a member has an assignment");
-  }
-  records_.push_back(consumer_record(id_, entry));
-  group_.apply(std::move(entry));
-}
+      settings_(cluster.consumer_settings(id)) {}
 
 // ---- members ----
 
 bool Draft::set_member(const std::string& member_id, MemberProfile profile) {
   const MemberProfile none;
-  const MemberProfile* found = group_.members().find(member_id);
+  const MemberProfile* found = group().members().find(member_id);
   const MemberProfile& old = found != nullptr ? *found : none;
   if (found != nullptr && old == profile) return false;
   const bool changed = old.topics != profile.topics || old.regex != profile.regex;
   const bool is_new = found == nullptr;
   const std::string old_regex = old.regex;
-  const std::string_view assignor = preferred_assignor(group_, *config_);
-  write(ProfileEntry{member_id, std::move(profile)});
+  const std::string_view assignor = preferred_assignor(group(), *config_);
+  write(std::move(profile), member_id);
   delete_regex_if_unused(old_regex);
   if (changed && is_new) require_rebalance(member_id, {event_code::member_joined, "it joined"});
   if (changed)
     require_rebalance(member_id, {event_code::subscription_changed, "its subscription changed"});
-  if (preferred_assignor(group_, *config_) != assignor) {
+  if (preferred_assignor(group(), *config_) != assignor) {
     require_rebalance(member_id, {.text = "it requested another assignor"});
   }
   return changed;
@@ -106,45 +93,32 @@ bool Draft::set_member(const std::string& member_id, MemberProfile profile) {
 
 void Draft::remove_member(const std::string& member_id, RebalanceReason reason) {
   require_rebalance(member_id, std::move(reason));
-  const std::string regex = group_.members().find(member_id)->regex;
-  write(AssignmentEntry{member_id, std::nullopt});
-  write(TargetEntry{member_id, std::nullopt});
-  write(ProfileEntry{member_id, std::nullopt});
+  const std::string regex = group().members().find(member_id)->regex;
+  RecordedDraft::remove_member(member_id);
   delete_regex_if_unused(regex);
 }
 
-void Draft::replace_member(const std::string& old_id, const std::string& new_id) {
-  const ConsumerGroup before = group_;
-  write(AssignmentEntry{old_id, std::nullopt});
-  write(TargetEntry{old_id, std::nullopt});
-  write(ProfileEntry{old_id, std::nullopt});
-  write(ProfileEntry{new_id, *before.members().find(old_id)});
-  const PartitionSet* target = before.target(old_id);
-  write(TargetEntry{new_id, target != nullptr ? *target : PartitionSet()});
-  MemberAssignment assignment = before.assignment(old_id);
-  assignment.epoch = assignment.previous_epoch = joining_epoch;
-  write(AssignmentEntry{new_id, std::move(assignment)});
-}
-
-Result<> Draft::resolve_regex(const std::string& regex, const Caller& caller) {
-  TRY(auto topics, cluster_->match(regex, caller));
-  const ResolvedRegex* old = group_.resolved_regexes().find(regex);
-  if (old != nullptr && old->topics == topics) return {};
-  if (topics.empty()) {
+Result<std::optional<std::int64_t>> Draft::resolve_regex(const std::string& regex,
+                                                         const Caller& caller) {
+  TRY(auto match, cluster_->match(regex, caller));
+  if (!match) return std::nullopt;
+  const std::int64_t offset = match->topics_offset;
+  const ResolvedRegex* old = group().resolved_regexes().find(regex);
+  if (old != nullptr && old->topics == match->topics) return offset;
+  if (match->topics.empty()) {
     logging::info(
         "group {} subscribes to the regular expression {}, which matches no topic; it must match "
         "a whole topic name, and the client must be authorized to describe the topic",
-        id_, regex);
+        id(), regex);
   }
   require_rebalance("", {.text = "the topics that match a regular expression changed"});
-  write(RegexEntry{
-      regex, ResolvedRegex{std::move(topics), cluster_->topics_offset(), to_timestamp(now_.wall)}});
-  return {};
+  write(ResolvedRegex{std::move(match->topics), offset, to_timestamp(now().wall)}, regex);
+  return offset;
 }
 
 void Draft::delete_regex_if_unused(const std::string& regex) {
-  if (group_.resolved_regexes().contains(regex) && !group_.regexes().contains(regex)) {
-    write(RegexEntry{regex, std::nullopt});
+  if (group().resolved_regexes().contains(regex) && !group().regexes().contains(regex)) {
+    erase<ResolvedRegex>(regex);
   }
 }
 
@@ -152,14 +126,14 @@ void Draft::delete_regex_if_unused(const std::string& regex) {
 
 void Draft::require_rebalance(std::string_view member_id, RebalanceReason reason) {
   if (!rebalance_reason_.text.empty()) return;
-  rebalance_trigger_ = RebalanceTrigger::of(member_id, group_.members().find(member_id));
+  rebalance_trigger_ = trigger_of(member_id);
   rebalance_reason_ = std::move(reason);
 }
 
 /// Kafka's hash differs, so a group that moves between the two raises its epoch once.
 std::int64_t Draft::metadata_hash() const {
   std::uint64_t sum = 0;
-  for (const std::string_view name : group_.subscribed_topics()) {
+  for (const std::string_view name : group().subscribed_topics()) {
     if (const auto topic = cluster_->topic(name)) {
       sum += topic->id.high + (topic->id.low | 1) * static_cast<std::uint64_t>(topic->partitions);
     }
@@ -167,51 +141,24 @@ std::int64_t Draft::metadata_hash() const {
   return static_cast<std::int64_t>(sum);
 }
 
-void Draft::raise_epoch(std::string_view requester) {
+void Draft::raise_epoch() {
   if (rebalance_reason_.text.empty() && !checks_topics_) return;
   const std::int64_t hash = metadata_hash();
-  if (hash != group_.epoch().metadata_hash) {
+  if (hash != group().metadata().metadata_hash) {
     require_rebalance("",
                       {.text = "a subscribed topic was created or deleted, or gained partitions"});
   }
   if (rebalance_reason_.text.empty()) return;
-  const std::int32_t epoch = group_.epoch().epoch + 1;
-  write(GroupEpochEntry{"", GroupEpoch{epoch, hash}});
-  if (group_.has_legacy_topics()) write(LegacyTopicsEntry{});
-  // The next member of an empty group does not wait for the assignment interval (KAFKA-20442).
-  if (group_.is_empty()) write(TargetEpochEntry{"", TargetEpoch{epoch, 0}});
-  const std::string& member = rebalance_trigger_.member;
-  logging::info("group {} is rebalancing epoch={} members={} member={} reason={}", id_, epoch,
-                group_.members().size(), member.empty() ? requester : member,
-                rebalance_reason_.text);
-  record_rebalance(cluster_->history(), id_, group_.members().size(),
-                   std::exchange(rebalance_trigger_, {}), std::exchange(rebalance_reason_, {}),
-                   now_.wall);
-}
-
-Milliseconds Draft::until_assignment() const {
-  return until_next_assignment(group_.target_epoch().timestamp, times_.assignment_interval, now_);
+  RecordedDraft::raise_epoch({.metadata_hash = hash}, std::exchange(rebalance_trigger_, {}),
+                             std::exchange(rebalance_reason_, {}), cluster_->history());
+  if (group().has_details()) erase<ConsumerGroup::Details>();
 }
 
 void Draft::assign_if_due() {
-  if (!group_.needs_targets() || until_assignment() > Milliseconds(0)) return;
-  const ConsumerGroup before = group_;
-  const AssignorInput input = assignor_input(before, *cluster_);
-  std::vector<PartitionSet> targets =
-      preferred_assignor(before, *config_) == "range" ? assign_range(input) : assign_uniform(input);
-  ASSERT(targets.size() == before.members().size(), "the assignor returns a target per member");
-  std::size_t bytes = 0;
-  auto next = targets.begin();
-  for (const auto& [member_id, unused] : before.members()) {
-    PartitionSet& target = *next++;
-    const PartitionSet* old = before.target(member_id);
-    if (old != nullptr && *old == target) continue;
-    // The target epoch stays, so the next computation writes the remaining targets.
-    if (bytes > most_target_bytes_at_once) return;
-    write(TargetEntry{member_id, std::move(target)});
-    bytes += bytes_in_batch(records_.back());
-  }
-  write(TargetEpochEntry{"", TargetEpoch{group_.epoch().epoch, to_timestamp(now_.wall)}});
+  if (!is_assignment_due(settings_.assignment_interval)) return;
+  const AssignorInput input = assignor_input(group(), *cluster_);
+  const bool is_range = preferred_assignor(group(), *config_) == "range";
+  set_targets(is_range ? assign_range(input) : assign_uniform(input), to_timestamp(now().wall));
 }
 
 }  // namespace cairn::group

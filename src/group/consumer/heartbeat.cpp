@@ -8,16 +8,12 @@
 #include <cairn/group/consumer/protocol.hpp>
 
 #include "draft.hpp"
-#include "heartbeat_rules.hpp"
-#include "reconcile.hpp"
+#include "membership.hpp"
 
 namespace cairn::group {
 namespace {
 
 using HeartbeatRequest = ConsumerProtocol::Request;
-
-/// The gap between the two keeps the interval from alternating; the Java client logs each change.
-constexpr std::size_t becomes_large_above = 1'200, becomes_small_at = 1'000;
 
 /// Null if the request is well-formed.
 const char* why_malformed(const HeartbeatRequest& request, std::int16_t version) {
@@ -41,16 +37,6 @@ bool is_full(const HeartbeatRequest& request) {
          (request.subscribed_topic_names || request.subscribed_topic_regex);
 }
 
-/// The previous epoch passes if the response with the current one was lost.
-Result<> check_epoch(const MemberAssignment& member, std::int32_t epoch,
-                     const std::optional<PartitionSet>& owned) {
-  if (epoch == member.epoch) return {};
-  const auto is_assigned = [&](const PartitionId& one) { return member.assigned.contains(one); };
-  const bool is_previous = epoch < member.epoch && epoch == member.previous_epoch;
-  if (is_previous && owned && std::ranges::all_of(*owned, is_assigned)) return {};
-  return fenced_member(member.epoch, epoch);
-}
-
 /// Null fields of a heartbeat mean "unchanged".
 MemberProfile updated_profile(const MemberProfile* old, const Caller& caller,
                               const HeartbeatRequest& request) {
@@ -60,7 +46,7 @@ MemberProfile updated_profile(const MemberProfile* old, const Caller& caller,
   if (request.server_assignor) profile.assignor = request.server_assignor;
   if (request.subscribed_topic_regex) profile.regex = *request.subscribed_topic_regex;
   if (request.rebalance_timeout_ms != -1) {
-    profile.rebalance_timeout = Milliseconds(request.rebalance_timeout_ms);
+    profile.rebalance_timeout_ms = request.rebalance_timeout_ms;
   }
   if (request.subscribed_topic_names) {
     profile.topics = *request.subscribed_topic_names;
@@ -95,16 +81,20 @@ Result<ConsumerProtocol::Response> ConsumerProtocol::heartbeat(Draft& draft, con
   if (request.member_epoch < joining_epoch) return leave(draft, request);
   const std::string member_id =
       request.member_id.empty() ? Uuid::random(random).text() : request.member_id;
-  MemberReport report;
-  if (request.topic_partitions) report.owned = from_rows(*request.topic_partitions);
-  TRY(admit(draft, member_id, request, report));
+  auto report =
+      report_of(draft, member_id,
+                request.topic_partitions.transform([](auto& rows) { return from_rows(rows); }));
+  TRY(check_size(draft.group(), member_id, request.instance_id, "consumer",
+                 config_.consumer.max_size));
+  TRY(admit_member(draft, member_id, request, report.owned));
 
   const ConsumerGroup before = draft.group();
   report.subscription_changed = draft.set_member(
       member_id, updated_profile(before.members().find(member_id), caller, request));
   const std::string regex = request.subscribed_topic_regex.value_or("");
   if (!regex.empty() && !draft.group().resolved_regexes().contains(regex)) {
-    TRY(draft.resolve_regex(regex, caller));
+    TRY(const auto offset, draft.resolve_regex(regex, caller));
+    if (offset != cluster_->topics_offset()) checks_[draft.id()].regex_offset.reset();
   }
   refresh_regexes(draft, caller);
   TRY(advance_member(draft, member_id, report));
@@ -113,37 +103,19 @@ Result<ConsumerProtocol::Response> ConsumerProtocol::heartbeat(Draft& draft, con
     deadlines_.cancel({draft.id(), DeadlineKind::sync, member_id});
   }
 
-  const MemberAssignment& old = before.assignment(member_id);
-  const MemberAssignment& next = draft.group().assignment(member_id);
+  const ConsumerGroup::Assignment& old = before.assignment(member_id);
+  const ConsumerGroup::Assignment& next = draft.group().assignment(member_id);
   Response response;
   response.member_id = member_id;
   response.member_epoch = next.epoch;
   response.heartbeat_interval_ms =
       static_cast<std::int32_t>(heartbeat_interval(draft, member_id).count());
-  const auto assigned = std::views::keys(next.assigned);
-  const bool changed =
-      &old != &next && !std::ranges::equal(assigned, std::views::keys(old.assigned));
-  if (changed || is_full(request) || request.member_epoch != old.epoch) {
-    response.assignment = {.topic_partitions = to_rows<Response::TopicPartitions>(assigned)};
+  if (!are_alike(next.assigned, old.assigned) || is_full(request) ||
+      request.member_epoch != old.epoch) {
+    response.assignment = {.topic_partitions =
+                               to_rows<Response::TopicPartitions>(std::views::keys(next.assigned))};
   }
   return response;
-}
-
-Result<> ConsumerProtocol::admit(Draft& draft, const std::string& member_id, const Request& request,
-                                 const MemberReport& report) const {
-  const ConsumerGroup& group = draft.group();
-  TRY(check_size(group, member_id, request.instance_id));
-  if (request.member_epoch != joining_epoch) {
-    TRY(group.validate(member_id, request.instance_id));
-    return check_epoch(group.assignment(member_id), request.member_epoch, report.owned);
-  }
-  const std::string* holder =
-      request.instance_id ? group.static_member(*request.instance_id) : nullptr;
-  if (holder == nullptr || *holder == member_id) return {};
-  const bool has_left = group.assignment(*holder).epoch == static_leaving_epoch;
-  if (!has_left && !group.members().find(*holder)->classic) return unreleased_instance();
-  draft.replace_member(std::string(*holder), member_id);
-  return {};
 }
 
 Result<ConsumerProtocol::Response> ConsumerProtocol::leave(Draft& draft, const Request& request) {
@@ -152,12 +124,7 @@ Result<ConsumerProtocol::Response> ConsumerProtocol::leave(Draft& draft, const R
     draft.remove_member(request.member_id, {event_code::member_left, "it left"});
     after_removal(draft);
   } else {
-    // The partitions are reserved for the member's successor until the session timeout expires.
-    MemberAssignment reserved = draft.group().assignment(request.member_id);
-    reserved.epoch = static_leaving_epoch;
-    reserved.revoking.clear();
-    for (auto& [partition, since] : reserved.assigned) since = 0;
-    draft.write(AssignmentEntry{request.member_id, std::move(reserved)});
+    reserve_for_successor(draft, request.member_id);
   }
   Response response;
   response.member_id = request.member_id;
@@ -165,20 +132,16 @@ Result<ConsumerProtocol::Response> ConsumerProtocol::leave(Draft& draft, const R
   return response;
 }
 
-/// A rebalance advances only with heartbeats. Clients adopt the interval of every response, so a
-/// shorter one speeds it up without changing the protocol.
 Milliseconds ConsumerProtocol::heartbeat_interval(const Draft& draft, std::string_view member_id) {
-  const Milliseconds configured = draft.times().heartbeat_interval;
-  if (!config_.consumer.fast_rebalance) return configured;
+  if (!config_.consumer.fast_rebalance) return draft.settings().heartbeat_interval;
   const ConsumerGroup& group = draft.group();
   bool& is_large = checks_[draft.id()].is_large;
-  is_large = group.members().size() > (is_large ? becomes_small_at : becomes_large_above);
-  const bool awaits_target = group.needs_targets() && (!is_large || !group.target(member_id));
+  is_large = is_large_group(group.members().size(), is_large);
+  const bool awaits_target = group.needs_targets() && (!is_large || !group.has_target(member_id));
   if (awaits_target || group.assignment(member_id).state != MemberState::stable) {
-    return std::min(configured, interval_in_rebalance);
+    return fast_interval(draft.settings(), Pace::rebalancing);
   }
-  if (is_large || draft.times().heartbeat_interval_is_set) return configured;
-  return std::min(configured, interval_of_small_group);
+  return fast_interval(draft.settings(), is_large ? Pace::large_group : Pace::small_group);
 }
 
 }  // namespace cairn::group

@@ -2,55 +2,16 @@
 // The steps that members of both protocols share, the deadlines, and the description of a group.
 #include <ranges>
 
-#include <fmt/format.h>
-
-#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
-#include <cairn/base/mutant.hpp>
 #include <cairn/group/consumer/protocol.hpp>
 
 #include "draft.hpp"
-#include "heartbeat_rules.hpp"
-#include "reconcile.hpp"
+#include "membership.hpp"
 
 namespace cairn::group {
 namespace {
 
 constexpr Milliseconds shortest_regex_refresh{1'000};
-
-RebalanceReason removal_reason(DeadlineKind kind) {
-  switch (kind) {
-    case DeadlineKind::join:
-      return {event_code::rebalance_timeout, "it did not rejoin within its rebalance timeout"};
-    case DeadlineKind::sync:
-      return {event_code::rebalance_timeout,
-              "it did not send a SyncGroup request within its rebalance timeout"};
-    case DeadlineKind::revocation:
-      return {event_code::rebalance_timeout,
-              "it did not release its partitions within its rebalance timeout"};
-    default:
-      return {event_code::session_expired, "its session timeout expired"};
-  }
-}
-
-/// A classic member has the join deadline instead.
-bool must_release(const ConsumerGroup& group, std::string_view member_id) {
-  return !group.assignment(member_id).revoking.empty() && !group.members().find(member_id)->classic;
-}
-
-/// Checks only what the step changes, because the member's stored state may come from Kafka.
-void assert_valid_step(const ConsumerGroup& group, std::string_view member_id,
-                       const MemberAssignment& next) {
-  const MemberAssignment& current = group.assignment(member_id);
-  ASSERT(next.epoch == current.epoch ||
-             (next.epoch == group.target_epoch().epoch && next.revoking.empty()),
-         "a member moves only to the target epoch, and only after it has released its partitions");
-  for (const auto& [partition, since] : next.assigned) {
-    ASSERT(current.assigned.contains(partition) || current.revoking.contains(partition) ||
-               !group.is_held(partition),
-           "a member receives no partition that another member holds");
-  }
-}
 
 protocol::ConsumerGroupDescribeResponse::Assignment described_partitions(
     const auto& partitions, const ClusterView& cluster) {
@@ -74,11 +35,11 @@ ConsumerProtocol::DescribedGroup ConsumerProtocol::describe(const std::string& i
   DescribedGroup to;
   to.group_id = id;
   to.group_state = to_string(group.state());
-  to.group_epoch = group.epoch().epoch;
-  to.assignment_epoch = group.target_epoch().epoch;
+  to.group_epoch = group.epoch();
+  to.assignment_epoch = group.target_epoch().assignment_epoch;
   to.assignor_name = preferred_assignor(group, config_.consumer);
   for (const auto& [member_id, profile] : group.members()) {
-    const MemberAssignment& current = group.assignment(member_id);
+    const ConsumerGroup::Assignment& current = group.assignment(member_id);
     auto& member = to.members.emplace_back();
     member.member_id = member_id;
     member.instance_id = profile.instance_id;
@@ -88,42 +49,16 @@ ConsumerProtocol::DescribedGroup ConsumerProtocol::describe(const std::string& i
     member.client_host = profile.client_host;
     member.subscribed_topic_names = profile.topics;
     member.subscribed_topic_regex = profile.regex;
-    HeldPartitions held = current.assigned;
+    Holdings<PartitionId> held = current.assigned;
     held.insert(current.revoking.begin(), current.revoking.end());
     member.assignment = described_partitions(std::views::keys(held), *cluster_);
-    if (const PartitionSet* target = group.target(member_id)) {
-      member.target_assignment = described_partitions(*target, *cluster_);
-    }
+    member.target_assignment = described_partitions(group.target(member_id), *cluster_);
     member.member_type = profile.classic ? 0 : 1;
   }
   return to;
 }
 
-Result<> ConsumerProtocol::may_fetch(
-    const ConsumerGroup& group,
-    const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request) const {
-  if (!request.member_id && request.member_epoch < 0) return {};
-  std::optional<PartitionSet> older_allowed;
-  if (config_.consumer.fast_rebalance && request.topics) {
-    older_allowed = PartitionSet();
-    for (const auto& topic : *request.topics) {
-      for (const auto index : topic.partition_indexes)
-        older_allowed->push_back({topic.topic_id, index});
-    }
-    sort_unique(*older_allowed);
-  }
-  return group.may_fetch(request.member_id.value_or(""), request.member_epoch, older_allowed);
-}
-
 // ---- steps of a request ----
-
-Result<> ConsumerProtocol::check_size(const ConsumerGroup& group, std::string_view member_id,
-                                      const std::optional<std::string>& instance_id) const {
-  if (group.members().size() < static_cast<std::size_t>(config_.consumer.max_size)) return {};
-  if (group.members().contains(member_id)) return {};
-  if (instance_id && group.static_member(*instance_id)) return {};  // KAFKA-20601
-  return full_group("consumer", config_.consumer.max_size);
-}
 
 /// As in Kafka, all expressions of the group are matched with the ACLs of the requesting member.
 void ConsumerProtocol::refresh_regexes(Draft& draft, const Caller& caller) {
@@ -134,50 +69,50 @@ void ConsumerProtocol::refresh_regexes(Draft& draft, const Caller& caller) {
   const Duration allowed =
       topics_changed ? shortest_regex_refresh : config_.consumer.regex_refresh_interval;
   if (checks.regex_offset && age < allowed) return;
-  checks.regex_offset = cluster_->topics_offset();
-  checks.regexes_resolved_at = draft.now().instant;
+  std::optional<std::int64_t> oldest = cluster_->topics_offset();
   const ConsumerGroup::Counts regexes = draft.group().regexes();
   for (const auto& [regex, unused] : regexes) {
-    if (const auto resolved = draft.resolve_regex(regex, caller); !resolved) {
+    if (const auto offset = draft.resolve_regex(regex, caller)) {
+      oldest = std::min(oldest, *offset);
+    } else {
       logging::warn("group {} has an invalid regular expression: {}", draft.id(),
-                    resolved.error().message());
+                    offset.error().message());
     }
   }
+  checks.regex_offset = oldest;
+  checks.regexes_resolved_at = draft.now().instant;
 }
 
-void ConsumerProtocol::update_targets(Draft& draft, std::string_view requester) {
+void ConsumerProtocol::update_targets(Draft& draft) {
   const std::int64_t offset = cluster_->topics_offset();
   if (std::exchange(checks_[draft.id()].topics_offset, offset) != offset) draft.check_topics();
-  draft.raise_epoch(requester);
+  draft.raise_epoch();
   draft.assign_if_due();
   arm_assignment(draft);
 }
 
+MemberReport<PartitionId> ConsumerProtocol::report_of(
+    const Draft& draft, const std::string& member_id,
+    const std::optional<PartitionSet>& owned) const {
+  const auto is_subscribed = [this, &draft, &member_id](const PartitionId& partition) {
+    const ConsumerGroup& group = draft.group();
+    return group.subscribes(*group.members().find(member_id), cluster_->name_of(partition.topic));
+  };
+  return {.owned = owned.transform(as_holdings), .is_subscribed = is_subscribed};
+}
+
 Result<> ConsumerProtocol::advance_member(Draft& draft, const std::string& member_id,
-                                          const MemberReport& report) {
-  update_targets(draft, member_id);
-  auto next = reconcile(draft.group(), member_id, report, *cluster_);
-  if (!next) {
-    checks_.erase(draft.id());  // the draft is discarded
-    return std::unexpected(next.error());
-  }
-  if (!MUTANT("G2") || !deadlines_.armed({draft.id(), DeadlineKind::session, member_id})) {
-    arm_session(draft, member_id);
-  }
-  if (!*next) return {};
-  assert_valid_step(draft.group(), member_id, **next);
-  draft.write(AssignmentEntry{member_id, std::move(*next)});
-  // Only a change of the member's own assignment restarts the timeout, not a new target.
-  if (must_release(draft.group(), member_id)) {
-    arm(draft, DeadlineKind::revocation, member_id,
-        draft.group().members().find(member_id)->rebalance_timeout);
-  }
-  return {};
+                                          const MemberReport<PartitionId>& report) {
+  update_targets(draft);
+  const Result<> advanced =
+      advance_assignment(draft, deadlines_, member_id, report, draft.settings().session_timeout);
+  if (!advanced) checks_.erase(draft.id());  // the draft is discarded
+  return advanced;
 }
 
 void ConsumerProtocol::after_removal(Draft& draft) {
   if (downgrade(draft)) return;
-  draft.raise_epoch("");
+  draft.raise_epoch();
   if (config_.consumer.fast_rebalance) draft.assign_if_due();
   arm_assignment(draft);
 }
@@ -189,50 +124,39 @@ void ConsumerProtocol::arm(const Draft& draft, DeadlineKind kind, const std::str
   deadlines_.arm({draft.id(), kind, member_id}, draft.now().instant + after);
 }
 
-void ConsumerProtocol::arm_session(const Draft& draft, const std::string& member_id) {
-  const auto& classic = draft.group().members().find(member_id)->classic;
-  arm(draft, DeadlineKind::session, member_id,
-      classic ? classic->session_timeout : draft.times().session_timeout);
-}
-
 /// Without this deadline, the targets are computed in the next heartbeat of any member.
 void ConsumerProtocol::arm_assignment(const Draft& draft) {
   // Kafka 4.3 leaves an empty group with an older target epoch; loading it must not change it.
   const ConsumerGroup& group = draft.group();
   if (!config_.consumer.fast_rebalance || !group.needs_targets() || group.is_empty()) return;
-  arm(draft, DeadlineKind::assignment, "", draft.until_assignment());
+  arm(draft, DeadlineKind::assignment, "",
+      draft.until_assignment(draft.settings().assignment_interval));
 }
 
 void ConsumerProtocol::start_timers(const Draft& draft) {
-  for (const auto& [member_id, member] : draft.group().members()) {
-    if (!MUTANT("G3")) arm_session(draft, member_id);
-    if (must_release(draft.group(), member_id)) {
-      arm(draft, DeadlineKind::revocation, member_id, member.rebalance_timeout);
-    }
-  }
+  start_member_timers(deadlines_, draft, draft.settings().session_timeout);
   arm_assignment(draft);
 }
 
-void ConsumerProtocol::forget_member(const std::string& id, const std::string& member_id) {
-  using enum DeadlineKind;
-  for (const DeadlineKind kind : {session, join, sync, revocation}) {
-    deadlines_.cancel({id, kind, member_id});
-  }
+void ConsumerProtocol::start_timers(const std::string& id, const ConsumerGroup& group, Now now) {
+  start_timers(open(id, group, now));
 }
 
-void ConsumerProtocol::expire(Draft& draft, const DeadlineKey& due) {
-  const ConsumerGroup& group = draft.group();
+std::vector<machine::Record> ConsumerProtocol::expire(const DeadlineKey& due, const Group* found,
+                                                      Now now) {
+  const ConsumerGroup* const group = std::get_if<ConsumerGroup>(found);
+  if (group == nullptr) return {};
+  Draft draft = open(due.group, *group, now);
   if (due.kind == DeadlineKind::assignment) {
-    if (!group.needs_targets()) return;
-    const Milliseconds early_by = draft.until_assignment();
+    if (!group->needs_targets()) return {};
+    const Milliseconds early_by = draft.until_assignment(draft.settings().assignment_interval);
     draft.assign_if_due();
-    return arm(draft, due.kind, "", early_by.count() > 0 ? early_by : retry_after_rejected_write);
+    arm(draft, due.kind, "", early_by.count() > 0 ? early_by : retry_after_rejected_write);
+  } else if (auto reason = take_expiry(deadlines_, due, *group, now)) {
+    draft.remove_member(due.member, *std::move(reason));
+    after_removal(draft);
   }
-  if (!group.members().contains(due.member)) return;
-  if (due.kind == DeadlineKind::revocation && !must_release(group, due.member)) return;
-  arm(draft, due.kind, due.member, retry_after_rejected_write);
-  draft.remove_member(due.member, removal_reason(due.kind));
-  after_removal(draft);
+  return draft.take_records();
 }
 
 }  // namespace cairn::group

@@ -6,26 +6,22 @@
 #include <cairn/group/share/assignor.hpp>
 #include <cairn/group/share/protocol.hpp>
 
-#include "recorded_draft.hpp"
+#include "membership.hpp"
 
 namespace cairn::group {
 namespace {
 
 Result<> admit_share_member(const ShareGroup& group, const ShareProtocol::Request& request,
                             std::int32_t max_size) {
-  const bool is_member = group.members().contains(request.member_id);
   const std::int32_t epoch = request.member_epoch;
-  if (!is_member && epoch >= joining_epoch &&
-      std::cmp_greater_equal(group.members().size(), max_size)) {
-    return full_group("share", max_size);
+  if (epoch >= joining_epoch) {
+    TRY(check_size(group, request.member_id, std::nullopt, "share", max_size));
   }
   if (epoch == joining_epoch) return {};
-  if (!is_member) return unknown_member();
+  if (!group.members().contains(request.member_id)) return unknown_member();
+  if (epoch == leaving_epoch) return {};
   const ShareGroup::Assignment& current = group.assignment(request.member_id);
-  // The previous epoch passes, because the response with the current one may have been lost.
-  const bool is_previous = epoch < current.member_epoch && epoch == current.previous_member_epoch;
-  if (epoch == leaving_epoch || epoch == current.member_epoch || is_previous) return {};
-  return fenced_member(current.member_epoch, epoch);
+  return check_epoch(current.member_epoch, current.previous_member_epoch, epoch);
 }
 
 /// Returns whether the member is new or its subscription changed.
@@ -46,12 +42,8 @@ bool update_share_member(RecordedDraft<ShareGroup>& draft, const Caller& caller,
 }
 
 Milliseconds share_heartbeat_interval(const config::ShareGroupSettings& settings, bool waits) {
-  const config::MembershipSettings& membership = settings.membership;
-  if (!settings.is_fair || (!waits && membership.heartbeat_interval_is_set)) {
-    return membership.heartbeat_interval;
-  }
-  return std::min(membership.heartbeat_interval,
-                  waits ? interval_in_rebalance : interval_of_small_group);
+  if (!settings.is_fair) return settings.membership.heartbeat_interval;
+  return fast_interval(settings.membership, waits ? Pace::rebalancing : Pace::small_group);
 }
 
 }  // namespace
@@ -101,14 +93,14 @@ Result<ShareHeartbeat> ShareProtocol::heartbeat(ShareDraft& draft, const Caller&
       RebalanceReason reason{.text = "the subscribed partitions changed or were initialized"};
       if (changed) reason = {event_code::subscription_changed, "its subscription changed"};
       if (is_new) reason = {event_code::member_joined, "it joined"};
-      draft.raise_epoch({.metadata_hash = hash}, member_id, std::move(reason), cluster_->history());
+      draft.raise_epoch({.metadata_hash = hash}, draft.trigger_of(member_id), std::move(reason),
+                        cluster_->history());
     }
     reply.work = begin_initialization(draft);
   }
   if (draft.is_assignment_due(settings.membership.assignment_interval)) assign(draft, settings);
   advance_member(draft, member_id, changed);
-  deadlines_.arm({draft.id(), DeadlineKind::session, member_id},
-                 draft.now().instant + settings.membership.session_timeout);
+  arm_session(deadlines_, draft, member_id, settings.membership.session_timeout);
 
   const ShareGroup::Assignment& current = draft.group().assignment(member_id);
   ASSERT(current.member_epoch == draft.group().target_epoch().assignment_epoch,
@@ -130,9 +122,10 @@ Result<ShareHeartbeat> ShareProtocol::heartbeat(ShareDraft& draft, const Caller&
 
 void ShareProtocol::remove_member(ShareDraft& draft, const std::string& member_id,
                                   RebalanceReason reason) {
+  RebalanceTrigger trigger = draft.trigger_of(member_id);
   draft.remove_member(member_id);
-  draft.raise_epoch({.metadata_hash = metadata_hash(draft.group())}, member_id, std::move(reason),
-                    cluster_->history());
+  draft.raise_epoch({.metadata_hash = metadata_hash(draft.group())}, std::move(trigger),
+                    std::move(reason), cluster_->history());
 }
 
 void ShareProtocol::assign(ShareDraft& draft, const config::ShareGroupSettings& settings) const {
@@ -214,10 +207,7 @@ Decision ShareProtocol::describe(RequestId id, const std::string& group_id,
 
 void ShareProtocol::start_timers(const std::string& id, const ShareGroup& group, Now now) {
   const config::ShareGroupSettings settings = cluster_->share_settings(id);
-  for (const auto& [member_id, unused] : group.members()) {
-    deadlines_.arm({id, DeadlineKind::session, member_id},
-                   now.instant + settings.membership.session_timeout);
-  }
+  start_member_timers(deadlines_, ShareDraft(id, group, now), settings.membership.session_timeout);
   // The previous coordinator may still be deleting state.
   if (!group.details().deleting_topics.empty()) {
     checks_[id].busy_until = now.instant + settings.initialize_retry_interval;
@@ -231,10 +221,10 @@ void ShareProtocol::refused() {
 std::vector<machine::Record> ShareProtocol::expire(const DeadlineKey& due, const Group* found,
                                                    Now now) {
   const ShareGroup* const group = std::get_if<ShareGroup>(found);
-  if (!group || !group->members().contains(due.member)) return {};
-  deadlines_.arm(due, now.instant + retry_after_rejected_write);
+  auto reason = group ? take_expiry(deadlines_, due, *group, now) : std::nullopt;
+  if (!reason) return {};
   ShareDraft draft(due.group, *group, now);
-  remove_member(draft, due.member, {event_code::session_expired, "its session timeout expired"});
+  remove_member(draft, due.member, *std::move(reason));
   return draft.take_records();
 }
 

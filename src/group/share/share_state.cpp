@@ -184,7 +184,7 @@ Decision ShareProtocol::alter_offsets(RequestId id, const std::string& group_id,
   // leaders that have the old state. Without a start offset, the same epoch would count as a
   // repetition.
   if (std::ranges::any_of(offsets, [](const auto& one) { return one.second == no_offset; })) {
-    draft.raise_epoch(draft.group().metadata(), "", {.text = "its start offsets were cleared"},
+    draft.raise_epoch(draft.group().metadata(), {}, {.text = "its start offsets were cleared"},
                       cluster_->history());
   }
   ShareStateWork work = begin_work(draft, ShareStateWork::Kind::initialize, std::move(offsets));

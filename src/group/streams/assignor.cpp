@@ -27,7 +27,7 @@ class StickyTasks {
       for (const auto& [id, use] : members[member].target) {
         if (!index.contains(id)) continue;
         Task& task = tasks_[index[id]];
-        if (use.role == TaskRole::active) task.previous = member;
+        if (use.role == Role::active) task.previous = member;
         task.with_state.push_back(member);
       }
     }
@@ -74,9 +74,9 @@ class StickyTasks {
     std::size_t tasks = 0;
   };
 
-  void give(Task& task, std::size_t member, TaskRole role) {
+  void give(Task& task, std::size_t member, Role role) {
     task.holders.push_back(member);
-    result_[member].emplace(task.id, TaskUse{role});
+    result_[member].emplace(task.id, Holding{role});
     ++processes_[process_of_[member]].tasks;
   }
 
@@ -85,7 +85,7 @@ class StickyTasks {
     const std::size_t load = result_[member].size();
     if (!task.holders.empty() || load > quota_ || (load == quota_ && extras_ == 0)) return;
     if (load == quota_) --extras_;
-    give(task, member, TaskRole::active);
+    give(task, member, Role::active);
   }
 
   /// In order of partition, so that a member gives up tasks of all subtopologies alike.
@@ -119,7 +119,7 @@ class StickyTasks {
     for (Task& task : tasks_) {
       if (!task.holders.empty()) continue;
       const auto [load, rank, member] = by_load.extract(by_load.begin()).value();
-      give(task, member, TaskRole::active);
+      give(task, member, Role::active);
       by_load.emplace(load + 1, rank, member);
     }
   }
@@ -150,12 +150,11 @@ class StickyTasks {
       if (shared) best = std::min(best, {*shared, load, process});
     }
     if (placement == Placement::anywhere) {
-      return give(task, least_loaded_in(std::get<2>(best)), TaskRole::standby);
+      return give(task, least_loaded_in(std::get<2>(best)), Role::standby);
     }
     for (const std::size_t member : task.with_state) {
       const bool is_as_good = shared_tags(task, process_of_[member]) == std::get<0>(best);
-      if (is_as_good && result_[member].size() < quota_)
-        return give(task, member, TaskRole::standby);
+      if (is_as_good && result_[member].size() < quota_) return give(task, member, Role::standby);
     }
   }
 

@@ -4,12 +4,10 @@
 
 #include <fmt/ranges.h>
 
-#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/group/streams/protocol.hpp>
 
-#include "recorded_draft.hpp"
-#include "streams/reconcile.hpp"
+#include "membership.hpp"
 
 namespace cairn::group {
 
@@ -20,7 +18,7 @@ struct StreamsProtocol::Heartbeat {
   const config::StreamsGroupSettings settings;
   const StreamsGroup before;
   StreamsDraft draft;
-  std::optional<Tasks> owned{};
+  MemberReport<TaskId> report;
   std::shared_ptr<const ConfiguredTopology> configured{};
   bool replaces_member = false;
 };
@@ -32,7 +30,6 @@ using StreamsResponse = protocol::StreamsGroupHeartbeatResponse;
 using TaskDraft = RecordedDraft<StreamsGroup>;
 
 constexpr std::int16_t first_with_missing_tags = 1;
-constexpr std::size_t largest_small_streams_group = 1'000;
 
 bool has_duplicates(const std::optional<std::vector<StreamsRequest::TaskOffset>>& offsets) {
   if (!offsets) return false;
@@ -65,53 +62,10 @@ const char* why_malformed(const StreamsRequest& request) {
 std::optional<Tasks> owned_tasks(const StreamsRequest& request) {
   if (!request.active_tasks) return std::nullopt;
   Tasks tasks;
-  add_task_rows(tasks, *request.active_tasks, TaskRole::active);
-  add_task_rows(tasks, *request.standby_tasks, TaskRole::standby);
-  add_task_rows(tasks, *request.warmup_tasks, TaskRole::warmup);
+  add_task_rows(tasks, *request.active_tasks, Role::active);
+  add_task_rows(tasks, *request.standby_tasks, Role::standby);
+  add_task_rows(tasks, *request.warmup_tasks, Role::warmup);
   return tasks;
-}
-
-bool reports_all(const Tasks& owned, const Tasks& assigned) {
-  return owned.size() == assigned.size() &&
-         std::ranges::all_of(assigned, [&](const auto& task) { return has_task(owned, task); });
-}
-
-/// The previous epoch passes if the response with the current one was lost.
-Result<> check_epoch(const StreamsGroup::Assignment& member, std::int32_t epoch,
-                     const std::optional<Tasks>& owned) {
-  if (epoch == member.member_epoch) return {};
-  const Tasks assigned = assigned_tasks(member);
-  const auto is_assigned = [&](const auto& task) { return has_task(assigned, task); };
-  const bool is_previous = epoch < member.member_epoch && epoch == member.previous_member_epoch;
-  if (is_previous && owned && std::ranges::all_of(*owned, is_assigned)) return {};
-  return fenced_member(member.member_epoch, epoch);
-}
-
-/// Returns whether the member takes the place of a static member that has left.
-Result<bool> admit_streams_member(TaskDraft& draft, const StreamsRequest& request,
-                                  const std::optional<Tasks>& owned, std::int32_t max_size) {
-  const StreamsGroup group = draft.group();
-  const std::string& id = request.member_id;
-  if (request.member_epoch != joining_epoch) {
-    TRY(group.validate(id, request.instance_id));
-    TRY(check_epoch(group.assignment(id), request.member_epoch, owned));
-    return false;
-  }
-  const std::string* holder =
-      request.instance_id ? group.static_member(*request.instance_id) : nullptr;
-  if (holder == nullptr) {
-    const bool is_full = std::cmp_greater_equal(group.members().size(), max_size);
-    if (is_full && !group.members().contains(id)) return full_group("streams", max_size);
-  }
-  if (holder == nullptr || *holder == id) return false;
-  StreamsGroup::Assignment assignment = group.assignment(*holder);
-  if (assignment.member_epoch != static_leaving_epoch) return unreleased_instance();
-  assignment.member_epoch = assignment.previous_member_epoch = joining_epoch;
-  draft.remove_member(*holder);
-  draft.write(*group.members().find(*holder), id);
-  draft.write(group.target(*holder), id);
-  draft.write(std::move(assignment), id);
-  return true;
 }
 
 /// Null fields of a heartbeat mean "unchanged".
@@ -174,21 +128,6 @@ Result<> check_owned(const Tasks& owned, const ConfiguredTopology& configured) {
   return {};
 }
 
-/// Checks only what the step changes, because the member's stored state may come from Kafka.
-void assert_valid_step(const StreamsGroup& group, const std::string& member_id,
-                       const StreamsGroup::Assignment& next) {
-  const StreamsGroup::Assignment& current = group.assignment(member_id);
-  ASSERT(next.member_epoch == current.member_epoch ||
-             (next.member_epoch == group.target_epoch().assignment_epoch &&
-              revoking_tasks(next).empty()),
-         "a member moves only to the target epoch, and only after it has released its tasks");
-  const Tasks before = tasks_in(current);
-  for (const auto& task : tasks_in(next)) {
-    ASSERT(has_task(before, task) || !group.is_blocked(task.first, task.second.role, member_id),
-           "a member receives no task that is active elsewhere or that its process holds");
-  }
-}
-
 /// The group's record as it should be, without a new epoch.
 StreamsGroup::Metadata current_metadata(const StreamsGroup& group,
                                         const ConfiguredTopology& configured,
@@ -207,8 +146,8 @@ StreamsGroup::Metadata current_metadata(const StreamsGroup& group,
 }
 
 std::vector<StreamsResponse::TopicPartition> partitions_of_tasks(
-    const std::vector<StreamsGroup::Assignment::TaskIds>& rows,
-    const ConfiguredTopology& topology) {
+    const Tasks& tasks, Role role, const ConfiguredTopology& topology) {
+  const auto rows = to_task_rows<StreamsResponse::TaskIds>(tasks, role);
   std::vector<StreamsResponse::TopicPartition> partitions;
   for (const auto& row : rows) {
     const auto part = topology.subtopologies.find(row.subtopology_id);
@@ -227,11 +166,12 @@ std::vector<StreamsResponse::EndpointToPartitions> endpoints_of(
   std::vector<StreamsResponse::EndpointToPartitions> endpoints;
   for (const auto& [id, profile] : group.members()) {
     if (!profile.user_endpoint) continue;
-    const StreamsGroup::Assignment& tasks = group.assignment(id);
-    endpoints.push_back({.user_endpoint = {.host = profile.user_endpoint->host,
-                                           .port = profile.user_endpoint->port},
-                         .active_partitions = partitions_of_tasks(tasks.active_tasks, topology),
-                         .standby_partitions = partitions_of_tasks(tasks.standby_tasks, topology)});
+    const Tasks& tasks = group.assignment(id).assigned;
+    endpoints.push_back(
+        {.user_endpoint = {.host = profile.user_endpoint->host,
+                           .port = profile.user_endpoint->port},
+         .active_partitions = partitions_of_tasks(tasks, Role::active, topology),
+         .standby_partitions = partitions_of_tasks(tasks, Role::standby, topology)});
   }
   return endpoints;
 }
@@ -265,7 +205,7 @@ Decision StreamsProtocol::heartbeat(RequestId id, const Caller& caller, const Re
                  cluster_->streams_settings(request.group_id),
                  group,
                  StreamsDraft(request.group_id, group, now),
-                 owned_tasks(request)};
+                 {.owned = owned_tasks(request)}};
   auto reply = request.member_epoch < joining_epoch ? leave(beat) : decide(beat);
   return reply ? beat.draft.finish(id, *std::move(reply)) : rejection(id, reply.error());
 }
@@ -274,17 +214,21 @@ Result<StreamsHeartbeat> StreamsProtocol::decide(Heartbeat& beat) {
   StreamsDraft& draft = beat.draft;
   const Request& request = beat.request;
   const config::MembershipSettings& membership = beat.settings.membership;
-  TRY(beat.replaces_member, admit_streams_member(draft, request, beat.owned, membership.max_size));
+  if (request.member_epoch == joining_epoch) {
+    TRY(check_size(draft.group(), request.member_id, request.instance_id, "streams",
+                   membership.max_size));
+  }
+  TRY(beat.replaces_member, admit_member(draft, request.member_id, request, beat.report.owned));
   const bool is_new = !draft.group().members().contains(request.member_id);
   const char* reason = update_streams_member(draft, beat.caller, request);
   TRY(configure(beat));
-  if (beat.owned && !beat.configured->problem) {
-    TRY(check_owned(*beat.owned, *beat.configured));
+  if (beat.report.owned && !beat.configured->problem) {
+    TRY(check_owned(*beat.report.owned, *beat.configured));
   }
   note_report(beat);
   auto metadata = current_metadata(draft.group(), *beat.configured, beat.settings);
   if (reason || metadata != draft.group().metadata()) {
-    draft.raise_epoch(std::move(metadata), request.member_id,
+    draft.raise_epoch(std::move(metadata), draft.trigger_of(request.member_id),
                       {is_new ? event_code::member_joined : event_code::metadata_changed,
                        reason ? reason : "the topology's topics or the group's settings changed"},
                       cluster_->history());
@@ -293,7 +237,8 @@ Result<StreamsHeartbeat> StreamsProtocol::decide(Heartbeat& beat) {
   if (!is_delayed && draft.is_assignment_due(membership.assignment_interval)) {
     assign(draft, beat.settings);
   }
-  TRY(advance_member(beat));
+  TRY(advance_assignment(draft, deadlines_, request.member_id, beat.report,
+                         membership.session_timeout));
   return respond(beat);
 }
 
@@ -347,19 +292,6 @@ void StreamsProtocol::note_report(Heartbeat& beat) {
     keep(*request.task_end_offsets, soft.offsets[request.member_id].ends);
 }
 
-Result<> StreamsProtocol::advance_member(Heartbeat& beat) {
-  StreamsDraft& draft = beat.draft;
-  const std::string& member_id = beat.request.member_id;
-  TRY(auto next, reconcile_tasks(draft.group(), member_id, beat.owned));
-  deadlines_.arm({draft.id(), DeadlineKind::session, member_id},
-                 draft.now().instant + beat.settings.membership.session_timeout);
-  if (!next) return {};
-  assert_valid_step(draft.group(), member_id, *next);
-  draft.write(*std::move(next), member_id);
-  arm_revocation(draft.id(), draft.group(), member_id, draft.now());
-  return {};
-}
-
 StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
   const Request& request = beat.request;
   const StreamsGroup& group = beat.draft.group();
@@ -370,7 +302,7 @@ StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
   const auto in_ms = [](Milliseconds time) { return static_cast<std::int32_t>(time.count()); };
   StreamsHeartbeat reply{
       .response = {.member_id = request.member_id,
-                   .member_epoch = next.member_epoch,
+                   .member_epoch = next.epoch,
                    .heartbeat_interval_ms = in_ms(heartbeat_interval(beat)),
                    .task_offset_interval_ms = in_ms(beat.settings.task_offset_interval),
                    .acceptable_recovery_lag = beat.settings.acceptable_recovery_lag},
@@ -378,12 +310,13 @@ StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
       .interval_after_failure_ms = in_ms(beat.settings.membership.heartbeat_interval)};
   StreamsResponse& response = reply.response;
 
-  const bool changed = &old != &next && tasks_in(old) != tasks_in(next);
+  const bool changed = !are_alike(old.assigned, next.assigned);
   // A client reports its tasks again after a lost response, which may have had new ones.
-  const bool is_behind = request.member_epoch != old.member_epoch ||
-                         (beat.owned && !changed && !reports_all(*beat.owned, tasks_in(next)));
+  const bool is_behind =
+      request.member_epoch != old.epoch ||
+      (beat.report.owned && !changed && !are_alike(*beat.report.owned, next.assigned));
   if (request.member_epoch == joining_epoch || changed || (is_behind && !MUTANT("G6"))) {
-    set_tasks<StreamsResponse::TaskIds>(response, tasks_in(next));
+    set_tasks<StreamsResponse::TaskIds>(response, next.assigned);
   }
   const StreamsGroup::Profile* const old_profile = beat.before.members().find(request.member_id);
   const bool has_moved = old_profile ? old_profile->user_endpoint != profile.user_endpoint
@@ -423,30 +356,26 @@ StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
 
 /// The client logs each response that has a status, so a member that must wait is told to return
 /// when the wait is over.
-Milliseconds StreamsProtocol::heartbeat_interval(const Heartbeat& beat) const {
+Milliseconds StreamsProtocol::heartbeat_interval(const Heartbeat& beat) {
   const config::MembershipSettings& membership = beat.settings.membership;
   const Milliseconds configured = membership.heartbeat_interval;
   const StreamsGroup& group = beat.draft.group();
-  const Now now = beat.draft.now();
+  SoftState& soft = soft_[beat.draft.id()];
   if (!fast_rebalance_) return configured;
-  if (!beat.configured->missing_topics.empty()) return std::min(configured, interval_in_rebalance);
+  if (!beat.configured->missing_topics.empty()) return fast_interval(membership, Pace::rebalancing);
   if (beat.configured->problem) return configured;
   if (group.needs_targets()) {
-    const Instant delayed_until = soft_.find(beat.draft.id())->second.delayed_until;
-    const Milliseconds wait =
-        std::max({std::chrono::ceil<Milliseconds>(delayed_until - now.instant),
-                  until_next_assignment(group.target_epoch().assignment_timestamp,
-                                        membership.assignment_interval, now),
-                  interval_in_rebalance});
+    const Duration delay = soft.delayed_until - beat.draft.now().instant;
+    const Milliseconds wait = std::max({std::chrono::ceil<Milliseconds>(delay),
+                                        beat.draft.until_assignment(membership.assignment_interval),
+                                        interval_in_rebalance});
     return std::min(configured, wait);
   }
-  if (TaskState(group.assignment(beat.request.member_id).state) != TaskState::stable) {
-    return std::min(configured, interval_in_rebalance);
+  soft.is_large = is_large_group(group.members().size(), soft.is_large);
+  if (group.assignment(beat.request.member_id).state != MemberState::stable) {
+    return fast_interval(membership, Pace::rebalancing);
   }
-  const bool is_small = group.members().size() <= largest_small_streams_group;
-  return is_small && !membership.heartbeat_interval_is_set
-             ? std::min(configured, interval_of_small_group)
-             : configured;
+  return fast_interval(membership, soft.is_large ? Pace::large_group : Pace::small_group);
 }
 
 Result<StreamsHeartbeat> StreamsProtocol::leave(Heartbeat& beat) {
@@ -458,15 +387,7 @@ Result<StreamsHeartbeat> StreamsProtocol::leave(Heartbeat& beat) {
   if (request.member_epoch == leaving_epoch) {
     remove_member(draft, request.member_id, {event_code::member_left, "it left"});
   } else {
-    // The tasks are reserved for the member's successor until the session timeout expires.
-    const StreamsGroup::Assignment& current = draft.group().assignment(request.member_id);
-    Tasks tasks = assigned_tasks(current);
-    for (auto& [task, use] : tasks) use.since = 0;
-    StreamsGroup::Assignment reserved{.member_epoch = static_leaving_epoch,
-                                      .previous_member_epoch = current.previous_member_epoch,
-                                      .state = current.state};
-    set_tasks<StreamsGroup::Assignment::TaskIds>(reserved, tasks);
-    draft.write(std::move(reserved), request.member_id);
+    reserve_for_successor(draft, request.member_id);
   }
   return StreamsHeartbeat{
       .response = {.member_id = request.member_id, .member_epoch = request.member_epoch}};

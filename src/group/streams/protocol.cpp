@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The assignments, deadlines and descriptions of streams groups.
-#include <cairn/base/mutant.hpp>
 #include <cairn/group/streams/assignor.hpp>
 #include <cairn/group/streams/protocol.hpp>
 
-#include "recorded_draft.hpp"
+#include "membership.hpp"
 
 namespace cairn::group {
 namespace {
@@ -50,7 +49,7 @@ StreamsDescription::Topology described_topology(const Topology& topology,
 StreamsDescription::Member described_member(const StreamsGroup& group, const std::string& id,
                                             const StreamsGroup::Profile& profile) {
   StreamsDescription::Member member{.member_id = id,
-                                    .member_epoch = group.assignment(id).member_epoch,
+                                    .member_epoch = group.assignment(id).epoch,
                                     .instance_id = profile.instance_id,
                                     .rack_id = profile.rack_id,
                                     .client_id = profile.client_id,
@@ -63,8 +62,8 @@ StreamsDescription::Member described_member(const StreamsGroup& group, const std
   for (const auto& tag : profile.client_tags) {
     member.client_tags.push_back({.key = tag.key, .value = tag.value});
   }
-  set_tasks<StreamsDescription::TaskIds>(member.assignment, tasks_in(group.assignment(id)));
-  set_tasks<StreamsDescription::TaskIds>(member.target_assignment, tasks_in(group.target(id)));
+  set_tasks<StreamsDescription::TaskIds>(member.assignment, group.assignment(id).assigned);
+  set_tasks<StreamsDescription::TaskIds>(member.target_assignment, group.target(id));
   return member;
 }
 
@@ -75,11 +74,6 @@ std::vector<StreamsDescription::TaskOffset> described_offsets(const auto& report
         {.subtopology_id = one.subtopology_id, .partition = one.partition, .offset = one.offset});
   }
   return offsets;
-}
-
-bool must_release_tasks(const StreamsGroup& group, std::string_view member_id) {
-  return TaskState(group.assignment(member_id).state) == TaskState::unrevoked &&
-         !revoking_tasks(group.assignment(member_id)).empty();
 }
 
 }  // namespace
@@ -112,14 +106,13 @@ Decision StreamsProtocol::describe(RequestId id, const std::string& group_id,
 void StreamsProtocol::assign(StreamsDraft& draft, const config::StreamsGroupSettings& settings) {
   const StreamsGroup& group = draft.group();
   SoftState& soft = soft_[draft.id()];
-  std::vector<StreamsGroup::Target> targets(group.members().size());
   if (soft.configured->problem) {
-    return draft.set_targets(std::move(targets),
+    return draft.set_targets(std::vector<Tasks>(group.members().size()),
                              fast_rebalance_ ? 0 : to_timestamp(draft.now().wall));
   }
   std::vector<TaskAssignee> members;
   for (const auto& [id, profile] : group.members()) {
-    TaskAssignee member{.process = profile.process_id, .target = tasks_in(group.target(id))};
+    TaskAssignee member{.process = profile.process_id, .target = group.target(id)};
     for (const std::string& key : settings.rack_aware_tags) {
       const auto tag = std::ranges::find(profile.client_tags, key, [](auto& t) { return t.key; });
       member.tags.push_back(tag != profile.client_tags.end() ? tag->value : "");
@@ -131,37 +124,27 @@ void StreamsProtocol::assign(StreamsDraft& draft, const config::StreamsGroupSett
     }
     members.push_back(std::move(member));
   }
-  auto next = targets.begin();
-  for (const Tasks& tasks : assign_tasks(*soft.configured, members, settings.standby_replicas)) {
-    set_tasks<StreamsGroup::Target::TaskIds>(*next++, tasks);
-  }
-  draft.set_targets(std::move(targets), to_timestamp(draft.now().wall));
+  draft.set_targets(assign_tasks(*soft.configured, members, settings.standby_replicas),
+                    to_timestamp(draft.now().wall));
 }
 
 void StreamsProtocol::remove_member(StreamsDraft& draft, const std::string& member_id,
                                     RebalanceReason reason) {
   SoftState& soft = soft_[draft.id()];
   if (draft.group().members().find(member_id)->user_endpoint) ++soft.endpoint_epoch;
+  RebalanceTrigger trigger = draft.trigger_of(member_id);
   draft.remove_member(member_id);
-  draft.raise_epoch(draft.group().metadata(), member_id, std::move(reason), cluster_->history());
+  draft.raise_epoch(draft.group().metadata(), std::move(trigger), std::move(reason),
+                    cluster_->history());
   if (draft.group().is_empty()) soft.shutdown_requester.reset();
 }
 
 // ---- deadlines ----
 
-void StreamsProtocol::arm_revocation(const std::string& id, const StreamsGroup& group,
-                                     const std::string& member_id, Now now) {
-  if (!must_release_tasks(group, member_id)) return;
-  const Milliseconds timeout(group.members().find(member_id)->rebalance_timeout_ms);
-  deadlines_.arm({id, DeadlineKind::revocation, member_id}, now.instant + timeout);
-}
-
 void StreamsProtocol::start_timers(const std::string& id, const StreamsGroup& group, Now now) {
   const Milliseconds session_timeout = cluster_->streams_settings(id).membership.session_timeout;
+  start_member_timers(deadlines_, StreamsDraft(id, group, now), session_timeout);
   for (const auto& [member_id, profile] : group.members()) {
-    if (MUTANT("G7")) break;
-    deadlines_.arm({id, DeadlineKind::session, member_id}, now.instant + session_timeout);
-    arm_revocation(id, group, member_id, now);
     // The epoch is not stored, and must differ from the one that members have from before.
     constexpr std::int64_t epochs = 1 << 30;
     if (profile.user_endpoint) {
@@ -171,24 +154,17 @@ void StreamsProtocol::start_timers(const std::string& id, const StreamsGroup& gr
 }
 
 void StreamsProtocol::forget_member(const std::string& id, const std::string& member_id) {
-  deadlines_.cancel({id, DeadlineKind::session, member_id});
-  deadlines_.cancel({id, DeadlineKind::revocation, member_id});
+  cancel_member(deadlines_, id, member_id);
   if (const auto soft = soft_.find(id); soft != soft_.end()) soft->second.offsets.erase(member_id);
 }
 
 std::vector<machine::Record> StreamsProtocol::expire(const DeadlineKey& due, const Group* found,
                                                      Now now) {
   const StreamsGroup* const group = std::get_if<StreamsGroup>(found);
-  if (!group || !group->members().contains(due.member)) return {};
-  const bool is_revocation = due.kind == DeadlineKind::revocation;
-  if (is_revocation && !must_release_tasks(*group, due.member)) return {};
-  deadlines_.arm(due, now.instant + retry_after_rejected_write);
+  auto reason = group ? take_expiry(deadlines_, due, *group, now) : std::nullopt;
+  if (!reason) return {};
   StreamsDraft draft(due.group, *group, now);
-  RebalanceReason reason{event_code::session_expired, "its session timeout expired"};
-  if (is_revocation)
-    reason = {event_code::rebalance_timeout,
-              "it did not release its tasks within its rebalance timeout"};
-  remove_member(draft, due.member, std::move(reason));
+  remove_member(draft, due.member, *std::move(reason));
   return draft.take_records();
 }
 

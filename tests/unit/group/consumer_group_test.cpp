@@ -270,7 +270,7 @@ TEST(ConsumerGroup, writes_large_targets_in_several_batches) {
   world.advance(10s);
   EXPECT_EQ(world.described().group_state, "Reconciling");
   for (const auto& batch : world.log) EXPECT_LT(batch.records.size(), 40u);
-  for (const Client& client : clients) EXPECT_EQ(world.group().target(client.id)->size(), 1u);
+  for (const Client& client : clients) EXPECT_EQ(world.group().target(client.id).size(), 1u);
 }
 
 // ---- static members ----

@@ -162,7 +162,8 @@ TEST(ConsumerRecords, delete_the_topic_metadata_of_kafka_4_0_once) {
   Client a{"a"}, b{"b"}, c{"c"};
   world.beat(a);
   GroupMachine::Decision legacy;
-  legacy.records.push_back(consumer_record("g", LegacyTopicsEntry{"", LegacyTopics()}));
+  legacy.records.push_back(
+      ConsumerGroup::encode("g", Stored<ConsumerGroup::Details>{"", ConsumerGroup::Details()}));
   world.execute(std::move(legacy));
   world.beat(b);
   EXPECT_EQ(world.last_batch(), (Types{5, 3, -4, 8}));

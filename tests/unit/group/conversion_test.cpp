@@ -160,7 +160,7 @@ TEST(Conversion, removes_a_classic_member_that_does_not_sync) {
 }
 
 TEST(Conversion, clears_the_expression_of_a_static_member_that_returns_as_a_classic_one) {
-  ConsumerWorld world;
+  ConsumerWorld world(4, {.may_upgrade = true, .may_downgrade = false});
   world.topics.set("u", 1);
   Client a{.id = "a", .topics = {}, .regex = "u.*", .instance_id = "i"};
   world.settle({&a});
@@ -170,7 +170,17 @@ TEST(Conversion, clears_the_expression_of_a_static_member_that_returns_as_a_clas
   const auto synced = world.answer<SyncGroupResponse>(
       world.sync("g", reply->generation_id, reply->member_id, {}, "i"));
   EXPECT_EQ(decode_assignment(synced->assignment)->partitions.size(), 4u);
+}
+
+TEST(Conversion, is_classic_once_a_classic_member_has_replaced_the_last_static_one) {
+  ConsumerWorld world;
+  Client a{.id = "a", .instance_id = "i"};
+  world.settle({&a});
+  const auto reply = world.joined(world.join("g", {.instance_id = "i"}));
   EXPECT_EQ(world.machine.list({}, {}).at(0).group_type, "classic");
+  const auto synced = world.answer<SyncGroupResponse>(
+      world.sync("g", reply->generation_id, reply->member_id, {}, "i"));
+  EXPECT_EQ(decode_assignment(synced->assignment)->partitions.size(), 4u);
 }
 
 TEST(Conversion, replaces_an_empty_group_of_the_other_type_and_keeps_its_offsets) {

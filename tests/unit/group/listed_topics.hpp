@@ -34,21 +34,21 @@ class ListedTopics : public ClusterView {
     return {};
   }
   std::int64_t topics_offset() const override { return offset_; }
-  Result<std::vector<std::string>> match(const std::string& regex,
-                                         const Caller& caller) const override {
+  Result<std::optional<RegexMatch>> match(const std::string& regex,
+                                          const Caller& caller) const override {
     if (!regex.ends_with(".*")) return fail(ErrorCode::invalid_regular_expression, "invalid");
     std::vector<std::string> names;
     for (const auto& [name, unused] : topics_) {
       const bool is_denied = denied.contains({caller.principal.value_or(""), name});
       if (name.starts_with(regex.substr(0, regex.size() - 2)) && !is_denied) names.push_back(name);
     }
-    return names;
+    return RegexMatch{std::move(names), offset_};
   }
-  GroupTimes times_of(std::string_view) const override { return times; }
+  config::MembershipSettings consumer_settings(std::string_view) const override { return times; }
   config::ShareGroupSettings share_settings(std::string_view) const override { return share; }
   config::StreamsGroupSettings streams_settings(std::string_view) const override { return streams; }
 
-  GroupTimes times;
+  config::MembershipSettings times;
   config::ShareGroupSettings share;
   config::StreamsGroupSettings streams;
   std::set<std::pair<std::string, std::string>> denied;  // principal and topic

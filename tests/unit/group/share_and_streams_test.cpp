@@ -64,8 +64,8 @@ class NewerGroups : public ::testing::Test {
     thread.epoch = reply->response.member_epoch;
     if (!reply->response.active_tasks) return;
     thread.tasks.clear();
-    add_task_rows(thread.tasks, *reply->response.active_tasks, TaskRole::active);
-    add_task_rows(thread.tasks, *reply->response.standby_tasks, TaskRole::standby);
+    add_task_rows(thread.tasks, *reply->response.active_tasks, Role::active);
+    add_task_rows(thread.tasks, *reply->response.standby_tasks, Role::standby);
   }
 
   std::shared_ptr<ListedTopics> topics = std::make_shared<ListedTopics>();
@@ -197,7 +197,7 @@ TEST_F(NewerGroups,
     for (const auto& [member, thread] : threads) {
       for (const auto& [task, use] : thread.tasks) {
         ASSERT_TRUE(places.emplace(member.substr(0, 1), task).second);
-        ASSERT_TRUE(use.role != TaskRole::active || places.emplace("active", task).second);
+        ASSERT_TRUE(use.role != Role::active || places.emplace("active", task).second);
       }
     }
   };

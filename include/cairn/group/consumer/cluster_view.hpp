@@ -22,12 +22,9 @@ struct TopicSize {
   std::int32_t partitions = 0;
 };
 
-/// The settings that a group's own configuration can override.
-struct GroupTimes {
-  Milliseconds session_timeout{45'000};
-  Milliseconds heartbeat_interval{5'000};
-  bool heartbeat_interval_is_set = false;  // by the operator, for the broker or the group
-  Milliseconds assignment_interval{1'000};
+struct RegexMatch {
+  std::vector<std::string> topics;  // sorted
+  std::int64_t topics_offset = 0;   // of the view, when the topics were matched
 };
 
 class ClusterView {
@@ -39,11 +36,12 @@ class ClusterView {
   virtual std::string_view name_of(const TopicId& id) const = 0;
   /// A metadata offset that changes whenever a topic is created or deleted, or gains partitions.
   virtual std::int64_t topics_offset() const = 0;
-  /// The sorted names that match the whole RE2 expression and that the caller may describe.
+  /// The topics that match the whole RE2 expression and that the caller may describe. Matching runs
+  /// in the background: the result can be outdated, and is nothing until the first one is there.
   /// INVALID_REGULAR_EXPRESSION.
-  virtual Result<std::vector<std::string>> match(const std::string& regex,
-                                                 const Caller& caller) const = 0;
-  virtual GroupTimes times_of(std::string_view group) const = 0;
+  virtual Result<std::optional<RegexMatch>> match(const std::string& regex,
+                                                  const Caller& caller) const = 0;
+  virtual config::MembershipSettings consumer_settings(std::string_view group) const = 0;
   virtual config::ShareGroupSettings share_settings(std::string_view group) const = 0;
   virtual config::StreamsGroupSettings streams_settings(std::string_view group) const = 0;
   /// Where rebalances and expired offsets are recorded; null if they are not.

@@ -2,24 +2,20 @@
 // The consumer protocol (KIP-848), and the classic protocol for members inside a consumer group.
 // Each function decides on a Draft of one group. This class holds only soft state: deadlines, and
 // when a group's topics were last checked. Owned by GroupMachine.
-//
-// Invariant: a deadline is checked against the group when it expires, so a decision that the log
-// rejected needs no rollback.
 #pragma once
 
 #include <map>
 #include <memory>
 
 #include <cairn/base/random.hpp>
-#include <cairn/group/classic/group.hpp>
 #include <cairn/group/consumer/cluster_view.hpp>
-#include <cairn/group/consumer/group.hpp>
 #include <cairn/group/deadlines.hpp>
-#include <cairn/protocol/messages/offset_fetch.hpp>
+#include <cairn/group/group.hpp>
 
 namespace cairn::group {
 
 class Draft;
+template <class Unit>
 struct MemberReport;
 
 class ConsumerProtocol {
@@ -32,8 +28,6 @@ class ConsumerProtocol {
 
   Draft open(const std::string& id, ConsumerGroup group, Now now) const;
   DescribedGroup describe(const std::string& id, const ConsumerGroup& group) const;
-  Result<> may_fetch(const ConsumerGroup& group,
-                     const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request) const;
 
   // heartbeat.cpp
   /// INVALID_REQUEST, UNSUPPORTED_ASSIGNOR.
@@ -57,13 +51,16 @@ class ConsumerProtocol {
 
   /// Starts all timeouts of a group that was loaded or upgraded.
   void start_timers(const Draft& draft);
-  void forget_member(const std::string& id, const std::string& member_id);
+  void start_timers(const std::string& id, const ConsumerGroup& group, Now now);
+  void forget_member(const std::string& id, const std::string& member_id) {
+    cancel_member(deadlines_, id, member_id);
+  }
   void forget_group(const std::string& id) { checks_.erase(id); }
   /// The log rejected a decision, so what it checked must be checked again.
   void refused() { checks_.clear(); }
   std::optional<Instant> next_deadline() const { return deadlines_.earliest(); }
   std::optional<DeadlineKey> take_due(Now now) { return deadlines_.take_due(now.instant); }
-  void expire(Draft& draft, const DeadlineKey& due);
+  std::vector<machine::Record> expire(const DeadlineKey& due, const Group* found, Now now);
 
  private:
   struct Checks {
@@ -73,20 +70,19 @@ class ConsumerProtocol {
   };
 
   // protocol.cpp: the steps that both protocols share.
-  Result<> check_size(const ConsumerGroup& group, std::string_view member_id,
-                      const std::optional<std::string>& instance_id) const;
   void refresh_regexes(Draft& draft, const Caller& caller);
-  void update_targets(Draft& draft, std::string_view requester);
-  Result<> advance_member(Draft& draft, const std::string& member_id, const MemberReport& report);
+  void update_targets(Draft& draft);
+  /// `owned` is nothing if the request leaves it unchanged.
+  MemberReport<PartitionId> report_of(const Draft& draft, const std::string& member_id,
+                                      const std::optional<PartitionSet>& owned) const;
+  Result<> advance_member(Draft& draft, const std::string& member_id,
+                          const MemberReport<PartitionId>& report);
   void after_removal(Draft& draft);
   void arm(const Draft& draft, DeadlineKind kind, const std::string& member_id, Duration after);
-  void arm_session(const Draft& draft, const std::string& member_id);
   void arm_assignment(const Draft& draft);
 
   // heartbeat.cpp
   Result<Response> leave(Draft& draft, const Request& request);
-  Result<> admit(Draft& draft, const std::string& member_id, const Request& request,
-                 const MemberReport& report) const;
   Milliseconds heartbeat_interval(const Draft& draft, std::string_view member_id);
 
   // classic_members.cpp
@@ -98,7 +94,8 @@ class ConsumerProtocol {
 
   // conversion.cpp
   /// Converts a group of only classic members, if the policy allows it. Returns whether it did.
-  bool downgrade(Draft& draft) const;
+  /// Without a `leader`, the classic group then rebalances.
+  bool downgrade(Draft& draft, std::optional<std::string> leader = std::nullopt) const;
 
   GroupConfig config_;
   std::shared_ptr<const ClusterView> cluster_;

@@ -5,6 +5,7 @@
 // committed offsets. Owned by GroupMachine.
 #pragma once
 
+#include <cairn/group/decision.hpp>
 #include <cairn/group/recorded_group.hpp>
 #include <cairn/protocol/records/group/share_group_current_member_assignment_value.hpp>
 #include <cairn/protocol/records/group/share_group_member_metadata_value.hpp>

@@ -36,7 +36,7 @@ class ShareProtocol {
   Decision describe(RequestId id, const std::string& group, const Group* found) const;
   void start_timers(const std::string& id, const ShareGroup& group, Now now);
   void forget_member(const std::string& id, const std::string& member_id) {
-    deadlines_.cancel({id, DeadlineKind::session, member_id});
+    cancel_member(deadlines_, id, member_id);
   }
   void forget_group(const std::string& id) { checks_.erase(id); }
   /// The log rejected a decision, so what it checked must be checked again.

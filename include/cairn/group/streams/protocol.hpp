@@ -2,9 +2,6 @@
 // The requests of streams groups (KIP-1071). This class holds only soft state: deadlines, the
 // configured topology, and what members report without it being stored. Owned by GroupMachine;
 // `found` is its group with the requested ID, or null.
-//
-// Invariant: a deadline is checked against the group when it expires, so a decision that the log
-// rejected needs no rollback.
 #pragma once
 
 #include <map>
@@ -53,6 +50,7 @@ class StreamsProtocol {
     std::int64_t topics_offset = 0;  // of the view, when `configured` was computed
     Instant delayed_until{};         // by the initial rebalance delay
     std::int32_t endpoint_epoch = 0;
+    bool is_large = false;
     std::optional<std::string> shutdown_requester;
     std::map<std::string, ReportedOffsets, std::less<>> offsets;  // by member ID
   };
@@ -62,15 +60,12 @@ class StreamsProtocol {
   Result<StreamsHeartbeat> leave(Heartbeat& beat);
   Result<> configure(Heartbeat& beat) const;
   void note_report(Heartbeat& beat);
-  Result<> advance_member(Heartbeat& beat);
   StreamsHeartbeat respond(Heartbeat& beat);
-  Milliseconds heartbeat_interval(const Heartbeat& beat) const;
+  Milliseconds heartbeat_interval(const Heartbeat& beat);
 
   // protocol.cpp
   void remove_member(StreamsDraft& draft, const std::string& member_id, RebalanceReason reason);
   void assign(StreamsDraft& draft, const config::StreamsGroupSettings& settings);
-  void arm_revocation(const std::string& id, const StreamsGroup& group,
-                      const std::string& member_id, Now now);
 
   std::shared_ptr<const ClusterView> cluster_;
   bool fast_rebalance_;

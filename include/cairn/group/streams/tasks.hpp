@@ -5,9 +5,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
+
+#include <cairn/group/member_assignment.hpp>
 
 namespace cairn::group {
 
@@ -18,25 +19,14 @@ struct TaskId {
   auto operator<=>(const TaskId&) const = default;
 };
 
-enum class TaskRole : std::uint8_t { active, standby, warmup };
-
-struct TaskUse {
-  TaskRole role = TaskRole::active;
-  std::int32_t since = 0;  // the member epoch at which it was assigned; stored for active tasks
-
-  bool operator==(const TaskUse&) const = default;
-};
-
-/// A member has a task in at most one role.
-using Tasks = std::map<TaskId, TaskUse>;
+using Tasks = Holdings<TaskId>;
 
 /// `Row` has the fields `subtopology_id` and `partitions`. `since` stands in for missing epochs.
 template <class Row>
-void add_task_rows(Tasks& tasks, const std::vector<Row>& rows, TaskRole role,
-                   std::int32_t since = 0) {
+void add_task_rows(Tasks& tasks, const std::vector<Row>& rows, Role role, std::int32_t since = 0) {
   for (const Row& row : rows) {
     for (std::size_t i = 0; i < row.partitions.size(); ++i) {
-      TaskUse use{role, role == TaskRole::active ? since : 0};
+      Holding use{role, role == Role::active ? since : 0};
       if constexpr (requires { row.assignment_epochs; }) {
         const auto& epochs = row.assignment_epochs;
         if (epochs && epochs->size() == row.partitions.size()) use.since = (*epochs)[i];
@@ -47,7 +37,7 @@ void add_task_rows(Tasks& tasks, const std::vector<Row>& rows, TaskRole role,
 }
 
 template <class Row>
-std::vector<Row> to_task_rows(const Tasks& tasks, TaskRole role) {
+std::vector<Row> to_task_rows(const Tasks& tasks, Role role) {
   std::vector<Row> rows;
   for (const auto& [task, use] : tasks) {
     if (use.role != role) continue;
@@ -56,7 +46,7 @@ std::vector<Row> to_task_rows(const Tasks& tasks, TaskRole role) {
     }
     rows.back().partitions.push_back(task.partition);
     if constexpr (requires { rows.back().assignment_epochs; }) {
-      if (role == TaskRole::active) rows.back().assignment_epochs->push_back(use.since);
+      if (role == Role::active) rows.back().assignment_epochs->push_back(use.since);
     }
   }
   return rows;
@@ -65,17 +55,17 @@ std::vector<Row> to_task_rows(const Tasks& tasks, TaskRole role) {
 /// `lists` has the fields `active_tasks`, `standby_tasks` and `warmup_tasks`.
 Tasks tasks_in(const auto& lists, std::int32_t since = 0) {
   Tasks tasks;
-  add_task_rows(tasks, lists.active_tasks, TaskRole::active, since);
-  add_task_rows(tasks, lists.standby_tasks, TaskRole::standby);
-  add_task_rows(tasks, lists.warmup_tasks, TaskRole::warmup);
+  add_task_rows(tasks, lists.active_tasks, Role::active, since);
+  add_task_rows(tasks, lists.standby_tasks, Role::standby);
+  add_task_rows(tasks, lists.warmup_tasks, Role::warmup);
   return tasks;
 }
 
 template <class Row>
 void set_tasks(auto& lists, const Tasks& tasks) {
-  lists.active_tasks = to_task_rows<Row>(tasks, TaskRole::active);
-  lists.standby_tasks = to_task_rows<Row>(tasks, TaskRole::standby);
-  lists.warmup_tasks = to_task_rows<Row>(tasks, TaskRole::warmup);
+  lists.active_tasks = to_task_rows<Row>(tasks, Role::active);
+  lists.standby_tasks = to_task_rows<Row>(tasks, Role::standby);
+  lists.warmup_tasks = to_task_rows<Row>(tasks, Role::warmup);
 }
 
 }  // namespace cairn::group
