@@ -62,7 +62,8 @@ ErrorCode coordinator_error(ErrorCode of_log) {
   }
 }
 
-GroupCoordinator::GroupCoordinator(runtime::Shard& shard, const config::ServerConfig& config)
+GroupCoordinator::GroupCoordinator(runtime::Shard& shard, runtime::Disk& disk,
+                                   const config::ServerConfig& config)
     : shard_(shard),
       config_(config),
       machine_config_(machine_config(config)),
@@ -72,13 +73,17 @@ GroupCoordinator::GroupCoordinator(runtime::Shard& shard, const config::ServerCo
       rebalances_{&rebalance_counter(shard.metrics(), "consumer"),
                   &rebalance_counter(shard.metrics(), "share"),
                   &rebalance_counter(shard.metrics(), "streams")},
-      view_(std::make_shared<ImageView>(config, &shard.history())),
+      regexes_(shard.clock(), disk),
+      view_(std::make_shared<ImageView>(config, shard.history(), regexes_)),
       actors_(shard, offsets_topic, actor_options(config)),
       tasks_(shard.context()) {}
 
 GroupCoordinator::~GroupCoordinator() = default;
 
-void GroupCoordinator::start() { actors_.start(); }
+void GroupCoordinator::start() {
+  actors_.start();
+  tasks_.spawn(regexes_.run());
+}
 
 runtime::Task<> GroupCoordinator::stop() {
   stopping_ = true;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
-#include <fmt/format.h>
-#include <re2/re2.h>
-
 #include <cairn/coordinator/image_view.hpp>
 #include <cairn/metadata/authorizer.hpp>
 
@@ -15,14 +12,6 @@ bool changes_partitions(const metadata::TopicChange& change) {
          change.before->partition_count() != change.after->partition_count();
 }
 
-group::GroupTimes consumer_times(const config::ServerConfig& server, const config::Overrides& own) {
-  const config::MembershipSettings settings = config::consumer_group_settings(server, own);
-  return {.session_timeout = settings.session_timeout,
-          .heartbeat_interval = settings.heartbeat_interval,
-          .heartbeat_interval_is_set = settings.heartbeat_interval_is_set,
-          .assignment_interval = settings.assignment_interval};
-}
-
 }  // namespace
 
 void ImageView::advance(std::shared_ptr<const metadata::Image> image,
@@ -31,6 +20,7 @@ void ImageView::advance(std::shared_ptr<const metadata::Image> image,
   image_ = std::move(image);
   if (!changes || std::ranges::any_of(changes->topics, changes_partitions)) {
     topics_offset_ = image_->offset;
+    regexes_.set_topics(image_->topic_ids, topics_offset_.value());
   }
 }
 
@@ -40,7 +30,7 @@ void ImageView::configure(std::shared_ptr<const config::ServerConfig> effective)
 }
 
 void ImageView::forget_settings() {
-  times_.clear();
+  consumer_settings_.clear();
   share_settings_.clear();
   streams_settings_.clear();
 }
@@ -56,26 +46,19 @@ std::string_view ImageView::name_of(const TopicId& id) const {
   return found != nullptr ? found->name : std::string_view();
 }
 
-Result<std::vector<std::string>> ImageView::match(const std::string& regex,
-                                                  const group::Caller& caller) const {
-  const re2::RE2 compiled(regex, re2::RE2::Quiet);
-  if (!compiled.ok()) {
-    return fail(ErrorCode::invalid_regular_expression, "the regular expression is invalid",
-                fmt::format("The subscription `{:.200}` is not a valid RE2 expression: {:.200}.",
-                            regex, compiled.error()));
-  }
-  const auto may_describe = [&](const std::string& topic) {
-    return !caller.principal ||
-           metadata::judge(config_->authorizer, *image_,
-                           {.principal = *caller.principal, .host = caller.client_host},
-                           metadata::AclOperation::describe, metadata::AclResource::topic, topic)
-               .allowed;
-  };
-  std::vector<std::string> names;
-  for (const auto& [name, id] : image_->topic_ids) {
-    if (re2::RE2::FullMatch(name, compiled) && may_describe(name)) names.push_back(name);
-  }
-  return names;
+Result<std::optional<group::RegexMatch>> ImageView::match(const std::string& regex,
+                                                          const group::Caller& caller) const {
+  const Result<group::RegexMatch>* const found = regexes_.find(regex);
+  if (found == nullptr) return std::nullopt;
+  TRY(group::RegexMatch match, *found);
+  if (!caller.principal) return match;
+  std::erase_if(match.topics, [&](const std::string& topic) {
+    return !metadata::judge(config_->authorizer, *image_,
+                            {.principal = *caller.principal, .host = caller.client_host},
+                            metadata::AclOperation::describe, metadata::AclResource::topic, topic)
+                .allowed;
+  });
+  return match;
 }
 
 template <class Settings, class Parse>
@@ -87,8 +70,8 @@ const Settings& ImageView::settings_of(std::string_view group, Parsed<Settings>&
   return parsed.emplace(key, parse(*config_, *own)).first->second;
 }
 
-group::GroupTimes ImageView::times_of(std::string_view group) const {
-  return settings_of(group, times_, consumer_times);
+config::MembershipSettings ImageView::consumer_settings(std::string_view group) const {
+  return settings_of(group, consumer_settings_, config::consumer_group_settings);
 }
 
 config::ShareGroupSettings ImageView::share_settings(std::string_view group) const {

@@ -35,7 +35,7 @@ DataSide::DataSide(const DataSeams& seams, const config::ServerConfig& config,
       to_brokers(seams.shard, seams.network),
       throttles(std::make_shared<partition::ReplicationThrottles>()),
       partitions(seams.shard, directories, config),
-      groups(seams.shard, config),
+      groups(seams.shard, seams.disk, config),
       markers(seams.shard, partitions, groups),
       transactions(seams.shard, to_brokers, config, markers),
       tasks(seams.shard.context()) {}

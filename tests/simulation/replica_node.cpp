@@ -44,7 +44,7 @@ ReplicaNode::Life::Life(ReplicaNode& node, world::Process& process)
                    .config = config.log,
                    .journal = small_journal(8 << 10)}),
       partitions(process.shard(), directories, config),
-      groups(process.shard(), config),
+      groups(process.shard(), process.disk(), config),
       markers(process.shard(), partitions, groups),
       transactions(process.shard(), process.network(), config, markers),
       broker({.config = config,

@@ -31,7 +31,7 @@ class GroupCoordinator : public partition::PartitionListener {
   using Caller = group::Caller;
   using FetchGroup = protocol::OffsetFetchRequest::OffsetFetchRequestGroup;
 
-  GroupCoordinator(runtime::Shard& shard, const config::ServerConfig& config);
+  GroupCoordinator(runtime::Shard& shard, runtime::Disk& disk, const config::ServerConfig& config);
   GroupCoordinator(const GroupCoordinator&) = delete;
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
   ~GroupCoordinator() override;
@@ -112,6 +112,7 @@ class GroupCoordinator : public partition::PartitionListener {
   const group::GroupConfig machine_config_;
   Counter& completed_rebalances_;
   const group::RebalanceCounters rebalances_;
+  RegexMatches regexes_;
   std::shared_ptr<ImageView> view_;
   std::shared_ptr<const metadata::Image> image_;  // null before the first
   Actors actors_;

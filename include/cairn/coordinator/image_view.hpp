@@ -7,6 +7,7 @@
 #include <memory>
 
 #include <cairn/config/server_config.hpp>
+#include <cairn/coordinator/regex_matches.hpp>
 #include <cairn/group/consumer/cluster_view.hpp>
 #include <cairn/metadata/image.hpp>
 
@@ -14,8 +15,10 @@ namespace cairn::coordinator {
 
 class ImageView : public group::ClusterView {
  public:
-  explicit ImageView(const config::ServerConfig& config, History* history = nullptr)
-      : config_(std::make_shared<const config::ServerConfig>(config)), history_(history) {}
+  ImageView(const config::ServerConfig& config, History& history, RegexMatches& regexes)
+      : config_(std::make_shared<const config::ServerConfig>(config)),
+        history_(&history),
+        regexes_(regexes) {}
 
   /// `changes` leads from the previous image to this one; nothing if it was not computed.
   void advance(std::shared_ptr<const metadata::Image> image,
@@ -25,9 +28,9 @@ class ImageView : public group::ClusterView {
   std::optional<group::TopicSize> topic(std::string_view name) const override;
   std::string_view name_of(const TopicId& id) const override;
   std::int64_t topics_offset() const override { return topics_offset_.value(); }
-  Result<std::vector<std::string>> match(const std::string& regex,
-                                         const group::Caller& caller) const override;
-  group::GroupTimes times_of(std::string_view group) const override;
+  Result<std::optional<group::RegexMatch>> match(const std::string& regex,
+                                                 const group::Caller& caller) const override;
+  config::MembershipSettings consumer_settings(std::string_view group) const override;
   config::ShareGroupSettings share_settings(std::string_view group) const override;
   config::StreamsGroupSettings streams_settings(std::string_view group) const override;
   History* history() const override { return history_; }
@@ -43,7 +46,8 @@ class ImageView : public group::ClusterView {
 
   std::shared_ptr<const config::ServerConfig> config_;
   History* history_;
-  mutable Parsed<group::GroupTimes> times_;
+  RegexMatches& regexes_;
+  mutable Parsed<config::MembershipSettings> consumer_settings_;
   mutable Parsed<config::ShareGroupSettings> share_settings_;
   mutable Parsed<config::StreamsGroupSettings> streams_settings_;
   std::shared_ptr<const metadata::Image> image_ = std::make_shared<metadata::Image>();

@@ -18,7 +18,7 @@ class GroupStage : public ::testing::Test {
     const bool is_here = replicas.front() == 1;
     node.create_topic(topic, std::move(replicas));
     node.start();
-    groups.emplace(node.shard(), node.config());
+    groups.emplace(node.shard(), node.stage().process().disk(), node.config());
     groups->start();
     groups->apply(image());
     node.table().add_listener(*groups);
