@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cmath>
 
+#include <cairn/base/text_encoding.hpp>
 #include <cairn/http/metrics.hpp>
 
 namespace cairn::http {
@@ -56,12 +57,39 @@ void append_escaped(std::string& out, std::string_view text, bool in_quotes) {
   }
 }
 
+/// Prometheus rejects a page that is not UTF-8, or has a series twice. An invalid byte therefore
+/// becomes U+FFFD and its two hex digits, and so does text that already looks like that.
+std::string as_distinct_utf8(std::string_view text) {
+  constexpr std::string_view mark = "\xEF\xBF\xBD", digits = "0123456789ABCDEF";
+  const auto looks_replaced = [&](std::string_view rest) {
+    return rest.starts_with(mark) && rest.size() >= mark.size() + 2 &&
+           digits.contains(rest[mark.size()]) && digits.contains(rest[mark.size() + 1]);
+  };
+  std::string out;
+  for (std::size_t valid = 0; !text.empty(); text.remove_prefix(1)) {
+    if (valid == 0) valid = looks_replaced(text) ? 0 : find_not_utf8(text);
+    if (valid > 0 && !looks_replaced(text)) {
+      out += text.front();
+      --valid;
+      continue;
+    }
+    valid = 0;
+    const auto byte = static_cast<unsigned char>(text.front());
+    out.append(mark).append({digits[byte / 16U], digits[byte % 16U]});
+  }
+  return out;
+}
+
 void append_label(std::string& out, bool& first, std::string_view name, std::string_view value) {
   out += first ? '{' : ',';
   first = false;
   out += name;
   out += "=\"";
-  append_escaped(out, value, true);
+  if (std::ranges::all_of(value, [](unsigned char c) { return c < 0x80; })) {
+    append_escaped(out, value, true);
+  } else {
+    append_escaped(out, as_distinct_utf8(value), true);
+  }
   out += '"';
 }
 

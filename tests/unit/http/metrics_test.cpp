@@ -24,6 +24,18 @@ std::string text_of(const std::vector<const Metrics*>& shards) {
   return text.take();
 }
 
+TEST(MetricsText, label_values_are_utf8_and_stay_distinct) {
+  const auto line_of = [](std::string_view group) {
+    MetricsText text;
+    text.sample({{"group", group}}, 1);
+    return text.take();
+  };
+  EXPECT_EQ(line_of("caf\u00e9 \uFFFD"), "{group=\"caf\u00e9 \uFFFD\"} 1\n");
+  EXPECT_EQ(line_of("caf\xe9"), "{group=\"caf\uFFFDE9\"} 1\n");
+  EXPECT_EQ(line_of("\xe8\"\u00e9"), "{group=\"\uFFFDE8\\\"\u00e9\"} 1\n");
+  EXPECT_EQ(line_of("caf\uFFFDE9"), "{group=\"caf\uFFFDEF\uFFFDBF\uFFFDBDE9\"} 1\n");
+}
+
 /// Times of something, and who asks for them.
 struct Scraped {
   void record(int count, double seconds) {
