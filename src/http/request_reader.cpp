@@ -37,6 +37,13 @@ std::string_view target_of(const Parser& parser) {
   return {parser.get().target().data(), parser.get().target().size()};
 }
 
+/// Such a client sends its body only after an interim response (RFC 9110, 10.1.1).
+bool expects_continue(const Parser& parser) {
+  constexpr unsigned http_1_1 = 11;
+  return parser.get().version() >= http_1_1 &&
+         beast::iequals(parser.get()[beast::http::field::expect], "100-continue");
+}
+
 RequestReader::Parsed parsed_of(Parser& parser) {
   auto& message = parser.get();
   const std::string_view target = target_of(parser);
@@ -65,7 +72,7 @@ runtime::Task<RequestReader::Parsed> RequestReader::next(runtime::Stream& stream
   parser.header_limit(static_cast<std::uint32_t>(header_limit_));
   parser.body_limit(body_limit_);
   parser.eager(true);
-  bool begun = false;
+  bool begun = false, has_continued = false;
   for (;;) {
     beast::error_code error;
     while (!begun && pending_.starts_with("\r\n")) pending_.erase(0, 2);  // RFC 9112, 2.2
@@ -81,6 +88,10 @@ runtime::Task<RequestReader::Parsed> RequestReader::next(runtime::Stream& stream
       co_return refuse(beast::http::error::unexpected_body);
     if (parser.is_done()) co_return parsed_of(parser);
     if (pending_.size() > header_limit_) co_return refuse(beast::http::error::header_limit);
+    if (has_body && !std::exchange(has_continued, true) && expects_continue(parser)) {
+      const BytesView interim = as_bytes(std::string_view("HTTP/1.1 100 Continue\r\n\r\n"));
+      if (!co_await stream.write(std::span(&interim, 1))) co_return Parsed{};
+    }
     std::array<std::byte, 4096> buffer;
     auto read = co_await stream.read_some(buffer);
     if (!read || *read == 0) co_return Parsed{};

@@ -31,8 +31,10 @@ struct World {
                       {.gather = [this] { return gather(shard); },
                        .write_partitions = [](MetricsText& text) { return partitions(text); }});
     add_health_routes(all, [this] { return readiness(ready); });
+    all.mount("/app", [](Request request) { return echo(std::move(request.body)); });
     return all;
   }
+  static Task<Response> echo(std::string body) { co_return Response{.body = std::move(body)}; }
   static Task<Readiness> readiness(bool ready) {
     co_return Readiness{ready, "loading 3 of 4 logs"};
   }
@@ -123,8 +125,9 @@ TEST(HttpServer, lists_what_there_is_where_nothing_is) {
   run([](World& world) -> Task<> {
     const auto answer = co_await ask(world, "GET /nothing");
     EXPECT_THAT(answer, StartsWith("HTTP/1.1 404 Not Found\r\n"));
-    EXPECT_THAT(answer,
-                EndsWith("not found; available paths:\n/health/live\n/health/ready\n/metrics\n"));
+    EXPECT_THAT(
+        answer,
+        EndsWith("not found; available paths:\n/app/\n/health/live\n/health/ready\n/metrics\n"));
   });
 }
 
@@ -142,6 +145,20 @@ TEST(HttpServer, refuses_other_methods_and_bodies) {
     auto stream = co_await connect(world);
     co_await send(*stream, "POST /metrics HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello");
     EXPECT_THAT(co_await read_all(*stream), StartsWith("HTTP/1.1 413 "));
+  });
+}
+
+TEST(HttpServer, asks_for_a_body_that_the_client_holds_back) {
+  run([](World& world) -> Task<> {
+    auto stream = co_await connect(world);
+    co_await send(*stream,
+                  "POST /app HTTP/1.1\r\nExpect: 100-Continue\r\nContent-Length: 5\r\nConnection: "
+                  "close\r\n\r\n");
+    Bytes buffer(100);
+    const std::size_t size = (co_await stream->read_some(buffer)).value();
+    EXPECT_EQ(as_text(BytesView(buffer).first(size)), "HTTP/1.1 100 Continue\r\n\r\n");
+    co_await send(*stream, "hello");
+    EXPECT_THAT(co_await read_all(*stream), ::testing::EndsWith("\r\n\r\nhello"));
   });
 }
 
