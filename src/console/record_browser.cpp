@@ -103,13 +103,16 @@ class Round {
     }
     browsing_.ends[index] = log.end;
     std::deque<BrowsedRecord>& matches = matches_[index];
+    if (time_left_ <= Duration::zero()) return;
+    const Instant deadline = cluster_.now() + time_left_;
     const std::size_t wanted = browsing_.limit - browsing_.records.size();
     const survey::Scanned scanned =
         survey::scan(log, budget_, [&](const record::RecordView& record) {
           ++browsing_.scanned;
           if (browsing_.filter.matches(record)) matches.push_back(browsed(index, record));
-          return matches.size() < wanted;
+          return matches.size() < wanted && cluster_.now() < deadline;
         });
+    time_left_ = deadline - cluster_.now();
     browsing_.cursor[index] = scanned.next;
     if (!scanned.problem.empty()) browsing_.problems.insert(scanned.problem);
   }
@@ -134,6 +137,7 @@ class Round {
   Browsing& browsing_;
   std::size_t& budget_;
   std::map<PartitionIndex, std::deque<BrowsedRecord>> matches_;
+  Duration time_left_ = longest_call;  // for matching; the waits for brokers do not count
   bool is_denied_ = false;
 };
 

@@ -9,6 +9,9 @@ using runtime::Task;
 
 namespace {
 
+/// A search may occupy the console's shard. A scrape then goes without the lag.
+constexpr Duration longest_lag_wait = std::chrono::milliseconds(1500);
+
 Task<http::Response> respond_with(http::Response response) { co_return response; }
 
 }  // namespace
@@ -19,6 +22,7 @@ WebSide::WebSide(Exposed exposed, const std::optional<DataSeams>& seams, NodeSec
       seams_(seams),
       security_(security),
       settings_(std::move(settings)),
+      data_tasks_(exposed_.data.context()),
       control_tasks_(exposed_.control.context()) {
   if (!seams_ || !exposed_.config.broker_role) return;
   lag_ = std::make_unique<LagMetrics>(seams_->shard, seams_->network, exposed_.config.node_id);
@@ -119,6 +123,7 @@ Task<> WebSide::stop() {
   if (separate_ != nullptr) co_await separate_->stop();
   auto stop_console = [this] { return console_->stop(); };
   if (console_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_console);
+  co_await data_tasks_.join();
   auto stop_lag = [this] { return lag_->stop(); };
   if (lag_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_lag);
 }
@@ -154,9 +159,20 @@ Task<> WebSide::write_lag(http::MetricsText& text) {
   options.bootstrap = {{address->host, address->port}};
   options.client_id = fmt::format("broker-{}-lag", config.node_id);
   options.security = security_.towards(security::Towards::brokers, seams_->disk);
+  const bool is_new = lag_query_ == nullptr;
+  if (is_new) lag_query_ = std::make_shared<LagQuery>();
+  const std::shared_ptr<LagQuery> query = lag_query_;
+  if (is_new) data_tasks_.spawn(query_lag(std::move(options)));
+  runtime::Clock& clock = exposed_.data.clock();
+  if (co_await query->done.wait_until(clock, clock.now() + longest_lag_wait))
+    text.append(query->families);
+}
+
+Task<> WebSide::query_lag(client::ClientOptions options) {
   auto query = [this, &options] { return lag_->text(std::move(options)); };
-  const std::string families = co_await runtime::call_on(exposed_.data, seams_->shard, query);
-  text.append(families);
+  std::string families = co_await runtime::call_on(exposed_.data, seams_->shard, query);
+  lag_query_->families = std::move(families);
+  std::exchange(lag_query_, nullptr)->done.set();
 }
 
 }  // namespace cairn::server

@@ -24,6 +24,11 @@ class WebSide {
   runtime::Task<> stop();
 
  private:
+  struct LagQuery {
+    runtime::Latch done;
+    std::string families;
+  };
+
   bool has_separate_console() const { return console_ != nullptr && settings_.own_address; }
   /// `shard` is that of the server.
   void add_console(http::Routes& routes, runtime::Shard& shard);
@@ -35,6 +40,7 @@ class WebSide {
   runtime::Task<http::Response> forward_to_console(runtime::Shard& from, http::Request request);
   runtime::Task<http::Response> serve_console(http::Request request);
   runtime::Task<> write_lag(http::MetricsText& text);
+  runtime::Task<> query_lag(client::ClientOptions options);
   std::shared_ptr<const metadata::Image> running_image() const;
 
   Exposed exposed_;
@@ -44,6 +50,8 @@ class WebSide {
   std::unique_ptr<console::Console> console_;  // used on its shard, as is the next
   std::unique_ptr<LagMetrics> lag_;
   std::unique_ptr<http::Server> separate_;  // of the console
+  std::shared_ptr<LagQuery> lag_query_;     // null if none is under way
+  runtime::TaskGroup data_tasks_;
   // Used on the controller's shard.
   std::unique_ptr<Exposure> exposure_;
   std::unique_ptr<http::Server> shared_;
