@@ -232,7 +232,8 @@ class CrossCheck {
   }
 
   void logs() {
-    const auto cordoned = why_not_cordon(server_.log.dirs, values_.list("cordoned.log.dirs"));
+    const auto cordoned =
+        why_not_cordon(server_.log.dirs, server_.absolute_paths(values_.list("cordoned.log.dirs")));
     if (!cordoned.empty()) problem("cordoned.log.dirs", cordoned);
     for (const auto key : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
       const bool set = server_.settings.contains(key);  // the others say what follows from it

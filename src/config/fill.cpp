@@ -85,8 +85,8 @@ void fill_socket(const Values& values, ServerConfig& server) {
 
 void fill_log(const Values& values, ServerConfig& server) {
   auto& log = server.log;
-  log.dirs = values.list(values.find("log.dirs") ? "log.dirs" : "log.dir");
-  log.cordoned_dirs = values.list("cordoned.log.dirs");
+  log.dirs = server.absolute_paths(values.list(values.find("log.dirs") ? "log.dirs" : "log.dir"));
+  log.cordoned_dirs = server.absolute_paths(values.list("cordoned.log.dirs"));
   if (std::ranges::find(log.cordoned_dirs, "*") != log.cordoned_dirs.end()) {
     log.cordoned_dirs = log.dirs;
   }
@@ -104,7 +104,10 @@ void fill_log(const Values& values, ServerConfig& server) {
   log.scrub_interval = values.ms("cairn.log.scrub.interval.ms");
   log.scrub_bytes_per_second = values.int64("cairn.log.scrub.bytes.per.second");
   const auto metadata_dir = values.find("metadata.log.dir");
-  server.metadata_log.dir = metadata_dir ? *metadata_dir : log.dirs.empty() ? "" : log.dirs.front();
+  server.metadata_log.dir = metadata_dir
+                                ? server.absolute_paths({std::string(*metadata_dir)}).front()
+                            : log.dirs.empty() ? ""
+                                               : log.dirs.front();
 
   server.cleaner = {
       .enable = values.flag("log.cleaner.enable"),

@@ -93,6 +93,15 @@ bool ServerConfig::is_controller_listener(std::string_view name) const {
   return std::ranges::find(controller_listener_names, name) != controller_listener_names.end();
 }
 
+std::vector<std::string> ServerConfig::absolute_paths(std::vector<std::string> paths) const {
+  if (working_directory.empty()) return paths;
+  const std::string prefix = working_directory + (working_directory.ends_with('/') ? "" : "/");
+  for (std::string& path : paths) {
+    if (!path.empty() && path != "*" && !path.starts_with('/')) path.insert(0, prefix);
+  }
+  return paths;
+}
+
 bool ServerConfig::is_whole_quorum() const {
   const auto& voters = quorum.voters;
   const bool only_voter = voters.size() == 1 && voters.front().id == node_id;
@@ -116,12 +125,14 @@ std::vector<std::string> ServerConfig::notices() const {
 }
 
 std::expected<ServerConfig, Problems> make_server_config(StaticConfig settings,
-                                                         std::string default_data_dir) {
+                                                         std::string default_data_dir,
+                                                         std::string working_directory) {
   Problems problems = settings.check_values();
   if (!problems.empty()) return std::unexpected(std::move(problems));
   derive(settings, std::move(default_data_dir));
   ServerConfig server{};
   server.settings = std::move(settings);
+  server.working_directory = std::move(working_directory);
   const Unread unread = fill_addresses(server, problems);
   fill(server);
   cross_check(server, unread, problems);

@@ -13,6 +13,7 @@
 #include <cairn/setup/configuration.hpp>
 
 #include "command_line.hpp"
+#include "trim_rule.hpp"
 
 namespace cairn::server {
 namespace {
@@ -171,6 +172,17 @@ runtime::Task<> return_memory(Node& node) {
   runtime::asio::return_unused_memory();
 }
 
+runtime::Task<> return_memory_after_bursts(runtime::Clock& clock) {
+  TrimRule rule;
+  while (co_await clock.sleep_for(TrimRule::interval)) {
+    const std::uint64_t resident = runtime::asio::resident_memory();
+    if (resident < TrimRule::smallest_gain) continue;
+    if (!rule.is_due(resident, runtime::asio::allocated_memory())) continue;
+    runtime::asio::return_unused_memory();
+    rule.trimmed(runtime::asio::resident_memory(), runtime::asio::allocated_memory());
+  }
+}
+
 /// What test harnesses for containers wait for in the log: Kafka's own words when it serves.
 void tell_harnesses(BrokerId id) {
   logging::info(
@@ -207,6 +219,7 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
       logging::info("data shards: {}", machine.more_data.size() + 1);
     }
     tasks.spawn(return_memory(node));
+    tasks.spawn(return_memory_after_bursts(machine.data.shard.shard().clock()));
   }
   while (!course.over()) co_await course.changed.wait();
   co_await node.stop(drain_patience);
@@ -219,7 +232,8 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
 runtime::Task<> run(Machine& machine, CommandLine line, int& exit_code) {
   exit_code = 1;
   const bool print = line.print_config;
-  setup::ConfigSources sources{line.config_file, line.overrides, line.image_variables};
+  setup::ConfigSources sources{line.config_file, line.overrides, line.image_variables,
+                               runtime::asio::working_directory()};
   auto config = co_await setup::load_configuration(machine.data.disk, std::move(sources),
                                                    process_environment());
   if (!config) {

@@ -126,7 +126,8 @@ runtime::Task<std::expected<config::ServerConfig, config::Problems>> load_config
   if (sources.image_variables) security::apply_image_variables(container, settings, problems);
   if (problems.empty()) {
     auto server =
-        config::make_server_config(std::move(settings), default_data_directory(environment));
+        config::make_server_config(std::move(settings), default_data_directory(environment),
+                                   std::move(sources.working_directory));
     if (server && has_protected_listener(*server)) {
       problems = security::unsupported_properties(properties);
     }

@@ -216,10 +216,13 @@ struct ServerConfig {
 
   /// What the typed fields were read from; describe_* needs it.
   StaticConfig settings;
-  Overrides dynamic_broker;   // of this broker, as applied by with_dynamic
-  Overrides dynamic_cluster;  // of all brokers
+  std::string working_directory;  // empty: relative log directories stay relative
+  Overrides dynamic_broker;       // of this broker, as applied by with_dynamic
+  Overrides dynamic_cluster;      // of all brokers
 
   bool is_controller_listener(std::string_view name) const;
+  /// The absolute paths of log directories, by which requests and responses name them.
+  std::vector<std::string> absolute_paths(std::vector<std::string> paths) const;
   /// Whether no other node votes: this one then forms the quorum, and names the cluster, by itself.
   bool is_whole_quorum() const;
   /// Lines that start-up prints: unknown keys, open listeners, keys without effect.
@@ -229,7 +232,8 @@ struct ServerConfig {
 /// Types and cross-checks the settings. `default_data_dir` is used if neither log.dirs nor log.dir
 /// is set. Fails with all that is wrong.
 std::expected<ServerConfig, Problems> make_server_config(StaticConfig settings,
-                                                         std::string default_data_dir);
+                                                         std::string default_data_dir,
+                                                         std::string working_directory = {});
 
 /// The configuration that holds with these dynamic overrides: the broker's own, then those of all
 /// brokers, then the static ones. Keys that cannot change at run time are passed over.

@@ -153,8 +153,15 @@ class ShardThread {
 /// that was closed.
 std::size_t prepare_process();
 
-/// Gives pages that were freed back to the system: once, after something large.
+/// Gives pages that were freed back to the system. It briefly stalls all threads that allocate.
 void return_unused_memory();
+/// The resident anonymous memory of the process, in bytes.
+std::uint64_t resident_memory();
+/// The bytes that are allocated on the heap. It walks the allocator's free lists.
+std::uint64_t allocated_memory();
+
+/// Empty if it cannot be determined.
+std::string working_directory();
 
 /// A seed from the machine.
 std::uint64_t random_seed();

@@ -19,6 +19,7 @@ struct ConfigSources {
   std::string config_file;             // empty: none
   std::vector<std::string> overrides;  // key=value
   bool image_variables = false;
+  std::string working_directory = {};
 };
 
 /// $CAIRN_DATA_DIRECTORY, else $XDG_DATA_HOME/cairn or ~/.local/share/cairn; "cairn-data" here for

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <filesystem>
+#include <fstream>
 #include <random>
 #include <thread>
 
@@ -73,6 +75,22 @@ std::size_t prepare_process() {
 }
 
 void return_unused_memory() { ::malloc_trim(0); }
+
+std::uint64_t resident_memory() {
+  std::uint64_t size = 0, resident = 0, of_files = 0;
+  std::ifstream("/proc/self/statm") >> size >> resident >> of_files;
+  return (resident - of_files) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+std::uint64_t allocated_memory() {
+  const struct mallinfo2 heap = ::mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+}
+
+std::string working_directory() {
+  std::error_code ignored;
+  return std::filesystem::current_path(ignored).string();
+}
 
 std::uint64_t random_seed() {
   std::random_device device;

@@ -20,7 +20,8 @@ std::optional<config::ConfigError> why_not_alter(const Broker& broker,
     if (auto why = why_not_this_node(broker.node_id(), name)) {
       return config::ConfigError{ErrorCode::invalid_request, *std::move(why)};
     }
-    const std::string why = config::why_not_cordon(broker.config.log.dirs, directories);
+    const std::string why =
+        config::why_not_cordon(broker.config.log.dirs, broker.config.absolute_paths(directories));
     if (why.empty()) return std::nullopt;
     return config::ConfigError{ErrorCode::invalid_request, "requirement failed: " + why};
   }
