@@ -249,10 +249,15 @@ std::vector<protocol::ListTransactionsResponse::TransactionState> TransactionMac
   const auto passes = [](const auto& filter, const auto& value) {
     return filter.empty() || std::ranges::find(filter, value) != filter.end();
   };
+  if (durable_.empty()) return listed;
+  std::vector<std::int64_t> producers = request.producer_id_filters;
+  std::ranges::sort(producers);
   for (const auto& [id, transaction] : durable_) {
     const std::int64_t age = to_timestamp(now) - transaction.started;
     if (!passes(request.state_filters, to_string(transaction.state))) continue;
-    if (!passes(request.producer_id_filters, transaction.producer.id.value())) continue;
+    if (!producers.empty() &&
+        !std::ranges::binary_search(producers, transaction.producer.id.value()))
+      continue;
     if (request.duration_filter >= 0 && age <= request.duration_filter) continue;
     auto& one = listed.emplace_back();
     one.transactional_id = id;

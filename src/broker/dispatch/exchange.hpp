@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "repetitions.hpp"
 #include "route.hpp"
 
 namespace cairn::broker {
@@ -58,6 +59,8 @@ class ExchangeOf final : public Exchange {
     protocol::Reader reader(body, protocol::request_memory(body.size()));
     read(reader, request_, version);
     if (!reader.ok()) return fail(ErrorCode::invalid_request, reader.why());
+    if (detail::repeats_a_name(request_))
+      return fail(ErrorCode::invalid_request, detail::too_many_repetitions);
     detail::remember(software, request_);
     return Traits{.expects_response = detail::expects_response(request_),
                   .from_follower = detail::is_from_follower(request_)};

@@ -108,6 +108,40 @@ bool has_nothing_of_its_own(const metadata::Image& image, const auto& resource) 
          image.overrides(type, resource.resource_name)->empty();
 }
 
+/// A name of a few bytes has a description of many kilobytes. Only the first mention of each topic
+/// is free, because the cluster's size bounds those.
+class ResponseBudget {
+ public:
+  explicit ResponseBudget(const config::ServerConfig& server)
+      : left_(std::max(server.socket.queued_max_request_bytes, std::int64_t{64} << 20)) {}
+
+  /// False if the resource must be refused.
+  bool admits(const DescribeConfigsRequest::DescribeConfigsResource& resource) {
+    is_free_ = ResourceType(resource.resource_type) == ResourceType::topic &&
+               topics_.insert(resource.resource_name).second;
+    return is_free_ || left_ > 0;
+  }
+
+  /// Counts the texts twice, because the encoded response has them too.
+  void charge(const Described& admitted) {
+    if (is_free_) return;
+    const auto size_of = [](const auto& one) {
+      return sizeof one + 2 * (one.name.size() + (one.value ? one.value->size() : 0));
+    };
+    std::size_t bytes = 0;
+    for (const auto& entry : admitted.configs) {
+      bytes += size_of(entry) + (entry.documentation ? 2 * entry.documentation->size() : 0);
+      for (const auto& synonym : entry.synonyms) bytes += size_of(synonym);
+    }
+    left_ -= static_cast<std::int64_t>(bytes);
+  }
+
+ private:
+  std::int64_t left_;
+  std::set<std::string_view> topics_;
+  bool is_free_ = false;
+};
+
 DescribeConfigsResponse refuse_all(const DescribeConfigsRequest& request) {
   DescribeConfigsResponse response;
   for (const auto& resource : request.resources) {
@@ -130,12 +164,20 @@ runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestConte
   DescribeConfigsResponse response;
   response.results.reserve(request.resources.size());
   const Described* usual = nullptr;  // all of a topic that has nothing of its own
+  ResponseBudget budget(*server);
+  bool has_status = false;
   for (const auto& resource : request.resources) {
     const std::size_t described = response.results.size();
+    if (described > 0) budget.charge(response.results.back());
     if (described > 0 && described % resources_of_a_turn == 0) co_await runtime::let_others();
     Described& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
+    if (!budget.admits(resource)) {
+      result.error_code = ErrorCode::invalid_request;
+      result.error_message = "The response is too large. Describe fewer resources per request.";
+      continue;
+    }
     std::span<const std::string> keys;
     if (resource.configuration_keys) keys = *resource.configuration_keys;
     const bool is_usual = keys.empty() && has_nothing_of_its_own(*image, resource);
@@ -147,7 +189,8 @@ runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestConte
                            resource.resource_name, keys);
     result.error_code = found.error;
     result.error_message = std::move(found.message);
-    result.configs.reserve(found.entries.size());  // of all topics at once that is much
+    if (keys.empty())
+      result.configs.reserve(found.entries.size());  // of all topics at once that is much
     for (config::Entry& entry : found.entries) {
       if (config::is_asked_for(keys, entry.name)) add_entry(entry, request, result);
     }
@@ -157,7 +200,9 @@ runtime::Task<DescribeConfigsResponse> handle(Broker& broker, const RequestConte
     if (!is_this_node) continue;
     std::vector<config::Entry> status = co_await describe_security(broker, keys);
     for (config::Entry& entry : status) add_entry(entry, request, result);
+    if (has_status) continue;
     status = co_await describe_status(broker, context, keys);
+    has_status = !status.empty();
     for (config::Entry& entry : status) add_entry(entry, request, result);
   }
   co_return response;
