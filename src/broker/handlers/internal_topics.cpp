@@ -73,12 +73,16 @@ Topic auto_created_topic(const config::ServerConfig& config, const std::string& 
 }
 
 runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names) {
+  // A wait for a controller would hold up the later requests of the client's connection.
+  auto find = [&controller = broker.controller] { return controller.ask_active_controller(); };
+  if (co_await runtime::call_on(broker.shard, broker.controller_shard, find) == no_broker)
+    co_return;
   std::vector<Topic> topics;
   const std::size_t brokers = broker.image()->brokers.size();
   for (const std::string& name : names) {
     topics.push_back(auto_created_topic(broker.config, name, brokers));
   }
-  return create_as_broker(broker, std::move(topics));
+  co_await create_as_broker(broker, std::move(topics));
 }
 
 runtime::Task<> create_as_broker(Broker& broker, std::vector<Topic> topics) {
