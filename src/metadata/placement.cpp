@@ -29,8 +29,15 @@ class Rack {
     ++leaders_;
     return unfenced_[index];
   }
-  /// A broker that is not in `taken`; none if all are.
+  /// A broker that is not in `taken`; none if all are. The first follower of another rack's leader
+  /// comes from a round of its own, so that each broker gets as many as the others.
   BrokerId take_follower(const Assignment& taken) {
+    const auto is_taken = [&taken](BrokerId id) { return contains(taken, id); };
+    if (const std::size_t count = unfenced_.size();
+        count > 0 && std::ranges::none_of(unfenced_, is_taken)) {
+      next_unfenced_ = count - 1 - (guests_ + guests_ / count) % count;
+      ++guests_;
+    }
     const BrokerId id = take(unfenced_, next_unfenced_, taken);
     return id == no_broker ? take(fenced_, next_fenced_, taken) : id;
   }
@@ -46,7 +53,7 @@ class Rack {
   }
 
   std::vector<BrokerId> unfenced_, fenced_;
-  std::size_t leaders_ = 0, next_unfenced_ = 0, next_fenced_ = 0;
+  std::size_t leaders_ = 0, guests_ = 0, next_unfenced_ = 0, next_fenced_ = 0;
 };
 
 /// Racks in turn: partition n's leader comes from rack n, its followers from the racks after it.

@@ -257,6 +257,26 @@ TEST(Placement, spreads_leaders_evenly_and_uses_every_rack) {
   for (const auto& [id, count] : leads) EXPECT_EQ(count, 10) << id;
 }
 
+TEST(Placement, brokers_in_equal_racks_get_equally_many_replicas) {
+  for (const auto [racks, per_rack, factor] :
+       {std::array{2, 2, 2}, {2, 3, 2}, {3, 2, 3}, {2, 3, 3}, {3, 3, 2}}) {
+    Random random(7);
+    std::vector<UsableBroker> brokers(static_cast<std::size_t>(racks * per_rack));
+    for (int id = 0; UsableBroker & broker : brokers) {
+      broker = {BrokerId(id), std::to_string(id % racks)};
+      ++id;
+    }
+    std::map<BrokerId, int> replicas;
+    const auto placed =
+        place(brokers, 2 * racks * per_rack, static_cast<std::int16_t>(factor), random).value();
+    for (const Assignment& assignment : placed) {
+      for (const BrokerId id : assignment) ++replicas[id];
+    }
+    for (const auto& [id, count] : replicas)
+      EXPECT_EQ(count, 2 * factor) << racks << " racks of " << per_rack;
+  }
+}
+
 TEST(Placement, a_fenced_broker_never_leads) {
   Random random(6);
   const std::vector<UsableBroker> brokers = {
