@@ -174,6 +174,9 @@ std::string why_not_text(const Option& option, const Setting& setting) {
   }
   const auto placeholder = find_placeholder(value);
   if (placeholder.empty()) return {};
+  const bool is_nested_class = setting.key.contains(".class") &&
+                               placeholder.data() != value.data() && !placeholder.contains('{');
+  if (is_nested_class && placeholder.starts_with('$')) return {};
   return fmt::format("the placeholder {} was not replaced; replace it with the value", placeholder);
 }
 

@@ -83,7 +83,6 @@ void add_nodes(const raft::Node& node, const raft::Leader& leader, const metadat
 runtime::Task<DescribeQuorumResponse> Controller::describe_quorum(DescribeQuorumRequest request,
                                                                   std::int16_t version) {
   DescribeQuorumResponse response;
-  response.error_message.reset();
   const auto* node = core_->node ? &*core_->node : nullptr;
   const auto* leader = node != nullptr ? std::get_if<raft::Leader>(&node->role()) : nullptr;
   for (const auto& topic : request.topics) {
@@ -92,7 +91,6 @@ runtime::Task<DescribeQuorumResponse> Controller::describe_quorum(DescribeQuorum
     for (const auto& partition : topic.partitions) {
       auto& result = topic_result.partitions.emplace_back();
       result.partition_index = partition.partition_index;
-      result.error_message.reset();
       if (topic.topic_name != log::metadata_topic_name || partition.partition_index != 0) {
         result.error_code = ErrorCode::unknown_topic_or_partition;
       } else if (leader == nullptr) {

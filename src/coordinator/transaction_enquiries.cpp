@@ -129,7 +129,9 @@ Task<std::vector<ErrorCode>> TransactionEnquiries::verify_remotely(
   for (std::size_t i = 0; i < errors.size(); ++i) {
     if (const auto found = partition_errors.find(enquiry.partitions[i]);
         found != partition_errors.end()) {
-      errors[i] = found->second;
+      // The coordinator does not know another of the partitions yet, so a retry will succeed.
+      const bool was_skipped = found->second == ErrorCode::operation_not_attempted;
+      errors[i] = was_skipped ? ErrorCode::coordinator_not_available : found->second;
     }
   }
   co_return errors;

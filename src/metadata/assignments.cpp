@@ -14,7 +14,11 @@ namespace cairn::metadata {
 namespace {
 
 /// No directory of the broker takes new replicas (KIP-1066).
-bool all_cordoned(const Broker& broker) {
+bool all_cordoned(const Image& image, BrokerId id, const Broker& broker) {
+  // The broker's own report follows the setting only with its next heartbeat.
+  const auto settings = image.overrides(config::ResourceType::broker, std::to_string(id.value()));
+  const auto cordoned = settings->find("cordoned.log.dirs");
+  if (cordoned != settings->end() && cordoned->second == "*") return true;
   if (!broker.cordoned_log_dirs || broker.log_dirs.empty()) return false;
   return std::ranges::all_of(broker.log_dirs, [&](const DirectoryId& directory) {
     return std::ranges::find(*broker.cordoned_log_dirs, directory) !=
@@ -32,7 +36,7 @@ std::optional<std::string> to_message(const ApiError& error) {
 std::vector<UsableBroker> usable_brokers(const Image& image) {
   std::vector<UsableBroker> brokers;
   for (const auto& [id, broker] : image.brokers) {
-    if (broker.in_controlled_shutdown || all_cordoned(broker)) continue;
+    if (broker.in_controlled_shutdown || all_cordoned(image, id, broker)) continue;
     brokers.push_back({id, broker.rack, broker.fenced});
   }
   // Like a fenced broker, one without a healthy disk gets a replica only if no other can.
@@ -61,7 +65,8 @@ ApiError check_assignment(const Image& image, const std::vector<BrokerId>& repli
                                      "such broker is registered.",
                                      sorted[i]));
     }
-    if (all_cordoned(*broker) && std::ranges::find(held, sorted[i]) == held.end()) {
+    if (all_cordoned(image, sorted[i], *broker) &&
+        std::ranges::find(held, sorted[i]) == held.end()) {
       return error(code, fmt::format("The manual partition assignment includes broker {}, but all "
                                      "its log directories are cordoned.",
                                      sorted[i]));

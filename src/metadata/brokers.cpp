@@ -70,7 +70,7 @@ ErrorCode check_features(const Image& image, std::int16_t kraft_version,
   for (const auto& feature : request.features) {
     ranges[feature.name] = {feature.min_supported_version, feature.max_supported_version};
   }
-  if (!ranges.contains(metadata_version_feature)) return ErrorCode::unsupported_version;
+  if (!ranges.contains(metadata_version_feature)) return ErrorCode::invalid_registration;
   for (const auto& [name, level] : image.features) {
     const auto at = ranges.find(name);
     const FeatureRange range = at == ranges.end() ? FeatureRange{} : at->second;
@@ -141,7 +141,7 @@ Decision<protocol::BrokerRegistrationResponse> register_broker(
   if (returns && !before->fenced && heartbeats.awaits_others(image, id, context.now)) {
     return refuse(ErrorCode::duplicate_broker_registration);
   }
-  if (request.is_migrating_zk_broker) return refuse(ErrorCode::invalid_registration);
+  if (request.is_migrating_zk_broker) return refuse(ErrorCode::broker_id_not_registered);
   if (ErrorCode code = check_directories(image, request); code != ErrorCode::none) {
     return refuse(code);
   }

@@ -18,6 +18,17 @@ std::vector<Topic> take_out_topics(const Access& access, AclOperation operation,
                   [&](const Topic& topic) { return may_on_topic(access, operation, topic, name); });
 }
 
+/// From version 13, Produce and Fetch name topics by ID, and the zero ID is an unknown one.
+template <class Topic, class Name>
+std::vector<Topic> take_out_topics(const Access& access, AclOperation operation,
+                                   std::vector<Topic>& topics, Name name, std::int16_t version) {
+  constexpr std::int16_t first_by_id = 13;
+  return take_out(topics, [&](const Topic& topic) {
+    return (version >= first_by_id && topic.topic_id.is_zero()) ||
+           may_on_topic(access, operation, topic, name);
+  });
+}
+
 bool has_transaction(const ProduceRequest& request) {
   const auto is_transactional = [](const auto& partition) {
     if (!partition.records) return false;
@@ -78,7 +89,8 @@ std::vector<FetchResponse::FetchableTopicResponse> refuse_fetches(
 
 }  // namespace
 
-PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& request, std::int16_t) {
+PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& request,
+                                    std::int16_t version) {
   const std::string id = request.transactional_id.value_or("");
   if (has_transaction(request) &&
       !access.may(on_transactional_id<ProduceRequest>, AclResource::transactional_id, id)) {
@@ -88,7 +100,7 @@ PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& reques
     return {.rejection = std::move(response)};
   }
   const auto denied = take_out_topics(access, on_topic<ProduceRequest>, request.topic_data,
-                                      &ProduceRequest::TopicProduceData::name);
+                                      &ProduceRequest::TopicProduceData::name, version);
   if (denied.empty()) return {};
   return {.amend = [refused = refuse_records(denied, topic_denied)](ProduceResponse& response) {
     add_to(response.responses, refused);
@@ -98,7 +110,8 @@ PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& reques
 /// A fetch session cannot store a denial, so an incremental fetch with a denied topic is rejected
 /// as an unknown session. The client then sends a full fetch and gets no session. FetchPermission
 /// handles a change of the ACLs.
-PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, std::int16_t) {
+PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request,
+                                  std::int16_t version) {
   const bool is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
   if (is_follower || access.caller().on_controller_listener) {
     if (access.may_on_cluster(on_cluster<FetchRequest>)) return {};
@@ -118,7 +131,7 @@ PermitFor<FetchRequest> authorize(const Access& access, FetchRequest& request, s
   constexpr std::int32_t without_session = -1;
   const bool goes_on = request.session_id != 0 && request.session_epoch > 0;
   const auto denied = take_out_topics(access, on_topic<FetchRequest>, request.topics,
-                                      &FetchRequest::FetchTopic::topic);
+                                      &FetchRequest::FetchTopic::topic, version);
   if (denied.empty()) return {};
   if (goes_on) {
     FetchResponse response;

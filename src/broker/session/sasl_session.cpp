@@ -82,6 +82,17 @@ SaslSession::Step SaslSession::take(BytesView frame, std::shared_ptr<const metad
   if (allows_api_versions && ++requests_before_ <= max_requests_before_login)
     return {.then = Then::serve};
   if (state_ == State::done) return {.then = Then::end, .why = "SASL session expired"};
+  if (state_ == State::exchange && key == ApiKey::api_versions) {
+    const protocol::ApiVersionsResponse response{.error_code = ErrorCode::illegal_sasl_state};
+    const bool is_known =
+        protocol::ApiVersionsRequest::versions.contains(header->request_api_version);
+    return {
+        .then = Then::end,
+        .frame = detail::encode(response, is_known ? header->request_api_version : std::int16_t{0},
+                                header->correlation_id)
+                     .frame,
+        .why = "client sent ApiVersions during SASL authentication"};
+  }
   return {.then = Then::end, .why = "client sent a request before SASL authentication"};
 }
 

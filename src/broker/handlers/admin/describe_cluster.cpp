@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/metadata/features.hpp>
+
 #include "admin.hpp"
 #include "handlers/on_controller.hpp"
 #include "topic_view.hpp"
@@ -46,6 +48,11 @@ bool refused(EndpointType ours, const metadata::Image& image, const DescribeClus
         "type {}{}",
         name_of(ours), name_of(wanted),
         ours == EndpointType::controller ? broker_addresses(image) : "");
+  } else if (ours == EndpointType::controller && image.metadata_version() > 0 &&
+             !metadata::supports_controller_registration(image.metadata_version())) {
+    response.error_code = ErrorCode::unsupported_version;
+    response.error_message =
+        "Direct-to-controller communication is not supported with the current MetadataVersion.";
   }
   return response.error_code != ErrorCode::none;
 }

@@ -36,8 +36,8 @@ runtime::Task<protocol::DescribeProducersResponse> handle(
       const auto partition = broker.partitions.find(topic.name, PartitionIndex(asked));
       if (!partition) {
         answer.error_code = broker.partitions.why_missing(topic.name, PartitionIndex(asked));
-      } else if (auto leads = partition->check_leader(); !leads) {
-        answer.error_code = leads.error().code;
+      } else if (auto usable = partition->check_replica(); !usable) {
+        answer.error_code = usable.error().code;
       } else {
         describe(*partition, answer);
       }

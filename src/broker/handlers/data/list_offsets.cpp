@@ -47,8 +47,19 @@ std::int16_t first_version_of(std::int64_t timestamp) {
   }
 }
 
+/// Such a request may go to any replica.
+bool is_debugging(const ListOffsetsRequest& request) {
+  return request.replica_id == partition::debugging_replica_id;
+}
+
+/// The end of the log is also known to a follower.
+Result<Offset> end_of(const Partition& partition, ReadBound bound) {
+  if (bound == ReadBound::log_end) return partition.log().log_end();
+  return partition.latest_offset(bound);
+}
+
 ReadBound bound_of(const ListOffsetsRequest& request) {
-  if (request.replica_id >= 0) return ReadBound::log_end;
+  if (request.replica_id >= 0 || is_debugging(request)) return ReadBound::log_end;
   return request.isolation_level == 1 ? ReadBound::last_stable : ReadBound::high_watermark;
 }
 
@@ -63,7 +74,7 @@ runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition
                                             std::int64_t timestamp, ReadBound bound) {
   switch (timestamp) {
     case latest: {
-      CO_TRY(const Offset offset, partition->latest_offset(bound));
+      CO_TRY(const Offset offset, end_of(*partition, bound));
       co_return TimestampHit{.offset = offset, .leader_epoch = partition->leader_epoch()};
     }
     case earliest:
@@ -75,7 +86,7 @@ runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition
     default:
       break;
   }
-  const Result<Offset> latest_before = partition->latest_offset(bound);
+  const Result<Offset> latest_before = end_of(*partition, bound);
   const auto found = timestamp == max_timestamp
                          ? co_await partition->log().offset_of_max_timestamp()
                          : co_await partition->log().offset_for_timestamp(timestamp, bound);
@@ -89,7 +100,7 @@ runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition
 }
 
 runtime::Task<OffsetAnswer> answer_one(Broker& broker, std::int16_t version, std::string topic,
-                                       Asked asked, ReadBound bound) {
+                                       Asked asked, const ListOffsetsRequest& request) {
   OffsetAnswer answer{.partition_index = asked.partition_index};
   const PartitionIndex index(asked.partition_index);
   const auto partition = broker.partitions.find(topic, index);
@@ -101,11 +112,14 @@ runtime::Task<OffsetAnswer> answer_one(Broker& broker, std::int16_t version, std
     answer.error_code = ErrorCode::unsupported_version;
     co_return answer;
   }
-  if (auto leads = partition->check_leader(Epoch(asked.current_leader_epoch)); !leads) {
-    answer.error_code = leads.error().code;
+  const Epoch epoch(asked.current_leader_epoch);
+  const Result<> usable =
+      is_debugging(request) ? partition->check_replica(epoch) : partition->check_leader(epoch);
+  if (!usable) {
+    answer.error_code = usable.error().code;
     co_return answer;
   }
-  const auto hit = co_await look_up(partition, asked.timestamp, bound);
+  const auto hit = co_await look_up(partition, asked.timestamp, bound_of(request));
   if (!hit) {
     answer.error_code = hit.error().code;
     if (answer.error_code == ErrorCode::offset_not_available &&
@@ -142,7 +156,7 @@ runtime::Task<ListOffsetsResponse> handle(Broker& broker, const RequestContext& 
         continue;
       }
       answered.partitions.push_back(
-          co_await answer_one(broker, context.version, topic.name, asked, bound_of(request)));
+          co_await answer_one(broker, context.version, topic.name, asked, request));
     }
   }
   co_return response;

@@ -3,6 +3,7 @@
 // none; 2: PRODUCER_FENCED. 4-5: from partitions' leaders, several transactions, to add or to
 // verify; 5: TRANSACTION_ABORTABLE.
 #include <algorithm>
+#include <functional>
 
 #include <cairn/metadata/topics.hpp>
 
@@ -48,15 +49,37 @@ AddedTopicResults results_for_topics(const RequestedTopics& topics, Judge judge)
   return results;
 }
 
-ErrorCode why_not(const metadata::Image& image, const TopicPartition& partition) {
-  if (metadata::is_internal_topic(partition.topic)) return ErrorCode::topic_authorization_failed;
+ErrorCode check_exists(const metadata::Image& image, const TopicPartition& partition) {
   const auto* topic = image.topic(partition.topic);
   const bool exists = topic && topic->partition(partition.partition);
   return exists ? ErrorCode::none : ErrorCode::unknown_topic_or_partition;
 }
 
+ErrorCode why_not(const metadata::Image& image, const TopicPartition& partition) {
+  if (metadata::is_internal_topic(partition.topic)) return ErrorCode::topic_authorization_failed;
+  return check_exists(image, partition);
+}
+
+/// Nothing if all partitions pass `check`.
+template <class Check>
+std::optional<AddedTopicResults> refusal_of(const RequestedTopics& topics, Check check) {
+  const auto passes = [&](const TopicPartition& one) { return check(one) == ErrorCode::none; };
+  if (std::ranges::all_of(flat(topics), passes)) return std::nullopt;
+  return results_for_topics(topics, [&](const TopicPartition& partition) {
+    return passes(partition) ? ErrorCode::operation_not_attempted : check(partition);
+  });
+}
+
 runtime::Task<> serve_broker(Broker& broker, std::int16_t version, RequestedTransaction requested,
                              AddedTransactionResult& result) {
+  result.transactional_id = requested.transactional_id;
+  const auto exists = [image = broker.image()](const TopicPartition& partition) {
+    return check_exists(*image, partition);
+  };
+  if (auto refusal = refusal_of(requested.topics, exists)) {
+    result.topic_results = *std::move(refusal);
+    co_return;
+  }
   const machine::Producer producer{ProducerId(requested.producer_id),
                                    ProducerEpoch(requested.producer_epoch)};
   transaction::Added added;
@@ -70,7 +93,6 @@ runtime::Task<> serve_broker(Broker& broker, std::int16_t version, RequestedTran
   }
   const ErrorCode missing = version >= first_with_abortable ? ErrorCode::transaction_abortable
                                                             : ErrorCode::invalid_txn_state;
-  result.transactional_id = requested.transactional_id;
   result.topic_results = results_for_topics(requested.topics, [&](const TopicPartition& partition) {
     const bool is_missing = std::ranges::find(added.missing, partition) != added.missing.end();
     return is_missing ? missing : added.error;
@@ -95,18 +117,12 @@ runtime::Task<AddPartitionsToTxnResponse> handle(Broker& broker, const RequestCo
   }
   const RequestedTopics& topics = request.v3_and_below_topics;
   const auto image = broker.image();
-  const std::vector<TopicPartition> partitions = flat(topics);
-  const bool all_may = std::ranges::all_of(partitions, [&](const TopicPartition& partition) {
-    return why_not(*image, partition) == ErrorCode::none;
-  });
   auto& results = response.results_by_topic_v3_and_below;
-  if (!all_may) {
-    results = results_for_topics(topics, [&](const TopicPartition& partition) {
-      const ErrorCode why = why_not(*image, partition);
-      return why == ErrorCode::none ? ErrorCode::operation_not_attempted : why;
-    });
+  if (auto refusal = refusal_of(topics, std::bind_front(why_not, std::cref(*image)))) {
+    results = *std::move(refusal);
     co_return response;
   }
+  const std::vector<TopicPartition> partitions = flat(topics);
   const machine::Producer producer{ProducerId(request.v3_and_below_producer_id),
                                    ProducerEpoch(request.v3_and_below_producer_epoch)};
   transaction::Added added{ErrorCode::invalid_request};
