@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Apache Kafka's own integration tests, against cairnd. tests.txt lists them, and exclusions.tsv those that may fail.
+
+The tests run side by side, so one that fails is repeated alone, then with Kafka's group timing, and then on Kafka. If it
+passes only there, it shows a difference. The counts and the logs of failed tests go to kafka-suite in the build folder.
+"""
+import collections
+import os
+import re
+import shutil
+
+import pytest
+from suite_jvm import HERE, all_parts, run_tests
+
+from cairn_process import BUILD
+
+pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(1800),
+              pytest.mark.skipif(os.geteuid() != 0, reason="needs root for its namespaces")]
+EXCLUSIONS = [line.split("\t") for line in (HERE / "exclusions.tsv").read_text().splitlines() if not line.startswith("#")]
+CRASH = re.compile(r"EXIT node \d+ exited with 13[2-69]")
+
+
+def verdict_of(result):
+    """None if the failure is not explained."""
+    if result.outcome != "fail":
+        return result.outcome
+    if CRASH.match(result.message):
+        return "crash"
+    kinds = (kind for kind, test, message, _ in EXCLUSIONS if re.search(test, result.test) and re.search(message, result.message))
+    return next(kinds, None)
+
+
+@pytest.mark.parametrize("part", all_parts(), ids=lambda part: part.name)
+def test_kafkas_tests_pass_or_are_excluded_for_a_reason(part):
+    folder = BUILD / "kafka-suite" / part.name
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(parents=True)
+    results = {one.test: one for one in run_tests(part.release, "cairn", part.tests, folder / "first", part.width)}
+
+    def unexplained():
+        return [one.unique_id for one in results.values() if verdict_of(one) is None]
+    for name, settings in (("alone", ()), ("timing", ("cairn.group.consumer.fast.rebalance.enable=false",))):
+        results |= {one.test: one for one in run_tests(part.release, "cairn", unexplained(), folder / name, settings=settings)}
+    verdicts = {test: verdict_of(one) or "difference" for test, one in results.items()}
+    verdicts |= {one.test: "fails on Kafka" for one in run_tests(part.release, "kafka", unexplained(), folder / "kafka")
+                 if one.outcome == "fail" and not one.message.startswith("cannot load")}
+    counts = collections.Counter(verdicts.values())
+    (folder / "counts.txt").write_text("".join(f"{count} {kind}\n" for kind, count in counts.most_common()))
+    differences = [f"{test}: {results[test].message[:300]}" for test, kind in verdicts.items() if kind in ("difference", "crash")]
+    assert not differences, "\n".join([*differences, f"logs: {folder}"])
+    assert counts["pass"] > 0
