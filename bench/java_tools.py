@@ -2,9 +2,12 @@
 """Workloads that run Kafka's own performance tools for producers, consumers and share consumers against either server."""
 
 import contextlib
+import json
 import os
+import random
 import re
 import subprocess
+import tempfile
 import time
 from collections.abc import Iterator
 
@@ -31,14 +34,27 @@ def run_tool(context: Context, server: Server, name: str, arguments: str, record
                     "client_cores": (sum(os.times()[2:4]) - client_before) / seconds}
 
 
-def producer(partitions: int) -> Workload:
+def json_lines(count: int) -> str:
+    """Records of about 1 KiB, which lz4 compresses to about a third."""
+    generator = random.Random(1)
+
+    def item() -> dict[str, object]:
+        return {"product": f"sku-{generator.randrange(5000)}", "quantity": generator.randrange(9), "cents": generator.randrange(10**5)}
+    return "".join(json.dumps({"order": generator.getrandbits(63), "items": [item() for _ in range(18)]}) + "\n" for _ in range(count))
+
+
+def producer(partitions: int, codec: str | None = None) -> Workload:
     def workload(context: Context, server: Server) -> contextlib.nullcontext[Run]:
         def run() -> Sample:
             records = context.size(PRODUCED)
-            with driver.temporary_topic(server) as topic:
+            with driver.temporary_topic(server) as topic, tempfile.NamedTemporaryFile("w") as payloads:
                 create_topic(server.address(), topic, partitions)
                 until(lambda: write_to_each(server.address(), topic, partitions), f"the leaders of {topic}")
-                arguments = f"--topic {topic} --record-size 1024 --throughput -1"
+                content = "--record-size 1024"
+                if codec:
+                    print(json_lines(5000), end="", file=payloads, flush=True)
+                    content = f"--payload-file {payloads.name} --command-property compression.type={codec} batch.size=65536"
+                arguments = f"--topic {topic} --throughput -1 {content}"
                 output, sample = run_tool(context, server, "ProducerPerformance", arguments, records)
             summary = re.search(rf"^{records} records sent, ([\d.]+) records/sec.*99th", output, re.MULTILINE)
             if not summary:
