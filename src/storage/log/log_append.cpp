@@ -81,18 +81,16 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend appe
       CO_TRY(produced, record::validate_records(batch, rules, append.errors));
     }
     pending.bytes = append.batches.first(batch.size());
-    const bool log_append_time = rules.timestamp_type == record::TimestampType::log_append_time;
+    const int level = options().compression_level;
     if (produced.recompress || produced.renumber) {
-      const int level = options().compression_level;
       CO_TRY(pending.recompressed, co_await rewrite_produced(environment_, produced, rules, level));
       pending.bytes = pending.recompressed;
     }
-    if (produced.restamp || produced.renumber) {
+    if (produced.restamp || produced.renumber)
       record::stamp_max_timestamp(pending.bytes, rules.timestamp_type, produced.max_timestamp);
-    }
     pending.offsets = std::int64_t{produced.batch.last_offset_delta()} + 1;
     pending.max_timestamp = produced.max_timestamp;
-    if (log_append_time) pending.append_time = produced.max_timestamp;
+    if (stamps_append_time(rules)) pending.append_time = produced.max_timestamp;
   } else {
     CO_TRY(pending.measure());
   }

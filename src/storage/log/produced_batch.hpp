@@ -9,6 +9,10 @@
 
 namespace cairn::storage {
 
+inline bool stamps_append_time(const record::ProduceRules& rules) {
+  return rules.timestamp_type == record::TimestampType::log_append_time;
+}
+
 /// record::validate_records() for a compressed batch.
 runtime::Task<Result<record::Produced>> validate_compressed(
     Environment& environment, record::BatchView batch, const record::ProduceRules& rules,

@@ -66,10 +66,13 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   CO_TRY(co_await read_segments());
   CO_TRY(co_await read_epochs());
   known_end_ = known_end();
-  bool clean = request_.clean_shutdown;
-  if (clean) {
-    CO_TRY(clean, co_await trust_clean_end());
+  CleanEnd stopped{.end = found_.end};
+  if (request_.clean_shutdown) {
+    CO_TRY(stopped, co_await read_clean_end(environment_, request_, files_, epochs_, known_end_));
   }
+  const bool clean = stopped.is_consistent;
+  found_.end = stopped.end;
+  if (clean) found_.recovery_point.set_flushed(found_.end);
   found_.start = std::max(request_.log_start, files_.first_base());
   if (clean && found_.start > found_.end) {  // no stop leaves it so
     logging::error(
@@ -85,7 +88,7 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   found_.durable = {.directory = durable, .partition_metadata = durable};
   CO_TRY(check_end());
   const bool ends_early = known_end_ > std::max(found_.end, found_.start);
-  if (request_.journal_corrupt || ends_early || has_wrong_last_epoch_) {
+  if (request_.journal_corrupt || ends_early || stopped.has_wrong_epoch) {
     CO_TRY(co_await mark_loss(environment_.disk, request_, files_));
   }
   if (found_.start > found_.end) co_return std::move(found_);
@@ -410,51 +413,6 @@ runtime::Task<Result<>> LogRecovery::rebuild_epochs() {
 }
 
 // ---- after a clean stop ----
-
-/// False: the log is not as a clean stop leaves it.
-runtime::Task<Result<bool>> LogRecovery::trust_clean_end() {
-  const std::shared_ptr<Segment> last = files_.segments().back();
-  found_.end = last->base_offset;
-  if (last->size > 0) {
-    std::optional<log::OffsetPosition> entry;
-    if (last->size > request_.options->index_interval_bytes) {  // else the index is empty
-      CO_TRY(const auto indexes, co_await last->indexes(files_.directory()));
-      entry = indexes->offsets.last();
-    }
-    CO_TRY(auto file, co_await last->file(files_.directory()));
-    SegmentWalk walk(environment_, std::move(file), last->base_offset, entry ? entry->position : 0,
-                     last->size);
-    log::SegmentScan scan(last->base_offset, last->base_offset, no_epoch);
-    walk.check_with(scan);  // a damaged offset must not become the log's end
-    bool more = true, follows_gap = false;
-    while (more) {
-      while (const auto batch = walk.next()) {
-        const bool is_indexed = entry && walk.batch_position() == entry->position;
-        follows_gap =
-            is_indexed ? batch->last_offset() > entry->offset : batch->base_offset() > found_.end;
-        found_.end = batch->next_offset();
-        const Epoch epoch = batch->leader_epoch();
-        has_wrong_last_epoch_ =
-            epoch != no_epoch && epochs_.epoch_of(batch->last_offset()).value_or(epoch) != epoch;
-      }
-      CO_TRY(more, co_await walk.fill());
-    }
-    if (has_wrong_last_epoch_) {
-      logging::warn("the leader epoch checkpoint contradicts the last batch: partition={}",
-                    request_.partition);
-    }
-    const bool is_raised = follows_gap && found_.end > known_end_ && !is_or_was_compacted(request_);
-    if (walk.position() != last->size || (entry && found_.end <= entry->offset) || is_raised) {
-      logging::warn("the log is inconsistent with a clean shutdown: partition={}",
-                    request_.partition);
-      co_return false;
-    }
-    last->drop_written_indexes();
-    last->close_file();
-  }
-  found_.recovery_point.set_flushed(found_.end);
-  co_return true;
-}
 
 runtime::Task<Result<>> LogRecovery::rebuild_missing_indexes() {
   const std::vector<std::shared_ptr<Segment>> segments = files_.segments();

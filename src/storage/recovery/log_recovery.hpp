@@ -48,7 +48,6 @@ class LogRecovery {
   runtime::Task<Result<>> read_epochs();
   runtime::Task<Result<bool>> epochs_cover_start();
   runtime::Task<Result<>> rebuild_epochs();
-  runtime::Task<Result<bool>> trust_clean_end();
   runtime::Task<Result<>> recover();
   runtime::Task<Result<>> pass_segment_start(Offset base);
   bool follows(const Segment& segment) const;
@@ -77,12 +76,11 @@ class LogRecovery {
   LogState found_;
   LogFiles& files_ = found_.files;
   std::set<std::string, std::less<>> names_;
-  bool made_ = false;                  // the directory did not exist
-  bool cut_ = false;                   // files behind the log's end were removed
-  bool as_settled_ = false;            // the last segment's files are as an idle log has them
-  bool has_wrong_last_epoch_ = false;  // the last batch and the epoch checkpoint disagree
-  std::set<Offset> let_go_;            // bases of .deleted segments
-  Offset known_end_{0};                // below it all was flushed
+  bool made_ = false;        // the directory did not exist
+  bool cut_ = false;         // files behind the log's end were removed
+  bool as_settled_ = false;  // the last segment's files are as an idle log has them
+  std::set<Offset> let_go_;  // bases of .deleted segments
+  Offset known_end_{0};      // below it all was flushed
   log::EpochCache epochs_, saved_epochs_;
   Offset next_offset_{0};
   Offset batches_end_{0};  // of those scanned; segments that were cleaned empty may follow

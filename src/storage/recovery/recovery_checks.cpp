@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "log/segment_walk.hpp"
 #include "loss_marker.hpp"
 
 namespace cairn::storage {
@@ -64,6 +65,50 @@ runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, L
   if (!written) logging::warn("no space for the loss marker: partition={}", request.partition);
   files.damage().set_loss(request.high_watermark);
   co_return Result<>();
+}
+
+runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const OpenLog& request,
+                                               LogFiles& files, const log::EpochCache& epochs,
+                                               Offset known_end) {
+  const std::shared_ptr<Segment> last = files.segments().back();
+  CleanEnd found{.end = last->base_offset, .is_consistent = true};
+  if (last->size == 0) co_return found;
+  std::optional<log::OffsetPosition> entry;
+  if (last->size > request.options->index_interval_bytes) {  // else the index is empty
+    CO_TRY(const auto indexes, co_await last->indexes(files.directory()));
+    entry = indexes->offsets.last();
+  }
+  CO_TRY(auto file, co_await last->file(files.directory()));
+  SegmentWalk walk(environment, std::move(file), last->base_offset, entry ? entry->position : 0,
+                   last->size);
+  log::SegmentScan scan(last->base_offset, last->base_offset, no_epoch);
+  walk.check_with(scan);  // a damaged offset must not become the log's end
+  bool more = true, follows_gap = false;
+  while (more) {
+    while (const auto batch = walk.next()) {
+      const bool is_indexed = entry && walk.batch_position() == entry->position;
+      follows_gap =
+          is_indexed ? batch->last_offset() > entry->offset : batch->base_offset() > found.end;
+      found.end = batch->next_offset();
+      const Epoch epoch = batch->leader_epoch();
+      found.has_wrong_epoch =
+          epoch != no_epoch && epochs.epoch_of(batch->last_offset()).value_or(epoch) != epoch;
+    }
+    CO_TRY(more, co_await walk.fill());
+  }
+  if (found.has_wrong_epoch) {
+    logging::warn("the leader epoch checkpoint contradicts the last batch: partition={}",
+                  request.partition);
+  }
+  const bool is_raised = follows_gap && found.end > known_end && !is_or_was_compacted(request);
+  if (walk.position() != last->size || (entry && found.end <= entry->offset) || is_raised) {
+    logging::warn("the log is inconsistent with a clean shutdown: partition={}", request.partition);
+    found.is_consistent = false;
+    co_return found;
+  }
+  last->drop_written_indexes();
+  last->close_file();
+  co_return found;
 }
 
 bool needs_placement_check(const OpenLog& request, const ScannedBatch& scanned) {

@@ -20,6 +20,17 @@ void read_loss_marker(const std::set<std::string, std::less<>>& names, LogDamage
 /// Does nothing for the metadata log or an only copy, which no other replica can replace.
 runtime::Task<Result<>> mark_loss(runtime::Disk& disk, const OpenLog& request, LogFiles& files);
 
+struct CleanEnd {
+  Offset end;
+  bool is_consistent = false;    // with a clean shutdown; otherwise the log must be scanned
+  bool has_wrong_epoch = false;  // the last batch and the epoch checkpoint disagree
+};
+
+/// Reads the last segment from its last index entry on. All below `known_end` was flushed.
+runtime::Task<Result<CleanEnd>> read_clean_end(Environment& environment, const OpenLog& request,
+                                               LogFiles& files, const log::EpochCache& epochs,
+                                               Offset known_end);
+
 /// A batch that a scan has read, with what came before it.
 struct ScannedBatch {
   record::BatchView batch;
