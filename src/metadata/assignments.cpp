@@ -36,7 +36,9 @@ std::optional<std::string> to_message(const ApiError& error) {
 std::vector<UsableBroker> usable_brokers(const Image& image) {
   std::vector<UsableBroker> brokers;
   for (const auto& [id, broker] : image.brokers) {
-    if (broker.in_controlled_shutdown || all_cordoned(image, id, broker)) continue;
+    // A broker keeps the flag after it has stopped, and then counts like any fenced one.
+    const bool is_leaving = broker.in_controlled_shutdown && !broker.fenced;
+    if (is_leaving || all_cordoned(image, id, broker)) continue;
     brokers.push_back({id, broker.rack, broker.fenced});
   }
   // Like a fenced broker, one without a healthy disk gets a replica only if no other can.

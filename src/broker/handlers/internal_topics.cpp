@@ -100,8 +100,11 @@ runtime::Task<> create_as_broker(Broker& broker, std::vector<Topic> topics) {
   for (const auto& topic : created.topics) {
     if (topic.error_code == ErrorCode::none) continue;
     if (topic.error_code == ErrorCode::topic_already_exists) continue;
-    logging::warn("automatic topic creation failed topic={} error={} reason={}", topic.name,
-                  to_string(topic.error_code), topic.error_message.value_or(""));
+    const auto count = broker.refusals.to_log(topic.name, topic.error_code, broker.now());
+    if (!count) continue;
+    logging::warn("automatic topic creation failed topic={} error={} reason={} count={}",
+                  topic.name, to_string(topic.error_code), topic.error_message.value_or(""),
+                  *count);
   }
 }
 
