@@ -34,7 +34,7 @@ std::span<const Option> node() {
       {"cairn.data.shards", Type::int32, "0", between(0, 64), read_only, internal, honoured, "",
        "Number of threads (shards) that serve clients and other brokers, each owning a subset of "
        "the partitions; 0 means one per CPU, at most 8."},
-      {"controlled.shutdown.enable", Type::boolean, "true", any, read_only, listed, none, "",
+      {"controlled.shutdown.enable", Type::boolean, "true", any, read_only, listed, honoured, "",
        "Whether a broker transfers partition leadership before it shuts down."},
       {"controller.listener.names", Type::list, nullptr,
        list_of("", list_no_duplicates | list_not_empty), read_only, listed, honoured, "",

@@ -254,7 +254,9 @@ Task<> Node::Parts::stop(Duration patience) {
     const Duration limit = std::min(patience, finish_limit);
     co_await on_each_shard([limit](DataSide& side) { return side.finish_appends(limit); });
     auto leave = [this] { return controller->leave_local(); };
-    const auto left = co_await runtime::call_on(data.seams.shard, seams.control, leave);
+    Result<> left;
+    if (config::value_of(config, "controlled.shutdown.enable") != "false")
+      left = co_await runtime::call_on(data.seams.shard, seams.control, leave);
     if (!left && left.error().code == ErrorCode::not_controller) {
       logging::info("stopping without transferring partition leadership: no controller is active");
     } else if (!left) {

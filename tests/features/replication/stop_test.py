@@ -3,6 +3,7 @@
 again; and a command that is stopped delivers what it has taken."""
 import fcntl
 import os
+import re
 import signal
 import struct
 import subprocess
@@ -126,3 +127,28 @@ def test_a_stop_does_not_wait_for_the_scrub(node, cli):
     cli("perf", "produce", "t", "--records", 20_000, "--size", 1000)
     wait_until(lambda: sum(metrics(node).get("cairn_log_scrubbed_bytes_total", {}).values()) > 300_000, 30, "the scrub")
     node.stop()
+
+
+@pytest.mark.cluster(size=3)
+def test_a_stopped_broker_gets_replicas_of_new_topics(cluster):
+    cluster.nodes[2].stop()
+    client = Client(cluster.nodes[0].bootstrap)
+    wait_until(lambda: client.create_topic("t", replicas=3) == 0, 30, "a topic with three replicas")
+
+
+@pytest.mark.cluster(size=3)
+@pytest.mark.parametrize("setting, is_controlled", [("true", True), ("FALSE", False)])
+def test_controlled_shutdown_can_be_disabled(cluster, cli, setting, is_controlled):
+    node = cluster.nodes[2]
+    node.stop()
+    node.settings["controlled.shutdown.enable"] = setting
+    node.start()
+    cli("topic", "create", "t", "--partitions", 3)
+    segment = cluster.nodes[0].directory / "data/__cluster_metadata-0" / f"{0:020}.log"
+
+    def controlled_shutdowns():
+        return len(re.findall(r'(?i)InControlledShutdown\W+1\b', cli("log", "dump", "--records", segment)))
+    before = controlled_shutdowns()
+    node.stop()
+    cli("topic", "create", "later", "--replicas", 2)
+    assert (controlled_shutdowns() > before) == is_controlled

@@ -75,7 +75,7 @@ config.providers
 # Threads, buffers, timers and metrics of Kafka's implementation.
 add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
 alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds
-background.threads controlled.shutdown.enable controller.performance.always.log.threshold.ms
+background.threads controller.performance.always.log.threshold.ms
 controller.performance.sample.period.ms controller.quorum.append.linger.ms
 controller.quorum.election.backoff.max.ms controller.socket.timeout.ms
 delete.records.purgatory.purge.interval.requests early.start.listeners
