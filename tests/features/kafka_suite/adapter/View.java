@@ -157,6 +157,16 @@ public final class View {
       }
       case "toString":
         return kind + " " + id;
+      case "initialUnfenceFuture":
+        return completedFuture(null); // a node has started only once it is unfenced
+      case "connectionCount":
+        return (int) node.ports.keySet()
+            .stream()
+            .mapToLong(listener
+                -> node.metric(
+                    "kafka_server_socket_server_metrics_connection_count", "\"" + listener + "\""))
+            .filter(count -> count > 0)
+            .sum();
       case "brokerId":
         return id;
       case "config":
@@ -276,6 +286,8 @@ public final class View {
       }
       case "getLeaderEpoch":
         return replica(partition).leaderEpoch;
+      case "leaderIdIfLocal":
+        return maybe(type, replica(partition).leader == id ? id : null);
       case "leaderReplicaIdOpt":
         return Option.apply(replica(partition).leader);
       case "getLog", "localLog", "localLogOrException":
