@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The CSV of kafka-consumer-groups (RFC 4180). Pure.
+// The CSV (RFC 4180) in which kafka-consumer-groups exports and imports offsets. The functions are
+// pure, and a field that they write reads back unchanged. Used by offsets_reset.cpp.
 #pragma once
 
 #include <string>

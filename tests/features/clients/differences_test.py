@@ -26,7 +26,8 @@ def library():
 
 def create(cluster, topic, replicas, *settings):
     words = [word for setting in settings for word in ("--config", setting)]
-    run(CAIRN, "kafka-topics", "--bootstrap-server", cluster.bootstrap, "--create", "--topic", topic, "--replica-assignment", replicas, *words)
+    run(CAIRN, "kafka-topics", "--bootstrap-server", cluster.bootstrap, "--create", "--topic", topic,
+        "--replica-assignment", replicas, *words)
 
 
 def median_latency(producer, other_topic, seconds=8):

@@ -28,7 +28,8 @@ def test_topics_that_the_user_cannot_see_block_the_migration(folder):
             cli = Cli(node.bootstrap)
             cli("topic", "create", "payroll")
             cli("acl", "allow", "--principal", "viewer", "--cluster", "--operation", "Describe", "--operation", "DescribeConfigs")
-            file = write_properties(folder / "viewer.properties", client_settings("SASL_PLAINTEXT", "PLAIN", user="viewer", password="secret"))
+            viewer = client_settings("SASL_PLAINTEXT", "PLAIN", user="viewer", password="secret")
+            file = write_properties(folder / "viewer.properties", viewer)
             code, output, errors = cairn_as(file, address, "migrate", "check", "--to", "kafka", "--accept-downtime", "--json")
     assert code == BLOCKED, errors
     assert blockers_in(json.loads(output)) == [("not-verified", "the user may not describe these topics: payroll")]
@@ -100,7 +101,8 @@ def test_a_controller_that_still_writes_to_zookeeper_blocks_the_migration(folder
 def migrate_from_zookeeper(cluster, port):
     """Up to the last step: the broker runs in KRaft mode, and the controller writes to both."""
     controller, broker = cluster.nodes
-    cluster.logging.write_text(cluster.logging.read_text() + "logger.zk.name = org.apache.kafka.metadata.migration\nlogger.zk.level = info\n")
+    with cluster.logging.open("a") as logging:
+        logging.write("logger.zk.name = org.apache.kafka.metadata.migration\nlogger.zk.level = info\n")
     in_kraft = dict(broker.settings)
     broker.settings = {key: value for key, value in in_kraft.items() if key not in ("process.roles", "node.id")} | {
         key: controller.settings[key] for key in controller.settings if key.startswith(("zookeeper.", "listener.security."))}

@@ -107,7 +107,7 @@ def send(node, api, body):
         try:
             client.read(struct.unpack(">i", client.read(4))[0])
         except ConnectionError:
-            wait_until(lambda: node.log.stat().st_size > logged or "similar" in node.log_tail(), 10, "a log line with the reason")
+            wait_until(lambda: node.log.stat().st_size > logged, 10, "a log line with the reason")
     return watch.peak_memory() - watch.memory_before, longest
 
 

@@ -28,7 +28,8 @@ const REPLICA_STATES = {
   offline: ["×", "Offline"],
 } as const;
 
-const INTERNAL_TOPICS = new Set(["__consumer_offsets", "__transaction_state", "__share_group_state"]);
+const INTERNAL_TOPICS =
+  new Set(["__consumer_offsets", "__transaction_state", "__share_group_state"]);
 
 type ReplicaState = keyof typeof REPLICA_STATES;
 
@@ -42,7 +43,8 @@ export function topicPage(scope: Scope, name: string): Child {
     pageHeader(name, "Topics",
       changeButton("Produce record", () => produceRecord(name), "primary"),
       changeButton("Elect preferred leaders", () => electLeaders(name)),
-      !INTERNAL_TOPICS.has(name) && changeButton("Delete topic", () => deleteTopic(name), "destructive")),
+      !INTERNAL_TOPICS.has(name)
+        && changeButton("Delete topic", () => deleteTopic(name), "destructive")),
     findingsAbout(scope, "topic", name),
     live(scope, source, ({ topic }) => stats(
       stat("Partitions", count(topic.partitions)),
