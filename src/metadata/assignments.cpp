@@ -14,11 +14,7 @@ namespace cairn::metadata {
 namespace {
 
 /// No directory of the broker takes new replicas (KIP-1066).
-bool all_cordoned(const Image& image, BrokerId id, const Broker& broker) {
-  // The broker's own report follows the setting only with its next heartbeat.
-  const auto settings = image.overrides(config::ResourceType::broker, std::to_string(id.value()));
-  const auto cordoned = settings->find("cordoned.log.dirs");
-  if (cordoned != settings->end() && cordoned->second == "*") return true;
+bool all_cordoned(const Broker& broker) {
   if (!broker.cordoned_log_dirs || broker.log_dirs.empty()) return false;
   return std::ranges::all_of(broker.log_dirs, [&](const DirectoryId& directory) {
     return std::ranges::find(*broker.cordoned_log_dirs, directory) !=
@@ -38,7 +34,7 @@ std::vector<UsableBroker> usable_brokers(const Image& image) {
   for (const auto& [id, broker] : image.brokers) {
     // A broker keeps the flag after it has stopped, and then counts like any fenced one.
     const bool is_leaving = broker.in_controlled_shutdown && !broker.fenced;
-    if (is_leaving || all_cordoned(image, id, broker)) continue;
+    if (is_leaving || all_cordoned(broker)) continue;
     brokers.push_back({id, broker.rack, broker.fenced});
   }
   // Like a fenced broker, one without a healthy disk gets a replica only if no other can.
@@ -67,8 +63,7 @@ ApiError check_assignment(const Image& image, const std::vector<BrokerId>& repli
                                      "such broker is registered.",
                                      sorted[i]));
     }
-    if (all_cordoned(image, sorted[i], *broker) &&
-        std::ranges::find(held, sorted[i]) == held.end()) {
+    if (all_cordoned(*broker) && std::ranges::find(held, sorted[i]) == held.end()) {
       return error(code, fmt::format("The manual partition assignment includes broker {}, but all "
                                      "its log directories are cordoned.",
                                      sorted[i]));
