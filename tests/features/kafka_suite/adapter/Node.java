@@ -11,6 +11,7 @@ import java.util.*;
 import java.util.concurrent.*;
 import java.util.stream.*;
 import kafka.server.*;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.message.*;
 import org.apache.kafka.common.protocol.*;
@@ -246,6 +247,23 @@ final class Node {
         relay.close();
       } catch (IOException e) { /* closed already */
       }
+  }
+
+  /** By DescribeLogDirs, because a partition without records has no directory yet. */
+  String directoryOf(TopicPartition partition) throws IOException {
+    var all = new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData().setTopics(null));
+    try (Socket socket =
+             new Socket("127.0.0.1", ports.get(config.interBrokerListenerName().value()))) {
+      for (var directory : ((DescribeLogDirsResponse) ask(socket, all.build())).data().results()) {
+        for (var topic : directory.topics()) {
+          boolean isHere = topic.name().equals(partition.topic())
+              && topic.partitions().stream().anyMatch(
+                  one -> one.partitionIndex() == partition.partition() && !one.isFutureKey());
+          if (isHere) return directory.logDir();
+        }
+      }
+    }
+    return null;
   }
 
   /** Some harnesses leave them until the JVM exits, and each has reserved space. */

@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import java.io.File;
 import java.lang.reflect.*;
 import java.net.Socket;
-import java.nio.file.*;
 import java.util.*;
 import kafka.server.*;
 import org.apache.kafka.common.TopicPartition;
@@ -298,20 +297,10 @@ public final class View {
                 : view(UnifiedLog.class, (TopicPartition) a[0]));
       case "logEndOffset", "logStartOffset":
         return offset(name.toLowerCase(), partition);
-      case "dir", "parentDir":
-        for (String directory : node.config.logDirs()) {
-          File file = new File(directory, partition.toString()).getAbsoluteFile();
-          if (file.exists()) return name.equals("dir") ? file : file.getParent();
-        }
-        // A partition without records has no directory, but the metadata names its place.
-        var assigned = replica(partition).directory(id);
-        for (String directory : node.config.logDirs()) {
-          File file = new File(directory, partition.toString()).getAbsoluteFile();
-          String identity = Files.readString(Path.of(directory, "meta.properties"));
-          if (identity.contains("directory.id=" + assigned))
-            return name.equals("dir") ? file : file.getParent();
-        }
-        break;
+      case "dir":
+        return new File(node.directoryOf(partition), partition.toString());
+      case "parentDir":
+        return node.directoryOf(partition);
       default:
     }
     return UNKNOWN;
