@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/config/group_settings.hpp>
+#include <cairn/metadata/topics.hpp>
 
 #include "forward.hpp"
 
@@ -26,6 +27,28 @@ std::int16_t internal_replicas(const config::ServerConfig& config, std::string_v
   const config::Setting* setting = config.settings.find(key);
   if (setting == nullptr || setting->origin != config::Origin::derived) return configured;
   return static_cast<std::int16_t>(std::clamp<std::size_t>(brokers, 1, usual));
+}
+
+runtime::Task<> create_within(Broker& broker, std::vector<Topic> topics, Duration patience) {
+  protocol::CreateTopicsRequest creation{.topics = std::move(topics)};
+  RequestContext context;
+  context.api_key = protocol::CreateTopicsRequest::api_key;
+  context.version = protocol::CreateTopicsRequest::versions.max;
+  context.caller.client_id = fmt::format("broker-{}", broker.node_id());
+  context.caller.host = "127.0.0.1";
+  context.caller.is_this_node = true;
+  auto creating = on_active_controller(broker, &controller::Controller::create_topics,
+                                       std::move(context), std::move(creation), patience);
+  const protocol::CreateTopicsResponse created = co_await std::move(creating);
+  for (const auto& topic : created.topics) {
+    if (topic.error_code == ErrorCode::none) continue;
+    if (topic.error_code == ErrorCode::topic_already_exists) continue;
+    const auto count = broker.refusals.to_log(topic.name, topic.error_code, broker.now());
+    if (!count) continue;
+    logging::warn("automatic topic creation failed topic={} error={} reason={} count={}",
+                  topic.name, to_string(topic.error_code), topic.error_message.value_or(""),
+                  *count);
+  }
 }
 
 }  // namespace
@@ -82,30 +105,13 @@ runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names) {
   for (const std::string& name : names) {
     topics.push_back(auto_created_topic(broker.config, name, brokers));
   }
-  co_await create_as_broker(broker, std::move(topics));
+  // The responses to the client's later requests wait too. An internal topic has many partitions.
+  const bool is_internal = std::ranges::any_of(names, metadata::is_internal_topic);
+  co_await create_within(broker, std::move(topics), std::chrono::seconds(is_internal ? 2 : 1));
 }
 
 runtime::Task<> create_as_broker(Broker& broker, std::vector<Topic> topics) {
-  constexpr Duration patience = std::chrono::seconds(2);
-  protocol::CreateTopicsRequest creation{.topics = std::move(topics)};
-  RequestContext context;
-  context.api_key = protocol::CreateTopicsRequest::api_key;
-  context.version = protocol::CreateTopicsRequest::versions.max;
-  context.caller.client_id = fmt::format("broker-{}", broker.node_id());
-  context.caller.host = "127.0.0.1";
-  context.caller.is_this_node = true;
-  auto creating = on_active_controller(broker, &controller::Controller::create_topics,
-                                       std::move(context), std::move(creation), patience);
-  const protocol::CreateTopicsResponse created = co_await std::move(creating);
-  for (const auto& topic : created.topics) {
-    if (topic.error_code == ErrorCode::none) continue;
-    if (topic.error_code == ErrorCode::topic_already_exists) continue;
-    const auto count = broker.refusals.to_log(topic.name, topic.error_code, broker.now());
-    if (!count) continue;
-    logging::warn("automatic topic creation failed topic={} error={} reason={} count={}",
-                  topic.name, to_string(topic.error_code), topic.error_message.value_or(""),
-                  *count);
-  }
+  return create_within(broker, std::move(topics), std::chrono::seconds(2));
 }
 
 }  // namespace cairn::broker
