@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A share group as a job queue, with Java workers: slow jobs run once, a job that crashes its worker takes no other job with
 it, and a batch is sent once. The long form runs the same on Kafka."""
+import time
+
 import pytest
 
 from cairn_process import Cairn
@@ -15,6 +17,8 @@ from wire import Client, record_batch
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
 SMALL = {"offsets_topic_num_partitions": 1, "share_coordinator_state_topic_num_partitions": 1}
+QUICK_MEMBERS = {"group_share_heartbeat_interval_ms": 1000, "group_share_min_heartbeat_interval_ms": 1000,
+                 "group_share_session_timeout_ms": 8000, "group_share_min_session_timeout_ms": 8000}
 SERVERS = [pytest.param({}, id="cairn"), pytest.param({"implementation": Kafka}, id="kafka", marks=pytest.mark.long)]
 FAIR = pytest.param({"implementation": Cairn, "cairn_group_share_fair_enable": "true"}, id="fair")
 
@@ -24,25 +28,35 @@ def java():
     need_jars()
 
 
-def create_queue(cluster, jobs_by_partition):
-    """Each list of jobs is one batch."""
+def create_queue(cluster, partitions):
     cli = Cli(cluster.bootstrap)
-    cli("topic", "create", "jobs", "--partitions", len(jobs_by_partition))
+    cli("topic", "create", "jobs", "--partitions", partitions)
     cli("config", "set", "group", "g", "share.auto.offset.reset=earliest")
-    for partition, batches in enumerate(jobs_by_partition):
-        for batch in batches:
-            cli("produce", "jobs", "-p", partition, "--linger", 1000, stdin="".join(f"{job}\n" for job in batch))
+    return cli
+
+
+def add_batch(cli, partition, jobs):
+    cli("produce", "jobs", "-p", partition, "--linger", 1000, stdin="".join(f"{job}\n" for job in jobs))
 
 
 @pytest.mark.parametrize("server", SERVERS)
 def test_slow_jobs_run_once(server):
-    """A job takes two thirds of its lock. One that waits in a worker's buffer behind another would be delivered again."""
-    locks = {"group_share_min_record_lock_duration_ms": 1000, "group_share_record_lock_duration_ms": 4500}
-    with temporary_cluster(3, **SMALL, **locks, **server) as cluster:
-        create_queue(cluster, [[[f"{partition}-{i} 3000"] for i in range(4)] for partition in range(3)])
+    """A job takes more than half of its lock. One that waits in a worker's buffer behind another would be delivered again.
+    So would one of a worker that has not yet given up the partitions that it had when it was alone."""
+    locks = {"group_share_min_record_lock_duration_ms": 1000, "group_share_record_lock_duration_ms": 9500}
+    with temporary_cluster(3, **SMALL, **locks, **QUICK_MEMBERS, **server) as cluster:
+        cli = create_queue(cluster, 3)
         with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", threads=3, max_poll_records=1) as workers:
-            wait_for_records(lambda: len(workers.done) == 12, 120, "the end of all jobs")
-        assert workers.started.total() == 12, workers.started
+            for number in range(5):
+                for partition in range(3):
+                    add_batch(cli, partition, [f"quick-{partition}-{number} 0"])
+                wait_for_records(lambda number=number: len(workers.done) == 3 * (number + 1), 120, "the quick jobs")
+                time.sleep(1)
+            for number in range(3):
+                for partition in range(3):
+                    add_batch(cli, partition, [f"slow-{partition}-{number} 5000"])
+            wait_for_records(lambda: len(workers.done) == 24, 120, "the end of all jobs")
+        assert {count for job, count in workers.started.items() if "slow" in job} == {1}, workers.started
 
 
 @pytest.mark.parametrize("server", [*SERVERS, FAIR])
@@ -50,17 +64,19 @@ def test_a_job_that_crashes_its_worker_takes_no_other_job_with_it(server):
     size, jobs = 3, [[f"{partition}-{i} 20" for i in range(4)] for partition in range(3)]
     jobs[0][1] = "crash 300"
     good = {job.split()[0] for batch in jobs for job in batch} - {"crash"}
-    with temporary_cluster(size, **SMALL, **server) as cluster:
-        create_queue(cluster, [[batch] for batch in jobs])
+    with temporary_cluster(size, **SMALL, **QUICK_MEMBERS, **server) as cluster:
+        cli = create_queue(cluster, size)
+        for partition, batch in enumerate(jobs):
+            add_batch(cli, partition, batch)
         with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", processes=size) as workers:
             wait_for_records(lambda: good <= workers.done.keys() and workers.started["crash"] > 0, 240, "the end of all good jobs")
         assert workers.started["crash"] <= 5
 
 
-@pytest.mark.cluster(**SMALL)
-def test_a_large_batch_is_sent_once(cluster, node, cli):
-    cli("topic", "create", "jobs", "--partitions", 1)
-    cli("config", "set", "group", "g", "share.auto.offset.reset=earliest")
+@pytest.mark.cluster(start=False, **SMALL)
+def test_a_large_batch_is_sent_once(cluster, node):
+    node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
+    create_queue(cluster.start(), 1)
     batches = [record_batch([f"{batch}-{i} 0 {'x' * 90}".encode() for i in range(9000)]) for batch in range(4)]
     for batch in batches:
         assert Client(node.bootstrap, 60).produce("jobs", 0, batch)[0] == 0
