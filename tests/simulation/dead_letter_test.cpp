@@ -66,6 +66,7 @@ TEST(DeadLetters, are_written_by_a_leader_whose_high_watermark_is_still_below_th
                {"share.coordinator.state.topic.num.partitions", "1"},
                {"share.coordinator.state.topic.replication.factor", "3"},
                {"share.coordinator.state.topic.min.isr", "1"},
+               {"replica.high.watermark.checkpoint.interval.ms", "600000"},
                {"min.insync.replicas", "1"}});
   QuorumCluster& cluster = scene.cluster;
   cluster.start_all();
