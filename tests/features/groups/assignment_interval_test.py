@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A second member joins a consumer group, a share group and a streams group within the assignment interval, on Cairn and
-on Kafka. CONSUMER_GROUPS.md and SHARE_GROUPS.md explain the deliberate differences."""
+on Kafka. CONSUMER_GROUPS.md explains the deliberate differences."""
 import time
 
 import pytest
@@ -22,12 +22,7 @@ DELIBERATE = {
     **{("consumer", case): tuple({"error": 0, "epoch": 2, "interval": interval, "assigned": assigned} for interval in (250, 5000))
        for case, assigned in (("second member joins", []), ("heartbeat of the first member", None))},
     # Cairn computes the deferred assignment when the interval ends, and Kafka in the next heartbeat.
-    ("consumer", "state after the interval"): (("Reconciling", 3, 3), ("Assigning", 3, 2)),
-    # The assignment interval does not apply to a small share group, which also has a shorter heartbeat interval.
-    ("share", "second member joins"): ((0, "b", 3, 1000, ([(BOTH,)],)), (0, "b", 2, 5000, ([],))),
-    ("share", "heartbeat of the first member"): ((0, "a", 3, 1000, None), (0, "a", 2, 5000, None)),
-    ("share", "state within the interval"): (("Stable", 3, 3), ("Stable", 3, 2)),
-    ("share", "state after the interval"): (("Stable", 3, 3), ("Stable", 3, 2))}
+    ("consumer", "state after the interval"): (("Reconciling", 3, 3), ("Assigning", 3, 2))}
 
 
 class Consumer(NewerGroup):
