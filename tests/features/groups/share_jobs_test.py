@@ -11,8 +11,9 @@ from command_line import Cli
 from kafka_process import Kafka
 from needs import need_jars
 from node_metrics import metric
+from share_streams_wire import NewerGroup
 from share_workers import ShareWorkers
-from waiting import wait_for_records
+from waiting import wait_for_records, wait_until
 from wire import Client, record_batch
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(120)]
@@ -82,4 +83,8 @@ def test_a_large_batch_is_sent_once(cluster, node):
         assert Client(node.bootstrap, 60).produce("jobs", 0, batch)[0] == 0
     with ShareWorkers(cluster.directory, cluster.bootstrap, "g", "jobs", threads=4, max_poll_records=20) as workers:
         wait_for_records(lambda: len(workers.done) == 36_000, 120, "the end of all jobs")
+        # A scrape reads the oldest unfinished batch, for the lag in seconds.
+        group = NewerGroup(Client(node.bootstrap, 60), "g", "jobs")
+        wait_until(lambda: group.share_offsets()[0][0][1][0][1] == 36_000, 60, "the last acknowledgement")
+    assert workers.started.total() == 36_000
     assert metric(node, "kafka_server_brokertopicmetrics_bytesout_total") == sum(map(len, batches))
