@@ -35,7 +35,7 @@ def run_tool(context: Context, server: Server, name: str, arguments: str, record
 
 
 def json_lines(count: int) -> str:
-    """Records of about 1 KiB, which lz4 compresses to about a third."""
+    """Records of about 1 KiB, which lz4 compresses to about a quarter."""
     generator = random.Random(1)
 
     def item() -> dict[str, object]:
