@@ -84,6 +84,7 @@ public class MigrationLoad {
   }
 
   static void fail(Throwable cause) {
+    System.err.print("FATAL in " + Thread.currentThread().getName() + ": ");
     cause.printStackTrace();
     Runtime.getRuntime().halt(1);
   }

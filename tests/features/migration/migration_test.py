@@ -50,9 +50,12 @@ class Migration:
         stack.callback(lambda: (self.load.kill(), self.load.wait()))
 
     def client_errors(self):
-        """The end of the clients' log, without the plain producer's retries, which would displace the cause."""
-        lines = (self.cluster.directory / "clients.log").read_text().splitlines()
-        return "\n".join(line[:400] for line in [line for line in lines if "clientId=producer-1]" not in line][-80:])
+        """The exception that ended the clients comes first, because a report may be shortened. Retries would displace the rest."""
+        log, _, cause = (self.cluster.directory / "clients.log").read_text().partition("FATAL ")
+        causes = [line for line in cause.splitlines() if not line.startswith("\t")][:8]
+        events = [re.sub(r"org\.apache\.[a-z.]+|, transactionalId=[^]]+", "", line) for line in log.splitlines()
+                  if "produce response" not in line and "in produce request" not in line]
+        return "\n".join(line[:400] for line in [*causes, *cause.splitlines()[1:9], "earlier:", *events[-20:]])
 
     def expect_only_kafka_to_reject_commits(self):
         """See restartsAfter in MigrationLoad.java."""
