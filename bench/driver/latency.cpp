@@ -3,6 +3,8 @@
 // which they should have left, so that a stall counts against every record it delays.
 #include <algorithm>
 
+#include <cairn/protocol/messages/fetch.hpp>
+
 #include "common/measure.hpp"
 #include "options.hpp"
 #include "pump.hpp"
@@ -16,12 +18,13 @@ constexpr std::size_t open_window = 10000;  // the schedule must never wait for 
 class ScheduledLane : public Lane {
  public:
   explicit ScheduledLane(const Options& options)
-      : period_(static_cast<std::int64_t>(1e9 / options.rate)), due_(now_ns() + 10'000'000) {
+      : period_(static_cast<std::int64_t>(1e9 / options.rate)) {
     for (std::int32_t i = 0; i < options.partitions; ++i) {
       const BuiltBatch batch = build_batch(options.shape, static_cast<std::uint64_t>(i));
       frames_.emplace_back(options.topic, i, options.acks, batch);
       value_at_.push_back(value_offset(frames_.back()));
     }
+    due_ = now_ns() + 10'000'000;  // building many frames takes a while
   }
 
   Bytes* next(std::int64_t now) override {
@@ -59,79 +62,110 @@ class ScheduledLane : public Lane {
   std::vector<ProduceFrame> frames_;
   std::vector<std::size_t> value_at_;
   std::int64_t period_;
-  std::int64_t due_;
+  std::int64_t due_ = 0;
   std::size_t at_ = 0;
   std::uint64_t sent_records_ = 0;
   Samples acknowledged_;
 };
 
-/// Follows one partition and takes the age of each batch's first record.
-class FollowingLane : public Lane {
+/// One consumer of all partitions, in a fetch session. Takes the age of each batch's first record.
+class ConsumerLane : public Lane {
  public:
-  FollowingLane(const std::string& topic, std::int32_t partition, Samples& ages)
-      : frame_(topic, partition, FetchShape{}), ages_(ages) {}
+  explicit ConsumerLane(const Options& options) : topic_(options.topic) {
+    request_.max_wait_ms = 500;
+    request_.min_bytes = 1;
+    request_.max_bytes = 50 << 20;
+    request_.session_epoch = 0;
+    for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
+      move_to(partition, 0);
+    }
+  }
 
-  Bytes* next(std::int64_t) override { return &frame_.bytes(); }
-  void answered(BytesView response, std::int64_t, std::int64_t) override {
-    const FetchAnswer answer = parse_fetch_answer(response);
-    const std::int64_t now = now_ns();
-    record::BatchIterator batches(answer.records);
+  Bytes* next(std::int64_t /*now*/) override {
+    frame_ = frame_of(request_, fetch_version);
+    request_.topics.clear();
+    ++request_.session_epoch;
+    return &frame_;
+  }
+  void answered(BytesView response, std::int64_t /*sent_at*/, std::int64_t now) override {
+    const auto message = parse_response<protocol::FetchResponse>(response, fetch_version);
+    if (message.error_code != ErrorCode::none) give_up("fetch: " + to_string(message.error_code));
+    if (message.session_id == 0) give_up("the server did not create a fetch session");
+    request_.session_id = message.session_id;
+    for (const auto& topic : message.responses) {
+      for (const auto& partition : topic.partitions) read(partition, now);
+    }
+  }
+
+  Samples& ages() { return ages_; }
+
+ private:
+  void move_to(std::int32_t partition, std::int64_t offset) {
+    if (request_.topics.empty()) request_.topics.emplace_back().topic = topic_;
+    request_.topics.front().partitions.push_back(
+        {.partition = partition, .fetch_offset = offset, .partition_max_bytes = 1 << 20});
+  }
+  void read(const protocol::fetch_response::PartitionData& partition, std::int64_t now) {
+    if (partition.error_code != ErrorCode::none) {
+      give_up("fetch: " + to_string(partition.error_code));
+    }
+    if (!partition.records) return;
+    std::int64_t next_offset = -1;
+    record::BatchIterator batches(partition.records->view());
     while (const auto batch = batches.next()) {
       auto reader = record::RecordReader::open(*batch);
       if (!reader) give_up(reader.error().message());
       const auto first = reader->next();
       if (!first || !first->value || first->value->size() < 8) give_up("a record without its time");
       ages_.add(now - load_big_endian<std::int64_t>(first->value->data()));
+      next_offset = batch->next_offset().value();
     }
-    if (answer.next_offset >= 0) frame_.set_offset(answer.next_offset);
+    if (next_offset >= 0) move_to(partition.partition_index, next_offset);
   }
 
- private:
-  FetchFrame frame_;
-  Samples& ages_;
+  std::string topic_;
+  protocol::FetchRequest request_;  // lists the partitions whose offsets have changed
+  Bytes frame_;
+  Samples ages_;
 };
 
-/// One producer on a schedule and, for each partition, one consumer.
-struct OpenLoop {
-  Samples ages;
-  std::unique_ptr<ScheduledLane> producer;
-  std::vector<std::unique_ptr<FollowingLane>> consumers;
-  Pump pump;
-};
-
-void set_up(OpenLoop& loop, Cluster& cluster, const Options& options) {
+void measure_open_loop(const Options& options, std::string_view name, Pump::Waiting waiting) {
+  Cluster cluster(options.bootstrap);
+  cluster.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
+  ConsumerLane consumer(options);
+  ScheduledLane producer(options);
+  Pump pump(waiting);
   const auto connect = [&] { return connect_to(cluster.address().host, cluster.address().port); };
-  loop.producer = std::make_unique<ScheduledLane>(options);
-  loop.pump.add(connect(), open_window, *loop.producer);
-  for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
-    loop.consumers.push_back(std::make_unique<FollowingLane>(options.topic, partition, loop.ages));
-    loop.pump.add(connect(), 1, *loop.consumers.back());
-  }
+  pump.add(connect(), open_window, producer);
+  pump.add(connect(), 1, consumer);
+  pump.run_for(options.warm_up_seconds, false);
+  consumer.ages() = {};
+  producer.reset();
+  const CpuWatch watch(options.pids);
+  pump.run_for(options.seconds, false);
+  const auto records = static_cast<double>(producer.sent_records());
+  const double gigabytes = records * static_cast<double>(options.shape.record_bytes) / 1e9;
+  Row(name)
+      .number("server_us_per_record", watch.server() * 1e6 / records)
+      .number("server_cpu_s_per_gb", watch.server() / gigabytes)
+      .number("records_per_s", records / options.seconds)
+      .number("mb_per_s", gigabytes * 1000 / options.seconds)
+      .number("ack_p50_us", producer.acknowledged().percentile_us(0.5))
+      .number("ack_p99_us", producer.acknowledged().percentile_us(0.99))
+      .latency(consumer.ages())
+      .print();
 }
 
 }  // namespace
 
 void measure_latency(const Options& options) {
-  Cluster cluster(options.bootstrap);
-  cluster.create_topic(options.topic, options.partitions, configs_of(options), options.replicas);
   Options one = options;
   one.shape.batch_bytes = 1;  // a record a batch: linger is 0
-  OpenLoop loop;
-  set_up(loop, cluster, one);
-  loop.pump.run_for(options.warm_up_seconds, false);
-  loop.ages = {};
-  loop.producer->reset();
-  const CpuWatch watch(options.pids);
-  loop.pump.run_for(options.seconds, false);
-  const auto records = static_cast<double>(loop.producer->sent_records());
-  const auto& acks = loop.producer->acknowledged();
-  Row("latency")
-      .number("server_us_per_record", watch.server() * 1e6 / records)
-      .number("records_per_s", records / options.seconds)
-      .number("ack_p50_us", acks.percentile_us(0.5))
-      .number("ack_p99_us", acks.percentile_us(0.99))
-      .latency(loop.ages)
-      .print();
+  measure_open_loop(one, "latency", Pump::Waiting::spinning);
+}
+
+void measure_steady(const Options& options) {
+  measure_open_loop(options, "steady", Pump::Waiting::asleep);
 }
 
 }  // namespace cairn::bench

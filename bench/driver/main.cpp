@@ -40,6 +40,7 @@ constexpr Measurement measurements[] = {
     {"fetch", "reads --topic repeatedly until --bytes arrived or --seconds have passed",
      measure_fetch},
     {"latency", "open loop of --rate records a second, end to end", measure_latency},
+    {"steady", "open loop of --rate batches of --batch-bytes a second, end to end", measure_steady},
     {"beside", "open loop alone, and beside --consumers that read --cold-topic from the disk",
      measure_beside},
     {"transactions",

@@ -47,6 +47,8 @@ void measure_produce(const Options& options);
 void measure_fetch(const Options& options);
 /// Open loop: `rate` records a second on a fixed schedule, and one consumer.
 void measure_latency(const Options& options);
+/// The same with `rate` batches a second, and without spinning, for runs of minutes.
+void measure_steady(const Options& options);
 /// An open loop of `rate` records a second, alone and beside `consumers` far behind.
 void measure_beside(const Options& options);
 /// `connections` producers, each with one transaction after another.
