@@ -134,6 +134,9 @@ class WatchedFile : public File {
     note_flushed(covered);
     co_return result;
   }
+  Task<Result<>> write_back(std::uint64_t offset, std::uint64_t size) override {
+    return route_.watch(file_->write_back(offset, size));
+  }
   Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes) override {
     return route_.watch_flush(file_->write_durably(offset, bytes));
   }

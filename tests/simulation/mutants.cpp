@@ -57,6 +57,7 @@ constexpr std::array all_mutants{
     Mutant{"J9", RunKind::storage, "a log's journal records are released before a truncation"},
     Mutant{"J10", RunKind::storage, "a segment's journal records are released before its cleaning"},
     Mutant{"J11", RunKind::storage, "a log's journal records are released before it moves"},
+    Mutant{"J12", RunKind::storage, "a failed write-back counts as a failed flush"},
     Mutant{"L1", RunKind::replicas, "a follower truncates by epochs, not to its high watermark"},
     Mutant{"L2", RunKind::replicas, "truncation goes on to the largest common epoch"},
     Mutant{"L3", RunKind::replicas, "a follower whose log diverges makes no progress"},

@@ -179,8 +179,8 @@ std::string StorageHost::corrupt_a_journal(Random& random) {
 }
 
 std::string StorageHost::fail_some(Random& random) {
-  static constexpr std::string_view kinds[] = {"write",  "sync", "allocate", "truncate",
-                                               "rename", "read", "open",     "any"};
+  static constexpr std::string_view kinds[] = {"write", "sync", "allocate",   "truncate", "rename",
+                                               "read",  "open", "write_back", "any"};
   const std::string_view kind = kinds[random.below(std::size(kinds))];
   const double likely = random.chance(0.5) ? 1.0 : 0.2;
   machine().faults().fails = [&random, kind, likely](std::string_view operation,

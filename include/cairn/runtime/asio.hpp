@@ -31,7 +31,7 @@ namespace cairn::runtime::asio {
 /// so many for flushes at a time, so many for reads of those far behind, and one more.
 class Pool {
  public:
-  explicit Pool(int flushes = 3, int bulk_reads = 2);
+  explicit Pool(int flushes = 8, int bulk_reads = 2);
   ~Pool();  // waits for what runs
 
   class State;

@@ -57,6 +57,12 @@ class File {
   virtual Task<Result<>> sync() = 0;
   /// The same for who is in no hurry: others go first, and nothing of the file stays cached.
   virtual Task<Result<>> sync_behind() { return sync(); }
+  /// Writes a range to the device, so that the next sync() has less to do. Nothing becomes durable.
+  /// A failure is that of a sync(), which would not report it again.
+  /// REQUIRES: no sync() of the file runs meanwhile.
+  virtual Task<Result<>> write_back(std::uint64_t /*offset*/, std::uint64_t /*size*/) {
+    co_return Result<>();
+  }
   /// A write and its sync in one step, past the page cache where the file system allows it.
   /// REQUIRES: the file is written in no other way, and the address and size of `bytes` and
   /// `offset` are multiples of 4096.

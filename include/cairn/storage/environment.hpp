@@ -32,7 +32,7 @@ struct EnvironmentLimits {
   /// Recovery scans smaller segments whole; the indexes of larger ones are synced with the recovery
   /// point, so that it can begin in their middle.
   std::uint64_t scanned_whole = std::uint64_t{64} << 20;
-  int flushes_per_directory = 2;  // at the same time
+  int flushes_per_directory = 8;  // at the same time; they share the file system's commits
   /// Smaller reads are copied: that costs less than the system calls around sendfile.
   std::size_t smallest_zero_copy = std::size_t{128} << 10;
 };

@@ -14,12 +14,17 @@ struct JournalOptions {
   std::uint32_t block_bytes = 4096;  // a record never shares a block with an earlier one
   /// A larger append flushes its segment: writing it twice would cost more than it saves.
   std::size_t largest_append = std::size_t{256} << 10;
+  /// From this size on, an append also does so while that gives more throughput (log::WritePath).
+  /// For a smaller one, the file system's own writes cost about as much as the second copy.
+  std::size_t large_append = std::size_t{48} << 10;
   /// A node that writes hardly anything does without a journal.
   int appends_before_creation = 32;
   /// A checkpoint starts once the journal holds both of these, so that its flushes are large.
   std::uint64_t checkpoint_bytes = std::uint64_t{32} << 20;
   std::uint64_t checkpoint_bytes_per_log = std::uint64_t{512} << 10;
-  /// More logs than this are flushed with one syncfs, where that reports errors.
+  /// A checkpoint writes this much at a time. Rented volumes count a larger write as several.
+  std::uint64_t piece_bytes = std::uint64_t{256} << 10;
+  /// If an operation waits for the checkpoint, more logs than this are flushed with one syncfs.
   std::size_t logs_flushed_singly = 64;
   std::uint64_t sharers = 1;  // journals in the directory, which divide the free space equally
 };

@@ -40,7 +40,12 @@ class LogJournal {
   void note_last_batch(const record::BatchView& batch) {
     use_.last_batch = {static_cast<std::uint32_t>(batch.size()), batch.crc()};
   }
-  void note_roll() { use_.last_record_of_rolled = use_.last_record; }
+  void note_roll() {
+    use_.last_record_of_rolled = use_.last_record;
+    use_.written_back = 0;
+  }
+  /// A flush has reached `end`.
+  void note_flush(const Position& end);
   /// On return no replay writes to the log, or to its rolled segments.
   runtime::Task<Result<>> release() { return release_to(use_.last_record); }
   runtime::Task<Result<>> release_rolled() { return release_to(use_.last_record_of_rolled); }
@@ -55,6 +60,10 @@ class LogJournal {
   FlushMark flush_mark() const;
   void note_flushed_to(const FlushMark& mark);
   runtime::Task<Result<>> flush_batches_to(Offset end);
+  /// Of the active segment: neither flushed nor written back.
+  std::uint64_t dirty_bytes() const;
+  /// Writes at most `bytes` of those to the device. A failure takes the directory offline.
+  runtime::Task<> write_back(std::uint64_t bytes);
 
  private:
   struct Use {
@@ -62,6 +71,7 @@ class LogJournal {
     Offset unjournaled_end{0};  // of the last append that the journal does not have
     std::uint64_t last_record = 0;
     std::uint64_t last_record_of_rolled = 0;
+    std::uint64_t written_back = 0;    // a position in the active segment
     log::BatchAnchor last_batch = {};  // if this process has written it
   };
 

@@ -227,9 +227,10 @@ Task<Result<>> SystemFile::write_at(std::uint64_t offset, std::span<const BytesV
   co_return checked("write", error);
 }
 
-int SystemFile::flush() {
-  if (::fdatasync(descriptor_) == 0) return 0;
-  const int error = errno;
+int SystemFile::flush() { return ::fdatasync(descriptor_) == 0 ? 0 : drop_unwritten(errno); }
+
+/// Linux marks the pages that it failed to write as clean.
+int SystemFile::drop_unwritten(int error) {
   ::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
   return error;
 }
@@ -252,6 +253,19 @@ Task<Result<>> SystemFile::sync_behind() {
   const int error = co_await run_on_pool(context_, pool_, JobKind::bulk, call);
   --flushing_;
   co_return checked("fdatasync", error);
+}
+
+Task<Result<>> SystemFile::write_back(std::uint64_t offset, std::uint64_t size) {
+  auto call = [this, offset, size] {
+    constexpr unsigned flags =
+        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    const auto from = static_cast<off_t>(offset);
+    if (::sync_file_range(descriptor_, from, static_cast<off_t>(size), flags) == 0) return 0;
+    // A sandbox may lack or forbid the call. The sync then writes everything.
+    return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : drop_unwritten(errno);
+  };
+  const int error = co_await run_on_pool(context_, pool_, JobKind::flush, call);
+  co_return checked("sync_file_range", error);
 }
 
 /// On the pool. A file system may refuse O_DIRECT when it is set, or at the first write.

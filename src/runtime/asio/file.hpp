@@ -48,6 +48,7 @@ class SystemFile : public File {
   Task<Result<>> write_at(std::uint64_t offset, std::span<const BytesView> parts) override;
   Task<Result<>> sync() override;
   Task<Result<>> sync_behind() override;
+  Task<Result<>> write_back(std::uint64_t offset, std::uint64_t size) override;
   Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes) override;
   Task<Result<>> truncate(std::uint64_t size) override;
   Task<Result<std::uint64_t>> size() override;
@@ -61,6 +62,7 @@ class SystemFile : public File {
   Done read_without_waiting(std::uint64_t offset, MutableBytes into);
   bool writes_inline() const { return flushing_ == 0 && placement_->allows_inline(); }
   int flush();
+  int drop_unwritten(int error);
   int write_through(std::uint64_t offset, BytesView bytes);
   Result<> checked(const char* operation, int error) const;
   Task<Done> read_cached(std::uint64_t offset, MutableBytes into);

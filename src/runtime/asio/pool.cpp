@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pool.hpp"
 
+#include <algorithm>
 #include <system_error>
 
 #include <signal.h>
 
 namespace cairn::runtime::asio {
+namespace {
+
+/// Each shard writes its own journal. While a shard waits for a thread, its next record gathers.
+constexpr int most_commits = 3;
+
+}  // namespace
 
 Pool::Pool(int flushes, int bulk_reads) : state_(std::make_unique<State>(flushes, bulk_reads)) {}
 Pool::~Pool() = default;
 
 Pool::State::State(int flushes, int bulk_reads, Threads threads)
     : prompt_{.most = flushes + bulk_reads + 1},
-      commits_{.most = flushes},
+      commits_{.most = std::min(flushes, most_commits)},
       flushes_{.most = flushes},
       bulk_{.most = bulk_reads},
       most_threads_(static_cast<std::size_t>(prompt_.most + commits_.most + compute_.most)) {

@@ -65,9 +65,18 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
     directory->health.save_clean_points = [this, at = directory.get()] {
       return write_checkpoint_of(*at, Checkpoint::clean_point);
     };
-    directory->add_journal(shard, options_.journal, [this, index = directory->index] {
+    const auto sync_all = [this, index = directory->index] {
       return try_sync_all(shard_, sharers_.front()->shard_, (*sharers_.front()->roots_)[index]);
-    });
+    };
+    const auto report = [this, index = directory->index](log::JournalLoad load) {
+      LogDirectories& first = *sharers_.front();
+      return runtime::call_on(shard_, first.shard_, [&first, index, load] {
+        log::WritePath& path = first.directories_[index]->write_path;
+        path.observe(first.environment_.clock.now(), load);
+        return path.is_direct();
+      });
+    };
+    directory->add_journal(shard, options_.journal, {sync_all, report});
     directory->health.note_growth = [this](PartitionLog& log) {
       if (!tasks_.stopping()) tasks_.spawn(advance_recovery_point(log.shared_from_this()));
     };

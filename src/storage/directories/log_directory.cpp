@@ -49,13 +49,13 @@ runtime::Task<DirectoryReport> LogDirectory::report() const {
 /// Each shard has a journal of its own, so that an append takes no lock. The journal's size limits
 /// only how often segments are flushed, so equal shares are enough.
 void LogDirectory::add_journal(runtime::Shard& shard, JournalOptions options,
-                               Journal::SyncAll sync_all) {
+                               Journal::Device device) {
   if (options.max_bytes == 0) return;
   options.sharers = static_cast<std::uint64_t>(share_.shards);
   options.max_bytes /= options.sharers;
   std::string name = file(fmt::format("{}{}", log::journal_prefix, share_.index));
   health.journal = &journal.emplace(environment_, shard.context(), health, std::move(name), options,
-                                    std::move(sync_all));
+                                    std::move(device));
 }
 
 void LogDirectory::expose(Metrics& metrics) const {

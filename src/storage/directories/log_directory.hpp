@@ -70,7 +70,7 @@ class LogDirectory {
   runtime::Task<bool> check_in_place();
   /// The directory's report, without its logs.
   runtime::Task<DirectoryReport> report() const;
-  void add_journal(runtime::Shard& shard, JournalOptions options, Journal::SyncAll sync_all);
+  void add_journal(runtime::Shard& shard, JournalOptions options, Journal::Device device);
   void expose(Metrics& metrics) const;
   void expose_recovery(Metrics& metrics) const;
   /// Logs the progress of the recovery until it ends.
@@ -101,6 +101,7 @@ class LogDirectory {
   /// num.recovery.threads.per.data.dir. All shards use those of the first.
   std::optional<runtime::Permits> recovery_threads;
   std::optional<Journal> journal;  // of this shard; empty if it is disabled
+  log::WritePath write_path;       // all shards use that of the first
 
  private:
   /// Leaves it empty if the checkpoint is missing or invalid.

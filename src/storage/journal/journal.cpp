@@ -7,8 +7,6 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
-#include "directories/parallel.hpp"
-
 namespace cairn::storage {
 namespace {
 
@@ -30,13 +28,13 @@ std::uint32_t extent_size_for(std::uint64_t share, std::uint32_t largest,
 }  // namespace
 
 Journal::Journal(Environment& environment, runtime::Context& context, DirectoryHealth& health,
-                 std::string path, JournalOptions options, SyncAll sync_all)
+                 std::string path, JournalOptions options, Device device)
     : environment_(environment),
       health_(health),
       path_(std::move(path)),
       options_(options),
       largest_extent_(options.extent_bytes),
-      sync_all_(std::move(sync_all)),
+      device_(std::move(device)),
       tasks_(context) {}
 
 void Journal::Progress::check() const {
@@ -49,7 +47,7 @@ void Journal::Progress::check() const {
 std::uint64_t Journal::add(PartitionLog& log, std::uint64_t previous_record,
                            const log::JournalEntry& entry, std::span<const BytesView> batches) {
   const std::size_t size = entry.header_size() + entry.size;
-  if (entry.size > options_.largest_append) return 0;
+  if (!is_worth_copying(entry.size)) return 0;
   const bool fits = place_.is_taken && pending_.back().buffer.size() + size <= place_.room;
   if (state_ != State::active || (!fits && !begin_record(size))) {
     refused_ = std::min(refused_ + 1, options_.appends_before_creation);
@@ -61,8 +59,25 @@ std::uint64_t Journal::add(PartitionLog& log, std::uint64_t previous_record,
   std::byte* at = into.data() + entry.header_size();
   for (const BytesView part : batches) at = std::ranges::copy(part, at).out;
   if (previous_record <= progress_.checkpointed) dirty_.push_back(log.shared_from_this());
-  if (!std::exchange(writing_, true)) tasks_.spawn(write_records());
+  if (!std::exchange(activity_.writing, true)) tasks_.spawn(write_records());
   return progress_.last;
+}
+
+bool Journal::is_worth_copying(std::size_t bytes) {
+  const bool fits = bytes <= options_.largest_append;
+  const bool is_large = fits && bytes >= options_.large_append;
+  routing_.meter.note_append(bytes, is_large);
+  if (!routing_.is_reporting) {
+    const std::optional<log::JournalLoad> load = routing_.meter.take(environment_.clock.now());
+    routing_.is_reporting = load.has_value();
+    if (load) tasks_.spawn(report(*load));
+  }
+  return fits && !(is_large && routing_.is_direct);
+}
+
+runtime::Task<> Journal::report(log::JournalLoad load) {
+  routing_.is_direct = co_await device_.report(load);
+  routing_.is_reporting = false;
 }
 
 bool Journal::begin_record(std::size_t first_entry) {
@@ -112,6 +127,7 @@ runtime::Task<> Journal::write_records() {
     const std::shared_ptr<JournalFile> file = file_;
     const Result<> written = co_await file->write(record.offset, record.buffer.bytes());
     environment_.note_flush(began);
+    routing_.meter.note_write(environment_.clock.now() - began);
     if (written || MUTANT("J2")) {
       progress_.durable = std::max(progress_.durable, record.sequence);
       progress_.check();
@@ -122,7 +138,7 @@ runtime::Task<> Journal::write_records() {
     record.buffer.clear();
     if (spare_.size() < most_pending_records) spare_.push_back(std::move(record.buffer));
   }
-  writing_ = false;
+  activity_.writing = false;
 }
 
 /// A copy-on-write file system needs space even to overwrite. Then logs flush themselves.
@@ -147,13 +163,17 @@ runtime::Task<bool> Journal::wait_durable(std::uint64_t record) {
 
 void Journal::plan_maintenance() {
   if (!health_.online()) return;
-  if (wants_extent() && !std::exchange(growing_, true)) tasks_.spawn(grow());
+  if (wants_extent() && !std::exchange(activity_.growing, true)) tasks_.spawn(grow());
+  const bool is_due = state_ == State::retiring || is_exhausted() ||
+                      used_.size() * options_.extent_bytes > checkpoint_threshold(dirty_.size());
+  if (is_due && !std::exchange(activity_.checkpointing, true))
+    tasks_.spawn(checkpoint_in_background());
+}
+
+std::uint64_t Journal::checkpoint_threshold(std::size_t logs) const {
   const std::uint64_t worthwhile =
-      std::max(options_.checkpoint_bytes, dirty_.size() * options_.checkpoint_bytes_per_log);
-  const bool is_due =
-      state_ == State::retiring || (!used_.empty() && free_.empty() && !growing_) ||
-      used_.size() * options_.extent_bytes > std::min(worthwhile, options_.max_bytes / 2);
-  if (is_due && !std::exchange(checkpointing_, true)) tasks_.spawn(checkpoint_in_background());
+      std::max(options_.checkpoint_bytes, logs * options_.checkpoint_bytes_per_log);
+  return std::min(worthwhile, options_.max_bytes / 2);
 }
 
 bool Journal::wants_extent() const {
@@ -171,7 +191,7 @@ runtime::Task<> Journal::grow() {
     may_grow_at_ = environment_.clock.now() + pause_without_space;
     if (!runtime::is_no_space(grown.error())) health_.fail(grown.error(), "journal");
   }
-  growing_ = false;
+  activity_.growing = false;
 }
 
 runtime::Task<Result<>> Journal::add_extent() {
@@ -220,18 +240,19 @@ runtime::Task<Result<>> Journal::create_file() {
 
 runtime::Task<Result<>> Journal::release(std::uint64_t record) {
   if (record <= progress_.released) co_return Result<>();
+  ++activity_.releases;
   const auto turn = co_await checkpoint_turn_.begin();
-  while (record > progress_.released) {
-    CO_TRY(co_await checkpoint());
-  }
-  co_return Result<>();
+  Result<> done;
+  while (done && record > progress_.released) done = co_await checkpoint();
+  --activity_.releases;
+  co_return done;
 }
 
 /// After a failure the next append, or tidy(), tries again.
 runtime::Task<> Journal::checkpoint_in_background() {
   const auto turn = co_await checkpoint_turn_.begin();
   const Result<> done = co_await checkpoint();
-  checkpointing_ = false;
+  activity_.checkpointing = false;
   if (done) plan_maintenance();
 }
 
@@ -304,23 +325,19 @@ runtime::Task<Result<>> Journal::checkpoint() {
 }
 
 runtime::Task<Result<>> Journal::flush_logs(const Logs& logs) {
-  std::vector<FlushMark> marks;
-  marks.reserve(logs.size());
-  for (const auto& log : logs) marks.push_back(log->journal().flush_mark());
-  if (logs.size() > options_.logs_flushed_singly) {
-    CO_TRY(const bool synced, co_await sync_all_());
-    for (std::size_t i = 0; synced && i < logs.size(); ++i)
-      logs[i]->journal().note_flushed_to(marks[i]);
-  }
-  Result<> all;
-  auto flush_one = [&](std::size_t index) -> runtime::Task<> {
-    const Result<> flushed =
-        co_await logs[index]->journal().flush_batches_to(marks[index].end.offset);
-    if (!flushed) all = flushed;
+  const auto urgency = [this, covered = used_.size(), count = logs.size()](double done) {
+    using enum CheckpointFlush::Urgency;
+    const bool is_closing = options_.max_bytes == 0;
+    if (activity_.releases > 0 || is_closing) return awaited;
+    const log::CheckpointProgress progress{
+        .done = done,
+        .added = (used_.size() - covered) * options_.extent_bytes,
+        .allowance = checkpoint_threshold(count)};
+    return is_exhausted() || log::is_behind(progress) ? behind : none;
   };
-  const auto width = static_cast<std::size_t>(environment_.limits.flushes_per_directory);
-  co_await for_each_in_parallel(tasks_.context(), logs.size(), width, flush_one);
-  co_return all;
+  CheckpointFlush flush({environment_, tasks_.context(), options_, device_.sync_all, urgency},
+                        logs);
+  co_return co_await flush.run();
 }
 
 runtime::Task<Result<>> Journal::remove_file() {

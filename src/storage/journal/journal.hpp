@@ -17,22 +17,28 @@
 #include <span>
 #include <vector>
 
+#include <cairn/log/journal_policy.hpp>
 #include <cairn/runtime/task_group.hpp>
 #include <cairn/storage/partition_log.hpp>
 
 #include "aligned_buffer.hpp"
+#include "checkpoint_flush.hpp"
 #include "journal_file.hpp"
 
 namespace cairn::storage {
 
 class Journal {
  public:
-  /// Flushes the directory's file system. False: that is not possible here.
-  using SyncAll = std::function<runtime::Task<Result<bool>>()>;
+  /// What the journals of all shards in a log directory share.
+  struct Device {
+    CheckpointFlush::SyncAll sync_all;
+    /// Reports to the directory's log::WritePath, and returns its is_direct().
+    std::function<runtime::Task<bool>(log::JournalLoad)> report;
+  };
 
   /// `options.max_bytes` is this journal's own limit.
   Journal(Environment& environment, runtime::Context& context, DirectoryHealth& health,
-          std::string path, JournalOptions options, SyncAll sync_all);
+          std::string path, JournalOptions options, Device device);
 
   /// Copies an append. Returns the number of its record, or 0 if the journal does not take it.
   /// `previous_record` is the last one that this log got.
@@ -80,12 +86,27 @@ class Journal {
     void check() const;
   };
 
+  struct Routing {
+    log::JournalMeter meter;
+    bool is_direct = false;  // large appends bypass the journal
+    bool is_reporting = false;
+  };
+  /// The background tasks that run, and the operations that wait for a checkpoint.
+  struct Activity {
+    bool writing = false, growing = false, checkpointing = false;
+    int releases = 0;
+  };
+
+  bool is_worth_copying(std::size_t bytes);
+  runtime::Task<> report(log::JournalLoad load);
   bool begin_record(std::size_t first_entry);
   void end_record();
   runtime::Task<> write_records();
   void note_write_failure(const Error& error);
 
   void plan_maintenance();
+  std::uint64_t checkpoint_threshold(std::size_t logs) const;
+  bool is_exhausted() const { return !used_.empty() && free_.empty() && !activity_.growing; }
   bool wants_extent() const;
   runtime::Task<> grow();
   runtime::Task<Result<>> add_extent();
@@ -100,7 +121,8 @@ class Journal {
   const std::string path_;
   JournalOptions options_;
   const std::uint32_t largest_extent_;
-  SyncAll sync_all_;
+  Device device_;
+  Routing routing_;
   State state_ = State::absent;
   std::shared_ptr<JournalFile> file_;
   std::deque<std::uint64_t> free_;  // offsets of extents
@@ -112,7 +134,7 @@ class Journal {
   Logs dirty_;  // with records since the latest checkpoint began
   int refused_ = 0;
   Instant may_grow_at_{};
-  bool writing_ = false, growing_ = false, checkpointing_ = false;
+  Activity activity_;
   runtime::Event written_;
   runtime::Turn checkpoint_turn_;
   runtime::TaskGroup tasks_;  // never cancelled: each ends by itself

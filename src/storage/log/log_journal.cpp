@@ -81,6 +81,12 @@ void LogJournal::cut_to(Offset end) {
           .unjournaled_end = std::min(use_.unjournaled_end, end)};
 }
 
+void LogJournal::note_flush(const Position& end) {
+  if (end.offset >= use_.committed) log_.files().positions().flushed = end;
+  if (end.segment != log_.files().active().base_offset) return;
+  use_.written_back = std::max(use_.written_back, end.at);
+}
+
 FlushMark LogJournal::flush_mark() const {
   return {{log_.log_end(), log_.files().active().base_offset, log_.files().active().size},
           needs_only_batches()};
@@ -91,6 +97,7 @@ void LogJournal::note_flushed_to(const FlushMark& mark) {
   if (!mark.needs_only_batches || !log_.healthy()) return;
   if (log_.files().active().base_offset != mark.end.segment) return;
   flushes_.recovery_point.set_flushed(std::max(log_.flushed(), mark.end.offset));
+  note_flush(mark.end);
 }
 
 /// Unlike flush() it needs no free space, so a full disk does not keep a topic from being deleted,
@@ -106,6 +113,24 @@ runtime::Task<Result<>> LogJournal::flush_batches_to(Offset end) {
     log_.health().fail(synced.error(), "flush");
   }
   co_return synced;
+}
+
+std::uint64_t LogJournal::dirty_bytes() const {
+  const std::uint64_t size = log_.files().active().size;
+  return size - std::min(size, use_.written_back);
+}
+
+/// It takes the flushes' turn, because the kernel reports a write error to only one caller.
+runtime::Task<> LogJournal::write_back(std::uint64_t bytes) {
+  const auto turn = co_await flushes_.turn.begin();
+  const std::uint64_t size = std::min(bytes, dirty_bytes());
+  if (size == 0 || !log_.usable()) co_return;
+  const std::shared_ptr<Segment> segment = log_.files().segments().back();
+  const std::uint64_t from = std::exchange(use_.written_back, use_.written_back + size);
+  const auto file = co_await segment->file(log_.files().directory());
+  if (!file) co_return;  // the flush reports it
+  const Result<> written = co_await (*file)->write_back(from, size);
+  if (!written && !segment->deleted && !MUTANT("J12")) log_.health().fail(written.error(), "flush");
 }
 
 }  // namespace cairn::storage

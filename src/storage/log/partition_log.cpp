@@ -211,7 +211,7 @@ runtime::Task<Result<>> PartitionLog::flush_once(FlushExtent extent) {
   for (const auto& segment : dirty) segment->entry_synced = true;
   if (generation != generation_) co_return Result<>();
   recovery_point_.set_flushed(std::max(flushed(), end.offset));
-  if (end.offset >= journal_.committed()) files_.positions().flushed = end;
+  journal_.note_flush(end);
   co_return Result<>();
 }
 

@@ -116,6 +116,15 @@ class SimFile : public runtime::File {
     co_return Result<>{};
   }
 
+  Task<Result<>> write_back(std::uint64_t /*offset*/, std::uint64_t /*size*/) override {
+    if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
+    co_await pass_time(clock_, random_, machine_.slowest_ / 2);
+    if (!machine_.fails("write_back", path_)) co_return Result<>{};
+    inode_->fail_sync(random_);
+    machine_.has_dropped_ = true;
+    co_return fault();
+  }
+
   Task<Result<>> truncate(std::uint64_t size) override {
     if (machine_.hangs(path_)) co_await machine_.outlast_hang();
     if (machine_.fails("truncate", path_)) co_return fault();

@@ -132,6 +132,18 @@ Task<> replace(testing::Seams& s) {
 }
 TYPED_TEST(Disks, a_file_is_replaced_as_a_whole) { TypeParam::run(replace); }
 
+Task<> write_back(testing::Seams& s) {
+  auto file = co_await s.disk.open(s.directory + "/f", OpenMode::create);
+  const Bytes content(300'000, std::byte{7});
+  const std::array<BytesView, 1> parts = {content};
+  EXPECT_TRUE(co_await (*file)->write_at(0, parts));
+  EXPECT_TRUE(co_await (*file)->write_back(1'001, 100'000));
+  EXPECT_TRUE(co_await (*file)->write_back(200'000, 1'000'000));
+  EXPECT_TRUE(co_await (*file)->sync());
+  EXPECT_EQ(*co_await read_file(s.disk, s.directory + "/f"), content);
+}
+TYPED_TEST(Disks, a_write_back_takes_any_range_and_changes_no_byte) { TypeParam::run(write_back); }
+
 Task<> read_once(testing::Seams& s) {
   auto file = co_await s.disk.open(s.directory + "/f", OpenMode::create);
   Bytes content(3'000'000);
