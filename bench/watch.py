@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads CPU time and memory from /proc: of a server, and of the processes that disturb a measurement."""
+"""Reads CPU time, memory and device writes from /proc and /sys: of a server, and of the processes that disturb a measurement."""
 
 import os
 import pathlib
@@ -10,6 +10,7 @@ TICKS = os.sysconf("SC_CLK_TCK")
 MOST_FOREIGN = 0.05  # share of the machine
 KERNEL_THREAD = 0x00200000  # PF_KTHREAD
 PARENT, FLAGS, USER, SYSTEM = 1, 6, 11, 12  # indexes into stat_fields()
+SECTORS_WRITTEN = 6  # index into a block device's stat file
 
 
 def stat_fields(pid: int | str) -> list[str]:
@@ -32,6 +33,13 @@ def exact_cpu_seconds(pid: int) -> float:
 def resident_kib(pid: int) -> int:
     lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith("VmRSS:"))
+
+
+def device_bytes_written(path: pathlib.Path) -> int | None:
+    """By all processes, to the block device that holds `path`. None if its file system has no such device."""
+    device = path.stat().st_dev
+    statistics = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    return 512 * int(statistics.read_text().split()[SECTORS_WRITTEN]) if statistics.exists() else None
 
 
 def foreign_cpu_seconds() -> float:
