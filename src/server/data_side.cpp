@@ -170,6 +170,7 @@ Task<> DataSide::stop_coordinators() {
 }
 
 Task<> DataSide::stop_peer_requests() {
+  if (broker) co_await broker->creation_waits.stop();
   if (broker) co_await broker->other_coordinators.stop();
   if (broker) co_await broker->enquiries.stop();
   tasks.cancel();

@@ -19,6 +19,7 @@
 #include <cairn/base/ids.hpp>
 #include <cairn/base/shard_slot.hpp>
 #include <cairn/broker/activity.hpp>
+#include <cairn/broker/creation_waits.hpp>
 #include <cairn/broker/departures.hpp>
 #include <cairn/broker/fetch_session_cache.hpp>
 #include <cairn/broker/hanging_transactions.hpp>
@@ -85,6 +86,7 @@ class Broker {
         traffic(parts.shard.metrics()),
         departures(parts.config.controller.broker_session_timeout),
         stall_guard(parts.shard, parts.controller_shard, parts.controller),
+        creation_waits(parts.shard.context()),
         other_coordinators(parts.shard, parts.network, parts.config),
         enquiries(parts.shard, parts.network, parts.config, parts.transactions),
         hanging_transactions(parts.shard.metrics()),
@@ -113,6 +115,7 @@ class Broker {
   ProducerIds producer_ids;
   Departures departures;
   StallGuard stall_guard;
+  CreationWaits creation_waits;
   OtherCoordinators other_coordinators;
   coordinator::TransactionEnquiries enquiries;
   HangingTransactions hanging_transactions;

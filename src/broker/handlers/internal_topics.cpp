@@ -51,6 +51,12 @@ runtime::Task<> create_within(Broker& broker, std::vector<Topic> topics, Duratio
   }
 }
 
+runtime::Task<> create_and_count(Broker& broker, std::vector<std::string> names) {
+  const Instant began = broker.now();
+  co_await create_missing(broker, std::move(names));
+  broker.creation_waits.note(began, broker.now());
+}
+
 }  // namespace
 
 Topic auto_created_topic(const config::ServerConfig& config, const std::string& name,
@@ -108,6 +114,15 @@ runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names) {
   // The responses to the client's later requests wait too. An internal topic has many partitions.
   const bool is_internal = std::ranges::any_of(names, metadata::is_internal_topic);
   co_await create_within(broker, std::move(topics), std::chrono::seconds(is_internal ? 2 : 1));
+}
+
+runtime::Task<> create_for_lookup(Broker& broker, std::vector<std::string> names) {
+  runtime::Task<> creation = create_and_count(broker, std::move(names));
+  if (broker.creation_waits.may_wait(broker.now())) {
+    co_await std::move(creation);
+  } else {
+    broker.creation_waits.run_in_background(std::move(creation));
+  }
 }
 
 runtime::Task<> create_as_broker(Broker& broker, std::vector<Topic> topics) {

@@ -19,7 +19,10 @@ protocol::CreateTopicsRequest::CreatableTopic auto_created_topic(const config::S
 /// After it the newest image has them, save those that the controller could not create. A client
 /// waits for the answer to another question meanwhile, so not for long.
 runtime::Task<> create_missing(Broker& broker, std::vector<std::string> names);
-/// The same for topics that the caller has described.
+/// For Metadata and FindCoordinator, which clients repeat: returns at once while creations are
+/// slow.
+runtime::Task<> create_for_lookup(Broker& broker, std::vector<std::string> names);
+/// As create_missing(), for topics that the caller has described.
 runtime::Task<> create_as_broker(Broker& broker,
                                  std::vector<protocol::CreateTopicsRequest::CreatableTopic> topics);
 

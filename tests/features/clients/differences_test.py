@@ -69,10 +69,12 @@ def test_a_topic_that_cannot_be_created_delays_no_other(library, server):
 @SERVERS
 def test_a_missing_topic_delays_no_other_while_the_controllers_are_down(library, server):
     with temporary_cluster(3, implementation=server, **SMALL) as cluster:
-        create(cluster, "healthy", "1")
-        producer = connected_producer(library, cluster.nodes[0])
-        for node in cluster.nodes[1:]:
-            node.kill()
+        survivor = next(node for node in cluster.nodes if server is Kafka or node is not cluster.active())
+        create(cluster, "healthy", str(cluster.id_of(survivor)))
+        producer = connected_producer(library, survivor)
+        for node in cluster.nodes:
+            if node is not survivor:
+                node.kill()
         assert median_latency(producer, "missing") < 0.4
 
 

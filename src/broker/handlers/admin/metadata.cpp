@@ -154,10 +154,7 @@ runtime::Task<MetadataResponse> handle(Broker& broker, const RequestContext& con
   const bool all = asks_for_all(request, context.version);
   if (!all && broker.config.auto_create_topics && request.allow_auto_topic_creation) {
     std::vector<std::string> names = missing_names(request, *broker.image());
-    if (!names.empty()) {
-      context.let_next_start();  // so that the waits of a client's retries do not add up
-      co_await create_missing(broker, std::move(names));
-    }
+    if (!names.empty()) co_await create_for_lookup(broker, std::move(names));
   }
   co_await wait_for_election(broker, context);
   MetadataResponse response;

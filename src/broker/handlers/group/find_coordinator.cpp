@@ -134,8 +134,7 @@ runtime::Task<FindCoordinatorResponse> handle(Broker& broker, const RequestConte
   const std::string_view* const topic = topic_of(KeyType(request.key_type));
   if (topic && !broker.image()->topic(*topic)) {
     std::vector<std::string> names{std::string(*topic)};
-    context.let_next_start();
-    co_await create_missing(broker, std::move(names));
+    co_await create_for_lookup(broker, std::move(names));
   }
   co_await wait_for_election(broker, context);
   FindCoordinatorResponse reply;

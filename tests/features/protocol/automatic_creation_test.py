@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Metadata and FindCoordinator wait for a topic that they create, but those waits do not add up while no controller responds."""
+import time
+
+import pytest
+
+from waiting import TimedOut, wait_until
+from wire import FIND_COORDINATOR, METADATA, Client, array, string
+
+REQUESTS = 60
+LOOKUPS = {"metadata": (METADATA, 5, array([string("missing")]) + b"\1"), "coordinator": (FIND_COORDINATOR, 0, string("group"))}
+
+
+@pytest.mark.cluster(size=3)
+@pytest.mark.seconds(10)
+@pytest.mark.parametrize("lookup", LOOKUPS)
+def test_lookups_do_not_queue_behind_a_lost_quorum(cluster, cli, lookup):
+    active = cluster.active()
+    survivor = next(node for node in cluster.nodes if node is not active)
+    others = [node for node in cluster.nodes if node is not survivor]
+    for node in others:
+        node.kill()
+    client, end = Client(survivor.bootstrap), time.monotonic() + REQUESTS / 3
+    for _ in range(REQUESTS):
+        client.call(*LOOKUPS[lookup])
+        if time.monotonic() > end:
+            raise TimedOut("each request waited for the controller")
+    for node in others:
+        node.start()
+    topic = "missing" if lookup == "metadata" else "__consumer_offsets"
+    cluster.active()
+    wait_until(lambda: client.call(*LOOKUPS[lookup]) and topic in cli("topic", "list", "--internal"), 60, f"the creation of {topic}")
