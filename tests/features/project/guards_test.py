@@ -69,6 +69,7 @@ GUARDS = {
     "J10": Guard("a segment's journal records are released before compaction", "storage",
         "JournalTest.*undo_a_compaction"),
     "J11": Guard("a log's journal records are released before the log moves", "storage", "JournalOfTwoDirectories.*"),
+    "J12": Guard("a failed write-back counts as a failed flush", "storage", "JournalCheckpoint.*_J12"),
     "L1": Guard("a follower truncates by leader epoch, not to its high watermark", "replication", "FollowerState.*_L1"),
     "L2": Guard("truncation continues to the largest common epoch", "replication", "Truncation.*"),
     "L3": Guard("the fetch offset of a diverged follower is not counted", "broker", "FetchTest.*_L3"),
