@@ -79,6 +79,7 @@ Task<> ReplicaFetcher::close() {
 }
 
 Task<> ReplicaFetcher::run() {
+  Instant keep_connection_until;  // an idle connection may be dead without notice
   while (!co_await runtime::cancelled()) {
     if (lane_ == FetchLane::steady) group_.hand_over(*this);
     co_await flush_before_asking();
@@ -86,6 +87,7 @@ Task<> ReplicaFetcher::run() {
     const bool may_ask = group_.shard_.clock().now() >= retry_at_;
     if (!session_.empty() && may_ask) {
       co_await fetch_once();
+      keep_connection_until = group_.shard_.clock().now() + idle_connection_limit;
       continue;
     }
     if (!may_ask) {
@@ -93,8 +95,7 @@ Task<> ReplicaFetcher::run() {
     } else if (const auto at = next_retry()) {
       co_await changed_.wait_until(group_.shard_.clock(), *at);
     } else if (partitions_.empty() && peer_ && peer_->connected()) {
-      const Instant until = group_.shard_.clock().now() + idle_connection_limit;
-      const bool woken = co_await changed_.wait_until(group_.shard_.clock(), until);
+      const bool woken = co_await changed_.wait_until(group_.shard_.clock(), keep_connection_until);
       if (!woken) disconnect();
     } else {
       co_await changed_.wait();

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Connection limits do not starve replication on a listener that brokers share with clients, and still hold for clients."""
+import itertools
 import re
 import struct
+import time
 import urllib.request
 
 import pytest
@@ -67,3 +69,16 @@ def test_brokers_pass_the_limit_of_the_node(cluster):
     assert LIMIT - 4 <= len(clients) <= LIMIT, len(clients)  # the controller's probes count too
     replicate(clients[0])
     assert not served(leader, CLIENTS, 1)
+
+
+def test_idle_connections_close_while_settings_change(cluster, cli):
+    """An idle connection may be dead without notice, and would then stall the next partition that a follower fetches on it."""
+    leader = cluster.nodes[0]
+    replicate(Client(leader.bootstrap))
+    rates = itertools.count(10**9)
+
+    def are_closed():
+        cli("config", "set", "broker", "default", f"follower.replication.throttled.rate={next(rates)}")
+        time.sleep(0.5)
+        return connections(leader) < 3 * SHARDS
+    wait_until(are_closed, 30, "the close of idle replication connections")
