@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include <fmt/ranges.h>
+
 #include <cairn/client/consumer.hpp>
 #include <cairn/client/producer.hpp>
 
@@ -120,6 +122,27 @@ Instant Canary::progress() const {
     oldest = std::min({oldest, times.acknowledged, times.delivered});
   }
   return oldest;
+}
+
+std::string Canary::describe() const {
+  std::string text;
+  const metadata::Topic* created = cluster_.newest_image()->topic(topic);
+  for (const auto& [index, state] : created->partitions) {
+    const auto& times = state_->partitions.at(index);
+    text += fmt::format(
+        "; partition {}: acknowledged {:.1f} s ago, read {:.1f} s ago, leader {}, ISR {}", index,
+        to_seconds(world_.now() - times.acknowledged), to_seconds(world_.now() - times.delivered),
+        state.leader, fmt::join(state.isr, ","));
+    for (const BrokerId id : state.isr) {
+      const NodeReplicas replicas = cluster_.node(id.value()).partitions();
+      const auto replica = replicas ? replicas.find(created->id, index) : nullptr;
+      if (replica == nullptr) continue;
+      const storage::PartitionLog& log = replica->log();
+      text += fmt::format(", on {}: end {} durable {} committed {}", id, log.log_end(),
+                          log.durable(), log.high_watermark());
+    }
+  }
+  return text;
 }
 
 bool Canary::advances_within(Duration limit) {

@@ -36,6 +36,8 @@ class Canary {
   /// Each partition has acknowledged and delivered a record that was sent at this time or later.
   /// The time of start() counts as such a record.
   Instant progress() const;
+  /// For a failure's message: the lags, leader and ISR of each partition.
+  std::string describe() const;
   Duration lag() const { return world_.now() - progress(); }
   /// Runs until a record that is sent from now on has passed through each partition.
   bool advances_within(Duration limit);

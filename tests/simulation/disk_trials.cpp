@@ -41,6 +41,8 @@ double in_seconds(Duration duration) { return std::chrono::duration<double>(dura
 bool DiskNemesis::finish() {
   if (!is_sound() || !recover()) return false;
   if (cluster_.roles(faulty_) == Roles::controller && random().chance(0.5)) return true;
+  // A half-open connection is a network fault until it times out, also after the cluster recovers.
+  world_.fabric().reset_forgotten();
   if (!canary_.create_topic(canary_.spread())) {
     broke("I29", "the canary's topic was not created");
     return false;
@@ -134,8 +136,8 @@ void DiskNemesis::run_trial() {
 void DiskNemesis::check_lag(Duration longest) {
   if (canary_.corrupt_records() > 0) broke("I2", "the canary read a corrupt record");
   if (canary_.lag() <= longest) return;
-  broke("I41", fmt::format("with {}, a partition made no progress for {:.1f} s", injected_.back(),
-                           in_seconds(canary_.lag())));
+  broke("I41", fmt::format("with {}, a partition made no progress for {:.1f} s{}", injected_.back(),
+                           in_seconds(canary_.lag()), canary_.describe()));
 }
 
 /// I41, I42: the clients continue without the faulty replica while the fault lasts.

@@ -398,6 +398,16 @@ void SimFabric::reset_between(const std::string& a, const std::string& b) {
   }
 }
 
+void SimFabric::reset_forgotten() {
+  for (const auto& weak : pipes_) {
+    const auto pipe = weak.lock();
+    if (!pipe || !pipe->forgotten) continue;
+    pipe->reset = true;
+    pipe->readable.set();
+    pipe->writable.set();
+  }
+}
+
 void SimFabric::reset_host(const std::string& host) {
   std::set<std::string> peers;
   for (const auto& weak : pipes_) {

@@ -76,6 +76,8 @@ class SimFabric {
   void cut_one_way(const std::string& from, const std::string& to);
   /// Their connections of now are dead, and neither side is told (half-open).
   void forget_between(const std::string& a, const std::string& b);
+  /// Both sides of every half-open connection notice that it is dead.
+  void reset_forgotten();
   /// The process died: peers notice.
   void reset_host(const std::string& host);
   /// For checkers: streams that a host holds, also those whose other end is gone.
