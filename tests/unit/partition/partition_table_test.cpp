@@ -68,7 +68,8 @@ TEST(PartitionTable, leaves_no_log_of_topics_that_were_deleted_while_their_logs_
 }
 
 TEST(PartitionTable, lets_no_flush_begin_once_it_stops) {
-  constexpr int partitions = 10, at_once = 2;
+  constexpr int at_once = storage::EnvironmentLimits{}.flushes_per_directory;
+  constexpr int partitions = 5 * at_once;
   const auto name = [](int i) { return fmt::format("topic{}", i); };
   testing::TableStage stage;
   for (int i = 0; i < partitions; ++i) stage.create_topic(name(i));
