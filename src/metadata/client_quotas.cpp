@@ -175,6 +175,8 @@ ConnectionRates connection_rates(const Image& image) {
       rates.of_others = limit->second;
     } else if (const auto address = parse_address(*part->second)) {
       rates.by_address[address_text(*address)] = limit->second;
+    } else {
+      rates.host_names.push_back(*part->second);
     }
   }
   return rates;

@@ -160,6 +160,12 @@ void Acceptors::limit_rates(const metadata::Image& image) {
   if (quotas == client_quotas_) return;
   client_quotas_ = std::move(quotas);
   const metadata::ConnectionRates allowed = metadata::connection_rates(image);
+  for (const std::string& name : allowed.host_names) {
+    logging::error(
+        "the connection quota of '{}' is not applied, because host names are not resolved: set it "
+        "for the host's addresses with `cairn quota set --ip`",
+        name);
+  }
   transport::AddressRates rates;
   for (const auto& [address, per_second] : allowed.by_address) {
     rates.by_address[address] = rate_of(config_->socket, per_second);

@@ -43,6 +43,7 @@ std::string name_of_share(const Quota& quota);
 struct ConnectionRates {
   std::map<std::string, double> by_address = {};  // as address_text() writes them
   std::optional<double> of_others = {};           // from each other address
+  std::vector<std::string> host_names = {};       // quotas from Kafka that cannot be applied
   bool operator==(const ConnectionRates&) const = default;
 };
 ConnectionRates connection_rates(const Image& image);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <iterator>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "access.hpp"
@@ -50,6 +51,15 @@ inline constexpr AclOperation on_cluster = protocol::needed_on<Request, AclResou
 template <class Request>
 inline constexpr AclOperation on_transactional_id =
     protocol::needed_on<Request, AclResource::transactional_id>;
+
+/// The message for a request that lacks a permission on the cluster. As in Kafka, it names the
+/// permission for ACL and feature requests and for changes of SCRAM credentials.
+std::string cluster_denial_text(protocol::ApiKey api, AclOperation needed);
+
+template <class Request>
+std::string cluster_denial_text() {
+  return cluster_denial_text(Request::api_key, on_cluster<Request>);
+}
 
 /// Removes and returns the elements for which `allowed` is false, in their order.
 template <class Element, class Allowed>
@@ -123,7 +133,11 @@ PermitFor<Request> refuse_whole(ErrorCode code) {
 template <class Request>
 PermitFor<Request> need_on_cluster(const Access& access) {
   if (access.may_on_cluster(on_cluster<Request>)) return {};
-  return refuse_whole<Request>(cluster_denied);
+  auto refused = refuse_whole<Request>(cluster_denied);
+  if constexpr (requires { refused.rejection->error_message; }) {
+    refused.rejection->error_message = cluster_denial_text<Request>();
+  }
+  return refused;
 }
 
 }  // namespace cairn::broker

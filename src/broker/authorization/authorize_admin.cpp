@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Authorizes the admin APIs. They need an ACL on the topic, or one on the cluster for all topics.
+#include <array>
+#include <cctype>
 #include <set>
 
+#include <fmt/format.h>
+
 #include <cairn/metadata/client_quotas.hpp>
+#include <cairn/protocol/api_table.hpp>
 
 #include "permits.hpp"
 
@@ -113,11 +118,11 @@ std::vector<Result> refuse_resources(const Access& access, Request& request,
 }
 
 /// Adds one error result for each requested change.
-template <class Result>
+template <class Request, class Result>
 void refuse_each(std::vector<Result>& results, std::size_t count) {
   Result rejection;
   rejection.error_code = cluster_denied;
-  rejection.error_message = denial_text(cluster_denied);
+  rejection.error_message = cluster_denial_text<Request>();
   results.assign(count, rejection);
 }
 
@@ -133,6 +138,15 @@ PermitFor<Request> permit_changes(const Access& access, Request& request) {
 }
 
 }  // namespace
+
+std::string cluster_denial_text(ApiKey api, AclOperation needed) {
+  constexpr std::array naming{ApiKey::create_acls, ApiKey::delete_acls, ApiKey::describe_acls,
+                              ApiKey::alter_user_scram_credentials, ApiKey::update_features};
+  if (std::ranges::find(naming, api) == naming.end()) return denial_text(cluster_denied);
+  std::string permission(to_string(needed));
+  for (char& letter : permission) letter = static_cast<char>(std::toupper(letter));
+  return fmt::format("Request {} needs {} permission.", api_entry(api).name, permission);
+}
 
 PermitFor<MetadataRequest> authorize(const Access& access, MetadataRequest& request,
                                      std::int16_t version) {
@@ -340,7 +354,7 @@ PermitFor<AlterUserScramCredentialsRequest> authorize(const Access& access,
     auto& result = response.results.emplace_back();
     result.user = user;
     result.error_code = cluster_denied;
-    result.error_message = denial_text(cluster_denied);
+    result.error_message = cluster_denial_text<AlterUserScramCredentialsRequest>();
   }
   return {.rejection = std::move(response)};
 }
@@ -363,7 +377,7 @@ PermitFor<CreateAclsRequest> authorize(const Access& access, CreateAclsRequest& 
                                        std::int16_t) {
   if (access.may_on_cluster(on_cluster<CreateAclsRequest>)) return {};
   CreateAclsResponse response;
-  refuse_each(response.results, request.creations.size());
+  refuse_each<CreateAclsRequest>(response.results, request.creations.size());
   return {.rejection = std::move(response)};
 }
 
@@ -371,7 +385,7 @@ PermitFor<DeleteAclsRequest> authorize(const Access& access, DeleteAclsRequest& 
                                        std::int16_t) {
   if (access.may_on_cluster(on_cluster<DeleteAclsRequest>)) return {};
   DeleteAclsResponse response;
-  refuse_each(response.filter_results, request.filters.size());
+  refuse_each<DeleteAclsRequest>(response.filter_results, request.filters.size());
   return {.rejection = std::move(response)};
 }
 

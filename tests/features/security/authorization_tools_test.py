@@ -69,9 +69,7 @@ NORMAL = [(re.compile(pattern), to) for pattern, to in (
     (r"127\.0\.0\.1:\d+", "ADDRESS"), (r"\[20\d\d-.*?\] ", ""), (r"(?m)^(WARN|ERROR|INFO) org.apache.kafka.clients.*\n", ""),
     (r"(?<![\w-])[A-Za-z0-9_-]{22}(?![\w-])", "ID"), (r"\t+at .*\n", ""),
     (r"--command-config \S+", "--command-config FILE"), (r"(?m)^(null|Tools\$Ended)\n", ""),  # the Toolbox's exit, as a tool prints it
-    (r"Request Request\(.*\) needs", "Request REQUEST needs"))]
-# Kafka's controller prints its request object in this error. Cairn returns the standard message of the error code.
-KAFKAS_DENIAL, CAIRNS_DENIAL = re.compile(r"Request REQUEST needs \w+ permission\."), "Cluster authorization failed."
+    (r"Request (Request\(.*\)|\w+) needs", "Request REQUEST needs"))]  # Kafka prints its request object, and Cairn the API's name
 
 
 def outputs(cluster):
@@ -97,8 +95,5 @@ def outputs_of_kafka():
 @pytest.mark.cluster(start=False)
 def test_the_tools_print_the_same_as_for_kafka(cluster, node):
     need_jars()
-    kafka = kafka_transcript("authorization_tools", outputs_of_kafka)
-    deliberate = {step: ((status, sorted(KAFKAS_DENIAL.sub(CAIRNS_DENIAL, line) for line in lines)), (status, lines))
-                  for step, (status, lines) in kafka.items() if any(map(KAFKAS_DENIAL.search, lines))}
-    assert_same_as_kafka(outputs(cluster), kafka, deliberate)
+    assert_same_as_kafka(outputs(cluster), kafka_transcript("authorization_tools", outputs_of_kafka))
     node.stop()

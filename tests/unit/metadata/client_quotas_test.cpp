@@ -139,6 +139,16 @@ TEST(ClientQuotas, finds_the_rates_of_addresses_however_they_are_written) {
   EXPECT_EQ(rates.of_others, 9);
 }
 
+TEST(ClientQuotas, reports_the_host_names_that_kafka_accepted) {
+  Image image;
+  protocol::ClientQuotaRecord record;
+  record.entity.push_back({.entity_type = "ip", .entity_name = "localhost"});
+  record.key = "connection_creation_rate";
+  record.value = 5;
+  ASSERT_TRUE(apply(image, Record{record}));
+  EXPECT_EQ(connection_rates(image), (ConnectionRates{.host_names = {"localhost"}}));
+}
+
 TEST(ClientQuotas, hold_up_topics_one_by_one) {
   testing::Cluster cluster;
   std::vector<std::size_t> queried;
