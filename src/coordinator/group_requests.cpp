@@ -207,7 +207,7 @@ runtime::Task<std::vector<Machine::FetchedGroup>> GroupCoordinator::fetch_offset
     const auto actor = led ? Result<ActorPtr>(led->actor) : std::unexpected(led.error());
     auto answer = ask(actor, [&](const Machine& machine) {
       const Offset end = wanted == Stability::stable ? group::behind_all : (*actor)->settled_end();
-      rest_on.emplace_back(*led, std::min(machine.offsets_changed_at(request.group_id), end - 1));
+      rest_on.emplace_back(*led, machine.offsets_changed_at(request.group_id));
       return machine.fetch_offsets(request, end, wanted);
     });
     if (answer) {
@@ -217,10 +217,13 @@ runtime::Task<std::vector<Machine::FetchedGroup>> GroupCoordinator::fetch_offset
       fetched.push_back(fetch_refused(request.group_id, answer.error().code));
     }
   }
+  // What was loaded may not be replicated yet. It is still a position that the group has reached,
+  // and a wait would block consumers for as long as the partition has too few replicas.
+  if (wanted != Stability::stable) co_return fetched;
   // A coordinator that was replaced without hearing of it would let a transaction begin where
   // another has ended.
   partition::LeadershipCheck leadership(shard_.clock());
-  for (std::size_t i = 0; wanted == Stability::stable && i < fetched.size(); ++i) {
+  for (std::size_t i = 0; i < fetched.size(); ++i) {
     auto& [led, last] = rest_on[i];
     if (!led.actor) continue;
     const auto leads = co_await leadership.confirm(*led.partition);

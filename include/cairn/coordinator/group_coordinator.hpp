@@ -80,7 +80,7 @@ class GroupCoordinator : public partition::PartitionListener {
   runtime::Task<Result<>> end_transaction(PartitionIndex partition, machine::Marker marker);
   runtime::Task<protocol::OffsetDeleteResponse> delete_offsets(
       protocol::OffsetDeleteRequest request);
-  /// An answer for each group, in order, once the offsets it tells are committed.
+  /// An answer for each group, in order. Stable offsets wait until they are committed.
   runtime::Task<std::vector<group::GroupMachine::FetchedGroup>> fetch_offsets(
       std::vector<FetchGroup> requests, Stability wanted);
   group::GroupMachine::DescribedGroup describe(const std::string& group,

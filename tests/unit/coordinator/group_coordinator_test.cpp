@@ -77,7 +77,12 @@ TEST_F(GroupCoordinatorTest, tells_no_offsets_from_before_what_it_loaded) {
   node.elect_again(topic);
   node.apply();
   ASSERT_TRUE(world().run_until([&] { return groups->is_ready_for("g"); }));
-  EXPECT_EQ(fetch({"g"}, Stability::committed), std::vector{ErrorCode::not_coordinator});
+  GroupCoordinator::FetchGroup all;
+  all.group_id = "g";
+  all.topics.reset();
+  const auto fetched = node.stage().run(groups->fetch_offsets({all}, Stability::committed));
+  EXPECT_EQ(fetched.at(0).topics.at(0).partitions.at(0).committed_offset, 7);
+  EXPECT_EQ(fetch({"g"}, Stability::stable), std::vector{ErrorCode::not_coordinator});
 }
 
 TEST_F(GroupCoordinatorTest, waits_for_the_commits_of_several_groups_together) {
