@@ -102,7 +102,7 @@ runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& 
     if (is_corrupt && is_replaceable(deleted.committed(), unknown.name.partition)) {
       co_return co_await keep_as_stray(std::move(unknown));
     }
-    co_return co_await dispose_of_unidentified(std::move(unknown));
+    co_return co_await dispose_of_unidentified(std::move(unknown), deleted.committed());
   }
   if (co_await deleted.contains(*unknown.id)) {
     logging::info("deleting a replica of a deleted topic: directory={}", unknown.path);
@@ -113,7 +113,8 @@ runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& 
   co_return co_await keep_as_stray(std::move(unknown));
 }
 
-runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown) {
+runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown,
+                                                             CommittedMetadata committed) {
   const Result<bool> filled = co_await holds_data(environment_.disk, unknown.path);
   if (!filled) {
     if (runtime::is_not_found(filled.error())) co_return true;  // purge() has removed it
@@ -125,7 +126,9 @@ runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown) {
     if (!removed) health_.fail(removed.error(), "removing an empty partition");
     co_return true;
   }
-  if (!unknown.was_flushed) co_return co_await keep_as_stray(std::move(unknown));
+  if (!unknown.was_flushed || is_replaceable(committed, unknown.name.partition)) {
+    co_return co_await keep_as_stray(std::move(unknown));
+  }
   logging::error(
       "{}/partition.metadata: {}: the topic ID is unknown, so the partition stays offline. Stop "
       "the node and restore the file from a backup, or move the directory away to continue "

@@ -44,7 +44,7 @@ class ReplicaDisposal {
  private:
   runtime::Task<Result<std::string>> rename(TopicPartition partition, std::string path,
                                             log::DirectoryState state);
-  runtime::Task<bool> dispose_of_unidentified(Unknown unknown);
+  runtime::Task<bool> dispose_of_unidentified(Unknown unknown, CommittedMetadata committed);
   runtime::Task<bool> keep_as_stray(Unknown unknown);
 
   Environment& environment_;
