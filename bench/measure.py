@@ -20,15 +20,15 @@ def measure_rows(plan: list[tuple[Row, int]], context: Context, attempts: int) -
     """Yields each row as soon as it is measured, with None if it failed. After a failure the servers are replaced."""
     ordered = sorted(plan, key=lambda item: (item[0].setup.value, item[0].restarts))
     with contextlib.ExitStack() as stack:
-        current: Setup | None = None
+        current: tuple[Setup, bool] | None = None
         for row, pairs in ordered:
             began, result = time.monotonic(), None
             print(f"{row.key}: measuring", file=sys.stderr)
             try:
-                if row.setup is not current or row.setup.name.startswith("FRESH"):
+                if (row.setup, row.cairn_only) != current or row.setup.name.startswith("FRESH"):
                     stack.close()
                     servers = stack.enter_context(setups.running(row.setup, without_kafka(context) if row.cairn_only else context))
-                    current = row.setup
+                    current = row.setup, row.cairn_only
                 result = measure_row(row, servers, context, pairs, 1 if row.restarts else attempts)
             except Exception:
                 traceback.print_exc()

@@ -47,6 +47,18 @@ def table(heading: str, rows: list[Row], results: dict[str, Result]) -> str:
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
+def wide_table(heading: str, rows: list[Row], results: dict[str, Result]) -> str:
+    """One line per row and one column per metric. A cell has the value of each server."""
+    labels = max((list(results[row.key].samples) for row in rows), key=len)
+    metrics = list(dict.fromkeys(metric for row in rows for metric in row.metrics))
+    lines = [[f"{heading}: {' / '.join(labels)}", "Settings", *(metric.label for metric in metrics)], ["---"] * 2 + ["--:"] * len(metrics)]
+    for row in rows:
+        cells = (" / ".join(value_cell(results[row.key], label, metric) for label in labels) if metric in row.metrics else ""
+                 for metric in metrics)
+        lines.append([row.title, row.settings, *cells])
+    return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
+
+
 def distinct(values: Iterable[str | int]) -> str:
     return " and ".join(map(str, sorted(set(values))))
 
@@ -61,7 +73,7 @@ def provenance(results: list[Result]) -> str:
 def section_text(section: Section, results: dict[str, Result]) -> str:
     """REQUIRES: every row of the section has a result."""
     chart = [f"![{section.chart.description}]({CHARTS}/{section.chart.name}.svg)"] if section.chart else []
-    tables = [table(heading, rows, results) for heading, rows in section.tables.items()]
+    tables = [(wide_table if section.wide else table)(heading, rows, results) for heading, rows in section.tables.items()]
     return "\n\n".join([*chart, *tables, provenance([results[row.key] for row in section.rows()])])
 
 

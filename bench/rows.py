@@ -35,6 +35,10 @@ class Setup(enum.Enum):
     ONE_NODE = enum.auto()
     THREE_NODES = enum.auto()
     TLS = enum.auto()
+    SHORT_RETENTION = enum.auto()  # checked every second
+    LIMITED_VOLUME = enum.auto()
+    EIGHT_SHARDS = enum.auto()  # beside one shard
+    EIGHT_SHARDS_LIMITED = enum.auto()
     SHARDS = enum.auto()
     FRESH_CONSOLE = enum.auto()
     FRESH_NODE = enum.auto()
@@ -84,11 +88,22 @@ class Chart:
 
 
 @dataclass(frozen=True)
+class Timeline:
+    """Metrics of Cairn by minute. The key of a minute's value is the metric's key, an underscore and the minute."""
+    name: str  # of the file
+    description: str
+    row: str  # its key
+    metrics: list[Metric]
+
+
+@dataclass(frozen=True)
 class Section:
     name: str  # of --section and of the page's markers
     tables: dict[str, list[Row]]  # by the heading of the first column
     pairs: int = 3
-    chart: Chart | None = None
+    chart: Chart | Timeline | None = None
+    wide: bool = False  # its tables have a column per metric, and no ratios
+    on_request: bool = False  # measured only if --section or --only names it
 
     def rows(self) -> list[Row]:
         return [row for rows in self.tables.values() for row in rows]

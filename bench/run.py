@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures Cairn beside Apache Kafka, and writes docs/BENCHMARKS.md and its charts. Without a selection it measures every row."""
+"""Measures Cairn beside Apache Kafka, and writes docs/BENCHMARKS.md and its charts. Without a selection it measures every row
+except those of `endurance`."""
 
 import argparse
 import contextlib
@@ -16,12 +17,26 @@ import page
 from measure import measure_rows
 from results import Results
 from rows import Context, Row, Section
-from sections import compression, console, defaults, disks, durability, failover, groups, shards, startup, sustained, tls, transactions
+from sections import (
+    compression,
+    console,
+    defaults,
+    disks,
+    durability,
+    endurance,
+    failover,
+    groups,
+    shards,
+    startup,
+    sustained,
+    tls,
+    transactions,
+)
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/BENCHMARKS.md"
 SECTIONS = [module.SECTION for module in
-            (sustained, defaults, durability, compression, failover, disks, startup, transactions, groups, tls, shards, console)]
+            (sustained, endurance, defaults, durability, compression, failover, disks, startup, transactions, groups, tls, shards, console)]
 ALIASES = {"--scale": "startup", "--transactions": "transactions", "--groups": "groups", "--security": "tls", "--cores": "shards"}
 KAFKA_HELP = """COMMAND (default: $CAIRN_BENCH_KAFKA) runs Kafka. `COMMAND start DIR N` formats and starts N nodes, keeps the logs of node i
 in DIR/i and writes the process ids to DIR/pids. Node i listens on KAFKA_PORT + 2(i-1) and its controller on the next port.
@@ -58,7 +73,7 @@ def select(options: argparse.Namespace) -> list[tuple[Section, Row]]:
     def matches(row: Row, text: str) -> bool:
         return row.key == text if text in keys else text.lower() in f"{row.key} {row.title}".lower()
     return [(section, row) for section, row in everything
-            if (not options.section or section.name in options.section)
+            if (section.name in options.section if options.section else options.only or not section.on_request)
             and (not options.three or row.setup.nodes == 3)
             and (not options.only or any(matches(row, text) for text in options.only))]
 

@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator
 
 import driver
+import limited_volume
 import watch
 from protocol import SMALL_BATCH, Client, create_assigned_topic, free_port, loop_disk, until
 from rows import Context, Setup
@@ -18,13 +19,15 @@ from servers import PROGRAMS, Cairn, Kafka, Server
 USER, PASSWORD = "bench", "bench-secret"
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 SCRAM_LOGIN = f'{SCRAM_MODULE} username="{USER}" password="{PASSWORD}";'
-WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30}
+WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30, Setup.SHORT_RETENTION: 45, Setup.LIMITED_VOLUME: 30}
 
 
 @contextlib.contextmanager
 def running(setup: Setup, context: Context) -> Iterator[list[Server]]:
     """The servers in the order of the page's columns. The first is the base of the ratios."""
     with tempfile.TemporaryDirectory(prefix="cairn-bench-") as root, contextlib.ExitStack() as disks:
+        if setup in (Setup.LIMITED_VOLUME, Setup.EIGHT_SHARDS_LIMITED):
+            disks.enter_context(limited_volume.mounted_at(pathlib.Path(root)))
         servers = create(setup, context, pathlib.Path(root))
         try:
             for server in servers:
@@ -44,6 +47,8 @@ def running(setup: Setup, context: Context) -> Iterator[list[Server]]:
 def create(setup: Setup, context: Context, root: pathlib.Path) -> list[Server]:
     if setup is Setup.SHARDS:
         return [with_shards(root, 1 << power) for power in range(7) if 1 << power <= max(2, watch.CORES)]
+    if setup in (Setup.EIGHT_SHARDS, Setup.EIGHT_SHARDS_LIMITED):
+        return [with_shards(root, 1), with_shards(root, 8)]
     if setup is Setup.FRESH_CONSOLE:
         with_console = Cairn(root / "console", label="Console")
         with_console.settings["cairn.http.listener"] = f"127.0.0.1:{free_port()}"
@@ -52,6 +57,8 @@ def create(setup: Setup, context: Context, root: pathlib.Path) -> list[Server]:
     servers.append(Cairn(root / "cairn", setup.nodes))
     if setup is Setup.TLS:
         add_secure_listeners(servers, root)
+    for server in servers if setup is Setup.SHORT_RETENTION else []:
+        server.settings |= {"log.retention.check.interval.ms": "1000", "log.initial.task.delay.ms": "1000"}
     return servers
 
 

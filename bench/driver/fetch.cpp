@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <functional>
 
 #include "common/measure.hpp"
 #include "options.hpp"
@@ -8,14 +9,18 @@
 namespace cairn::bench {
 namespace {
 
-/// Reads a partition from its beginning to its end, and again.
+enum class Passes : std::uint8_t { one, repeated };
+
+/// Reads a partition from its beginning to its end.
 class CatchUpLane : public Lane {
  public:
   CatchUpLane(const std::string& topic, std::int32_t partition, const FetchShape& shape,
-              std::uint64_t& received)
-      : frame_(topic, partition, shape), received_(received) {}
+              Passes passes, std::uint64_t& received)
+      : frame_(topic, partition, shape), passes_(passes), received_(received) {}
 
-  Bytes* next(std::int64_t) override { return &frame_.bytes(); }
+  Bytes* next(std::int64_t) override {
+    return reached_end_ && passes_ == Passes::one ? nullptr : &frame_.bytes();
+  }
   void answered(BytesView response, std::int64_t, std::int64_t) override {
     const FetchAnswer answer = parse_fetch_answer(response);
     received_ += answer.records.size();
@@ -26,39 +31,61 @@ class CatchUpLane : public Lane {
 
  private:
   FetchFrame frame_;
+  Passes passes_;
   std::uint64_t& received_;
   bool reached_end_ = false;
 };
 
-}  // namespace
-
-void measure_fetch(const Options& options) {
-  Cluster cluster(options.bootstrap);
-  std::uint64_t received = 0;
-  Pump pump;
-  std::vector<std::unique_ptr<CatchUpLane>> lanes;
-  const FetchShape shape{.max_wait_ms = 0, .min_bytes = 0};
-  for (std::size_t i = 0; i < options.connections; ++i) {
-    const auto partition =
-        static_cast<std::int32_t>(i % static_cast<std::size_t>(options.partitions));
-    lanes.push_back(std::make_unique<CatchUpLane>(options.topic, partition, shape, received));
-    // One request at a time: where the next one begins is known from the answer.
-    pump.add(Channel::to(cluster.address(), options.tls), 1, *lanes.back());
+/// One connection per partition, in turn.
+struct CatchUpReaders {
+  CatchUpReaders(const Options& options, Pump::Waiting waiting, Passes passes) : pump(waiting) {
+    const Cluster cluster(options.bootstrap);
+    const FetchShape shape{.max_wait_ms = 0, .min_bytes = 0};
+    for (std::size_t i = 0; i < options.connections; ++i) {
+      const auto partition =
+          static_cast<std::int32_t>(i % static_cast<std::size_t>(options.partitions));
+      lanes.push_back(
+          std::make_unique<CatchUpLane>(options.topic, partition, shape, passes, received));
+      // One request at a time: where the next one begins is known from the answer.
+      pump.add(Channel::to(cluster.address(), options.tls), 1, *lanes.back());
+    }
   }
-  // The first pass brings the topic into the page cache.
-  pump.run([&] { return std::ranges::all_of(lanes, &CatchUpLane::reached_end); });
-  received = 0;
+  bool reached_end() const { return std::ranges::all_of(lanes, &CatchUpLane::reached_end); }
+
+  std::uint64_t received = 0;
+  std::vector<std::unique_ptr<CatchUpLane>> lanes;
+  Pump pump;
+};
+
+void read_and_report(CatchUpReaders& readers, const Options& options,
+                     const std::function<bool()>& is_done) {
+  readers.received = 0;
   const CpuWatch watch(options.pids);
   const std::int64_t began = now_ns();
-  const std::int64_t until = began + static_cast<std::int64_t>(options.seconds * 1e9);
-  pump.run([&] { return received >= options.bytes || now_ns() >= until; });
+  readers.pump.run(is_done);
   const double seconds = static_cast<double>(now_ns() - began) / 1e9;
-  const double gigabytes = static_cast<double>(received) / 1e9;
+  const double gigabytes = static_cast<double>(readers.received) / 1e9;
   Row("fetch")
       .number("server_cpu_s_per_gb", watch.server() / gigabytes)
       .number("mb_per_s", gigabytes * 1000 / seconds)
       .number("client_cpu_s_per_gb", watch.own() / gigabytes)
       .print();
+}
+
+}  // namespace
+
+void measure_fetch(const Options& options) {
+  CatchUpReaders readers(options, Pump::Waiting::spinning, Passes::repeated);
+  // The first pass brings the topic into the page cache.
+  readers.pump.run([&] { return readers.reached_end(); });
+  const std::int64_t until = now_ns() + static_cast<std::int64_t>(options.seconds * 1e9);
+  read_and_report(readers, options,
+                  [&] { return readers.received >= options.bytes || now_ns() >= until; });
+}
+
+void measure_drain(const Options& options) {
+  CatchUpReaders readers(options, Pump::Waiting::asleep, Passes::one);
+  read_and_report(readers, options, [&] { return readers.reached_end(); });
 }
 
 }  // namespace cairn::bench

@@ -2,6 +2,8 @@
 // Open loops: records leave on a fixed schedule whatever the answers do, and carry the time at
 // which they should have left, so that a stall counts against every record it delays.
 #include <algorithm>
+#include <cmath>
+#include <utility>
 
 #include <cairn/protocol/messages/fetch.hpp>
 
@@ -35,6 +37,7 @@ class ScheduledLane : public Lane {
     record::stamp_crc(frame.batch());
     due_ += period_;
     sent_records_ += static_cast<std::uint64_t>(frame.records());
+    batch_bytes_ += frame.batch().size();
     return &frame.bytes();
   }
   void answered(BytesView response, std::int64_t sent_at, std::int64_t now) override {
@@ -45,6 +48,8 @@ class ScheduledLane : public Lane {
   std::optional<std::int64_t> wake_at() const override { return due_; }
 
   std::uint64_t sent_records() const { return sent_records_; }
+  /// Including the warm-up.
+  std::uint64_t batch_bytes() const { return batch_bytes_; }
   const Samples& acknowledged() const { return acknowledged_; }
   void reset() {
     sent_records_ = 0;
@@ -64,7 +69,7 @@ class ScheduledLane : public Lane {
   std::int64_t period_;
   std::int64_t due_ = 0;
   std::size_t at_ = 0;
-  std::uint64_t sent_records_ = 0;
+  std::uint64_t sent_records_ = 0, batch_bytes_ = 0;
   Samples acknowledged_;
 };
 
@@ -98,6 +103,7 @@ class ConsumerLane : public Lane {
   }
 
   Samples& ages() { return ages_; }
+  Samples take_recent_ages() { return std::exchange(recent_ages_, {}); }
 
  private:
   void move_to(std::int32_t partition, std::int64_t offset) {
@@ -117,7 +123,9 @@ class ConsumerLane : public Lane {
       if (!reader) give_up(reader.error().message());
       const auto first = reader->next();
       if (!first || !first->value || first->value->size() < 8) give_up("a record without its time");
-      ages_.add(now - load_big_endian<std::int64_t>(first->value->data()));
+      const std::int64_t age = now - load_big_endian<std::int64_t>(first->value->data());
+      ages_.add(age);
+      recent_ages_.add(age);
       next_offset = batch->next_offset().value();
     }
     if (next_offset >= 0) move_to(partition.partition_index, next_offset);
@@ -126,7 +134,7 @@ class ConsumerLane : public Lane {
   std::string topic_;
   protocol::FetchRequest request_;  // lists the partitions whose offsets have changed
   Bytes frame_;
-  Samples ages_;
+  Samples ages_, recent_ages_;
 };
 
 void measure_open_loop(const Options& options, std::string_view name, Pump::Waiting waiting) {
@@ -142,10 +150,18 @@ void measure_open_loop(const Options& options, std::string_view name, Pump::Wait
   consumer.ages() = {};
   producer.reset();
   const CpuWatch watch(options.pids);
-  pump.run_for(options.seconds, false);
+  Row row(name);
+  const double interval = options.interval_seconds > 0 ? options.interval_seconds : options.seconds;
+  consumer.take_recent_ages();
+  for (long number = 1; number <= std::lround(options.seconds / interval); ++number) {
+    pump.run_for(interval, false);
+    if (options.interval_seconds <= 0) continue;
+    row.number("p99_us_" + std::to_string(number), consumer.take_recent_ages().percentile_us(0.99));
+  }
   const auto records = static_cast<double>(producer.sent_records());
   const double gigabytes = records * static_cast<double>(options.shape.record_bytes) / 1e9;
-  Row(name)
+  row.number("server_cores", watch.server() / options.seconds)
+      .number("batch_bytes", static_cast<double>(producer.batch_bytes()))
       .number("server_us_per_record", watch.server() * 1e6 / records)
       .number("server_cpu_s_per_gb", watch.server() / gigabytes)
       .number("records_per_s", records / options.seconds)

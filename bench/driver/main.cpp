@@ -39,6 +39,7 @@ constexpr Measurement measurements[] = {
      measure_produce},
     {"fetch", "reads --topic repeatedly until --bytes arrived or --seconds have passed",
      measure_fetch},
+    {"drain", "reads a partition of --topic per connection, once", measure_drain},
     {"latency", "open loop of --rate records a second, end to end", measure_latency},
     {"steady", "open loop of --rate batches of --batch-bytes a second, end to end", measure_steady},
     {"beside", "open loop alone, and beside --consumers that read --cold-topic from the disk",
@@ -73,6 +74,7 @@ void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--bytes", options.bytes, "of values, in all");
   app.add_option("--seconds", options.seconds);
   app.add_option("--warm-up", options.warm_up_seconds, "seconds before measuring");
+  app.add_option("--interval", options.interval_seconds, "seconds, each with a p99 of its own");
   app.add_option("--rate", options.rate);
   app.add_option("--consumers", options.consumers);
   app.add_option("--cold-topic", options.cold_topic);

@@ -31,7 +31,8 @@ struct Options {
   std::uint64_t bytes = std::uint64_t{1} << 30;  // of values, in all
   double seconds = 10;                           // produce and fetch end earlier at `bytes`
   double warm_up_seconds = 1;
-  double rate = 1000;  // records a second
+  double interval_seconds = 0;  // an open loop also reports the latency of each; 0: it does not
+  double rate = 1000;           // records a second
   std::size_t consumers = 3;
   std::string cold_topic = "cold";  // what readers far behind read, a partition each
   std::uint64_t warm_bytes = 0;
@@ -45,6 +46,8 @@ struct Options {
 void measure_produce(const Options& options);
 /// Reads the topic repeatedly, up to `bytes` or `seconds`.
 void measure_fetch(const Options& options);
+/// Reads a partition per connection once.
+void measure_drain(const Options& options);
 /// Open loop: `rate` records a second on a fixed schedule, and one consumer.
 void measure_latency(const Options& options);
 /// The same with `rate` batches a second, and without spinning, for runs of minutes.

@@ -124,6 +124,7 @@ void report(const Progress& progress, const CpuWatch& watch, double seconds) {
       .number("server_us_per_request", watch.server() * 1e6 / requests)
       .number("server_us_per_record", watch.server() * 1e6 / static_cast<double>(progress.records))
       .number("mb_per_s", gigabytes * 1000 / seconds)
+      .number("seconds", seconds)
       .number("requests_per_s", requests / seconds)
       .number("client_cpu_s_per_gb", watch.own() / gigabytes)
       .number("wire_to_values", static_cast<double>(progress.wire_bytes) / gigabytes / 1e9)

@@ -5,14 +5,9 @@ import compaction
 import driver
 import java_tools
 from driver import CPU_PER_GB, P50, P99, THROUGHPUT
-from rows import Chart, Metric, Panel, Row, Section, Setup
+from rows import Metric, Row, Section, Setup
 
-PARTITIONS = {1: "1 partition", 12: "12 partitions", 200: "200 partitions", 2000: "2,000 partitions"}
-
-
-def produce_rows(name: str, setup: Setup, settings: str) -> list[Row]:
-    return [Row(f"{name}-{count}", title, settings, setup, driver.produce(driver.BATCHES_16K, count), [THROUGHPUT, CPU_PER_GB])
-            for count, title in PARTITIONS.items()]
+PARTITIONS = {1: "1 partition", 12: "12 partitions"}
 
 
 def latency_row(name: str, acks: int) -> Row:
@@ -21,14 +16,7 @@ def latency_row(name: str, acks: int) -> Row:
                Setup.ONE_NODE, workload, [Metric("server_us_per_record", "CPU per record, µs"), P50, P99])
 
 
-def panels(title: str, name: str) -> list[Panel]:
-    bars = {label: f"{name}-{count}" for count, label in PARTITIONS.items()}
-    return [Panel(f"{title}: MB/s (more is better)", THROUGHPUT, bars), Panel(f"{title}: CPU s/GB (less is better)", CPU_PER_GB, bars)]
-
-
 SECTION = Section("defaults", pairs=5, tables={
-    "Produce, one node": produce_rows("produce-one", Setup.ONE_NODE, "defaults, acks=all"),
-    "Produce, three nodes": produce_rows("produce-three", Setup.THREE_NODES, "defaults, acks=all, 3 replicas"),
     "Kafka's tools, one node": [
         *(Row(f"java-producer-{count}", f"`kafka-producer-perf-test`, {PARTITIONS[count]}", "defaults (acks=all, idempotent)",
               Setup.ONE_NODE, java_tools.producer(count), java_tools.METRICS) for count in (1, 12)),
@@ -40,5 +28,4 @@ SECTION = Section("defaults", pairs=5, tables={
         Row("cached-fetch", "Cached fetch, 1 MiB per request", "defaults", Setup.ONE_NODE, driver.cached_fetch, [THROUGHPUT, CPU_PER_GB]),
         Row("compaction", "500 records/s while another log of 300 MB and 100,000 keys is compacted",
             "defaults, acks=all, `log.cleaner.backoff.ms=20`", Setup.ONE_NODE, compaction.workload, compaction.METRICS)],
-}, chart=Chart("produce", "Produce throughput and CPU time of Cairn and Kafka with default settings",
-               [panels("One node", "produce-one"), panels("Three nodes", "produce-three")]))
+})

@@ -5,7 +5,7 @@ import contextlib
 from collections.abc import Iterator
 
 import driver
-from driver import BATCHES_16K, CPU_PER_GB, CPU_PER_REQUEST, P99, REQUESTS, THROUGHPUT, produce
+from driver import BATCHES_16K, CPU_PER_GB, P99, REQUESTS, THROUGHPUT, produce
 from rows import Context, Metric, Row, Run, Section, Setup
 from servers import Server
 
@@ -23,26 +23,19 @@ def cold_readers(context: Context, server: Server) -> Iterator[Run]:
         yield lambda: driver.drive(server, load, "--directory", str(server.log_directory()))
 
 
-def batch_rows(name: str, config: str, settings: str) -> list[Row]:
-    workload = produce(f"{BATCHES_16K} {config}", 12)
-    return [Row(f"{name}-one", "Produce, 12 partitions, one node", f"{settings}, acks=all", Setup.ONE_NODE, workload,
-                [THROUGHPUT, CPU_PER_GB]),
-            Row(f"{name}-three", "Produce, 12 partitions, three nodes", f"{settings}, acks=all, 3 replicas", Setup.THREE_NODES, workload,
-                [THROUGHPUT, CPU_PER_GB])]
+def batch_row(name: str, config: str, settings: str) -> Row:
+    return Row(f"{name}-one", "Produce, 12 partitions, one node", f"{settings}, acks=all", Setup.ONE_NODE,
+               produce(f"{BATCHES_16K} {config}", 12), [THROUGHPUT, CPU_PER_GB])
 
 
 SECTION = Section("durability", tables={
     "Both flush": [
-        *batch_rows("flush", FLUSH, FLUSHING),
+        batch_row("flush", FLUSH, FLUSHING),
         Row("flush-producers", "50 producers, one record in flight each, one partition", f"{FLUSHING}, acks=all", Setup.ONE_NODE,
             produce(f"--connections 50 --in-flight 1 --acks -1 {ONE_RECORD} {FLUSH}", 1, 300_000_000), [REQUESTS, P99]),
         Row("flush-cold-readers", "500 records/s while three consumers read from the disk, each at up to 100 MB/s",
             f"{FLUSHING}, acks=all", Setup.ONE_NODE, cold_readers,
             [Metric("alone_p99_us", "p99 without readers, ms", 0.001), Metric("beside_p99_us", "p99 with readers, ms", 0.001)],
             warm_up_runs=0)],
-    "Neither flushes": [
-        *batch_rows("no-flush", NO_FLUSH, NOT_FLUSHING),
-        Row("no-flush-small", "One idempotent record per request, 10 connections, 100 partitions", f"{NOT_FLUSHING}, acks=all",
-            Setup.ONE_NODE, produce(f"--connections 10 --in-flight 5 --acks -1 --idempotent {ONE_RECORD} {NO_FLUSH}", 100, 300_000_000),
-            [REQUESTS, CPU_PER_REQUEST])],
+    "Neither flushes": [batch_row("no-flush", NO_FLUSH, NOT_FLUSHING)],
 })

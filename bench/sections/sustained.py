@@ -1,38 +1,54 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Loads that last for many journal checkpoints, at a rate that saturates neither server's CPU."""
+"""Loads that last for a minute, with default settings and acks=all."""
 
-import contextlib
-import os
+from driver import CPU_PER_GB, P50, P99, THROUGHPUT
+from lasting_loads import full_load, java, steady, steady_beside_backlog
+from rows import Chart, Metric, Panel, Row, Section, Setup, Workload
 
-import driver
-import watch
-from driver import CPU_PER_GB, P50, P99
-from rows import Context, Metric, Row, Run, Sample, Section, Setup, Workload
-from servers import Server
+P999 = Metric("p999_us", "p99.9, ms", 0.001)
+CORES = Metric("server_cores", "CPU, % of a core", 100)
+BYTES_WRITTEN = Metric("device_bytes_per_byte", "bytes written per byte")
+AT_A_RATE = [P50, P99, P999, CORES, BYTES_WRITTEN]
+AT_FULL_LOAD = [THROUGHPUT, P50, P99, P999, CPU_PER_GB, BYTES_WRITTEN]
 
-SECONDS, WARM_UP_SECONDS = 60, 10
-METRICS = [P50, P99, Metric("p999_us", "p99.9, ms", 0.001), CPU_PER_GB, Metric("device_bytes_per_byte", "bytes written per byte")]
-
-
-def steady(arguments: str, partitions: int) -> Workload:
-    def workload(context: Context, server: Server) -> contextlib.nullcontext[Run]:
-        def run() -> Sample:
-            with driver.temporary_topic(server) as topic:
-                before = watch.device_bytes_written(server.directory)
-                sample = driver.drive(server, f"steady {arguments} --topic {topic} --partitions {context.size(partitions)} --acks -1 "
-                                              f"--warm-up {context.seconds(WARM_UP_SECONDS)} --seconds {context.seconds(SECONDS)}")
-                os.sync()  # a server that does not flush is charged for its write-back
-                after = watch.device_bytes_written(server.directory)
-                if before is not None and after is not None:
-                    sample["device_bytes_per_byte"] = (after - before) / sum(path.stat().st_size for path in server.segments(topic))
-            return sample
-        return contextlib.nullcontext(run)
-    return workload
+TWENTY_MB = "--batch-bytes 32768 --rate 630"
+SHORT_RETENTION = f"--config segment.bytes={16 << 20} --config retention.bytes={16 << 20}"
+SMALL_RECORDS = "--batch-bytes 1 --record-bytes 200 --rate 4000"
+LARGE_BATCHES, SMALL_BATCHES = "--batch-bytes 131072 --in-flight 5", "--batch-bytes 16384 --in-flight 5"
+MOST_BYTES, MOST_BYTES_ON_THE_VOLUME = 20_000_000_000, 7_500_000_000
+PARTITIONS = {count: "1 partition" if count == 1 else f"{count:,} partitions" for count in (1, 12, 100, 200, 2000)}
 
 
-SECTION = Section("sustained", pairs=1, tables={
-    "20 MB/s in 32 KiB batches, one node": [
-        Row(f"steady-{count}", f"{count:,} partitions", "defaults, acks=all", Setup.ONE_NODE,
-            steady("--batch-bytes 32768 --rate 630", count), METRICS, warm_up_runs=0)
-        for count in (12, 100, 2000)],
-})
+def row(key: str, title: str, workload: Workload, metrics: list[Metric], setup: Setup = Setup.ONE_NODE, settings: str = "defaults") -> Row:
+    return Row(key, title, settings, setup, workload, metrics, warm_up_runs=0)
+
+
+STEADY = [row(f"steady-{count}", f"20 MB/s in 32 KiB batches, {PARTITIONS[count]}", steady(TWENTY_MB, count), AT_A_RATE)
+          for count in (12, 100, 2000)]
+FULL = [row(f"full-16k-{count}", f"16 KiB batches, {PARTITIONS[count]}", full_load(SMALL_BATCHES, count, MOST_BYTES), AT_FULL_LOAD)
+        for count in (1, 12, 200)]
+
+SECTION = Section("sustained", pairs=1, wide=True, tables={
+    "At a fixed rate": [
+        *STEADY,
+        row("steady-retention", "20 MB/s, 12 partitions, while retention deletes", steady(f"{TWENTY_MB} {SHORT_RETENTION}", 12), AT_A_RATE,
+            Setup.SHORT_RETENTION, "`segment.bytes` and `retention.bytes` 16 MiB, checked every second"),
+        row("steady-backlog", "20 MB/s, 100 partitions, while an uncached backlog of 4 GB is read", steady_beside_backlog(TWENTY_MB, 100),
+            [*AT_A_RATE, Metric("drain_mb_per_s", "backlog, MB/s")]),
+        row("java-three", "Java, three nodes: 400 records/s, 12 partitions, 2 consumers", java("1 2 400 linger.ms=1", 12), AT_A_RATE,
+            Setup.THREE_NODES, "`linger.ms=1`, 3 replicas"),
+        *(row(f"java-keyed-{codec}", "Java: 50 producers, 500 records/s, 288 partitions, 4 consumers",
+              java(f"50 4 500 linger.ms=1 compression.type={codec}", 288), AT_A_RATE, settings=f"`linger.ms=1`{text}")
+          for codec, text in (("none", ""), ("lz4", ", lz4")))],
+    "At full load": [
+        *FULL,
+        row("full-128k", "128 KiB batches, 12 partitions", full_load(LARGE_BATCHES, 12, MOST_BYTES), AT_FULL_LOAD),
+        row("full-128k-limited", "128 KiB batches, 12 partitions", full_load(LARGE_BATCHES, 12, MOST_BYTES_ON_THE_VOLUME), AT_FULL_LOAD,
+            Setup.LIMITED_VOLUME, "limited volume")],
+    "Cairn with more shards": [
+        row(key, "4,000 records/s of 200 B, 100 partitions", steady(SMALL_RECORDS, 100), AT_A_RATE, setup, settings)
+        for key, setup, settings in (("small-records", Setup.EIGHT_SHARDS, "defaults"),
+                                     ("small-records-limited", Setup.EIGHT_SHARDS_LIMITED, "limited volume"))],
+}, chart=Chart("sustained", "Latency at a fixed rate, and throughput at full load, of Cairn and Kafka", [[
+    Panel("20 MB/s: p99 in ms (less is better)", P99, {PARTITIONS[count]: f"steady-{count}" for count in (12, 100, 2000)}),
+    Panel("16 KiB batches: MB/s (more is better)", THROUGHPUT, {PARTITIONS[count]: f"full-16k-{count}" for count in (1, 12, 200)})]]))

@@ -45,6 +45,13 @@ def test_ratio_is_the_median_of_the_pairs(results):
     assert "| 2.00 | 4.00 | **2.00** (1.00–3.00) |" in page.table("", [row], results.rows)
 
 
+def test_a_wide_table_has_one_line_per_row(results):
+    rows = SECTIONS["sustained"].tables["At a fixed rate"]
+    heading, _, first, *others = page.wide_table("Load", rows, results.rows).splitlines()
+    assert heading.startswith("| Load: Kafka / Cairn | Settings | p50, ms |") and len(others) == len(rows) - 1
+    assert first.endswith("| 2.00 / 4.00 |  |")  # only another row has the last metric
+
+
 def test_section_with_a_missing_row_keeps_its_figures(results, markdown):
     run.publish(SECTIONS["tls"], results, markdown)
     before = markdown.read_text()
@@ -62,5 +69,12 @@ def test_saved_results_give_the_same_page(results, markdown):
 
 
 def test_a_whole_key_selects_one_row():
-    selected = run.select(argparse.Namespace(section=None, three=False, only=["produce-one-1"]))
-    assert [row.key for _, row in selected] == ["produce-one-1"]
+    selected = run.select(argparse.Namespace(section=None, three=False, only=["full-16k-1"]))
+    assert [row.key for _, row in selected] == ["full-16k-1"]
+
+
+def test_the_hour_is_measured_only_on_request():
+    def keys(**options):
+        return {row.key for _, row in run.select(argparse.Namespace(**{"section": None, "three": False, "only": None} | options))}
+    assert "mixed-hour" not in keys() and "steady-100" in keys()
+    assert keys(section=["endurance"]) == keys(only=["mixed-hour"]) == {"mixed-hour"}
