@@ -9,7 +9,7 @@ namespace cairn::log {
 namespace {
 
 constexpr std::string_view journal_magic = "CAIRNJNL";
-constexpr std::uint32_t journal_version = 2;
+constexpr std::uint32_t journal_version = 3, oldest_journal_version = 2;
 constexpr std::size_t checked_header_bytes = 36;
 constexpr std::size_t fixed_entry_bytes = 49;
 constexpr std::uint32_t largest_extent = std::uint32_t{1} << 28;
@@ -66,7 +66,8 @@ Result<JournalHeader> decode_journal_header(BytesView slot) {
     return fail(ErrorCode::corrupt_message, "the journal's header is corrupt");
   }
   const std::byte* at = slot.data() + journal_magic.size();
-  if (take_field<std::uint32_t>(at) != journal_version) {
+  const auto version = take_field<std::uint32_t>(at);
+  if (version < oldest_journal_version || version > journal_version) {
     return fail(
         ErrorCode::unsupported_version,
         "a newer version of Cairn wrote this journal; start that version and shut it down cleanly");
@@ -84,6 +85,19 @@ Result<JournalHeader> decode_journal_header(BytesView slot) {
 }
 
 std::size_t JournalEntry::header_size() const { return fixed_entry_bytes + topic.size(); }
+
+void JournalReleases::add(std::uint64_t number, const JournalEntry& release) {
+  auto& known = releases_[{release.topic_id, release.partition, std::string(release.topic)}];
+  while (!known.empty() && known.back().before_segment <= release.segment) known.pop_back();
+  known.push_back({number, release.segment});
+}
+
+bool JournalReleases::covers(std::uint64_t number, const JournalEntry& entry) const {
+  const auto found = releases_.find(std::tuple(entry.topic_id, entry.partition, entry.topic));
+  if (found == releases_.end()) return false;
+  const auto later = std::ranges::upper_bound(found->second, number, {}, &Release::number);
+  return later != found->second.end() && entry.segment < later->before_segment;
+}
 
 void encode_journal_entry(const JournalEntry& entry, MutableBytes into) {
   std::byte* at = into.data();

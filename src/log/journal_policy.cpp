@@ -7,8 +7,9 @@
 namespace cairn::log {
 namespace {
 
-constexpr Duration load_interval = std::chrono::milliseconds(100);
 constexpr Duration comparison_window = std::chrono::seconds(1);
+/// The flushes of a trial's first window also write what the journal had deferred.
+constexpr int windows_of_flush = 2;
 
 Duration longer(Duration time) { return std::min<Duration>(4 * time, std::chrono::hours(1)); }
 
@@ -25,9 +26,9 @@ Duration pause_after(Duration step) {
   return std::min<Duration>(step, std::chrono::milliseconds(20));
 }
 
-void JournalMeter::note_append(std::size_t bytes, bool is_large) {
-  interval_.bytes += bytes;
-  if (is_large) interval_.large_bytes += bytes;
+void JournalMeter::note_appends(const AppendVolume& volume) {
+  interval_.bytes += volume.bytes;
+  interval_.large_bytes += volume.large_bytes;
 }
 
 void JournalMeter::note_write(Duration time) {
@@ -41,7 +42,7 @@ void JournalMeter::note_write(Duration time) {
 std::optional<JournalLoad> JournalMeter::take(Instant now) {
   if (!began_) began_ = now;
   const Duration elapsed = now - *began_;
-  if (elapsed < load_interval) return std::nullopt;
+  if (elapsed < interval) return std::nullopt;
   began_ = now;
   const Interval ended = std::exchange(interval_, {});
   const bool is_saturated =
@@ -66,6 +67,13 @@ void WritePath::observe(Instant now, const JournalLoad& load) {
   state_ = std::visit([&](const auto& state) { return this->after(state, window); }, state_);
 }
 
+AppendPath WritePath::path() const {
+  if (const auto* direct = std::get_if<Direct>(&state_)) return direct->path;
+  const auto* trial = std::get_if<Trial>(&state_);
+  if (trial == nullptr) return AppendPath::journal;
+  return trial->windows < windows_of_flush ? AppendPath::flush : AppendPath::grouped_flush;
+}
+
 /// The first saturated window may include a burst that the device allows, so the second one counts.
 WritePath::State WritePath::after(Journaled state, const Window& window) {
   if (window.is_saturated && state.was_saturated && window.end >= state.next_trial) {
@@ -75,16 +83,21 @@ WritePath::State WritePath::after(Journaled state, const Window& window) {
   return state;
 }
 
-/// The flushes of the first window also write what the journal had deferred.
 WritePath::State WritePath::after(Trial state, const Window& window) {
   constexpr double least_gain = 1.1;
-  if (!state.has_settled) return Trial{.limit = state.limit, .has_settled = true};
-  if (window.rate < least_gain * state.limit) {
+  if (++state.windows <= windows_of_flush) {
+    state.flush_rate = window.rate;
+    return state;
+  }
+  if (std::max(state.flush_rate, window.rate) < least_gain * state.limit) {
     hold_ = first_hold;
     return Journaled{.next_trial = window.end + std::exchange(retry_, longer(retry_))};
   }
   retry_ = first_retry;
-  return Direct{.limit = state.limit, .until = window.end + std::exchange(hold_, longer(hold_))};
+  const bool groups = window.rate >= least_gain * state.flush_rate;
+  return Direct{.path = groups ? AppendPath::grouped_flush : AppendPath::flush,
+                .limit = state.limit,
+                .until = window.end + std::exchange(hold_, longer(hold_))};
 }
 
 WritePath::State WritePath::after(Direct state, const Window& window) {

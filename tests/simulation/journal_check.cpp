@@ -2,6 +2,7 @@
 #include "journal_check.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -40,14 +41,27 @@ std::string find_stale_record_in(const world::SimMachine& machine, const std::st
   const Bytes journal = machine.content(path).value_or(Bytes());
   const auto header = newest_journal_header(journal);
   if (!header) return "";
+  std::map<std::uint64_t, log::JournalRecord> live;
   for (std::size_t at = log::journal_extents_start; at < journal.size();
        at += header->block_bytes) {
     const auto record = log::decode_journal_record(BytesView(journal).subspan(at), header->salt);
-    if (!record || record->sequence < header->first_live) continue;
-    for (const auto& append : record->appends) {
+    if (record && record->sequence >= header->first_live) live[record->sequence] = *record;
+  }
+  log::JournalReleases releases;
+  std::uint64_t number = 0;
+  for (const auto& [sequence, record] : live) {
+    for (const auto& append : record.appends) {
+      ++number;
+      if (append.entry.is_release()) releases.add(number, append.entry);
+    }
+  }
+  number = 0;
+  for (const auto& [sequence, record] : live) {
+    for (const auto& append : record.appends) {
+      if (releases.covers(++number, append.entry) || append.entry.is_release()) continue;
       if (!differs_from_segment(machine, runtime::parent_directory(path), append)) continue;
       return fmt::format("record {} of {} is live, but segment {} of partition {} has other bytes",
-                         record->sequence, path, append.entry.segment, append.entry.partition);
+                         sequence, path, append.entry.segment, append.entry.partition);
     }
   }
   return "";

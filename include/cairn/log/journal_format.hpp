@@ -8,13 +8,17 @@
 //   entry   topic ID:16, partition:4, segment:8, position:8, size and CRC of the batch before:8,
 //           size of the batches:4, length of the topic's name:1, the name, the batches
 //
+// An entry without batches is a release: a replay skips the partition's earlier entries for
+// segments below its `segment`. Version 2 of the header, which has no releases, is read too.
 // The random salt keeps record data in an old extent from passing for a record. Pure functions.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include <cairn/base/bytes.hpp>
@@ -23,7 +27,7 @@
 
 namespace cairn::log {
 
-inline constexpr std::string_view journal_prefix = "cairn-journal-";  // and the shard's number
+inline constexpr std::string_view journal_prefix = "cairn-journal-";  // and a number
 /// An empty folder that exists while its log directory may hold a journal. Kafka does not start on
 /// a folder that is not a partition, and prints its name.
 inline constexpr std::string_view journal_marker =
@@ -31,6 +35,7 @@ inline constexpr std::string_view journal_marker =
 inline constexpr std::size_t journal_header_slot = 4096;
 inline constexpr std::size_t journal_extents_start = 2 * journal_header_slot;
 inline constexpr std::size_t journal_record_header = 24;
+inline constexpr Offset all_segments{INT64_MAX};  // as the segment of a release
 
 struct JournalHeader {
   std::uint32_t block_bytes = 0;
@@ -61,6 +66,25 @@ struct JournalEntry {
   std::uint32_t size = 0;
 
   std::size_t header_size() const;
+  bool is_release() const { return size == 0; }
+};
+
+/// The releases in a journal's live records, which are numbered in the order of their entries.
+class JournalReleases {
+ public:
+  /// REQUIRES: `number` rises from call to call.
+  void add(std::uint64_t number, const JournalEntry& release);
+  /// Whether a later release covers this entry.
+  bool covers(std::uint64_t number, const JournalEntry& entry) const;
+
+ private:
+  struct Release {
+    std::uint64_t number = 0;
+    Offset before_segment;
+  };
+  using Partition = std::tuple<TopicId, PartitionIndex, std::string>;
+
+  std::map<Partition, std::vector<Release>, std::less<>> releases_;  // `before_segment` falls
 };
 
 /// REQUIRES: `into` has header_size() bytes.

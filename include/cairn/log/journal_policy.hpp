@@ -5,7 +5,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <variant>
@@ -22,8 +21,13 @@ struct CheckpointProgress {
 
 /// Whether a checkpoint must stop pausing in order to end before the next one is due.
 bool is_behind(const CheckpointProgress& progress);
-/// How long a checkpoint leaves the device to the journal after a step that took `step`.
+/// How long background work leaves the device to the journal after a step that took `step`.
 Duration pause_after(Duration step);
+
+struct AppendVolume {
+  std::uint64_t bytes = 0;
+  std::uint64_t large_bytes = 0;  // of those, in appends that may take either path
+};
 
 /// The appends to one journal during an interval.
 struct JournalLoad {
@@ -32,10 +36,12 @@ struct JournalLoad {
   std::uint64_t delayed_bytes = 0;
 };
 
-/// Measures the load of one shard's journal.
+/// Measures the load of a journal.
 class JournalMeter {
  public:
-  void note_append(std::size_t bytes, bool is_large);
+  static constexpr Duration interval = std::chrono::milliseconds(100);
+
+  void note_appends(const AppendVolume& volume);
   void note_write(Duration time);
   /// The load since the previous result. Empty until an interval has passed.
   std::optional<JournalLoad> take(Instant now);
@@ -52,20 +58,25 @@ class JournalMeter {
   Duration fastest_write_ = Duration::max();
 };
 
+enum class AppendPath : std::uint8_t {
+  journal,
+  flush,          // of the segment, at once
+  grouped_flush,  // together with those of other logs, which saves operations and adds a wait
+};
+
 /// The journal saves operations and writes each byte twice; a direct flush does the opposite. A
-/// device does not tell which of the two it lacks, so a trial compares their throughput.
+/// device does not tell which of the two it lacks, so trials compare the throughput of each path.
 ///
-///   journaled --large appends are delayed for 2 s--> trial
-///   trial     --its second window has 10 % more throughput--> direct, otherwise journaled
+///   journaled --large appends are delayed for 2 s--> trial of flush --> trial of grouped_flush
+///   trial     --the better one has 10 % more throughput--> direct, otherwise journaled
 ///   direct    --the load fits the journal again, or the comparison is old--> journaled
 ///
 /// A comparison that confirms the previous one is repeated four times later than that one.
 class WritePath {
  public:
-  /// Takes the loads of all journals on the device.
   void observe(Instant now, const JournalLoad& load);
-  /// Whether large appends bypass the journal.
-  bool is_direct() const { return !std::holds_alternative<Journaled>(state_); }
+  /// For large appends.
+  AppendPath path() const;
 
  private:
   static constexpr Duration first_retry = std::chrono::seconds(15);
@@ -78,9 +89,11 @@ class WritePath {
   };
   struct Trial {
     double limit = 0;
-    bool has_settled = false;
+    int windows = 0;        // that have ended
+    double flush_rate = 0;  // once its window has ended
   };
   struct Direct {
+    AppendPath path = AppendPath::flush;
     double limit = 0;
     Instant until;
   };

@@ -64,8 +64,8 @@ class DelayedDeletes {
   std::multimap<Instant, std::string> due_;
 };
 
-class Journal;
 class PartitionLog;
+class ShardJournal;
 
 /// Whether a log directory may still be used, and its bounds. The first I/O or flush error takes it
 /// offline for good: every log in it answers KAFKA_STORAGE_ERROR from then on.
@@ -93,7 +93,7 @@ class DirectoryHealth {
   std::function<void(PartitionLog&)> note_growth;
   /// Called for every write that is rejected for lack of space. May be empty.
   std::function<void()> on_full;
-  Journal* journal = nullptr;  // of this shard in the directory; null: there is none
+  ShardJournal* journal = nullptr;  // null: the journal is disabled
 
   /// How much clients' records, and what can wait, may still take of the disk: what is free above
   /// the reserve. Asked at allocations only.

@@ -9,7 +9,7 @@
 namespace cairn::storage {
 
 struct JournalOptions {
-  std::uint64_t max_bytes = 0;  // of all shards' journals in one log directory; 0: no journal
+  std::uint64_t max_bytes = 0;  // of the journal of one log directory; 0: no journal
   std::uint32_t extent_bytes = std::uint32_t{4} << 20;  // the file grows and is reused in these
   std::uint32_t block_bytes = 4096;  // a record never shares a block with an earlier one
   /// A larger append flushes its segment: writing it twice would cost more than it saves.
@@ -24,9 +24,8 @@ struct JournalOptions {
   std::uint64_t checkpoint_bytes_per_log = std::uint64_t{512} << 10;
   /// A checkpoint writes this much at a time. Rented volumes count a larger write as several.
   std::uint64_t piece_bytes = std::uint64_t{256} << 10;
-  /// If an operation waits for the checkpoint, more logs than this are flushed with one syncfs.
+  /// At shutdown, more of a shard's logs than this are flushed with one syncfs.
   std::size_t logs_flushed_singly = 64;
-  std::uint64_t sharers = 1;  // journals in the directory, which divide the free space equally
 };
 
 }  // namespace cairn::storage

@@ -41,21 +41,31 @@ class LogJournal {
     use_.last_batch = {static_cast<std::uint32_t>(batch.size()), batch.crc()};
   }
   void note_roll() {
-    use_.last_record_of_rolled = use_.last_record;
+    use_.last_submission_of_rolled = use_.last_submission;
     use_.written_back = 0;
   }
   /// A flush has reached `end`.
   void note_flush(const Position& end);
-  /// On return no replay writes to the log, or to its rolled segments.
-  runtime::Task<Result<>> release() { return release_to(use_.last_record); }
-  runtime::Task<Result<>> release_rolled() { return release_to(use_.last_record_of_rolled); }
+  /// Flushes the log. On return no replay writes to it.
+  runtime::Task<Result<>> release();
+  /// For a log that is removed: no flush, and ShardJournal::settle_releases() does the waiting.
+  void release_unflushed();
   /// The log was truncated to `end`. REQUIRES: release().
   void cut_to(Offset end);
   /// The log has other files now. REQUIRES: release().
   void restart() { use_ = {}; }
 
-  // --- called by the journal's checkpoint ---
+  // --- called by the cleaner ---
 
+  /// On return no replay writes to a rolled segment that is flushed.
+  runtime::Task<Result<>> release_rolled();
+
+  // --- called by the journal ---
+
+  /// A submission with appends of this log will not become durable.
+  void note_rejected();
+  /// How often the log has released all its entries.
+  std::uint32_t releases() const { return releases_; }
   /// Taken before the file system is flushed, and handed back afterwards.
   FlushMark flush_mark() const;
   void note_flushed_to(const FlushMark& mark);
@@ -69,18 +79,19 @@ class LogJournal {
   struct Use {
     Offset committed{0};
     Offset unjournaled_end{0};  // of the last append that the journal does not have
-    std::uint64_t last_record = 0;
-    std::uint64_t last_record_of_rolled = 0;
+    std::uint64_t last_submission = 0;
+    std::uint64_t last_submission_of_rolled = 0;
     std::uint64_t written_back = 0;    // a position in the active segment
     log::BatchAnchor last_batch = {};  // if this process has written it
   };
 
   bool needs_only_batches() const;
-  runtime::Task<Result<>> release_to(std::uint64_t record);
+  void add_release(Offset before_segment);
 
   PartitionLog& log_;
   Flushes flushes_;
   Use use_;
+  std::uint32_t releases_ = 0, rejections_ = 0;  // only compared for equality
   bool allowed_ = false;
 };
 

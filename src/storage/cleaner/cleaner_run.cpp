@@ -258,7 +258,7 @@ runtime::Task<Result<>> CleaningRun::clean_group(Segments group, Offset end,
   std::uint64_t bytes = 0;
   for (const auto& segment : group) bytes += segment->size;
   CO_TRY(co_await log_->health().check_room(environment_.disk, bytes));
-  CleanedSegment cleaned(environment_, directory_, group.front()->base_offset);
+  CleanedSegment cleaned(environment_, log_->health(), directory_, group.front()->base_offset);
   changed_ = group.size() > 1;
   Result<> done = co_await copy_group(group, end, filter, cleaned);
   if (done && changed_) {

@@ -3,6 +3,8 @@
 
 #include <cairn/base/log.hpp>
 
+#include "journal/shard_journal.hpp"
+
 namespace cairn::storage {
 
 using log::FileKind;
@@ -13,10 +15,16 @@ namespace {
 /// Written back in small steps: on one disk the flushes of producers wait behind each.
 constexpr std::uint64_t most_unsynced = std::uint64_t{1} << 20;
 
+runtime::Task<> sync_behind(runtime::File& file, Result<>& outcome) {
+  outcome = co_await file.sync_behind();
+}
+
 }  // namespace
 
-CleanedSegment::CleanedSegment(Environment& environment, std::string directory, Offset base_offset)
+CleanedSegment::CleanedSegment(Environment& environment, const DirectoryHealth& health,
+                               std::string directory, Offset base_offset)
     : environment_(environment),
+      health_(health),
       directory_(std::move(directory)),
       segment_(std::make_shared<Segment>(environment, base_offset, 0)),
       indexes_(std::make_shared<SegmentIndexes>(base_offset)) {
@@ -51,10 +59,18 @@ runtime::Task<Result<>> CleanedSegment::write_out() {
   segment_->allocated = segment_->size;
   buffer_.clear();
   if (segment_->size - synced_ >= most_unsynced) {
-    CO_TRY(co_await file_->sync_behind());
+    CO_TRY(co_await sync_in_background());
     synced_ = segment_->size;
   }
   co_return Result<>();
+}
+
+runtime::Task<Result<>> CleanedSegment::sync_in_background() {
+  if (health_.journal == nullptr) co_return co_await file_->sync_behind();
+  Result<> synced;
+  const DeviceBudget::Step step = [this, &synced] { return sync_behind(*file_, synced); };
+  co_await health_.journal->in_background(step);
+  co_return synced;
 }
 
 runtime::Task<Result<>> CleanedSegment::finish(std::vector<log::AbortedTransaction> aborted,

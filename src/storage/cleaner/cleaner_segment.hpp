@@ -10,7 +10,8 @@ namespace cairn::storage {
 
 class CleanedSegment {
  public:
-  CleanedSegment(Environment& environment, std::string directory, Offset base_offset);
+  CleanedSegment(Environment& environment, const DirectoryHealth& health, std::string directory,
+                 Offset base_offset);
 
   runtime::Task<Result<>> create();
   /// Batches to be written next. Whoever adds to it calls note_added().
@@ -32,9 +33,11 @@ class CleanedSegment {
   std::shared_ptr<Segment> segment() const { return segment_; }
 
  private:
+  runtime::Task<Result<>> sync_in_background();
   runtime::Task<Result<>> write_index(log::FileKind kind, Bytes content);
 
   Environment& environment_;
+  const DirectoryHealth& health_;
   std::string directory_;
   std::shared_ptr<Segment> segment_;
   std::shared_ptr<SegmentIndexes> indexes_;

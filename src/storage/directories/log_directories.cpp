@@ -68,15 +68,7 @@ LogDirectories::LogDirectories(Environment& environment, runtime::Shard& shard,
     const auto sync_all = [this, index = directory->index] {
       return try_sync_all(shard_, sharers_.front()->shard_, (*sharers_.front()->roots_)[index]);
     };
-    const auto report = [this, index = directory->index](log::JournalLoad load) {
-      LogDirectories& first = *sharers_.front();
-      return runtime::call_on(shard_, first.shard_, [&first, index, load] {
-        log::WritePath& path = first.directories_[index]->write_path;
-        path.observe(first.environment_.clock.now(), load);
-        return path.is_direct();
-      });
-    };
-    directory->add_journal(shard, options_.journal, {sync_all, report});
+    directory->add_journal(shard, options_.journal, sync_all);
     directory->health.note_growth = [this](PartitionLog& log) {
       if (!tasks_.stopping()) tasks_.spawn(advance_recovery_point(log.shared_from_this()));
     };
@@ -94,6 +86,10 @@ void LogDirectories::share_with(std::vector<LogDirectories*> all) {
   moves_throttle_.share_with(sharers_.front()->moves_throttle_);
   for (const auto& directory : directories_) {
     directory->scrubber.share_with(sharers_.front()->directories_[directory->index]->scrubber);
+    std::vector<LogDirectory*> same;
+    for (LogDirectories* each : sharers_)
+      same.push_back(each->directories_[directory->index].get());
+    directory->share_journal(same);
   }
 }
 
@@ -233,6 +229,7 @@ runtime::Task<Result<>> LogDirectories::remove(LogKey key) {
 }
 
 runtime::Task<> LogDirectories::forget_removed() {
+  for (const auto& directory : directories_) co_await directory->settle_journal_releases();
   if (!std::exchange(removed_since_checkpoint_, false)) co_return;
   co_await write_checkpoint(Checkpoint::recovery_point);
   co_await write_checkpoint(Checkpoint::log_start);

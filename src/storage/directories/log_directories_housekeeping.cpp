@@ -150,9 +150,7 @@ runtime::Task<> LogDirectories::expire_producers() {
 }
 
 runtime::Task<> LogDirectories::spill_indexes() {
-  for (const auto& directory : directories_) {
-    if (directory->journal) co_await directory->journal->tidy();
-  }
+  for (const auto& directory : directories_) co_await directory->tidy_journal();
   const LogRow logs = co_await find_logs_on_disk();
   for (const auto& log : logs) {
     if (!log->spill_due() || !log->healthy()) continue;

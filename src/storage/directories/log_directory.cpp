@@ -46,16 +46,37 @@ runtime::Task<DirectoryReport> LogDirectory::report() const {
   co_return report;
 }
 
-/// Each shard has a journal of its own, so that an append takes no lock. The journal's size limits
-/// only how often segments are flushed, so equal shares are enough.
 void LogDirectory::add_journal(runtime::Shard& shard, JournalOptions options,
-                               Journal::Device device) {
+                               CheckpointFlush::SyncAll sync_all) {
   if (options.max_bytes == 0) return;
-  options.sharers = static_cast<std::uint64_t>(share_.shards);
-  options.max_bytes /= options.sharers;
-  std::string name = file(fmt::format("{}{}", log::journal_prefix, share_.index));
-  health.journal = &journal.emplace(environment_, shard.context(), health, std::move(name), options,
-                                    std::move(device));
+  shared_journal_ = std::make_unique<Journal>(environment_, shard, health, options);
+  health.journal =
+      &journal.emplace(environment_, shard, options, std::move(sync_all), *shared_journal_);
+  shared_journal_->serve({health.journal});
+}
+
+void LogDirectory::share_journal(const std::vector<LogDirectory*>& all) {
+  if (!journal) return;
+  journal->share(*all.front()->shared_journal_, all.size());
+  if (all.front() != this) {
+    shared_journal_.reset();
+    return;
+  }
+  std::vector<ShardJournal*> shards;
+  shards.reserve(all.size());
+  for (const LogDirectory* each : all) shards.push_back(each->health.journal);
+  shared_journal_->serve(std::move(shards));
+}
+
+runtime::Task<> LogDirectory::tidy_journal() {
+  if (journal) journal->tidy();
+  if (shared_journal_) co_await shared_journal_->tidy();
+}
+
+runtime::Task<> LogDirectory::settle_journal_releases() {
+  if (!journal) co_return;
+  const Result<> settled = co_await journal->settle_releases();
+  if (!settled) health.fail(settled.error(), "journal");
 }
 
 void LogDirectory::expose(Metrics& metrics) const {
@@ -63,9 +84,9 @@ void LogDirectory::expose(Metrics& metrics) const {
       "cairn_log_directory_full", "1 while produce requests are rejected because the disk is full.",
       {{"dir", path}}, [this] { return health.refuses_clients() ? 1.0 : 0.0; },
       MetricKind::greatest);
-  metrics.observe("cairn_journal_bytes", "Size of the write-ahead journal's files.",
-                  {{"dir", path}},
-                  [this] { return journal ? static_cast<double>(journal->size()) : 0.0; });
+  metrics.observe(
+      "cairn_journal_bytes", "Size of the write-ahead journal's files.", {{"dir", path}},
+      [this] { return shared_journal_ ? static_cast<double>(shared_journal_->size()) : 0.0; });
 }
 
 void LogDirectory::expose_recovery(Metrics& metrics) const {

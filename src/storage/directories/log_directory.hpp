@@ -70,7 +70,15 @@ class LogDirectory {
   runtime::Task<bool> check_in_place();
   /// The directory's report, without its logs.
   runtime::Task<DirectoryReport> report() const;
-  void add_journal(runtime::Shard& shard, JournalOptions options, Journal::Device device);
+  void add_journal(runtime::Shard& shard, JournalOptions options,
+                   CheckpointFlush::SyncAll sync_all);
+  /// `all` is this directory on each shard. They use the journal of the first.
+  void share_journal(const std::vector<LogDirectory*>& all);
+  /// Called periodically. The first shard checkpoints the journal.
+  runtime::Task<> tidy_journal();
+  /// Waits until no replay writes to the logs that were removed. A failure takes the directory
+  /// offline.
+  runtime::Task<> settle_journal_releases();
   void expose(Metrics& metrics) const;
   void expose_recovery(Metrics& metrics) const;
   /// Logs the progress of the recovery until it ends.
@@ -100,8 +108,7 @@ class LogDirectory {
   std::shared_ptr<DirectoryRecovery> recovery = std::make_shared<DirectoryRecovery>();
   /// num.recovery.threads.per.data.dir. All shards use those of the first.
   std::optional<runtime::Permits> recovery_threads;
-  std::optional<Journal> journal;  // of this shard; empty if it is disabled
-  log::WritePath write_path;       // all shards use that of the first
+  std::optional<ShardJournal> journal;  // empty if it is disabled
 
  private:
   /// Leaves it empty if the checkpoint is missing or invalid.
@@ -110,6 +117,7 @@ class LogDirectory {
 
   Environment& environment_;
   ShardSlot share_;
+  std::unique_ptr<Journal> shared_journal_;  // only on the first shard
   bool reading_ = false;
   runtime::Latch read_;
   std::array<Offsets, log::checkpoints.size()> offsets_;

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include <cairn/log/journal_policy.hpp>
-
 #include "directories/parallel.hpp"
 
 namespace cairn::storage {
@@ -16,36 +14,33 @@ constexpr std::uint64_t work_of_a_flush = std::uint64_t{16} << 10;  // the file 
 
 }  // namespace
 
-CheckpointFlush::CheckpointFlush(Owner owner, std::span<const std::shared_ptr<PartitionLog>> logs)
-    : owner_(std::move(owner)) {
-  entries_.reserve(logs.size());
-  for (const auto& log : logs) {
-    const std::uint64_t work = log->journal().dirty_bytes() + work_of_a_flush;
-    entries_.push_back({log.get(), log->journal().flush_mark(), work});
-    total_ += work;
+CheckpointFlush::CheckpointFlush(Owner owner, std::vector<JournaledLog> logs)
+    : owner_(owner), logs_(std::move(logs)) {
+  entries_.reserve(logs_.size());
+  for (const JournaledLog& each : logs_) {
+    if (each.is_released()) continue;
+    const std::uint64_t dirty = each.log->journal().dirty_bytes();
+    entries_.push_back({.of = &each,
+                        .mark = each.log->journal().flush_mark(),
+                        .work = dirty + work_of_a_flush,
+                        .pieces_left = 2 * dirty / owner_.options.piece_bytes});
+    work_left_ += entries_.back().work;
   }
 }
 
-runtime::Task<Result<>> CheckpointFlush::run() {
-  while (next_ < entries_.size()) {
-    const bool is_cancelled = co_await runtime::cancelled();
-    switch (is_cancelled ? Urgency::awaited : urgency()) {
-      case Urgency::none:
-        co_await flush_group(take(group_size()));
-        break;
-      case Urgency::behind:
-        co_await flush_in_parallel(take(logs_in_a_group), flushes_when_behind);
-        break;
-      case Urgency::awaited:
-        co_await flush_at_once(take(entries_.size()));
-        break;
-    }
+runtime::Task<> CheckpointFlush::step(Urgency urgency) {
+  switch (urgency) {
+    case Urgency::none:
+      return write_one_piece();
+    case Urgency::behind:
+      return flush_in_parallel(take(logs_in_a_group), flushes_when_behind);
+    case Urgency::awaited:
+      return flush_in_parallel(take(entries_.size()),
+                               owner_.environment.limits.flushes_per_directory);
+    case Urgency::closing:
+      break;
   }
-  co_return result_;
-}
-
-CheckpointFlush::Urgency CheckpointFlush::urgency() const {
-  return owner_.urgency(static_cast<double>(done_) / static_cast<double>(total_));
+  return flush_file_system(take(entries_.size()));
 }
 
 std::span<CheckpointFlush::Entry> CheckpointFlush::take(std::size_t count) {
@@ -60,36 +55,28 @@ std::size_t CheckpointFlush::group_size() const {
   std::size_t count = 0;
   std::uint64_t bytes = 0;
   for (const Entry& entry : std::span(entries_).subspan(next_)) {
-    bytes += entry.log->journal().dirty_bytes();
+    if (!entry.is_done()) bytes += entry.journal().dirty_bytes();
     if (bytes > owner_.options.piece_bytes || count == logs_in_a_group) break;
     ++count;
   }
   return std::max<std::size_t>(count, 1);
 }
 
-/// Once the data of all its logs is written, one commit of the file system serves all their
-/// flushes.
-runtime::Task<> CheckpointFlush::flush_group(std::span<Entry> group) {
-  co_await write_back_pieces(group.front());
-  const Instant began = owner_.environment.clock.now();
+/// Writes a part of the next log, or flushes a group of logs. Once the data of a whole group is
+/// written, one commit of the file system serves all its flushes.
+runtime::Task<> CheckpointFlush::write_one_piece() {
+  const std::uint64_t piece = owner_.options.piece_bytes;
+  Entry& next = entries_[next_];
+  if (!next.is_done() && next.pieces_left > 0 && next.journal().dirty_bytes() > piece) {
+    --next.pieces_left;
+    count(next, piece);
+    co_return co_await next.journal().write_back(piece);
+  }
+  const std::span<Entry> group = take(group_size());
   for (const Entry& entry : group.subspan(1)) {
-    if (!entry.is_flushed()) co_await entry.log->journal().write_back(owner_.options.piece_bytes);
+    if (!entry.is_done()) co_await entry.journal().write_back(piece);
   }
   for (Entry& entry : group) co_await flush(entry);
-  if (next_ < entries_.size()) co_await pause(began);
-}
-
-/// Leaves at most one piece to the flush, unless the log grows about as fast as it is written.
-runtime::Task<> CheckpointFlush::write_back_pieces(Entry& entry) {
-  const std::uint64_t piece = owner_.options.piece_bytes;
-  LogJournal& journal = entry.log->journal();
-  for (std::uint64_t left = 2 * journal.dirty_bytes() / piece; left > 0; --left) {
-    if (journal.dirty_bytes() <= piece || entry.is_flushed() || urgency() != Urgency::none) break;
-    const Instant began = owner_.environment.clock.now();
-    co_await journal.write_back(piece);
-    count(entry, piece);
-    co_await pause(began);
-  }
 }
 
 runtime::Task<> CheckpointFlush::flush_in_parallel(std::span<Entry> entries, int width) {
@@ -98,8 +85,8 @@ runtime::Task<> CheckpointFlush::flush_in_parallel(std::span<Entry> entries, int
                                 flush_one);
 }
 
-/// A follower cannot replicate while its truncation waits, and thousands of flushes take seconds.
-runtime::Task<> CheckpointFlush::flush_at_once(std::span<Entry> entries) {
+/// Thousands of flushes would delay the shutdown by seconds.
+runtime::Task<> CheckpointFlush::flush_file_system(std::span<Entry> entries) {
   if (entries.size() > owner_.options.logs_flushed_singly) {
     const Result<bool> synced = co_await owner_.sync_all();
     if (!synced) {
@@ -107,29 +94,24 @@ runtime::Task<> CheckpointFlush::flush_at_once(std::span<Entry> entries) {
       co_return;
     }
     for (const Entry& entry : entries) {
-      if (*synced) entry.log->journal().note_flushed_to(entry.mark);
+      if (*synced && !entry.is_done()) entry.journal().note_flushed_to(entry.mark);
     }
   }
   co_await flush_in_parallel(entries, owner_.environment.limits.flushes_per_directory);
 }
 
 runtime::Task<> CheckpointFlush::flush(Entry& entry) {
-  const Result<> flushed = co_await entry.log->journal().flush_batches_to(entry.mark.end.offset);
-  if (!flushed) result_ = flushed;
-  count(entry, entry.work);
-}
-
-runtime::Task<> CheckpointFlush::pause(Instant step_began) {
-  runtime::Clock& clock = owner_.environment.clock;
-  if (urgency() == Urgency::none) {
-    co_await clock.sleep_for(log::pause_after(clock.now() - step_began));
+  if (!entry.is_done()) {
+    const Result<> flushed = co_await entry.journal().flush_batches_to(entry.mark.end.offset);
+    if (!flushed) result_ = flushed;
   }
+  count(entry, entry.work);
 }
 
 void CheckpointFlush::count(Entry& entry, std::uint64_t work) {
   const std::uint64_t counted = std::min(work, entry.work);
   entry.work -= counted;
-  done_ += counted;
+  work_left_ -= counted;
 }
 
 }  // namespace cairn::storage

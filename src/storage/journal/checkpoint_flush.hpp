@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Flushes the segments of one journal checkpoint. A journal write waits for whatever the device has
-// accepted before it, so the segments are written one small piece at a time, with pauses.
-// Invariant: after a successful run(), every log is flushed up to its end at construction. Owner:
-// the checkpoint.
+// Flushes one shard's segments for a journal checkpoint, in steps. A journal write waits for
+// whatever the device has accepted before it, so a step without urgency writes one small piece.
+// Invariant: once it is complete without an error, every log is flushed up to its end at
+// construction, or has released its entries itself. Owner: ShardJournal.
 #pragma once
 
 #include <functional>
@@ -15,12 +15,22 @@
 
 namespace cairn::storage {
 
+/// A log with entries in the journal.
+struct JournaledLog {
+  std::shared_ptr<PartitionLog> log;
+  std::uint32_t releases = 0;  // of the log, when it got those entries
+
+  /// The log may have been truncated, moved or removed since.
+  bool is_released() const { return log->journal().releases() != releases; }
+};
+
 class CheckpointFlush {
  public:
   enum class Urgency : std::uint8_t {
     none,
     behind,   // the journal is filling faster than the checkpoint proceeds
-    awaited,  // a truncation, a deletion or the shutdown waits for the checkpoint
+    awaited,  // an operation waits for the checkpoint
+    closing,  // the node shuts down, and serves no clients
   };
   /// Flushes the directory's file system. False: that is not possible here.
   using SyncAll = std::function<runtime::Task<Result<bool>>()>;
@@ -30,38 +40,44 @@ class CheckpointFlush {
     runtime::Context& context;
     const JournalOptions& options;
     const SyncAll& sync_all;
-    /// Called before each step, with the fraction of the work that is done.
-    std::function<Urgency(double)> urgency;
+  };
+  struct Progress {
+    std::size_t logs_left = 0;
+    std::uint64_t work_left = 0;  // in bytes
+    Result<> result = {};
   };
 
-  CheckpointFlush(Owner owner, std::span<const std::shared_ptr<PartitionLog>> logs);
+  CheckpointFlush(Owner owner, std::vector<JournaledLog> logs);
 
-  runtime::Task<Result<>> run();
+  /// REQUIRES: progress().logs_left > 0.
+  runtime::Task<> step(Urgency urgency);
+  Progress progress() const { return {entries_.size() - next_, work_left_, result_}; }
+  std::span<const JournaledLog> logs() const { return logs_; }
 
  private:
   struct Entry {
-    PartitionLog* log;
+    const JournaledLog* of;
     FlushMark mark;
-    std::uint64_t work;  // what is left of it, in bytes
+    std::uint64_t work;         // what is left of it, in bytes
+    std::uint64_t pieces_left;  // a log that grows as fast as it is written must not take forever
 
-    bool is_flushed() const { return log->flushed() >= mark.end.offset; }
+    LogJournal& journal() const { return of->log->journal(); }
+    bool is_done() const { return of->is_released() || of->log->flushed() >= mark.end.offset; }
   };
 
-  Urgency urgency() const;
   std::span<Entry> take(std::size_t count);
   std::size_t group_size() const;
-  runtime::Task<> flush_group(std::span<Entry> group);
-  runtime::Task<> write_back_pieces(Entry& entry);
+  runtime::Task<> write_one_piece();
   runtime::Task<> flush_in_parallel(std::span<Entry> entries, int width);
-  runtime::Task<> flush_at_once(std::span<Entry> entries);
+  runtime::Task<> flush_file_system(std::span<Entry> entries);
   runtime::Task<> flush(Entry& entry);
-  runtime::Task<> pause(Instant step_began);
   void count(Entry& entry, std::uint64_t work);
 
   Owner owner_;
+  const std::vector<JournaledLog> logs_;
   std::vector<Entry> entries_;
   std::size_t next_ = 0;
-  std::uint64_t total_ = 0, done_ = 0;
+  std::uint64_t work_left_ = 0;
   Result<> result_;
 };
 

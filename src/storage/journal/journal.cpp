@@ -12,10 +12,10 @@ namespace {
 
 constexpr std::size_t most_pending_records = 3;  // bounds the memory while the disk stalls
 constexpr std::size_t spare_extents = 2;
-constexpr std::uint64_t share_of_free_space = 8;  // all journals together stay below 1/8 of it
+constexpr std::uint64_t share_of_free_space = 8;  // the journal stays below 1/8 of it
 constexpr Duration pause_without_space = std::chrono::seconds(10);
 
-/// On a small disk with many shards, each journal's share must still hold several extents.
+/// On a small disk, the journal's share must still hold several extents.
 std::uint32_t extent_size_for(std::uint64_t share, std::uint32_t largest,
                               std::size_t largest_append) {
   constexpr std::uint64_t least_extents = 8;
@@ -25,17 +25,25 @@ std::uint32_t extent_size_for(std::uint64_t share, std::uint32_t largest,
   return size;
 }
 
+runtime::Task<> continue_checkpoint(runtime::Shard& here, ShardJournal& of,
+                                    CheckpointFlush::Urgency urgency,
+                                    CheckpointFlush::Progress& progress) {
+  auto step = [&of, urgency] { return of.continue_checkpoint(urgency); };
+  progress = co_await runtime::call_on(here, of.shard(), step);
+}
+
 }  // namespace
 
-Journal::Journal(Environment& environment, runtime::Context& context, DirectoryHealth& health,
-                 std::string path, JournalOptions options, Device device)
+Journal::Journal(Environment& environment, runtime::Shard& shard, DirectoryHealth& health,
+                 JournalOptions options)
     : environment_(environment),
+      shard_(shard),
       health_(health),
-      path_(std::move(path)),
+      path_(fmt::format("{}/{}0", health.path(), log::journal_prefix)),
       options_(options),
       largest_extent_(options.extent_bytes),
-      device_(std::move(device)),
-      tasks_(context) {}
+      budget_(shard),
+      tasks_(shard.context()) {}
 
 void Journal::Progress::check() const {
   ASSERT(released <= durable && durable <= last, "a record is added, then durable, then released");
@@ -44,44 +52,33 @@ void Journal::Progress::check() const {
 
 // ---- records ----
 
-std::uint64_t Journal::add(PartitionLog& log, std::uint64_t previous_record,
-                           const log::JournalEntry& entry, std::span<const BytesView> batches) {
-  const std::size_t size = entry.header_size() + entry.size;
-  if (!is_worth_copying(entry.size)) return 0;
-  const bool fits = place_.is_taken && pending_.back().buffer.size() + size <= place_.room;
-  if (state_ != State::active || (!fits && !begin_record(size))) {
-    refused_ = std::min(refused_ + 1, options_.appends_before_creation);
+runtime::Task<std::uint64_t> Journal::append(BytesView entries, std::size_t new_dirty_logs) {
+  dirty_logs_ += new_dirty_logs;
+  const bool fits =
+      place_.is_taken && pending_.back().buffer.size() + entries.size() <= place_.room;
+  if (!is_open() || (!fits && !begin_record(entries.size()))) {
     plan_maintenance();
-    return 0;
+    co_return 0;
   }
-  const MutableBytes into = pending_.back().buffer.extend(size);
-  log::encode_journal_entry(entry, into);
-  std::byte* at = into.data() + entry.header_size();
-  for (const BytesView part : batches) at = std::ranges::copy(part, at).out;
-  if (previous_record <= progress_.checkpointed) dirty_.push_back(log.shared_from_this());
+  std::ranges::copy(entries, pending_.back().buffer.extend(entries.size()).begin());
   if (!std::exchange(activity_.writing, true)) tasks_.spawn(write_records());
-  return progress_.last;
-}
-
-bool Journal::is_worth_copying(std::size_t bytes) {
-  const bool fits = bytes <= options_.largest_append;
-  const bool is_large = fits && bytes >= options_.large_append;
-  routing_.meter.note_append(bytes, is_large);
-  if (!routing_.is_reporting) {
-    const std::optional<log::JournalLoad> load = routing_.meter.take(environment_.clock.now());
-    routing_.is_reporting = load.has_value();
-    if (load) tasks_.spawn(report(*load));
+  const std::uint64_t record = progress_.last;
+  while (progress_.durable < record) {
+    if (state_ != State::active || !co_await written_.wait()) co_return 0;
   }
-  return fits && !(is_large && routing_.is_direct);
+  co_return record;
 }
 
-runtime::Task<> Journal::report(log::JournalLoad load) {
-  routing_.is_direct = co_await device_.report(load);
-  routing_.is_reporting = false;
+log::AppendPath Journal::choose_path(const log::AppendVolume& volume) {
+  const Instant now = environment_.clock.now();
+  budget_.note_client_writes();
+  meter_.note_appends(volume);
+  if (const auto load = meter_.take(now)) write_path_.observe(now, *load);
+  return write_path_.path();
 }
 
-bool Journal::begin_record(std::size_t first_entry) {
-  const std::size_t needed = log::journal_record_header + first_entry;
+bool Journal::begin_record(std::size_t first_entries) {
+  const std::size_t needed = log::journal_record_header + first_entries;
   if (pending_.size() >= most_pending_records || needed > options_.extent_bytes) return false;
   end_record();
   if (place_.room < needed) {
@@ -127,7 +124,7 @@ runtime::Task<> Journal::write_records() {
     const std::shared_ptr<JournalFile> file = file_;
     const Result<> written = co_await file->write(record.offset, record.buffer.bytes());
     environment_.note_flush(began);
-    routing_.meter.note_write(environment_.clock.now() - began);
+    meter_.note_write(environment_.clock.now() - began);
     if (written || MUTANT("J2")) {
       progress_.durable = std::max(progress_.durable, record.sequence);
       progress_.check();
@@ -152,33 +149,34 @@ void Journal::note_write_failure(const Error& error) {
   plan_maintenance();
 }
 
-runtime::Task<bool> Journal::wait_durable(std::uint64_t record) {
-  while (progress_.durable < record) {
-    if (state_ != State::active || !co_await written_.wait()) co_return false;
-  }
-  co_return true;
-}
-
 // ---- growth ----
+
+runtime::Task<bool> Journal::make_room() {
+  activity_.is_wanted = true;
+  plan_maintenance();
+  while (activity_.growing && free_.empty()) {
+    if (!co_await grown_.wait()) break;
+  }
+  co_return is_open() && !free_.empty() && pending_.size() < most_pending_records;
+}
 
 void Journal::plan_maintenance() {
   if (!health_.online()) return;
   if (wants_extent() && !std::exchange(activity_.growing, true)) tasks_.spawn(grow());
   const bool is_due = state_ == State::retiring || is_exhausted() ||
-                      used_.size() * options_.extent_bytes > checkpoint_threshold(dirty_.size());
+                      used_.size() * options_.extent_bytes > checkpoint_threshold();
   if (is_due && !std::exchange(activity_.checkpointing, true))
     tasks_.spawn(checkpoint_in_background());
 }
 
-std::uint64_t Journal::checkpoint_threshold(std::size_t logs) const {
+std::uint64_t Journal::checkpoint_threshold() const {
   const std::uint64_t worthwhile =
-      std::max(options_.checkpoint_bytes, logs * options_.checkpoint_bytes_per_log);
+      std::max(options_.checkpoint_bytes, dirty_logs_ * options_.checkpoint_bytes_per_log);
   return std::min(worthwhile, options_.max_bytes / 2);
 }
 
 bool Journal::wants_extent() const {
-  const bool is_wanted = state_ == State::absent ? refused_ >= options_.appends_before_creation
-                                                 : state_ == State::active;
+  const bool is_wanted = state_ == State::absent ? activity_.is_wanted : state_ == State::active;
   return is_wanted && free_.size() < spare_extents &&
          (free_.size() + used_.size() + 1) * options_.extent_bytes <= options_.max_bytes &&
          environment_.clock.now() >= may_grow_at_;
@@ -187,16 +185,18 @@ bool Journal::wants_extent() const {
 runtime::Task<> Journal::grow() {
   while (health_.online() && wants_extent()) {
     const Result<> grown = co_await add_extent();
+    grown_.set();
     if (grown) continue;
     may_grow_at_ = environment_.clock.now() + pause_without_space;
     if (!runtime::is_no_space(grown.error())) health_.fail(grown.error(), "journal");
   }
   activity_.growing = false;
+  grown_.set();
 }
 
 runtime::Task<Result<>> Journal::add_extent() {
   const std::uint64_t room = co_await health_.room(environment_.disk);
-  const std::uint64_t share = room / share_of_free_space / options_.sharers;
+  const std::uint64_t share = room / share_of_free_space;
   if (state_ == State::absent) {
     options_.extent_bytes = extent_size_for(share, largest_extent_, options_.largest_append);
   }
@@ -238,7 +238,8 @@ runtime::Task<Result<>> Journal::create_file() {
 
 // ---- checkpoints ----
 
-runtime::Task<Result<>> Journal::release(std::uint64_t record) {
+runtime::Task<Result<>> Journal::release_all() {
+  const std::uint64_t record = progress_.last;
   if (record <= progress_.released) co_return Result<>();
   ++activity_.releases;
   const auto turn = co_await checkpoint_turn_.begin();
@@ -257,7 +258,7 @@ runtime::Task<> Journal::checkpoint_in_background() {
 }
 
 runtime::Task<> Journal::tidy() {
-  refused_ = 0;
+  activity_.is_wanted = false;
   spare_.clear();
   const bool was_idle = std::exchange(progress_.at_last_tidy, progress_.last) == progress_.last;
   if (was_idle && state_ == State::active) state_ = State::retiring;
@@ -287,30 +288,73 @@ runtime::Task<Result<>> Journal::checkpoint() {
   end_record();
   place_ = {};  // an extent is released whole, so later records begin another
   const std::uint64_t last = progress_.checkpointed = progress_.last;
-  const Logs logs = std::exchange(dirty_, {});
-  Result<> done = MUTANT("J3") ? Result<>() : co_await flush_logs(logs);
-  if (done) {
-    progress_.durable = std::max(progress_.durable, last);
-    written_.set();
-    while (!pending_.empty() && pending_.front().sequence <= last) pending_.pop_front();
-    if (removes) {
-      done = co_await remove_file();
-    } else {
-      done = co_await file_->set_first_live(last + 1);
+  Result<> done = co_await flush_logs(last);
+  if (done) done = co_await release_flushed(last, removes);
+  auto end = [&done](ShardJournal& each) { each.end_checkpoint(done); };
+  co_await runtime::call_on_each(shard_, shards_, end);
+  if (done) co_return done;
+  if (!runtime::is_no_space(done.error())) health_.fail(done.error(), "journal");
+  // A file whose header cannot be written is removed instead.
+  if (!removes && state_ == State::retiring && health_.online()) co_return co_await checkpoint();
+  co_return done;
+}
+
+runtime::Task<Result<>> Journal::flush_logs(std::uint64_t last) {
+  using Urgency = CheckpointFlush::Urgency;
+  const Pace pace{.covered_extents = used_.size(), .allowance = checkpoint_threshold()};
+  dirty_logs_ = 0;
+  auto begin = [last](ShardJournal& each) { return each.begin_checkpoint(last); };
+  auto progress = co_await runtime::call_on_each(shard_, shards_, begin);
+  if (MUTANT("J3")) co_return Result<>();
+  const auto work_left = [&progress] {
+    double sum = 0;
+    for (const auto& each : progress) sum += static_cast<double>(each.work_left);
+    return sum;
+  };
+  const double work = work_left();
+  for (std::size_t i = 0; i < shards_.size(); ++i) {
+    while (progress[i].logs_left > 0) {
+      const bool is_cancelled = co_await runtime::cancelled();  // only by a shutdown
+      const Urgency now = is_cancelled ? Urgency::closing : urgency(pace, 1 - work_left() / work);
+      const DeviceBudget::Step step = [&, i, now] {
+        return continue_checkpoint(shard_, *shards_[i], now, progress[i]);
+      };
+      if (now == Urgency::none) {
+        co_await budget_.spend(shard_, step);
+      } else {
+        co_await step();
+      }
     }
-    if (!done && !removes) {
-      note_write_failure(done.error());
-      if (health_.online()) co_return co_await checkpoint();
-    }
+    CO_TRY(progress[i].result);
   }
-  if (!done) {
-    dirty_.insert(dirty_.end(), logs.begin(), logs.end());
-    if (!runtime::is_no_space(done.error())) health_.fail(done.error(), "journal");
-    co_return done;
+  co_return Result<>();
+}
+
+CheckpointFlush::Urgency Journal::urgency(const Pace& pace, double done) const {
+  using enum CheckpointFlush::Urgency;
+  if (is_closing()) return closing;
+  if (activity_.releases > 0) return awaited;
+  const log::CheckpointProgress progress{
+      .done = done,
+      .added = (used_.size() - pace.covered_extents) * options_.extent_bytes,
+      .allowance = pace.allowance};
+  return is_exhausted() || log::is_behind(progress) ? behind : none;
+}
+
+/// A record that is not written yet counts as durable only afterwards: it may hold a release.
+runtime::Task<Result<>> Journal::release_flushed(std::uint64_t last, bool removes) {
+  if (removes) {
+    CO_TRY(co_await remove_file());
+  } else if (const Result<> written = co_await file_->set_first_live(last + 1); !written) {
+    note_write_failure(written.error());
+    co_return written;
   }
   ASSERT(last >= progress_.released, "checkpoints run one at a time");
+  while (!pending_.empty() && pending_.front().sequence <= last) pending_.pop_front();
+  progress_.durable = std::max(progress_.durable, last);
   progress_.released = last;
   progress_.check();
+  written_.set();
   for (; !used_.empty() && used_.front().first_record <= last; used_.pop_front()) {
     free_.push_back(used_.front().offset);
   }
@@ -319,25 +363,9 @@ runtime::Task<Result<>> Journal::checkpoint() {
     state_ = State::absent;
     file_.reset();
     free_.clear();
-    refused_ = 0;
+    activity_.is_wanted = false;
   }
-  co_return done;
-}
-
-runtime::Task<Result<>> Journal::flush_logs(const Logs& logs) {
-  const auto urgency = [this, covered = used_.size(), count = logs.size()](double done) {
-    using enum CheckpointFlush::Urgency;
-    const bool is_closing = options_.max_bytes == 0;
-    if (activity_.releases > 0 || is_closing) return awaited;
-    const log::CheckpointProgress progress{
-        .done = done,
-        .added = (used_.size() - covered) * options_.extent_bytes,
-        .allowance = checkpoint_threshold(count)};
-    return is_exhausted() || log::is_behind(progress) ? behind : none;
-  };
-  CheckpointFlush flush({environment_, tasks_.context(), options_, device_.sync_all, urgency},
-                        logs);
-  co_return co_await flush.run();
+  co_return Result<>();
 }
 
 runtime::Task<Result<>> Journal::remove_file() {

@@ -1,53 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-// The write-ahead journal of one shard in one log directory (ADR 0011). Appends go to their
-// segments unflushed and are copied here; one record makes those of all partitions durable. A
-// checkpoint flushes the segments and then releases the records. What the journal does not take,
-// the log flushes itself, so a missing or full journal only costs speed.
+// The write-ahead journal of a log directory (ADR 0011). Appends go to their segments unflushed,
+// and each shard's ShardJournal submits a copy; one record makes those of all partitions and shards
+// durable. A checkpoint flushes the segments and then releases the records.
 //
-//   absent --appends_before_creation appends--> active
+//   absent --a shard asks for room--> active
 //   active --idle, closed, or a write finds no space--> retiring --checkpoint, removal--> absent
 //
-// Invariant: a segment is not truncated, replaced, moved or removed while a live record refers to
-// it. Owner: LogDirectory.
+// Invariant: a record is released only after every shard has flushed the segments that it refers
+// to. Owner: the first shard's LogDirectory; it is used on that shard alone.
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <memory>
-#include <span>
 #include <vector>
 
 #include <cairn/log/journal_policy.hpp>
-#include <cairn/runtime/task_group.hpp>
-#include <cairn/storage/partition_log.hpp>
+#include <cairn/runtime/shard.hpp>
 
 #include "aligned_buffer.hpp"
-#include "checkpoint_flush.hpp"
+#include "device_budget.hpp"
 #include "journal_file.hpp"
+#include "shard_journal.hpp"
 
 namespace cairn::storage {
 
 class Journal {
  public:
-  /// What the journals of all shards in a log directory share.
-  struct Device {
-    CheckpointFlush::SyncAll sync_all;
-    /// Reports to the directory's log::WritePath, and returns its is_direct().
-    std::function<runtime::Task<bool>(log::JournalLoad)> report;
-  };
+  Journal(Environment& environment, runtime::Shard& shard, DirectoryHealth& health,
+          JournalOptions options);
 
-  /// `options.max_bytes` is this journal's own limit.
-  Journal(Environment& environment, runtime::Context& context, DirectoryHealth& health,
-          std::string path, JournalOptions options, Device device);
+  runtime::Shard& shard() { return shard_; }
+  DeviceBudget& budget() { return budget_; }
+  /// These take part in every checkpoint.
+  void serve(std::vector<ShardJournal*> shards) { shards_ = std::move(shards); }
 
-  /// Copies an append. Returns the number of its record, or 0 if the journal does not take it.
-  /// `previous_record` is the last one that this log got.
-  std::uint64_t add(PartitionLog& log, std::uint64_t previous_record,
-                    const log::JournalEntry& entry, std::span<const BytesView> batches);
-  /// False: the record will not be written, or the task was cancelled.
-  runtime::Task<bool> wait_durable(std::uint64_t record);
-  /// Afterwards no replay applies `record` or an earlier one. Also works in a cancelled task.
-  runtime::Task<Result<>> release(std::uint64_t record);
+  /// Creates or grows the file if necessary. Returns whether append() can succeed now.
+  runtime::Task<bool> make_room();
+  /// Copies the entries before it suspends. Returns the number of their record once that is
+  /// durable, or 0 if it will not be.
+  runtime::Task<std::uint64_t> append(BytesView entries, std::size_t new_dirty_logs);
+  /// Takes a shard's appends since its last call, and returns the path for large ones.
+  log::AppendPath choose_path(const log::AppendVolume& volume);
+  /// Afterwards no replay applies what was appended before the call.
+  runtime::Task<Result<>> release_all();
   /// Called periodically: releases everything, and removes a journal that was not used.
   runtime::Task<> tidy();
   /// Releases everything and removes the file. The journal takes nothing more.
@@ -57,7 +52,6 @@ class Journal {
 
  private:
   enum class State : std::uint8_t { absent, active, retiring };
-  using Logs = std::vector<std::shared_ptr<PartitionLog>>;
 
   struct Record {
     std::uint64_t sequence = 0;
@@ -86,26 +80,27 @@ class Journal {
     void check() const;
   };
 
-  struct Routing {
-    log::JournalMeter meter;
-    bool is_direct = false;  // large appends bypass the journal
-    bool is_reporting = false;
+  /// Of a checkpoint, as of its beginning.
+  struct Pace {
+    std::size_t covered_extents = 0;
+    std::uint64_t allowance = 0;  // bytes that the journal may gain meanwhile
   };
   /// The background tasks that run, and the operations that wait for a checkpoint.
   struct Activity {
     bool writing = false, growing = false, checkpointing = false;
+    bool is_wanted = false;  // a shard has asked for room since the file was removed
     int releases = 0;
   };
 
-  bool is_worth_copying(std::size_t bytes);
-  runtime::Task<> report(log::JournalLoad load);
-  bool begin_record(std::size_t first_entry);
+  bool is_open() const { return state_ == State::active && !is_closing(); }
+  bool is_closing() const { return options_.max_bytes == 0; }
+  bool begin_record(std::size_t first_entries);
   void end_record();
   runtime::Task<> write_records();
   void note_write_failure(const Error& error);
 
   void plan_maintenance();
-  std::uint64_t checkpoint_threshold(std::size_t logs) const;
+  std::uint64_t checkpoint_threshold() const;
   bool is_exhausted() const { return !used_.empty() && free_.empty() && !activity_.growing; }
   bool wants_extent() const;
   runtime::Task<> grow();
@@ -113,16 +108,21 @@ class Journal {
   runtime::Task<Result<>> create_file();
   runtime::Task<> checkpoint_in_background();
   runtime::Task<Result<>> checkpoint();
-  runtime::Task<Result<>> flush_logs(const Logs& logs);
+  runtime::Task<Result<>> flush_logs(std::uint64_t last);
+  CheckpointFlush::Urgency urgency(const Pace& pace, double done) const;
+  runtime::Task<Result<>> release_flushed(std::uint64_t last, bool removes);
   runtime::Task<Result<>> remove_file();
 
   Environment& environment_;
+  runtime::Shard& shard_;
   DirectoryHealth& health_;
   const std::string path_;
   JournalOptions options_;
   const std::uint32_t largest_extent_;
-  Device device_;
-  Routing routing_;
+  std::vector<ShardJournal*> shards_;
+  DeviceBudget budget_;
+  log::JournalMeter meter_;
+  log::WritePath write_path_;
   State state_ = State::absent;
   std::shared_ptr<JournalFile> file_;
   std::deque<std::uint64_t> free_;  // offsets of extents
@@ -131,11 +131,10 @@ class Journal {
   std::deque<Record> pending_;  // not written yet
   std::vector<AlignedBuffer> spare_;
   Progress progress_;
-  Logs dirty_;  // with records since the latest checkpoint began
-  int refused_ = 0;
+  std::size_t dirty_logs_ = 0;  // of all shards, since the latest checkpoint began
   Instant may_grow_at_{};
   Activity activity_;
-  runtime::Event written_;
+  runtime::Event written_, grown_;
   runtime::Turn checkpoint_turn_;
   runtime::TaskGroup tasks_;  // never cancelled: each ends by itself
 };

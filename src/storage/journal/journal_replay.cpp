@@ -56,7 +56,7 @@ runtime::Task<Result<LiveExtents>> find_live_extents(runtime::File& file,
   co_return extents;
 }
 
-/// Reads the live records of one journal in order.
+/// Reads the live records of one journal in order: once for their releases, and once to restore.
 class JournalReader {
  public:
   JournalReader(runtime::File& file, SegmentRestorer& restorer, ReplayedJournal& outcome)
@@ -70,19 +70,24 @@ class JournalReader {
     }
     CO_TRY(header_, header);
     if (MUTANT("J5")) header_.first_live = 0;
-    next_ = header_.first_live;
     CO_TRY(const auto extents, co_await find_live_extents(file_, header_));
     Bytes extent(extents.empty() ? 0 : header_.extent_bytes);
-    for (const auto& [first_record, offset] : extents) {
-      CO_TRY(const std::size_t size, co_await file_.read_at(offset, extent));
-      CO_TRY(co_await apply(BytesView(extent).first(size)));
+    for (const Pass pass : {Pass::releases, Pass::appends}) {
+      next_ = header_.first_live;
+      entries_ = 0;
+      for (const auto& [first_record, offset] : extents) {
+        CO_TRY(const std::size_t size, co_await file_.read_at(offset, extent));
+        CO_TRY(co_await apply(BytesView(extent).first(size), pass));
+      }
     }
     co_return Result<>();
   }
 
  private:
+  enum class Pass : std::uint8_t { releases, appends };
+
   /// One record is written at a time, so a crash tears only the last. A later one proves damage.
-  runtime::Task<Result<>> apply(BytesView extent) {
+  runtime::Task<Result<>> apply(BytesView extent, Pass pass) {
     const std::size_t block = header_.block_bytes;
     for (std::size_t at = 0; at < extent.size();) {
       const bool is_live = log::peek_journal_sequence(extent.subspan(at), header_.salt) >= next_;
@@ -96,7 +101,12 @@ class JournalReader {
         outcome_.damage = fmt::format("records {} to {} are corrupt", next_, record->sequence - 1);
       }
       for (const auto& append : record->appends) {
-        CO_TRY(co_await restorer_.restore(append, outcome_));
+        const std::uint64_t number = ++entries_;
+        if (append.entry.is_release()) {
+          if (pass == Pass::releases && !MUTANT("J5")) releases_.add(number, append.entry);
+        } else if (pass == Pass::appends && !releases_.covers(number, append.entry)) {
+          CO_TRY(co_await restorer_.restore(append, outcome_));
+        }
       }
       next_ = record->sequence + 1;
       at += (record->length + block - 1) / block * block;
@@ -108,7 +118,9 @@ class JournalReader {
   SegmentRestorer& restorer_;
   ReplayedJournal& outcome_;
   log::JournalHeader header_;
-  std::uint64_t next_ = 0;
+  log::JournalReleases releases_;
+  std::uint64_t next_ = 0;     // record
+  std::uint64_t entries_ = 0;  // so far in this pass
 };
 
 runtime::Task<Result<>> dispose_of(runtime::Disk& disk, ReplayedJournal& journal, ReplayMode mode) {

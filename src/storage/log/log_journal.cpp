@@ -4,7 +4,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
 
-#include "journal/journal.hpp"
+#include "journal/shard_journal.hpp"
 #include "segment.hpp"
 
 namespace cairn::storage {
@@ -35,14 +35,21 @@ runtime::Task<Result<>> sync_segments(const LogFiles& files, Offset from) {
 }  // namespace
 
 void LogJournal::add(std::span<const BytesView> parts, std::uint64_t bytes, Offset next_offset) {
-  Journal* const journal = log_.health().journal;
+  ShardJournal* const journal = log_.health().journal;
   const bool is_anchored = log_.files().active().size == 0 || use_.last_batch.size > 0;
-  std::uint64_t record = 0;
+  std::uint64_t submission = 0;
   if (journal != nullptr && allowed_ && is_anchored && log_.options().flush_before_ack()) {
-    record = journal->add(log_, use_.last_record, entry_of(log_, use_.last_batch, bytes), parts);
+    const log::JournalEntry entry = entry_of(log_, use_.last_batch, bytes);
+    submission = journal->add(log_, use_.last_submission, entry, parts);
   }
-  if (record != 0) use_.last_record = record;
-  if (record == 0 && !MUTANT("J6")) use_.unjournaled_end = next_offset;
+  if (submission != 0) use_.last_submission = submission;
+  if (submission == 0 && !MUTANT("J6")) use_.unjournaled_end = next_offset;
+}
+
+void LogJournal::note_rejected() {
+  if (MUTANT("J14")) return;
+  use_.unjournaled_end = log_.log_end();
+  ++rejections_;
 }
 
 /// Whether everything but the active segment's latest batches survives a crash already.
@@ -56,24 +63,57 @@ bool LogJournal::needs_only_batches() const {
 
 runtime::Task<Result<>> LogJournal::commit() {
   if (log_.durable() >= log_.log_end()) co_return Result<>();
-  if (use_.last_record == 0 || log_.flushed() < use_.unjournaled_end || !needs_only_batches()) {
+  ShardJournal* const journal = log_.health().journal;
+  if (use_.last_submission == 0 || log_.flushed() < use_.unjournaled_end || !needs_only_batches()) {
+    if (journal != nullptr) co_await journal->prepare_flush(*this);
     co_return co_await log_.flush();
   }
   CO_TRY(log_.usable());
   const Position end{log_.log_end(), log_.files().active().base_offset, log_.files().active().size};
   const std::uint64_t generation = log_.generation();
-  if (!co_await log_.health().journal->wait_durable(use_.last_record)) {
-    co_return co_await log_.flush();
-  }
+  const std::uint32_t rejections = rejections_;
+  const bool is_answered = co_await journal->wait_for(use_.last_submission);
+  if (!is_answered || rejections != rejections_) co_return co_await log_.flush();
   if (generation != log_.generation() || end.offset <= log_.durable()) co_return Result<>();
   use_.committed = end.offset;
   log_.files().positions().flushed = end;
   co_return Result<>();
 }
 
-runtime::Task<Result<>> LogJournal::release_to(std::uint64_t record) {
-  if (record == 0) co_return Result<>();
-  co_return co_await log_.health().journal->release(record);
+runtime::Task<Result<>> LogJournal::release() {
+  ShardJournal* const journal = log_.health().journal;
+  if (journal == nullptr) co_return Result<>();
+  if (!journal->is_released(use_.last_submission) && !MUTANT("J13")) {
+    CO_TRY(co_await flush_batches_to(log_.log_end()));
+  }
+  release_unflushed();
+  co_return co_await journal->settle_releases();
+}
+
+void LogJournal::release_unflushed() {
+  if (use_.last_submission == 0) return;
+  if (!log_.health().journal->is_released(use_.last_submission)) add_release(log::all_segments);
+  use_.last_submission = use_.last_submission_of_rolled = 0;
+  ++releases_;
+}
+
+runtime::Task<Result<>> LogJournal::release_rolled() {
+  ShardJournal* const journal = log_.health().journal;
+  if (journal == nullptr) co_return Result<>();
+  if (!journal->is_released(use_.last_submission_of_rolled)) {
+    const LogFiles& files = log_.files();
+    const Offset first_unflushed = files.segments()[files.index_of(log_.flushed())]->base_offset;
+    add_release(first_unflushed);
+    if (first_unflushed == files.active().base_offset) use_.last_submission_of_rolled = 0;
+  }
+  co_return co_await journal->settle_releases();
+}
+
+void LogJournal::add_release(Offset before_segment) {
+  log_.health().journal->add_release({.topic_id = log_.topic_id().value_or(TopicId()),
+                                      .topic = log_.partition().topic,
+                                      .partition = log_.partition().partition,
+                                      .segment = before_segment});
 }
 
 void LogJournal::cut_to(Offset end) {
@@ -92,7 +132,7 @@ FlushMark LogJournal::flush_mark() const {
           needs_only_batches()};
 }
 
-/// The log cannot have been truncated meanwhile: that waits for the journal's checkpoint.
+/// REQUIRES: releases() has not changed since the mark was taken.
 void LogJournal::note_flushed_to(const FlushMark& mark) {
   if (!mark.needs_only_batches || !log_.healthy()) return;
   if (log_.files().active().base_offset != mark.end.segment) return;
@@ -104,9 +144,11 @@ void LogJournal::note_flushed_to(const FlushMark& mark) {
 /// and it works on a closed log and in a cancelled task.
 runtime::Task<Result<>> LogJournal::flush_batches_to(Offset end) {
   if (log_.flushed() >= end) co_return Result<>();
+  const std::uint32_t releases = releases_;
   const Result<> flushed_all = co_await log_.flush();
   if (flushed_all || !log_.healthy()) co_return flushed_all;
   const auto turn = co_await flushes_.turn.begin();
+  if (releases != releases_) co_return Result<>();  // its files may be removed by now
   if (!log_.healthy()) co_return log_.usable();
   const Result<> synced = co_await sync_segments(log_.files(), log_.flushed());
   if (!synced && !runtime::is_no_descriptor(synced.error())) {
@@ -122,9 +164,10 @@ std::uint64_t LogJournal::dirty_bytes() const {
 
 /// It takes the flushes' turn, because the kernel reports a write error to only one caller.
 runtime::Task<> LogJournal::write_back(std::uint64_t bytes) {
+  const std::uint32_t releases = releases_;
   const auto turn = co_await flushes_.turn.begin();
   const std::uint64_t size = std::min(bytes, dirty_bytes());
-  if (size == 0 || !log_.usable()) co_return;
+  if (size == 0 || !log_.usable() || releases != releases_) co_return;
   const std::shared_ptr<Segment> segment = log_.files().segments().back();
   const std::uint64_t from = std::exchange(use_.written_back, use_.written_back + size);
   const auto file = co_await segment->file(log_.files().directory());

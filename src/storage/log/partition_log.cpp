@@ -450,9 +450,7 @@ runtime::Task<> PartitionLog::abandon() {
   closed_ = true;  // what is queued is refused from here on
   const auto turn = co_await writer_.begin();
   // A namesake with the same topic ID may follow, and must not get these batches.
-  Result<> released;
-  if (!MUTANT("J8")) released = co_await journal_.release();
-  if (!released) health_->fail(released.error(), "journal");
+  if (!MUTANT("J8")) journal_.release_unflushed();
   const auto no_flush = co_await flush_turn_.begin();
   files_.close();
 }

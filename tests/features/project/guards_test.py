@@ -70,6 +70,8 @@ GUARDS = {
         "JournalTest.*undo_a_compaction"),
     "J11": Guard("a log's journal records are released before the log moves", "storage", "JournalOfTwoDirectories.*"),
     "J12": Guard("a failed write-back counts as a failed flush", "storage", "JournalCheckpoint.*_J12"),
+    "J13": Guard("a log is flushed before it releases its journal entries", "storage", "JournalCheckpoint.*_J13"),
+    "J14": Guard("a log flushes the appends that the journal has rejected", "storage", "JournalCheckpoint.*_J14"),
     "L1": Guard("a follower truncates by leader epoch, not to its high watermark", "replication", "FollowerState.*_L1"),
     "L2": Guard("truncation continues to the largest common epoch", "replication", "Truncation.*"),
     "L3": Guard("the fetch offset of a diverged follower is not counted", "broker", "FetchTest.*_L3"),

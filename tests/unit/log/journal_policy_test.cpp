@@ -29,8 +29,7 @@ JournalLoad load_of(int writes, Duration each) {
   EXPECT_FALSE(meter.take(start));
   meter.note_write(1ms);
   EXPECT_TRUE(meter.take(start + 100ms));
-  meter.note_append(1'000, true);
-  meter.note_append(10, false);
+  meter.note_appends({.bytes = 1'010, .large_bytes = 1'000});
   for (int i = 0; i < writes; ++i) meter.note_write(each);
   EXPECT_FALSE(meter.take(start + 150ms));
   return meter.take(start + 200ms).value_or(JournalLoad{});
@@ -49,7 +48,7 @@ TEST(JournalMeter, does_not_mistake_latency_or_a_spike_for_saturation) {
 
 /// Rates are in bytes per second.
 struct Device {
-  std::uint64_t journaled = 0, direct = 0;
+  std::uint64_t journaled = 0, direct = 0, grouped = 0;
   std::uint64_t demand = 1'000'000;
   bool has_large_appends = true;
   WritePath path = {};
@@ -60,8 +59,9 @@ struct Device {
     const std::int64_t steps = time / 100ms;
     std::int64_t direct_steps = 0;
     for (std::int64_t i = 0; i < steps; ++i) {
-      const bool is_direct = path.is_direct();
-      const std::uint64_t bytes = std::min(demand, is_direct ? direct : journaled) / 10;
+      const bool is_direct = path.path() != AppendPath::journal;
+      const std::uint64_t flushed = path.path() == AppendPath::flush ? direct : grouped;
+      const std::uint64_t bytes = std::min(demand, is_direct ? flushed : journaled) / 10;
       const bool is_delayed = has_large_appends && !is_direct && demand >= journaled;
       now += 100ms;
       path.observe(now, {.bytes = bytes, .delayed_bytes = is_delayed ? bytes : 0});
@@ -78,10 +78,19 @@ TEST(WritePath, flushes_directly_on_a_device_that_lacks_bandwidth) {
   EXPECT_GT(device.run_for(1h), 0.995);
 }
 
+TEST(WritePath, groups_flushes_only_where_that_gives_more_throughput) {
+  Device limited{.journaled = 60'000, .direct = 60'000, .grouped = 120'000};
+  limited.run_for(10s);
+  EXPECT_EQ(limited.path.path(), AppendPath::grouped_flush);
+  Device fast{.journaled = 60'000, .direct = 110'000, .grouped = 112'000};
+  fast.run_for(10s);
+  EXPECT_EQ(fast.path.path(), AppendPath::flush);
+}
+
 TEST(WritePath, keeps_the_journal_on_a_device_that_lacks_operations) {
   Device device{.journaled = 60'000, .direct = 30'000};
-  EXPECT_LT(device.run_for(1min), 0.07);
-  EXPECT_LT(device.run_for(1h), 0.003);
+  EXPECT_LE(device.run_for(1min), 2 * 3.0 / 60) << "two comparisons of 3 s";
+  EXPECT_LE(device.run_for(1h), 4 * 3.0 / 3600);
 }
 
 TEST(WritePath, tries_nothing_for_a_load_that_fits_or_for_small_appends) {

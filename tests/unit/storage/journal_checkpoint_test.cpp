@@ -3,6 +3,7 @@
 #include <map>
 
 #include "journal_stage.hpp"
+#include "log/segment.hpp"
 
 namespace cairn::storage::journal_checkpoint_test {
 
@@ -51,14 +52,83 @@ TEST_F(JournalCheckpoint, writes_pieces_and_does_not_flush_the_file_system) {
   }
 }
 
-TEST_F(JournalCheckpoint, a_truncation_does_not_wait_for_one_flush_per_log) {
+TEST_F(JournalCheckpoint, appends_are_written_back_before_a_checkpoint_is_due) {
+  node.journal.max_bytes = 1 << 20;
+  node.journal.checkpoint_bytes = 1 << 19;
+  node.stop();
+  ASSERT_TRUE(node.start());
+  warm_up(2);
+  count_operations();
+  ASSERT_TRUE(write_slowly(2, 200));
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(count("sync", segment_of(i)), 0);
+    EXPECT_LT(log(i)->journal().dirty_bytes(), log(i)->files().active().size / 4);
+  }
+}
+
+TEST_F(JournalCheckpoint, a_truncation_flushes_only_its_own_log) {
   constexpr int logs = 5;
   warm_up(logs);
   for (int i = 0; i < logs; ++i) commit(i);
   count_operations();
   ASSERT_TRUE(node.stage.run(log(0)->truncate_to(Offset(1))));
-  EXPECT_EQ(count("sync", file_system), 1);
+  EXPECT_EQ(count("sync", file_system), 0);
   EXPECT_EQ(count("sync", segment_of(logs - 1)), 0);
+  commit(0, 'w');
+  lose_unflushed(logs);
+  ASSERT_TRUE(node.start());
+  for (int i = 0; i < logs; ++i) EXPECT_EQ(log(i)->log_end(), Offset(2));
+  EXPECT_TRUE(as_text(*machine().content(segment_of(0))).contains("wwwwwwwwww"));
+}
+
+TEST_F(JournalCheckpoint, a_log_is_flushed_before_it_releases_its_entries_J13) {
+  warm_up(1);
+  commit(0);
+  ASSERT_TRUE(node.stage.run(log(0)->journal().release()));
+  lose_unflushed(1);
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(log(0)->log_end(), Offset(2));
+}
+
+TEST_F(JournalCheckpoint, removed_logs_are_not_flushed_and_wait_for_the_journal_once) {
+  constexpr int logs = 5;
+  warm_up(logs);
+  for (int i = 0; i < logs; ++i) commit(i);
+  count_operations();
+  for (int i = 1; i < logs; ++i) {
+    ASSERT_TRUE(node.stage.run(node->remove({testing::key.topic, PartitionIndex(i)})));
+  }
+  node.stage.run(node->forget_removed());
+  for (int i = 0; i < logs; ++i) EXPECT_EQ(count("sync", segment_of(i)), 0);
+  node.stage.world().run_for(3min);
+  EXPECT_EQ(node->online_count(), 1U);
+  EXPECT_EQ(log(0)->flushed(), Offset(2));
+}
+
+TEST_F(JournalCheckpoint, a_log_flushes_what_a_full_journal_has_rejected_J14) {
+  warm_up(2);
+  machine().faults().device = "/a/topic-1";
+  machine().faults().flush_delay = 20s;  // keeps a checkpoint from releasing anything
+  commit(1);
+  for (int i = 0; i < 200; ++i) commit(0);
+  EXPECT_GT(log(0)->flushed(), Offset(1));
+  machine().faults() = {};
+  lose_unflushed(2);
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(log(0)->log_end(), Offset(201));
+}
+
+TEST_F(JournalCheckpoint, a_truncation_waits_for_a_checkpoint_if_the_journal_is_full) {
+  warm_up(2);
+  machine().faults().device = "/a/topic-1";
+  machine().faults().flush_delay = 20s;
+  commit(1);
+  for (int i = 0; i < 200; ++i) commit(0);
+  ASSERT_TRUE(node.stage.run(log(0)->truncate_to(Offset(1))));
+  machine().faults() = {};
+  node.kill();
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(log(0)->log_end(), Offset(1));
 }
 
 TEST_F(JournalCheckpoint, commits_do_not_wait_for_a_slow_checkpoint) {
@@ -97,7 +167,7 @@ TEST_F(JournalCheckpoint, large_appends_bypass_a_slow_journal_and_stay_durable) 
     append(0, 'v', node.journal.large_append);
     ASSERT_TRUE(node.stage.run(log(0)->commit()));
   };
-  for (const Instant end = clock.now() + 6s; clock.now() < end;) commit_large();
+  for (const Instant end = clock.now() + 8s; clock.now() < end;) commit_large();
   count_operations();
   for (int i = 0; i < 20; ++i) commit_large();
   EXPECT_EQ(count("sync", segment_of(0)), 20);

@@ -163,48 +163,4 @@ TEST_F(JournalFaults, a_replay_that_finds_no_space_keeps_the_journal) {
   EXPECT_EQ(log(0)->log_end(), Offset(4));
 }
 
-TEST(JournalSpace, the_journals_of_all_shards_stay_below_an_eighth_of_the_free_space) {
-  constexpr int shards = 4;
-  constexpr std::uint64_t space = 4 << 20;
-  testing::Stage stage;
-  stage.machine().faults().space = space;
-  LogOptions options;
-  options.flush.flush_messages = 1;
-  std::vector<std::unique_ptr<LogDirectories>> shares;
-  std::vector<LogDirectories*> all;
-  for (int i = 0; i < shards; ++i) {
-    LogDirectoriesOptions wanted{.paths = {"/a"},
-                                 .metadata_path = "/a",
-                                 .config = testing::log_config(),
-                                 .share = {.index = i, .shards = shards},
-                                 .journal = simulation::small_journal(256 << 10)};
-    wanted.journal.max_bytes = space * shards;
-    wanted.journal.largest_append = 1 << 10;
-    shares.push_back(
-        std::make_unique<LogDirectories>(stage.environment(), stage.process().shard(), wanted));
-    all.push_back(shares.back().get());
-  }
-  for (LogDirectories* each : all) each->share_with(all);
-  EXPECT_TRUE(stage.run(all[0]->lock()));
-  EXPECT_TRUE(stage.run(all[0]->format("cluster", BrokerId(1))));
-  const KnownLogs known = [](const TopicPartition&, const TopicId&) { return KnownLog{}; };
-  for (LogDirectories* each : all) EXPECT_TRUE(stage.run(each->load(known)));
-  for (int i = 0; i < 1'000 * shards; ++i) {
-    const PartitionIndex index(i % shards);
-    const auto log = *all[static_cast<std::size_t>(i % shards)]->create({testing::key.topic, index},
-                                                                        {"topic", index}, options);
-    EXPECT_TRUE(stage.run(testing::Stage::append_owned(log, testing::make_batch({}), Epoch(0),
-                                                       record::Origin::client)));
-    EXPECT_TRUE(stage.run(log->commit()));
-  }
-  std::uint64_t total = 0;
-  for (int i = 0; i < shards; ++i) {
-    const auto journal = stage.machine().content(fmt::format("/a/cairn-journal-{}", i));
-    EXPECT_TRUE(journal) << "with smaller extents, every shard has a journal";
-    if (journal) total += journal->size();
-  }
-  EXPECT_LE(total, space / 8);
-  stage.run(all[0]->stop(BrokerEpoch(9)));
-}
-
 }  // namespace cairn::storage::journal_faults_test
