@@ -110,12 +110,15 @@ TEST_F(JournalCheckpoint, a_log_flushes_what_a_full_journal_has_rejected_J14) {
   machine().faults().device = "/a/topic-1";
   machine().faults().flush_delay = 20s;  // keeps a checkpoint from releasing anything
   commit(1);
-  for (int i = 0; i < 200; ++i) commit(0);
+  constexpr std::size_t size = 1'000;  // 90 of them overfill the journal
+  for (char fill = '!'; fill < '!' + 90; ++fill) {
+    append(0, fill, size);
+    ASSERT_TRUE(node.stage.run(log(0)->commit()));
+    const std::string value(size, fill);
+    EXPECT_TRUE(as_text(machine().durable_content(journal_file)).contains(value) ||
+                as_text(machine().durable_content(segment_of(0))).contains(value));
+  }
   EXPECT_GT(log(0)->flushed(), Offset(1));
-  machine().faults() = {};
-  lose_unflushed(2);
-  ASSERT_TRUE(node.start());
-  EXPECT_EQ(log(0)->log_end(), Offset(201));
 }
 
 TEST_F(JournalCheckpoint, a_truncation_waits_for_a_checkpoint_if_the_journal_is_full) {
