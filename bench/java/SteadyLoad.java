@@ -58,8 +58,8 @@ public final class SteadyLoad {
         for (int i = 0; i < Integer.parseInt(words[3]); i++) {
             producers.add(load.connect(Arrays.copyOfRange(words, 8, words.length)));
         }
-        long bytes = load.produce(producers, payloads, rate, warmUpRecords);
-        load.report(bytes);
+        load.produce(producers, payloads, rate, warmUpRecords);
+        load.report();
         Runtime.getRuntime().halt(0);
     }
 
@@ -79,11 +79,9 @@ public final class SteadyLoad {
         return producer;
     }
 
-    /** Returns the bytes of the values that were sent after the warm-up. */
-    private long produce(List<KafkaProducer<byte[], byte[]>> producers, List<byte[]> payloads, int rate, int warmUpRecords) {
+    private void produce(List<KafkaProducer<byte[], byte[]>> producers, List<byte[]> payloads, int rate, int warmUpRecords) {
         Random keys = new Random(1);
         long began = System.nanoTime();
-        long bytes = 0;
         for (int i = 0; i < warmUpRecords + latencies.length; i++) {
             long due = began + i * SECOND / rate;
             while (System.nanoTime() < due) {
@@ -91,19 +89,16 @@ public final class SteadyLoad {
             }
             if (i == warmUpRecords) {
                 measuredFrom = due;
-                bytes = 0;
                 System.out.println("measuring");
             }
             byte[] value = ByteBuffer.wrap(payloads.get(i % payloads.size()).clone()).putLong(due).array();
             byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(keys.nextLong()).array();
-            bytes += value.length;
             producers.get(i % producers.size()).send(new ProducerRecord<>(topic, key, value), (metadata, error) -> {
                 if (error != null) {
                     fail(error);
                 }
             });
         }
-        return bytes;
     }
 
     private void consume() {
@@ -138,13 +133,13 @@ public final class SteadyLoad {
         }
     }
 
-    private void report(long bytes) throws InterruptedException {
+    private void report() throws InterruptedException {
         if (!outstanding.await(DRAIN_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException(outstanding.getCount() + " records did not arrive");
         }
         Arrays.sort(latencies);
-        System.out.printf(Locale.ROOT, "{\"p50_us\": %d, \"p99_us\": %d, \"p999_us\": %d, \"value_bytes\": %d}%n",
-                percentile(0.5), percentile(0.99), percentile(0.999), bytes);
+        System.out.printf(Locale.ROOT, "{\"p50_us\": %d, \"p99_us\": %d, \"p999_us\": %d}%n",
+                percentile(0.5), percentile(0.99), percentile(0.999));
     }
 
     private long percentile(double fraction) {
