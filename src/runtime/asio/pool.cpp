@@ -9,7 +9,7 @@
 namespace cairn::runtime::asio {
 namespace {
 
-/// Each shard writes its own journal. While a shard waits for a thread, its next record gathers.
+/// A journal has one write in flight, and each log directory has its own journal.
 constexpr int most_commits = 3;
 
 }  // namespace
