@@ -9,13 +9,12 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/utsname.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
+#include "block_release.hpp"
 #include "clock.hpp"
 #include "file.hpp"
 
@@ -55,11 +54,7 @@ bool syncfs_tells_errors(int descriptor) {
     return ::uname(&system) == 0 && std::sscanf(system.release, "%d.%d", &major, &minor) == 2 &&
            std::pair(major, minor) >= std::pair(5, 8);
   }();
-  constexpr std::int64_t xfs = 0x58465342;  // older headers do not name it
-  struct statfs system{};
-  if (!linux_tells || ::fstatfs(descriptor, &system) != 0) return false;
-  const auto type = static_cast<std::int64_t>(system.f_type);
-  return type == EXT4_SUPER_MAGIC || type == xfs || type == BTRFS_SUPER_MAGIC;
+  return linux_tells && is_common_local_file_system(descriptor);
 }
 
 class PosixLock : public DirectoryLock {
@@ -216,6 +211,19 @@ int list_now(const std::string& directory, std::vector<DirectoryEntry>& entries)
   return error;
 }
 
+Task<> remove_large_files(Context& context, Pool::State& pool, const std::string& path) {
+  auto find = [&path] { return large_files_below(path); };
+  const auto files = co_await run_on_pool(context, pool, JobKind::prompt, find);
+  for (const std::string& file : files) {
+    if (co_await cancelled()) co_return;
+    auto remove = [&file, &pool] {
+      remove_in_pieces(file, pool);
+      return 0;
+    };
+    co_await run_on_pool(context, pool, JobKind::release, remove);
+  }
+}
+
 }  // namespace
 
 void note_stop() { stopping = true; }
@@ -283,6 +291,9 @@ Task<Result<>> Disk::remove(std::string path) {
 }
 
 Task<Result<>> Disk::remove_all(std::string path) {
+  if (placement_->pool.has_flushed_recently()) {
+    co_await remove_large_files(context_, placement_->pool, path);
+  }
   auto remove = [&path] {
     std::error_code error;
     std::filesystem::remove_all(path, error);

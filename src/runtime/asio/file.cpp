@@ -13,6 +13,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "block_release.hpp"
+
 namespace cairn::runtime::asio {
 namespace {
 
@@ -52,15 +54,14 @@ int write_fully(int descriptor, std::uint64_t offset, std::span<const BytesView>
 }
 
 void close_on_pool(int descriptor, Pool::State& pool) {
-  struct Closing final : Job {
-    explicit Closing(int descriptor) : of(descriptor) {}
-    void run() override {
-      ::close(of);
-      delete this;  // no task awaits this job
+  run_detached(pool, JobKind::prompt, [descriptor, &pool] {
+    if (is_large_and_removed(descriptor) && pool.has_flushed_recently()) {
+      run_detached(pool, JobKind::release,
+                   [descriptor, &pool] { close_in_pieces(descriptor, pool); });
+    } else {
+      ::close(descriptor);
     }
-    int of;
-  };
-  pool.submit(*new Closing(descriptor), JobKind::prompt);
+  });
 }
 
 }  // namespace

@@ -5,9 +5,13 @@
 #include <sys/vfs.h>
 
 namespace cairn::runtime::asio {
+namespace {
+
+constexpr std::uint32_t xfs = 0x58465342, zfs = 0x2fc12fc1;  // not in all headers
+
+}  // namespace
 
 FileSystem file_system_of(int descriptor) {
-  constexpr std::uint32_t xfs = 0x58465342, zfs = 0x2fc12fc1;  // not in all headers
   struct statfs system{};
   if (::fstatfs(descriptor, &system) != 0) return FileSystem::other;
   switch (static_cast<std::uint32_t>(system.f_type)) {
@@ -26,6 +30,13 @@ FileSystem file_system_of(int descriptor) {
     default:
       return FileSystem::other;
   }
+}
+
+bool is_common_local_file_system(int descriptor) {
+  struct statfs system{};
+  if (::fstatfs(descriptor, &system) != 0) return false;
+  const auto type = static_cast<std::uint32_t>(system.f_type);
+  return type == EXT4_SUPER_MAGIC || type == xfs || type == BTRFS_SUPER_MAGIC;
 }
 
 }  // namespace cairn::runtime::asio

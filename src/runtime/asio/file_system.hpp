@@ -18,5 +18,7 @@ enum class FileSystem : std::uint8_t {
 
 /// Never `unidentified`. It may block: FUSE and NFS send a request to their server.
 FileSystem file_system_of(int descriptor);
+/// Whether it is ext4, XFS or Btrfs. It may block too.
+bool is_common_local_file_system(int descriptor);
 
 }  // namespace cairn::runtime::asio

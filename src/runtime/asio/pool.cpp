@@ -22,7 +22,8 @@ Pool::State::State(int flushes, int bulk_reads, Threads threads)
       commits_{.most = std::min(flushes, most_commits)},
       flushes_{.most = flushes},
       bulk_{.most = bulk_reads},
-      most_threads_(static_cast<std::size_t>(prompt_.most + commits_.most + compute_.most)) {
+      most_threads_(
+          static_cast<std::size_t>(prompt_.most + commits_.most + compute_.most + releases_.most)) {
   threads_.reserve(most_threads_);
   const std::size_t first_threads = threads == Threads::at_once ? most_threads_ : 1;
   // Signals are for the main thread.
@@ -88,13 +89,15 @@ Pool::State::Line& Pool::State::line_of(JobKind kind) {
       return bulk_;
     case JobKind::compute:
       return compute_;
+    case JobKind::release:
+      return releases_;
   }
   return prompt_;
 }
 
 /// Whoever may start and matters most.
 Pool::State::Line* Pool::State::next_line() {
-  for (Line* line : {&prompt_, &commits_, &flushes_, &bulk_, &compute_}) {
+  for (Line* line : {&prompt_, &commits_, &flushes_, &bulk_, &compute_, &releases_}) {
     if (line->may_start() && !(line == &bulk_ && bulk_is_held())) return line;
   }
   return nullptr;
@@ -112,8 +115,16 @@ void Pool::State::let_flushes_pass() {
   flushed_.wait_for(lock, patience, [this] { return stopping_ || !is_flushing(); });
 }
 
+bool Pool::State::has_flushed_recently() {
+  const std::lock_guard lock(mutex_);
+  return !stopping_ && last_flush_ > Clock::now() - std::chrono::seconds(1);
+}
+
 void Pool::State::note_start(const Line& line) {
-  if (&line == &flushes_ || &line == &commits_) reads_without_flush_ = 0;
+  if (&line == &flushes_ || &line == &commits_) {
+    reads_without_flush_ = 0;
+    last_flush_ = Clock::now();
+  }
   if (&line != &bulk_) return;
   bulk_since_ = Clock::now();
   if (flushes_often()) ++reads_without_flush_;

@@ -4,8 +4,8 @@
 // take at most so many threads each, so that appends and everybody else's reads always find one.
 // Somebody waits for a flush, and on one disk it queues behind what is being read: so bulk reads
 // let flushes go first for a moment, and where flushes come again and again they read one at a
-// time. What computes has one thread more, and comes last. Owner: asio::Pool, which outlives every
-// task that submits.
+// time. What computes has one thread more, and comes last. Another one frees the blocks of removed
+// files. Owner: asio::Pool, which outlives every task that submits.
 #pragma once
 
 #include <atomic>
@@ -24,7 +24,7 @@
 
 namespace cairn::runtime::asio {
 
-enum class JobKind { prompt, commit, flush, bulk, compute };
+enum class JobKind { prompt, commit, flush, bulk, compute, release };
 
 struct Job {
   virtual void run() = 0;
@@ -51,6 +51,8 @@ class Pool::State {
   void let_flushes_pass();
   /// Whether flushes come again and again: then bulk reads go one at a time, in small pieces.
   bool flushes_often() const { return reads_without_flush_ < undisturbed_after; }
+  /// Whether a flush began within the last second. False once the pool stops.
+  bool has_flushed_recently();
 
  private:
   static constexpr int undisturbed_after = 64;  // pieces of bulk reads in a row without a flush
@@ -82,6 +84,8 @@ class Pool::State {
   Line flushes_;
   Line bulk_;
   Line compute_{.most = 1};
+  Line releases_{.most = 1};
+  Clock::time_point last_flush_ = Clock::time_point::min();
   Clock::time_point bulk_since_;  // the first of them waits
   std::atomic<int> reads_without_flush_ = undisturbed_after;
   bool stopping_ = false;
@@ -114,6 +118,20 @@ Task<std::invoke_result_t<F&>> run_on_pool(Context& context, Pool::State& pool, 
   pool.submit(call, kind);
   co_await call.waiter.suspend(Cancellation::ignored);
   co_return std::move(*call.result);
+}
+
+/// Runs f() on the pool, and no task waits for it.
+template <class F>
+void run_detached(Pool::State& pool, JobKind kind, F f) {
+  struct Call final : Job {
+    explicit Call(F f) : function(std::move(f)) {}
+    void run() override {
+      function();
+      delete this;
+    }
+    F function;
+  };
+  pool.submit(*new Call(std::move(f)), kind);
 }
 
 /// Runs an f() that is usually fast: inline if that is allowed, else on the pool.

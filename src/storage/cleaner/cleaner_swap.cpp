@@ -73,8 +73,8 @@ runtime::Task<Result<>> CleaningRun::remove_old_files(const Segments& group) {
   for (const auto& segment : group) {
     for (const FileKind kind : all_kinds) {
       std::string name = segment->path(directory_, kind, FileState::deleted);
-      const Result<> removed = co_await environment_.disk.remove(std::move(name));
-      if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
+      // Unlike remove(), this frees a large file in pieces.
+      CO_TRY(co_await environment_.disk.remove_all(std::move(name)));
     }
   }
   co_return Result<>();
