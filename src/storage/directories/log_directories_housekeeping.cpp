@@ -124,6 +124,7 @@ runtime::Task<> LogDirectories::apply_retention() {
     const Offset start = log->log_start();
     const auto deleted = co_await log->delete_old_segments();
     if (log->log_start() != start && tell_retained_) tell_retained_(*log);
+    if (!log->usable()) continue;  // removed meanwhile, or its directory has reported the failure
     if (!deleted && !has_cause(deleted.error(), Cause::no_space)) {  // a full disk is reported once
       logging::warn("retention failed: partition={} cause={}", log->partition(),
                     deleted.error().why);

@@ -6,6 +6,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/record/legacy.hpp>
 
+#include "journal/shard_journal.hpp"
 #include "log/segment.hpp"
 
 namespace cairn::storage {
@@ -27,6 +28,14 @@ Result<> check_nothing_missing(const PartitionLog& log) {
   return {};
 }
 
+/// Without this, clients of the copy's device would wait for the whole of the copy's next flush.
+runtime::Task<> write_back_in_background(PartitionLog& copy) {
+  ShardJournal* const journal = copy.health().journal;
+  if (journal == nullptr) co_return;
+  const DeviceBudget::Step step = [&copy] { return copy.journal().write_back(copied_at_once); };
+  co_await journal->in_background(step);
+}
+
 }  // namespace
 
 // ---- the copy ----
@@ -37,6 +46,8 @@ runtime::Task<Result<bool>> LogMove::catch_up(IoThrottle& throttle) {
     // A crash took back a deletion that the copy had followed.
     CO_TRY(co_await copy_->truncate_fully_and_start_at(log_->log_start()));
   }
+  auto lag = log_->log_end() - copy_->log_end();
+  bool is_gaining = true;  // a copy that is not would never finish within the device's budget
   for (std::size_t unflushed = 0;;) {
     const Offset end = log_->log_end();
     CO_TRY(co_await copy_some());
@@ -46,6 +57,10 @@ runtime::Task<Result<bool>> LogMove::catch_up(IoThrottle& throttle) {
     if (close || unflushed >= most_unflushed) {  // what is left appends wait for, in take_over()
       CO_TRY(co_await copy_->flush());
       unflushed = 0;
+      const auto earlier_lag = std::exchange(lag, log_->log_end() - copy_->log_end());
+      is_gaining = is_gaining && lag < earlier_lag;
+    } else if (is_gaining) {
+      co_await write_back_in_background(*copy_);
     }
     if (close) co_return true;
     if (!co_await throttle.take(copied_)) co_return false;

@@ -27,7 +27,9 @@ inline void overwrite(Stage& stage, const std::string& path, Bytes content) {
 /// The errors of the node's log while it lives.
 class Errors {
  public:
-  Errors() { logging::set_sink(&Errors::take, this, logging::Level::error); }
+  explicit Errors(logging::Level least = logging::Level::error) {
+    logging::set_sink(&Errors::take, this, least);
+  }
   ~Errors() { logging::set_sink(nullptr, nullptr, logging::Level::info); }
   Errors(const Errors&) = delete;
   Errors& operator=(const Errors&) = delete;

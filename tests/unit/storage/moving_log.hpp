@@ -19,7 +19,8 @@ inline int entries(Directories& node, const std::string& directory, std::string_
 
 /// A node with two directories, and one log in /a that has `batches` flushed batches.
 struct Moving {
-  explicit Moving(int batches = 6) : node({"/a", "/b"}) {
+  explicit Moving(int batches = 6, const JournalOptions& journal = {}) : node({"/a", "/b"}) {
+    node.journal = journal;
     EXPECT_TRUE(node.start());
     log = node.create();
     for (int i = 0; i < batches; ++i) node.append(log);
