@@ -35,7 +35,7 @@ SECTION = Section("sustained", pairs=1, wide=True, tables={
             Setup.SHORT_RETENTION, "`segment.bytes` and `retention.bytes` 16 MiB, checked every second"),
         row("steady-backlog", "20 MB/s, 100 partitions, while an uncached backlog of 4 GB is read", steady_beside_backlog(TWENTY_MB, 100),
             [*AT_A_RATE, Metric("drain_mb_per_s", "backlog, MB/s")]),
-        row("java-three", "Java, three nodes: 400 records/s, 12 partitions, 2 consumers", java("1 2 400 linger.ms=1", 12), AT_A_RATE,
+        row("java-three", "Java, three nodes: 200 records/s, 12 partitions, 2 consumers", java("1 2 200 linger.ms=1", 12), AT_A_RATE,
             Setup.THREE_NODES, "`linger.ms=1`, 3 replicas"),
         *(row(f"java-keyed-{codec}", "Java: 50 producers, 500 records/s, 288 partitions, 4 consumers",
               java(f"50 4 500 linger.ms=1 compression.type={codec}", 288), AT_A_RATE, settings=f"`linger.ms=1`{text}")
