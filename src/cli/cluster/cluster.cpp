@@ -110,13 +110,10 @@ std::string overview_as_text(Overview& seen) {
   return text + table.text();
 }
 
-Task<int> info(Session& session, Globals globals) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> info(Session& session, Globals globals, NoArguments /*arguments*/, Admin& admin) {
   auto cluster = co_await admin.describe_cluster();
-  Result<std::vector<client::TopicMetadata>> topics;
-  if (cluster) topics = co_await admin.list_topics();
-  co_await admin.stop();
   if (!cluster) co_return report(globals, "describe the cluster", cluster.error());
+  const auto topics = co_await admin.list_topics();
   if (!topics) co_return report(globals, "list topics", topics.error());
   Overview seen;
   seen.cluster = *std::move(cluster);
@@ -144,7 +141,9 @@ void add_cluster(CLI::App& app, Program& program) {
   add_json(*command, program);
   command->callback([&program] {
     program.explains_itself = true;
-    program.chosen = [&program](Session& session) { return info(session, program.globals); };
+    program.chosen = [&program](Session& session) {
+      return run_action(session, program.globals, NoArguments{}, info);
+    };
   });
   add_cluster_health(*cluster, program);
   add_cluster_quorum(*cluster, program);

@@ -61,19 +61,15 @@ int conclude_change(const std::string& doing, const std::string& done,
   return 0;
 }
 
-Task<int> remove(Session& session, Globals globals, ControllerArguments arguments) {
+Task<int> remove(Session& /*session*/, Globals globals, ControllerArguments arguments,
+                 Admin& admin) {
   const std::string doing = fmt::format("remove controller {}", arguments.id);
-  Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await find_quorum(admin, globals, doing);
-  Result<client::Answered> result;
-  Result<QuorumReplica> voter;
-  if (quorum) {
-    voter = find_replica(quorum->voters, arguments, "is not a voter: see `cairn cluster quorum`");
-    if (voter) result = co_await admin.remove_voter(voter->id, voter->directory);
-  }
-  co_await admin.stop();
   if (!quorum) co_return quorum.error();
+  const auto voter =
+      find_replica(quorum->voters, arguments, "is not a voter: see `cairn cluster quorum`");
   if (!voter) co_return refuse(voter.error().message());
+  const auto result = co_await admin.remove_voter(voter->id, voter->directory);
   if (!result) co_return report(globals, doing, result.error());
   co_return conclude_change(
       doing, fmt::format("removed controller {} from the voters", arguments.id), *result);
@@ -91,29 +87,20 @@ std::vector<client::ControllerListener> listeners_of(const QuorumDescription& qu
                                          : known->second;
 }
 
-Task<int> add(Session& session, Globals globals, ControllerArguments arguments) {
+Task<int> add(Session& /*session*/, Globals globals, ControllerArguments arguments, Admin& admin) {
   const std::string doing = fmt::format("add controller {}", arguments.id);
-  Admin admin(session.shard, session.network, globals.client_options());
   const auto quorum = co_await find_quorum(admin, globals, doing);
-  Result<client::Answered> result;
-  Result<QuorumReplica> observer;
-  if (quorum) {
-    observer = find_replica(
-        quorum->observers, arguments,
-        "is not an observer of the quorum: start it, then check `cairn cluster quorum`");
-    auto at = listeners_of(*quorum, arguments);
-    if (observer && at.empty()) {
-      observer = invalid(
-          fmt::format("the quorum has no address for controller {}: specify --address HOST:PORT",
-                      arguments.id));
-    }
-    if (observer) {
-      result = co_await admin.add_voter(observer->id, observer->directory, std::move(at));
-    }
-  }
-  co_await admin.stop();
   if (!quorum) co_return quorum.error();
+  const auto observer =
+      find_replica(quorum->observers, arguments,
+                   "is not an observer of the quorum: start it, then check `cairn cluster quorum`");
   if (!observer) co_return refuse(observer.error().message());
+  auto at = listeners_of(*quorum, arguments);
+  if (at.empty()) {
+    co_return refuse(fmt::format(
+        "the quorum has no address for controller {}: specify --address HOST:PORT", arguments.id));
+  }
+  const auto result = co_await admin.add_voter(observer->id, observer->directory, std::move(at));
   if (!result) co_return report(globals, doing, result.error());
   co_return conclude_change(doing, fmt::format("added controller {} to the voters", arguments.id),
                             *result);

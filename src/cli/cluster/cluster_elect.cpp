@@ -70,14 +70,11 @@ int conclude(const Globals& globals, const client::PartitionAnswers& answers) {
   return code;
 }
 
-Task<int> elect(Session& session, Globals globals, ElectArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> elect(Session& /*session*/, Globals globals, ElectArguments arguments, Admin& admin) {
   const auto kind = arguments.kind == "unclean" ? Election::unclean : Election::preferred;
   auto who = co_await electorate(admin, arguments);
-  Result<client::PartitionAnswers> answers;
-  if (who) answers = co_await admin.elect_leaders(kind, *who);
-  co_await admin.stop();
   if (!who) co_return report(globals, "describe the topics", who.error());
+  const auto answers = co_await admin.elect_leaders(kind, *who);
   if (!answers) co_return report(globals, "elect leaders", answers.error());
   co_return conclude(globals, *answers);
 }

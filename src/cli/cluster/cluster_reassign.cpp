@@ -192,20 +192,11 @@ Task<int> unthrottle(Admin& admin, const Globals& globals, const ReassignArgumen
   co_return 0;
 }
 
-Task<int> reassign(Session& session, Globals globals, ReassignArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
-  int code = 0;
-  if (arguments.list) {
-    code = co_await list_moves(admin, globals);
-  } else if (arguments.cancel) {
-    code = co_await cancel_moves(admin, globals, arguments);
-  } else if (arguments.unthrottle) {
-    code = co_await unthrottle(admin, globals, arguments);
-  } else {
-    code = co_await move(session, globals, admin, arguments);
-  }
-  co_await admin.stop();
-  co_return code;
+Task<int> reassign(Session& session, Globals globals, ReassignArguments arguments, Admin& admin) {
+  if (arguments.list) co_return co_await list_moves(admin, globals);
+  if (arguments.cancel) co_return co_await cancel_moves(admin, globals, arguments);
+  if (arguments.unthrottle) co_return co_await unthrottle(admin, globals, arguments);
+  co_return co_await move(session, globals, admin, arguments);
 }
 
 /// The options that must stand together; a mistake is thrown, as CLI11 has it.

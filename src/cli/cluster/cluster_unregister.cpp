@@ -16,15 +16,11 @@ namespace {
 using client::Admin;
 using runtime::Task;
 
-Task<int> unregister(Session& session, Globals globals, BrokerId id) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> unregister(Session& /*session*/, Globals globals, BrokerId id, Admin& admin) {
   const auto cluster = co_await admin.describe_cluster();
   // One that runs would go on without serving anybody until it is started anew.
   const bool serves = cluster && std::ranges::find(cluster->brokers, id, &client::BrokerNode::id) !=
                                      cluster->brokers.end();
-  Result<client::Answered> answer;
-  if (cluster && !serves) answer = co_await admin.unregister_broker(id);
-  co_await admin.stop();
   const std::string doing = fmt::format("unregister broker {}", id);
   if (!cluster) co_return report(globals, doing, cluster.error());
   if (serves) {
@@ -33,6 +29,7 @@ Task<int> unregister(Session& session, Globals globals, BrokerId id) {
                     "shows it as fenced",
                     id));
   }
+  const auto answer = co_await admin.unregister_broker(id);
   if (!answer) co_return report(globals, doing, answer.error());
   if (answer->error != ErrorCode::none) co_return report(doing, answer->error, answer->message);
   say("unregistered broker {}\n", id);
@@ -49,7 +46,7 @@ void add_cluster_unregister(CLI::App& cluster, Program& program) {
   command->add_option("ID", *id, "The node.id of the broker")->required()->check(not_negative);
   command->callback([&program, id] {
     program.chosen = [&program, id](Session& session) {
-      return unregister(session, program.globals, BrokerId(*id));
+      return run_action(session, program.globals, BrokerId(*id), unregister);
     };
   });
 }

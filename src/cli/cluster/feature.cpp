@@ -40,10 +40,9 @@ std::optional<std::pair<std::string, std::int16_t>> read_level(const std::string
   return std::pair(std::move(name), number);
 }
 
-Task<int> list(Session& session, Globals globals) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> list_features(Session& /*session*/, Globals globals, NoArguments /*arguments*/,
+                        Admin& admin) {
   const auto features = co_await admin.describe_features();
-  co_await admin.stop();
   if (!features) co_return report(globals, "describe the features", features.error());
   Table table({"FEATURE", ">LEVEL", ">MIN", ">MAX", "RELEASE"});
   for (const auto& feature : *features) {
@@ -73,22 +72,16 @@ Task<Result<std::map<std::string, std::int16_t>>> highest_levels(Admin& admin) {
   co_return levels;
 }
 
-Task<int> update(Session& session, Globals globals, FeatureArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> update(Session& /*session*/, Globals globals, FeatureArguments arguments, Admin& admin) {
   Result<std::map<std::string, std::int16_t>> levels = read_levels(arguments.levels);
   if (arguments.all) levels = co_await highest_levels(admin);
-  Result<client::Answered> result;
-  if (levels && !levels->empty()) {
-    result = co_await admin.update_features(
-        *levels, arguments.change,
-        arguments.dry_run ? Admin::Effect::validate_only : Admin::Effect::real);
-  }
-  co_await admin.stop();
   if (!levels) co_return report(globals, "describe the features", levels.error());
   if (levels->empty()) {
     say("nothing to upgrade: all features are at their highest supported levels\n");
     co_return 0;
   }
+  const auto effect = arguments.dry_run ? Admin::Effect::validate_only : Admin::Effect::real;
+  const auto result = co_await admin.update_features(*levels, arguments.change, effect);
   if (!result) co_return report(globals, "update the features", result.error());
   if (result->error != ErrorCode::none) {
     co_return report("update the features", result->error, result->message);
@@ -126,7 +119,9 @@ void add_feature(CLI::App& app, Program& program) {
       "cairn feature list");
   add_json(*listing, program);
   listing->callback([&program] {
-    program.chosen = [&program](Session& session) { return list(session, program.globals); };
+    program.chosen = [&program](Session& session) {
+      return run_action(session, program.globals, NoArguments{}, list_features);
+    };
   });
   auto* up = add_command(
       *feature, "upgrade",
@@ -148,9 +143,10 @@ void add_feature(CLI::App& app, Program& program) {
   add_levels(*down, *lowered)->required();
   down->add_flag("--unsafe", lowered->unsafe, "Downgrade even if metadata is lost");
   choose(
-      *down, program, lowered, +[](Session& session, Globals globals, FeatureArguments given) {
+      *down, program, lowered,
+      +[](Session& session, Globals globals, FeatureArguments given, Admin& admin) {
         if (given.unsafe) given.change = FeatureChange::unsafe_downgrade;
-        return update(session, std::move(globals), std::move(given));
+        return update(session, std::move(globals), std::move(given), admin);
       });
 }
 

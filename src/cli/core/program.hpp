@@ -46,19 +46,37 @@ CLI::App* add_command(CLI::App& under, const std::string& name, const std::strin
                       const std::string& example);
 void add_json(CLI::App& command, Program& program);
 
-template <class Arguments>
-using Action = runtime::Task<int> (*)(Session&, Globals, Arguments);
+/// A command lists the administrative clients that it needs, such as client::Admin, as parameters.
+template <class Arguments, class... Clients>
+using Action = runtime::Task<int> (*)(Session&, Globals, Arguments, Clients&...);
+struct NoArguments {};
+
+/// Creates the action's clients, and stops them when it has ended.
+template <class Arguments, class... Clients>
+runtime::Task<int> run_action(Session& session, Globals globals, Arguments arguments,
+                              Action<Arguments, Clients...> action) {
+  const std::tuple<std::unique_ptr<Clients>...> clients{
+      std::make_unique<Clients>(session.shard, session.network, globals.client_options())...};
+  const auto start = [&](const auto&... each) {
+    return action(session, std::move(globals), std::move(arguments), *each...);
+  };
+  const int code = co_await std::apply(start, clients);
+  std::vector<runtime::Task<>> stops;
+  std::apply([&](const auto&... each) { (stops.push_back(each->stop()), ...); }, clients);
+  for (runtime::Task<>& stop : stops) co_await std::move(stop);
+  co_return code;
+}
 
 /// What the command does if it is the one that was given. `check` throws what CLI11 does where its
 /// arguments make no sense together.
-template <class Arguments>
+template <class Arguments, class... Clients>
 void choose(CLI::App& command, Program& program, std::shared_ptr<Arguments> arguments,
-            std::type_identity_t<Action<Arguments>> action,
+            Action<Arguments, Clients...> action,
             std::type_identity_t<std::function<void(const Arguments&)>> check = {}) {
   command.callback([&program, arguments, action, check] {
     if (check) check(*arguments);
     program.chosen = [&program, arguments, action](Session& session) {
-      return action(session, program.globals, *arguments);
+      return run_action(session, program.globals, *arguments, action);
     };
   });
 }

@@ -38,10 +38,8 @@ struct Row {
 };
 using Rows = std::map<TopicPartition, Row>;
 
-Task<int> list(Session& session, Globals globals, GroupArguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> list(Session& /*session*/, Globals globals, GroupArguments /*arguments*/, Admin& admin) {
   auto groups = co_await admin.list_groups();
-  co_await admin.stop();
   if (!groups) co_return report(globals, "list groups", groups.error());
   Table table({"GROUP", "STATE", "TYPE", "PROTOCOL", ">COORDINATOR"});
   Json json;
@@ -140,9 +138,8 @@ Task<Result<>> describe_one(Admin& admin, client::ShareAdmin& shares,
   co_return Result<>{};
 }
 
-Task<int> describe(Session& session, Globals globals, GroupArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
-  client::ShareAdmin shares(session.shard, session.network, globals.client_options());
+Task<int> describe(Session& /*session*/, Globals globals, GroupArguments arguments, Admin& admin,
+                   client::ShareAdmin& shares) {
   int code = 0;
   Printer out;
   Json json;
@@ -159,17 +156,13 @@ Task<int> describe(Session& session, Globals globals, GroupArguments arguments) 
     if (!described)
       code = report(globals, "read the offsets of group " + group.id, described.error());
   }
-  co_await admin.stop();
-  co_await shares.stop();
   json.end_array();
   if (globals.json) out.buffer() = json.text() + '\n';
   co_return code;
 }
 
-Task<int> remove(Session& session, Globals globals, GroupArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> remove(Session& /*session*/, Globals globals, GroupArguments arguments, Admin& admin) {
   auto answers = co_await admin.delete_groups(arguments.groups);
-  co_await admin.stop();
   if (!answers) co_return report(globals, "delete groups", answers.error());
   int code = 0;
   for (const auto& answer : *answers) {
@@ -247,18 +240,15 @@ Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globa
   co_return Result<>{};
 }
 
-Task<int> reset(Session& session, Globals globals, GroupArguments arguments) {
+Task<int> reset(Session& /*session*/, Globals globals, GroupArguments arguments, Admin& admin,
+                client::ShareAdmin& shares) {
   const auto to = parse_start_point(arguments.by ? "beginning" : arguments.to);
   const ResetGoal goal{.by = arguments.by, .to = *to};
-  Admin admin(session.shard, session.network, globals.client_options());
-  client::ShareAdmin shares(session.shard, session.network, globals.client_options());
   int code = 0;
   for (const auto& group : arguments.groups) {
     const auto done = co_await reset_one(admin, shares, globals, arguments, goal, group);
     if (!done) code = report(globals, "reset group " + group, done.error());
   }
-  co_await admin.stop();
-  co_await shares.stop();
   co_return code;
 }
 

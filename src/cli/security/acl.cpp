@@ -106,12 +106,11 @@ std::vector<AccessRule> rules_of(const AclArguments& arguments, AclPermission pe
   return rules;
 }
 
-Task<int> list_rules(Session& session, Globals globals, AclArguments arguments) {
+Task<int> list_rules(Session& /*session*/, Globals globals, AclArguments arguments,
+                     AccessAdmin& admin) {
   AccessRule filter = rule_of(arguments);
   if (filter.name) filter.pattern = static_cast<std::int8_t>(AclPattern::match);
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto rules = co_await admin.rules(std::move(filter));
-  co_await admin.stop();
   if (!rules) co_return report(globals, "list the ACLs", rules.error());
   Table table({"PERMISSION", "PRINCIPAL", "HOST", "OPERATION", "RESOURCE", "PATTERN", "NAME"});
   for (const AccessRule& rule : *rules) {
@@ -126,12 +125,10 @@ Task<int> list_rules(Session& session, Globals globals, AclArguments arguments) 
   co_return 0;
 }
 
-Task<int> add_rules(Session& session, Globals globals, AclArguments arguments,
-                    AclPermission permission) {
+Task<int> add_rules(Globals globals, AclArguments arguments, AclPermission permission,
+                    AccessAdmin& admin) {
   warn_of_host_name(arguments.host);
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto results = co_await admin.add_rules(rules_of(arguments, permission));
-  co_await admin.stop();
   const std::string doing = "add the ACL";
   if (!results) co_return report(globals, doing, results.error());
   for (const client::Answered& result : *results) {
@@ -143,15 +140,15 @@ Task<int> add_rules(Session& session, Globals globals, AclArguments arguments,
   co_return 0;
 }
 
-Task<int> allow(Session& session, Globals globals, AclArguments arguments) {
-  return add_rules(session, std::move(globals), std::move(arguments), AclPermission::allow);
+Task<int> allow(Session& /*session*/, Globals globals, AclArguments arguments, AccessAdmin& admin) {
+  return add_rules(std::move(globals), std::move(arguments), AclPermission::allow, admin);
 }
-Task<int> deny(Session& session, Globals globals, AclArguments arguments) {
-  return add_rules(session, std::move(globals), std::move(arguments), AclPermission::deny);
+Task<int> deny(Session& /*session*/, Globals globals, AclArguments arguments, AccessAdmin& admin) {
+  return add_rules(std::move(globals), std::move(arguments), AclPermission::deny, admin);
 }
 
-Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments) {
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
+Task<int> remove_rules(Session& /*session*/, Globals globals, AclArguments arguments,
+                       AccessAdmin& admin) {
   std::size_t removed = 0;
   std::vector<AccessRule> filters = rules_of(arguments, AclPermission::any);
   if (arguments.principal.contains(':') &&
@@ -163,13 +160,9 @@ Task<int> remove_rules(Session& session, Globals globals, AclArguments arguments
   }
   for (const AccessRule& rule : filters) {
     const auto count = co_await admin.remove_rules(rule);
-    if (!count) {
-      co_await admin.stop();
-      co_return report(globals, "remove the ACLs", count.error());
-    }
+    if (!count) co_return report(globals, "remove the ACLs", count.error());
     removed += *count;
   }
-  co_await admin.stop();
   say("removed {} ACLs\n", removed);
   co_return 0;
 }
@@ -192,10 +185,8 @@ metadata::Image image_with(const std::vector<AccessRule>& rules, Random& random)
   return image;
 }
 
-Task<int> explain(Session& session, Globals globals, AclArguments arguments) {
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
+Task<int> explain(Session& session, Globals globals, AclArguments arguments, AccessAdmin& admin) {
   const auto rules = co_await admin.rules({});
-  co_await admin.stop();
   if (!rules) co_return report(globals, "read the ACLs", rules.error());
   const metadata::Image image = image_with(*rules, session.shard.random());
   const AccessRule requested = rule_of(arguments);
@@ -237,7 +228,7 @@ void add_acl(CLI::App& app, Program& program) {
                           "cairn acl allow --principal alice --operation Read --topic orders");
   acl->require_subcommand(1);
   const auto add = [&](const std::string& name, const std::string& what, const std::string& example,
-                       Action<AclArguments> action,
+                       Action<AclArguments, AccessAdmin> action,
                        std::function<void(const AclArguments&)> check) {
     auto* command = add_command(*acl, name, what, example);
     command->add_option("--topic", arguments->topic, "Resource: this topic; * means all topics");

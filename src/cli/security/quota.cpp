@@ -93,10 +93,9 @@ std::string as_json(const std::vector<ClientQuota>& quotas) {
   return json.text() + '\n';
 }
 
-Task<int> list_quotas(Session& session, Globals globals, QuotaArguments) {
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
+Task<int> list_quotas(Session& /*session*/, Globals globals, QuotaArguments /*arguments*/,
+                      AccessAdmin& admin) {
   const auto quotas = co_await admin.quotas();
-  co_await admin.stop();
   if (!quotas) co_return report(globals, "list the quotas", quotas.error());
   Table table({"USER", "CLIENT-ID", "IP", "QUOTA", ">LIMIT"});
   for (const ClientQuota& quota : *quotas) {
@@ -120,18 +119,17 @@ std::string entity_text(const ClientQuota& quota) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-Task<int> alter_quota(Session& session, Globals globals, ClientQuota change, std::string doing,
-                      std::string done) {
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
+Task<int> alter_quota(Globals globals, ClientQuota change, std::string doing, std::string done,
+                      AccessAdmin& admin) {
   const auto result = co_await admin.alter_quota(std::move(change));
-  co_await admin.stop();
   if (!result) co_return report(globals, doing, result.error());
   if (result->error != ErrorCode::none) co_return report(doing, result->error, result->message);
   say("{}\n", done);
   co_return 0;
 }
 
-Task<int> set_quota(Session& session, Globals globals, QuotaArguments arguments) {
+Task<int> set_quota(Session& /*session*/, Globals globals, QuotaArguments arguments,
+                    AccessAdmin& admin) {
   arguments.names[0] = bare_user_name(arguments.names[0]);
   ClientQuota change = quota_of(arguments);
   for (const std::string& text : arguments.limits) {
@@ -140,37 +138,34 @@ Task<int> set_quota(Session& session, Globals globals, QuotaArguments arguments)
   }
   const std::string done =
       fmt::format("{}: {}", entity_text(change), fmt::join(arguments.limits, ", "));
-  return alter_quota(session, std::move(globals), std::move(change), "set the quota", done);
+  return alter_quota(std::move(globals), std::move(change), "set the quota", done, admin);
 }
 
 /// An earlier release stored "User:alice" as it was typed; such a quota is found by that name.
-Task<std::string> stored_user_name(Session& session, Globals globals, QuotaArguments arguments) {
+Task<std::string> stored_user_name(QuotaArguments arguments, AccessAdmin& admin) {
   const std::string bare = bare_user_name(arguments.names[0]);
   if (bare == arguments.names[0]) co_return bare;
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto quotas = co_await admin.quotas();
-  co_await admin.stop();
   const bool is_stored =
       quotas && std::ranges::count(*quotas, quota_of(arguments).entity, &ClientQuota::entity) > 0;
   co_return is_stored ? arguments.names[0] : bare;
 }
 
-Task<int> remove_quota(Session& session, Globals globals, QuotaArguments arguments) {
-  arguments.names[0] = co_await stored_user_name(session, globals, arguments);
+Task<int> remove_quota(Session& /*session*/, Globals globals, QuotaArguments arguments,
+                       AccessAdmin& admin) {
+  arguments.names[0] = co_await stored_user_name(arguments, admin);
   ClientQuota change = quota_of(arguments);
   for (const std::string& key : arguments.limits) change.limits[key] = std::nullopt;
   if (change.limits.empty()) {
-    AccessAdmin admin(session.shard, session.network, globals.client_options());
     const auto quotas = co_await admin.quotas();
-    co_await admin.stop();
     if (!quotas) co_return report(globals, "read the quotas", quotas.error());
     const auto there = std::ranges::find(*quotas, change.entity, &ClientQuota::entity);
     if (there == quotas->end()) co_return refuse(entity_text(change) + ": no quota is set");
     for (const auto& [key, limit] : there->limits) change.limits[key] = std::nullopt;
   }
   const std::string done = entity_text(change) + ": quota removed";
-  co_return co_await alter_quota(session, std::move(globals), std::move(change), "remove the quota",
-                                 done);
+  co_return co_await alter_quota(std::move(globals), std::move(change), "remove the quota", done,
+                                 admin);
 }
 
 void check_entity(const QuotaArguments& arguments) {
@@ -195,7 +190,7 @@ void add_quota(CLI::App& app, Program& program) {
   auto* list = add_command(*quota, "list", "List all client quotas", "cairn quota list");
   add_json(*list, program);
   choose(*list, program, arguments, list_quotas);
-  const auto about_one = [&](CLI::App* command, Action<QuotaArguments> action) {
+  const auto about_one = [&](CLI::App* command, Action<QuotaArguments, AccessAdmin> action) {
     for (std::size_t i = 0; i < std::size(parts); ++i) {
       auto* named = command->add_option(parts[i].option, arguments->names[i],
                                         fmt::format("Select the quota of this {}", parts[i].what));

@@ -67,23 +67,21 @@ void print_login(const Globals& globals, const DelegationToken& token) {
       token.id, password);
 }
 
-Task<int> create_token(Session& session, Globals globals, TokenArguments arguments) {
+Task<int> create_token(Session& /*session*/, Globals globals, TokenArguments arguments,
+                       TokenAdmin& admin) {
   std::optional<std::string> owner;
   if (!arguments.owner.empty()) owner = user_named(arguments.owner);
   std::ranges::transform(arguments.renewers, arguments.renewers.begin(), user_named);
-  TokenAdmin admin(session.shard, session.network, globals.client_options());
   const auto token =
       co_await admin.create(std::move(owner), arguments.renewers, period_of(arguments));
-  co_await admin.stop();
   if (!token) co_return report(globals, "create a token", token.error());
   print_login(globals, *token);
   co_return 0;
 }
 
-Task<int> list_tokens(Session& session, Globals globals, TokenArguments) {
-  TokenAdmin admin(session.shard, session.network, globals.client_options());
+Task<int> list_tokens(Session& /*session*/, Globals globals, TokenArguments /*arguments*/,
+                      TokenAdmin& admin) {
   const auto tokens = co_await admin.list();
-  co_await admin.stop();
   if (!tokens) co_return report(globals, "list the tokens", tokens.error());
   if (globals.json) {
     Json out;
@@ -120,29 +118,25 @@ Task<Result<Bytes>> find_hmac(TokenAdmin& admin, std::string id) {
 using ChangeToken = Task<Result<WallTime>> (TokenAdmin::*)(Bytes,
                                                            std::optional<TokenAdmin::Period>);
 
-Task<int> change_token(Session& session, Globals globals, TokenArguments arguments,
-                       ChangeToken change, std::string doing) {
-  TokenAdmin admin(session.shard, session.network, globals.client_options());
-  Result<WallTime> until = WallTime{};
+Task<int> change_token(Globals globals, TokenArguments arguments, ChangeToken change,
+                       std::string doing, TokenAdmin& admin) {
   auto hmac = co_await find_hmac(admin, arguments.id);
-  if (hmac) {
-    until = co_await (admin.*change)(*std::move(hmac), period_of(arguments));
-  } else {
-    until = std::unexpected(hmac.error());
-  }
-  co_await admin.stop();
+  if (!hmac) co_return report(globals, doing + " " + arguments.id, hmac.error());
+  const auto until = co_await (admin.*change)(*std::move(hmac), period_of(arguments));
   if (!until) co_return report(globals, doing + " " + arguments.id, until.error());
   say("{} is valid until {}\n", arguments.id, time_text(*until));
   co_return 0;
 }
 
-Task<int> renew_token(Session& session, Globals globals, TokenArguments arguments) {
-  return change_token(session, std::move(globals), std::move(arguments), &TokenAdmin::renew,
-                      "renew token");
+Task<int> renew_token(Session& /*session*/, Globals globals, TokenArguments arguments,
+                      TokenAdmin& admin) {
+  return change_token(std::move(globals), std::move(arguments), &TokenAdmin::renew, "renew token",
+                      admin);
 }
-Task<int> expire_token(Session& session, Globals globals, TokenArguments arguments) {
-  return change_token(session, std::move(globals), std::move(arguments), &TokenAdmin::expire,
-                      "expire token");
+Task<int> expire_token(Session& /*session*/, Globals globals, TokenArguments arguments,
+                       TokenAdmin& admin) {
+  return change_token(std::move(globals), std::move(arguments), &TokenAdmin::expire, "expire token",
+                      admin);
 }
 
 }  // namespace
@@ -171,7 +165,8 @@ void add_token(CLI::App& app, Program& program) {
                            "cairn token list");
   add_json(*list, program);
   choose(*list, program, arguments, list_tokens);
-  const auto about_one = [&](CLI::App* command, const char* hours, Action<TokenArguments> action) {
+  const auto about_one = [&](CLI::App* command, const char* hours,
+                             Action<TokenArguments, TokenAdmin> action) {
     command->add_option("ID", arguments->id, "Token ID, as shown by `cairn token list`")
         ->required();
     command->add_option("--hours", arguments->hours, hours)->check(positive);

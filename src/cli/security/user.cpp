@@ -87,10 +87,9 @@ Task<ConfiguredUsers> configured_users(Session& session, Globals globals) {
   co_return users;
 }
 
-Task<int> list_users(Session& session, Globals globals, UserArguments) {
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
+Task<int> list_users(Session& session, Globals globals, UserArguments /*arguments*/,
+                     AccessAdmin& admin) {
   const auto users = co_await admin.users();
-  co_await admin.stop();
   if (!users) co_return report(globals, "list the users", users.error());
   Table table({"USER", "MECHANISM", ">ITERATIONS", "SOURCE"});
   for (const ScramUser& user : *users) {
@@ -126,11 +125,10 @@ Task<std::vector<std::string_view>> mechanisms_to_set(AccessAdmin& admin, std::s
   co_return chosen;
 }
 
-Task<int> set_user(Session& session, Globals globals, UserArguments arguments) {
+Task<int> set_user(Session& session, Globals globals, UserArguments arguments, AccessAdmin& admin) {
   const auto password = co_await read_password(session);
   if (!password) co_return refuse(password.error().message());
   const std::string name = bare_user_name(arguments.name);
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto chosen = co_await mechanisms_to_set(admin, name, arguments.mechanism);
   int failure = 0;
   for (const std::string_view mechanism : chosen) {
@@ -139,7 +137,6 @@ Task<int> set_user(Session& session, Globals globals, UserArguments arguments) {
     if (failure != 0) break;
     say("{} can now authenticate with {}\n", name, mechanism);
   }
-  co_await admin.stop();
   co_return failure;
 }
 
@@ -164,13 +161,12 @@ Task<Result<client::Answered>> remove_credentials(AccessAdmin& admin, UserArgume
   co_return outcome;
 }
 
-Task<int> remove_user(Session& session, Globals globals, UserArguments arguments) {
+Task<int> remove_user(Session& session, Globals globals, UserArguments arguments,
+                      AccessAdmin& admin) {
   const std::string name = bare_user_name(arguments.name);
   // Query this first, because administrators may remove themselves.
   const ConfiguredUsers configured = co_await configured_users(session, globals);
-  AccessAdmin admin(session.shard, session.network, globals.client_options());
   const auto outcome = co_await remove_credentials(admin, arguments);
-  co_await admin.stop();
   int left = 0;
   for (const auto& [login, listeners] : configured) {
     const bool is_meant = arguments.mechanism.empty() || arguments.mechanism == login.second;
@@ -198,7 +194,7 @@ void add_user(CLI::App& app, Program& program) {
       "cairn user list");
   add_json(*list, program);
   choose(*list, program, arguments, list_users);
-  const auto about_one = [&](CLI::App* command, Action<UserArguments> action) {
+  const auto about_one = [&](CLI::App* command, Action<UserArguments, AccessAdmin> action) {
     command->add_option("NAME", arguments->name, "User name")->required();
     command
         ->add_option("--mechanism", arguments->mechanism,

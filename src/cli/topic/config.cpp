@@ -66,11 +66,9 @@ bool is_shown(const ConfigArguments& arguments, const client::ConfigEntry& entry
   return arguments.all || !entry.is_default();
 }
 
-Task<int> get(Session& session, Globals globals, ConfigArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> get(Session& /*session*/, Globals globals, ConfigArguments arguments, Admin& admin) {
   auto entries = co_await admin.describe_configs(kind_of(arguments.kind), resource_name(arguments),
                                                  arguments.keys);
-  co_await admin.stop();
   const std::string what = arguments.kind + " " + arguments.name;
   if (!entries) co_return report(globals, "read the configuration of " + what, entries.error());
   for (const auto& key : arguments.keys) {
@@ -108,13 +106,11 @@ Task<int> get(Session& session, Globals globals, ConfigArguments arguments) {
   co_return 0;
 }
 
-Task<int> set(Session& session, Globals globals, ConfigArguments arguments) {
+Task<int> set(Session& /*session*/, Globals globals, ConfigArguments arguments, Admin& admin) {
   client::Configs changes = read_configs(arguments.keys);
   for (const auto& key : arguments.removed) changes[key] = std::nullopt;
-  Admin admin(session.shard, session.network, globals.client_options());
   auto answer = co_await admin.alter_configs(kind_of(arguments.kind), resource_name(arguments),
                                              std::move(changes));
-  co_await admin.stop();
   const std::string doing = "configure " + arguments.kind + " " + arguments.name;
   if (!answer) co_return report(globals, doing, answer.error());
   if (answer->error != ErrorCode::none) co_return report(doing, answer->error, answer->message);

@@ -101,7 +101,7 @@ Task<> await_metadata(Session& session, Admin& admin,
   }
 }
 
-Task<int> create(Session& session, Globals globals, TopicArguments arguments) {
+Task<int> create(Session& session, Globals globals, TopicArguments arguments, Admin& admin) {
   std::vector<client::NewTopic> topics;
   for (const auto& name : arguments.names) {
     client::NewTopic topic;
@@ -112,21 +112,18 @@ Task<int> create(Session& session, Globals globals, TopicArguments arguments) {
     if (!read_assignments(arguments.assignments, topic)) co_return 2;
     topics.push_back(std::move(topic));
   }
-  Admin admin(session.shard, session.network, globals.client_options());
   const auto effect = arguments.validate_only ? Admin::Effect::validate_only : Admin::Effect::real;
   auto answers = co_await admin.create_topics(std::move(topics), effect);
   if (answers && !arguments.validate_only) co_await await_metadata(session, admin, *answers);
-  co_await admin.stop();
   if (!answers) co_return report(globals, "create the topic", answers.error());
   const char* done = arguments.validate_only ? "would create" : "created";
   co_return conclude(*answers, "create", done,
                      arguments.if_absent ? ErrorCode::topic_already_exists : ErrorCode::none);
 }
 
-Task<int> remove(Session& session, Globals globals, TopicArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> delete_topics(Session& /*session*/, Globals globals, TopicArguments arguments,
+                        Admin& admin) {
   auto answers = co_await admin.delete_topics(arguments.names);
-  co_await admin.stop();
   if (!answers) co_return report(globals, "delete the topic", answers.error());
   co_return conclude(
       *answers, "delete", "deleted",
@@ -137,10 +134,9 @@ std::size_t replication_of(const client::TopicMetadata& topic) {
   return topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
 }
 
-Task<int> list(Session& session, Globals globals, TopicArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> list_topics(Session& /*session*/, Globals globals, TopicArguments arguments,
+                      Admin& admin) {
   auto topics = co_await admin.list_topics();
-  co_await admin.stop();
   if (!topics) co_return report(globals, "list topics", topics.error());
   Printer out;
   Json json;
@@ -160,10 +156,9 @@ Task<int> list(Session& session, Globals globals, TopicArguments arguments) {
   co_return 0;
 }
 
-Task<int> alter(Session& session, Globals globals, TopicArguments arguments) {
+Task<int> alter(Session& /*session*/, Globals globals, TopicArguments arguments, Admin& admin) {
   client::Configs changes = read_configs(arguments.configs);
   for (const auto& key : arguments.removed_configs) changes[key] = std::nullopt;
-  Admin admin(session.shard, session.network, globals.client_options());
   int code = 0;
   for (const auto& name : arguments.names) {
     if (arguments.partitions >= 0) {
@@ -184,7 +179,6 @@ Task<int> alter(Session& session, Globals globals, TopicArguments arguments) {
     }
     if (code == 0) say("altered topic {}\n", name);
   }
-  co_await admin.stop();
   co_return code;
 }
 
@@ -234,7 +228,7 @@ void add_topic(CLI::App& app, Program& program) {
   command = add_command(*topic, "list", "List topics", "cairn topic list --json");
   command->add_flag("--internal", arguments->internal, "Include internal topics");
   add_json(*command, program);
-  choose(*command, program, arguments, list);
+  choose(*command, program, arguments, list_topics);
 
   add_topic_describe(*topic, program);
 
@@ -258,7 +252,7 @@ void add_topic(CLI::App& app, Program& program) {
                         "cairn topic delete orders");
   names(command);
   command->add_flag("--if-exists", arguments->if_present, "Do not fail if a topic does not exist");
-  choose(*command, program, arguments, remove);
+  choose(*command, program, arguments, delete_topics);
 }
 
 }  // namespace cairn::cli

@@ -182,16 +182,10 @@ Task<int> describe_some(const Globals& globals, Admin& admin, const DescribeArgu
   co_return code;
 }
 
-Task<int> describe(Session& session, Globals globals, DescribeArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
-  int code = 0;
-  if (arguments.filters()) {
-    code = co_await describe_some(globals, admin, arguments);
-  } else {
-    code = co_await describe_whole(globals, admin, arguments);
-  }
-  co_await admin.stop();
-  co_return code;
+Task<int> describe_topics(Session& /*session*/, Globals globals, DescribeArguments arguments,
+                          Admin& admin) {
+  if (arguments.filters()) co_return co_await describe_some(globals, admin, arguments);
+  co_return co_await describe_whole(globals, admin, arguments);
 }
 
 }  // namespace
@@ -213,7 +207,7 @@ void add_topic_describe(CLI::App& topic, Program& program) {
   command->add_flag("--unavailable", arguments->unavailable,
                     "Show only partitions without a leader");
   add_json(*command, program);
-  choose(*command, program, arguments, describe, [](const DescribeArguments& given) {
+  choose(*command, program, arguments, describe_topics, [](const DescribeArguments& given) {
     if (given.names.empty() && !given.filters()) throw CLI::RequiredError("TOPIC");
   });
 }

@@ -30,7 +30,8 @@ std::optional<std::int64_t> if_known(std::int64_t ms) {
   return ms == no_timestamp ? std::nullopt : std::optional(ms);
 }
 
-Task<int> list(Session& session, Globals globals, TransactionArguments arguments) {
+Task<int> list_transactions(Session& /*session*/, Globals globals, TransactionArguments arguments,
+                            Admin& admin) {
   client::TransactionFilter filter{.pattern = arguments.pattern};
   if (arguments.open_for_seconds) {
     filter.states = {"Ongoing", "PrepareCommit",
@@ -38,9 +39,7 @@ Task<int> list(Session& session, Globals globals, TransactionArguments arguments
     filter.open_for = std::chrono::duration_cast<std::chrono::milliseconds>(
         duration_of(*arguments.open_for_seconds));
   }
-  Admin admin(session.shard, session.network, globals.client_options());
   const auto found = co_await admin.list_transactions(std::move(filter));
-  co_await admin.stop();
   if (!found) co_return report(globals, "list transactions", found.error());
   Table table({"ID", "STATE", ">PRODUCER", ">COORDINATOR"});
   Json json;
@@ -92,10 +91,9 @@ void describe_as_json(Json& json, const client::TransactionDescription& each) {
   json.end_array().end_object();
 }
 
-Task<int> describe(Session& session, Globals globals, TransactionArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> describe_transactions(Session& session, Globals globals, TransactionArguments arguments,
+                                Admin& admin) {
   const auto described = co_await admin.describe_transactions(arguments.ids);
-  co_await admin.stop();
   if (!described) co_return report(globals, "describe transactions", described.error());
   const std::int64_t now_ms = to_timestamp(session.shard.clock().wall());
   int code = 0;
@@ -164,16 +162,11 @@ Task<Result<PartitionsByLeader>> where_to_look(Admin& admin, std::vector<std::st
   co_return where;
 }
 
-Task<int> find_hanging(Session& session, Globals globals, TransactionArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
-  Result<OpenTransactions> found;
+Task<int> find_hanging(Session& /*session*/, Globals globals, TransactionArguments arguments,
+                       Admin& admin) {
   auto where = co_await where_to_look(admin, arguments.topics);
-  if (where) {
-    found = co_await find_open_transactions(admin, *std::move(where));
-  } else {
-    found = std::unexpected(where.error());
-  }
-  co_await admin.stop();
+  if (!where) co_return report(globals, "find hanging transactions", where.error());
+  auto found = co_await find_open_transactions(admin, *std::move(where));
   if (!found) co_return report(globals, "find hanging transactions", found.error());
   const auto in_doubt =
       std::ranges::count(found->all, OpenTransaction::Fate::unknown, &OpenTransaction::fate);
@@ -214,7 +207,7 @@ void add_transaction(CLI::App& app, Program& program) {
   command->add_option("--match", arguments->pattern,
                       "List only transactional IDs that fully match this regular expression");
   add_json(*command, program);
-  choose(*command, program, arguments, list);
+  choose(*command, program, arguments, list_transactions);
 
   command = add_command(*transaction, "describe",
                         "Show the state, producer, timeout and partitions of transactional IDs",
@@ -222,7 +215,7 @@ void add_transaction(CLI::App& app, Program& program) {
   command->add_option("TRANSACTIONAL_ID", arguments->ids, "Transactional IDs to describe")
       ->required();
   add_json(*command, program);
-  choose(*command, program, arguments, describe);
+  choose(*command, program, arguments, describe_transactions);
 
   command =
       add_command(*transaction, "find-hanging",

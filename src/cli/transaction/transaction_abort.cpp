@@ -135,13 +135,10 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   co_return 0;
 }
 
-Task<int> run_abort(Session& session, Globals globals, AbortArguments arguments) {
-  Admin admin(session.shard, session.network, globals.client_options());
-  const bool has_id = !arguments.id.empty();
-  const int code = has_id ? co_await abort_by_id(admin, globals, std::move(arguments))
-                          : co_await abort_at_offset(admin, globals, std::move(arguments));
-  co_await admin.stop();
-  co_return code;
+Task<int> run_abort(Session& /*session*/, Globals globals, AbortArguments arguments, Admin& admin) {
+  if (arguments.id.empty())
+    co_return co_await abort_at_offset(admin, globals, std::move(arguments));
+  co_return co_await abort_by_id(admin, globals, std::move(arguments));
 }
 
 void check_abort(const AbortArguments& given) {
