@@ -23,6 +23,7 @@ struct Inquiry {
   std::int32_t cluster_operations = -1;
   std::vector<std::int32_t> topic_operations = {};
   std::set<TopicPartition> undecided = {};  // the last stable offset is below the high watermark
+  std::vector<client::TopicMetadata> undescribed = {};  // topics with an error and no partitions
 
   bool may(AclOperation operation) const { return allows(cluster_operations, operation); }
   bool may(AclOperation operation, const client::TopicMetadata& topic) const {
@@ -65,6 +66,7 @@ std::vector<std::span<const T>> in_pieces(const std::vector<T>& all, std::size_t
 // topic_steps.cpp
 /// All topics if `names` is nothing.
 runtime::Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>> names);
+/// With no_broker, from any broker.
 runtime::Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker);
 runtime::Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
                                            std::vector<std::string> topics);
@@ -77,6 +79,11 @@ runtime::Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker);
 runtime::Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker,
                                     std::vector<std::string> keys);
 runtime::Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker);
+
+// certificate_steps.cpp
+/// Adds the broker's certificate to the facts if it expires soon.
+runtime::Task<> add_certificate(Inquiry& inquiry, runtime::Network& network,
+                                client::BrokerNode broker);
 
 // group_steps.cpp
 enum class Members : std::uint8_t { wanted, not_wanted };

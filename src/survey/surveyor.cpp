@@ -17,16 +17,18 @@ using runtime::Task;
 
 /// A quorum without a leader, and a broker that has stalled, do not respond at all.
 constexpr Duration longest_wait = std::chrono::milliseconds(2'500);
+/// A status has no later survey to correct it, so it waits longer for the quorum's leader.
+constexpr Duration longest_wait_for_status = std::chrono::milliseconds(3'500);
 /// Of groups, and of topics, in one survey.
 constexpr std::size_t most_examined = 200;
 
-client::ClientOptions with_short_timeouts(client::ClientOptions options) {
-  options.api_timeout = std::min(options.api_timeout, longest_wait);
-  options.request_timeout = std::min(options.request_timeout, longest_wait);
+client::ClientOptions with_timeouts(client::ClientOptions options, Duration longest) {
+  options.api_timeout = std::min(options.api_timeout, longest);
+  options.request_timeout = std::min(options.request_timeout, longest);
   return options;
 }
 
-Task<Result<>> add_cluster(Inquiry& inquiry, Admin& admin) {
+Task<Result<>> try_to_add_cluster(Inquiry& inquiry, Admin& admin) {
   client::Cluster& cluster = inquiry.cluster;
   CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
   CO_TRY(inquiry.facts.status.cluster, co_await admin.describe_cluster());
@@ -34,6 +36,14 @@ Task<Result<>> add_cluster(Inquiry& inquiry, Admin& admin) {
   const auto response = co_await cluster.call_any(std::move(request), cluster.api_deadline());
   if (response) inquiry.cluster_operations = response->cluster_authorized_operations;
   co_return co_await add_topics(inquiry, std::nullopt);
+}
+
+Task<Result<>> add_cluster(Inquiry& inquiry, Admin& admin) {
+  Result<> added = co_await try_to_add_cluster(inquiry, admin);
+  // The first attempt may have gone to a broker that has just failed.
+  if (!added && is_retriable(added.error().code))
+    added = co_await try_to_add_cluster(inquiry, admin);
+  co_return added;
 }
 
 Task<> attempt(Inquiry& inquiry, std::string what, Task<Result<>> step) {
@@ -73,19 +83,39 @@ Task<> survey_broker(Inquiry& inquiry, BrokerId id) {
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(both));
 }
 
+/// Fails only for the reassignments.
+Task<Result<>> add_quorum_and_moves(diagnosis::ClusterStatus& status, Admin& admin) {
+  status.quorum = co_await admin.describe_quorum_as_known();
+  if (status.is_as_last_known()) co_return Result<>{};
+  CO_TRY(status.moves, co_await query_reassignments(admin));
+  co_return Result<>{};
+}
+
 Task<> survey_controller(Inquiry& inquiry, Admin& admin) {
   Facts& facts = inquiry.facts;
   auto features = co_await admin.describe_features();
   if (features) facts.features = *std::move(features);
   if (!facts.knows_quorum) co_return;
-  facts.status.quorum = co_await admin.describe_quorum_as_known();
-  if (facts.status.is_as_last_known()) co_return;
-  auto moves = co_await admin.list_reassignments();
-  if (!moves) co_return inquiry.note_unavailable("the reassignments", moves.error());
-  facts.status.moves = *std::move(moves);
+  co_await attempt(inquiry, "the reassignments", add_quorum_and_moves(facts.status, admin));
   // The response also names topics that the user may not describe.
   std::erase_if(facts.status.moves,
                 [&](const auto& move) { return facts.partition(move.first) == nullptr; });
+}
+
+/// A broker that does not respond, or is Apache Kafka, contributes nothing.
+Task<> add_selected(Inquiry& inquiry, runtime::Network& network, Selection selection) {
+  diagnosis::ClusterStatus& status = inquiry.facts.status;
+  std::map<BrokerId, const status::Report*> reports;
+  std::vector<Task<>> steps;
+  for (const client::BrokerNode& broker : status.cluster.brokers) {
+    reports[broker.id] = &inquiry.facts.brokers[broker.id].report;
+    if (selection.reports && inquiry.may(AclOperation::describe_configs))
+      steps.push_back(attempt(inquiry, "a report", add_node_report(inquiry, broker.id)));
+    if (selection.certificates) steps.push_back(add_certificate(inquiry, network, broker));
+  }
+  co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(steps));
+  if (selection.reports) status.storage = diagnosis::merge_storage(status.cluster, reports);
+  std::ranges::sort(status.ending, {}, &diagnosis::ExpiringCertificate::broker);
 }
 
 Task<Result<>> add_transactions(Inquiry& inquiry, Admin& admin) {
@@ -169,10 +199,23 @@ void Inquiry::note_unavailable(std::string_view what, const Error& error) {
   facts.unavailable.push_back(fmt::format("{}: {}", what, error.message()));
 }
 
+Task<Result<Reassignments>> query_reassignments(Admin& admin) {
+  auto moves = co_await admin.list_reassignments();
+  if (code_of(moves) == ErrorCode::unsupported_version) co_return Reassignments{};
+  co_return moves;
+}
+
+Surveyor::Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options)
+    : network_(network),
+      admin_(shard, network, with_timeouts(options, longest_wait_for_status)),
+      controller_admin_(shard, network, with_timeouts(std::move(options), longest_wait_for_status)),
+      record_times_(std::make_unique<RecordTimes>(Duration::zero())) {}
+
 Surveyor::Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options,
                    Duration time_for_ages)
-    : admin_(shard, network, with_short_timeouts(options)),
-      controller_admin_(shard, network, with_short_timeouts(std::move(options))),
+    : network_(network),
+      admin_(shard, network, with_timeouts(options, longest_wait)),
+      controller_admin_(shard, network, with_timeouts(std::move(options), longest_wait)),
       record_times_(std::make_unique<RecordTimes>(time_for_ages)) {}
 
 Surveyor::~Surveyor() = default;
@@ -184,10 +227,7 @@ Task<> Surveyor::stop() {
 
 Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   Inquiry inquiry{admin_.cluster()};
-  Result<> begun = co_await add_cluster(inquiry, admin_);
-  // The first attempt may have gone to a broker that has just failed.
-  if (!begun && is_retriable(begun.error().code)) begun = co_await add_cluster(inquiry, admin_);
-  if (!begun) co_return std::unexpected(begun.error());
+  CO_TRY(co_await add_cluster(inquiry, admin_));
   note_permissions(inquiry);
   Facts& facts = inquiry.facts;
   runtime::Shard& shard = inquiry.cluster.shard();
@@ -205,6 +245,22 @@ Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   co_await survey_details(inquiry, question);
   std::ranges::sort(facts.unavailable);
   co_return std::move(facts);
+}
+
+Task<Result<StatusSurvey>> Surveyor::survey_status(Selection selection) {
+  Inquiry inquiry{admin_.cluster()};
+  diagnosis::ClusterStatus& status = inquiry.facts.status;
+  CO_TRY(co_await add_cluster(inquiry, admin_));
+  CO_TRY(co_await add_min_isr(inquiry, no_broker));
+  CO_TRY(auto features, co_await admin_.describe_features());
+  Result<> added = co_await add_quorum_and_moves(status, controller_admin_);
+  // The leader may have lost its majority between the two requests.
+  if (!added && is_retriable(added.error().code))
+    added = co_await add_quorum_and_moves(status, controller_admin_);
+  CO_TRY(added);
+  if (!status.is_as_last_known()) co_await add_selected(inquiry, network_, selection);
+  std::ranges::move(inquiry.undescribed, std::back_inserter(status.topics));
+  co_return StatusSurvey{std::move(status), std::move(features)};
 }
 
 Task<Result<Facts>> Surveyor::survey_lag(BrokerId coordinator) {

@@ -3,6 +3,7 @@
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/describe_topic_partitions.hpp>
 #include <cairn/protocol/messages/list_offsets.hpp>
+#include <cairn/survey/surveyor.hpp>
 
 #include "inquiry.hpp"
 
@@ -17,13 +18,26 @@ constexpr std::size_t partitions_per_request = 250, topics_per_request = 100;
 
 using SettingsByTopic = std::map<std::string, diagnosis::Settings, std::less<>>;
 
-Task<Result<SettingsByTopic>> read_topic_settings(Inquiry& inquiry, BrokerId broker,
-                                                  std::vector<std::string> topics,
-                                                  std::vector<std::string> keys) {
+std::vector<std::string> with_readable_settings(const Inquiry& inquiry,
+                                                std::vector<std::string> topics) {
   std::erase_if(topics, [&](const std::string& name) {
     const TopicMetadata* const topic = inquiry.facts.topic(name);
     return topic == nullptr || !inquiry.may(AclOperation::describe_configs, *topic);
   });
+  return topics;
+}
+
+Task<Result<protocol::DescribeConfigsResponse>> send_to(client::Cluster& cluster, BrokerId broker,
+                                                        protocol::DescribeConfigsRequest request) {
+  const Instant deadline = cluster.api_deadline();
+  if (broker == no_broker) co_return co_await cluster.call_any(std::move(request), deadline);
+  co_return co_await cluster.call(broker, client::Channel::control, std::move(request), deadline);
+}
+
+/// Omits topics that no longer exist.
+Task<Result<SettingsByTopic>> read_topic_settings(client::Cluster& cluster, BrokerId broker,
+                                                  std::vector<std::string> topics,
+                                                  std::vector<std::string> keys) {
   SettingsByTopic settings;
   const auto pieces = in_pieces(topics, topics_per_request);
   for (const auto piece : pieces) {
@@ -34,13 +48,29 @@ Task<Result<SettingsByTopic>> read_topic_settings(Inquiry& inquiry, BrokerId bro
            .resource_name = name,
            .configuration_keys = keys});
     }
-    CO_TRY(const auto response, co_await inquiry.submit(broker, std::move(request)));
+    CO_TRY(const auto response, co_await send_to(cluster, broker, std::move(request)));
     for (const auto& result : response.results) {
+      if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;
+      if (result.error_code != ErrorCode::none) co_return rejected(result.error_code);
       for (const auto& entry : result.configs)
         settings[result.resource_name][entry.name] = entry.value.value_or("");
     }
   }
   co_return settings;
+}
+
+Task<Result<std::map<std::string, std::int32_t>>> read_min_isr(client::Cluster& cluster,
+                                                               BrokerId broker,
+                                                               std::vector<std::string> topics) {
+  constexpr const char* key = "min.insync.replicas";
+  std::vector<std::string> keys = {key};
+  CO_TRY(const auto settings,
+         co_await read_topic_settings(cluster, broker, std::move(topics), std::move(keys)));
+  std::map<std::string, std::int32_t> min_isr;
+  for (const auto& [topic, values] : settings) {
+    min_isr[topic] = static_cast<std::int32_t>(diagnosis::number_in(values, key).value_or(1));
+  }
+  co_return min_isr;
 }
 
 struct LedPartition {
@@ -78,7 +108,14 @@ Task<Result<>> list_led_offsets(Inquiry& inquiry, BrokerId leader,
 
 /// `listed` is a topic of either response. It continues the last topic if it has the same name.
 void add_topic(Inquiry& inquiry, auto& listed) {
-  if (!listed.name || listed.partitions.empty()) return;
+  if (!listed.name) return;
+  if (listed.partitions.empty()) {
+    if (listed.error_code == ErrorCode::none) return;
+    TopicMetadata& topic = inquiry.undescribed.emplace_back();
+    topic.name = *listed.name;
+    topic.error = listed.error_code;
+    return;
+  }
   std::vector<TopicMetadata>& topics = inquiry.facts.status.topics;
   if (topics.empty() || topics.back().name != *listed.name) {
     TopicMetadata& topic = topics.emplace_back();
@@ -137,6 +174,7 @@ Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>>
     topics.clear();
     inquiry.facts.logs.clear();
     inquiry.topic_operations.clear();
+    inquiry.undescribed.clear();
     // Kafka before 3.8 does not have that request.
     if (!paged && paged.error().code != ErrorCode::unsupported_version) co_return paged;
   }
@@ -157,24 +195,26 @@ Task<Result<>> add_topics(Inquiry& inquiry, std::optional<std::set<std::string>>
   co_return Result<>{};
 }
 
+Task<Result<std::map<std::string, std::int32_t>>> query_min_isr(client::Cluster& cluster,
+                                                                std::vector<std::string> topics) {
+  return read_min_isr(cluster, no_broker, std::move(topics));
+}
+
 Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker) {
-  constexpr const char* key = "min.insync.replicas";
-  std::vector<std::string> topics, keys = {key};
+  std::vector<std::string> topics;
   for (const TopicMetadata& topic : inquiry.facts.status.topics) topics.push_back(topic.name);
-  CO_TRY(const auto settings,
-         co_await read_topic_settings(inquiry, broker, std::move(topics), std::move(keys)));
-  for (const auto& [topic, values] : settings) {
-    inquiry.facts.status.min_isr[topic] =
-        static_cast<std::int32_t>(diagnosis::number_in(values, key).value_or(1));
-  }
+  topics = with_readable_settings(inquiry, std::move(topics));
+  CO_TRY(inquiry.facts.status.min_isr,
+         co_await read_min_isr(inquiry.cluster, broker, std::move(topics)));
   co_return Result<>{};
 }
 
 Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
                                   std::vector<std::string> topics) {
   std::vector<std::string> keys = {"cleanup.policy", "retention.ms", "retention.bytes"};
+  topics = with_readable_settings(inquiry, std::move(topics));
   CO_TRY(inquiry.facts.topic_settings,
-         co_await read_topic_settings(inquiry, broker, std::move(topics), std::move(keys)));
+         co_await read_topic_settings(inquiry.cluster, broker, std::move(topics), std::move(keys)));
   co_return Result<>{};
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Collects the facts of the diagnosis as an ordinary client, so it sees what its user may see, on
+// Collects the state of a cluster as an ordinary client, so it sees what its user may see, on
 // Cairn and on Apache Kafka. Invariants: it requests nothing that the user is known to be denied,
 // each request is small enough not to delay a broker's other work, and a broker that fails costs
 // one timeout. One survey at a time, on one shard. Owner: the caller; stop() it before it is
@@ -15,8 +15,23 @@ namespace cairn::survey {
 
 class RecordTimes;
 
+using Reassignments = std::map<TopicPartition, client::Reassignment>;
+
+/// The facts of survey_status() that cost a request to every broker.
+struct Selection {
+  bool reports = false;  // disks, damaged replicas and security problems
+  bool certificates = false;
+};
+
+struct StatusSurvey {
+  diagnosis::ClusterStatus status;
+  std::vector<client::Feature> features;
+};
+
 class Surveyor {
  public:
+  /// For survey_status() alone.
+  Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options);
   /// `time_for_ages` bounds the fetches that find the age of unread records. What they find is
   /// remembered, so later surveys complete it.
   Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options,
@@ -26,15 +41,27 @@ class Surveyor {
 
   /// Fails only if no broker responds.
   runtime::Task<Result<diagnosis::Facts>> survey(diagnosis::Question question);
+  /// The brokers, topics, quorum and reassignments; it fails if one of them is unavailable. A
+  /// quorum that does not respond is part of the status, and then nothing selected is collected.
+  runtime::Task<Result<StatusSurvey>> survey_status(Selection selection);
   /// Only the groups of one coordinator, with their lag.
   runtime::Task<Result<diagnosis::Facts>> survey_lag(BrokerId coordinator);
 
+  /// For further requests on the same connections.
+  client::Admin& admin() { return admin_; }
+
  private:
+  runtime::Network& network_;
   client::Admin admin_;
   client::Admin controller_admin_;  // without a quorum, its requests block their connection
   std::unique_ptr<RecordTimes> record_times_;
 };
 
+/// None where the brokers are too old to list them.
+runtime::Task<Result<Reassignments>> query_reassignments(client::Admin& admin);
+/// min.insync.replicas by topic, from any broker.
+runtime::Task<Result<std::map<std::string, std::int32_t>>> query_min_isr(
+    client::Cluster& cluster, std::vector<std::string> topics);
 /// The parts of a broker's status report that `keys` name (config/status_keys.hpp).
 runtime::Task<Result<status::Report>> query_report(client::Cluster& cluster, BrokerId broker,
                                                    std::vector<std::string> keys);

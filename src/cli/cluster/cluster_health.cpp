@@ -2,21 +2,16 @@
 // cairn cluster health: exit code 0 if the cluster is healthy, 1 if a problem needs action.
 #include <fmt/format.h>
 
-#include <cairn/config/status_keys.hpp>
-
 #include "cluster_commands.hpp"
-#include "cluster_status.hpp"
 #include "core/diagnosis.hpp"
 #include "core/output.hpp"
 #include "health_report.hpp"
-#include "node_status.hpp"
 #include "records/copying.hpp"
 
 namespace cairn::cli {
 
 namespace {
 
-using client::Admin;
 using runtime::Task;
 
 /// The progress line: the worst problem and the number of others.
@@ -37,21 +32,8 @@ std::vector<Copying> catching_up(const std::vector<Problem>& problems) {
   return out;
 }
 
-/// Skips brokers that do not respond or do not authorize the request.
-Task<> add_security_problems(Session& session, Globals globals, ClusterStatus& status) {
-  if (status.is_as_last_known()) co_return;
-  const NodeStatus statuses = co_await query_node_status(
-      session, globals.client_options(), status.cluster.brokers, config::status_problems_key);
-  for (const auto& [id, lines] : statuses) {
-    if (!lines) continue;
-    for (const std::string& line : *lines) status.security_problems.emplace(id, line);
-  }
-}
-
-Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
-  const auto features = co_await admin.describe_features();
-  if (!features) co_return;
-  for (const auto& one : *features) {
+void add_disabled_features(const std::vector<client::Feature>& features, ClusterStatus& status) {
+  for (const auto& one : features) {
     const bool is_group_type =
         one.name == "group.version" || one.name == "share.version" || one.name == "streams.version";
     if (!is_group_type || one.level > 0 || one.max_supported == 0) continue;
@@ -59,17 +41,20 @@ Task<> add_disabled_features(Admin& admin, ClusterStatus& status) {
   }
 }
 
+/// Adds nothing if the brokers do not report them.
+Task<> add_open_transactions(client::Admin& admin, ClusterStatus& status) {
+  if (status.is_as_last_known()) co_return;
+  auto found = co_await find_open_transactions(admin, by_leader(status.topics));
+  if (found) status.open = std::move(found->all);
+}
+
 /// Collects the cluster status. Checks open transactions only if there is no other problem.
-Task<Result<ClusterStatus>> look(Session& session, Globals globals, Admin& admin) {
-  auto seen = co_await look_at(session, globals, admin);
-  if (seen) co_await add_ending_certificates(session, admin, *seen);
-  if (seen && !seen->is_as_last_known()) {
-    auto query = query_storage(session, globals.client_options(), seen->cluster);
-    seen->storage = co_await std::move(query);
-  }
-  if (seen) co_await add_security_problems(session, std::move(globals), *seen);
-  if (seen && judge(*seen).empty()) co_await add_open_transactions(admin, *seen);
-  co_return seen;
+Task<Result<ClusterStatus>> look(survey::Surveyor& surveyor) {
+  const survey::Selection selection{.reports = true, .certificates = true};
+  CO_TRY(auto seen, co_await surveyor.survey_status(selection));
+  if (judge(seen.status).empty()) co_await add_open_transactions(surveyor.admin(), seen.status);
+  if (judge(seen.status).empty()) add_disabled_features(seen.features, seen.status);
+  co_return std::move(seen.status);
 }
 
 struct HealthArguments {
@@ -77,27 +62,24 @@ struct HealthArguments {
   bool all = false;
 };
 
-Task<int> health(Session& session, Globals globals, HealthArguments arguments) {
-  // A quorum without a leader does not respond. Detect that without waiting for the full timeout.
-  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_timeout_seconds);
-  Admin admin(session.shard, session.network, globals.client_options());
+Task<int> health(Session& session, Globals globals, HealthArguments arguments,
+                 survey::Surveyor& surveyor) {
+  client::Admin& admin = surveyor.admin();
   auto& clock = session.shard.clock();
   const Instant deadline = clock.now() + duration_of(arguments.wait_seconds);
-  auto seen = co_await look(session, globals, admin);
+  auto seen = co_await look(surveyor);
   CopyProgress progress(globals.errors_go_to_terminal, admin, clock);
   while (!session.stop.is_set() && clock.now() < deadline && (!seen || !judge(*seen).empty())) {
     const auto waits_for = seen ? judge(*seen) : std::vector<Problem>();
     const std::string line = seen ? awaited(waits_for) : "waiting: no response from any broker";
     co_await progress.show(line, catching_up(waits_for));
     if (!co_await clock.sleep_for(std::chrono::milliseconds(200))) break;
-    seen = co_await look(session, globals, admin);
+    seen = co_await look(surveyor);
   }
   progress.end();
   if (seen && seen->open.empty() && !judge(*seen).empty()) {
     co_await add_open_transactions(admin, *seen);
   }
-  if (seen && judge(*seen).empty()) co_await add_disabled_features(admin, *seen);
-  co_await admin.stop();
   if (!seen) co_return report(globals, "check the cluster's health", seen.error());
   if (seen->is_as_last_known()) {
     seen->silent = co_await find_silent(session, globals, seen->cluster.brokers);

@@ -5,9 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <cairn/config/status_keys.hpp>
-#include <cairn/survey/surveyor.hpp>
-
 namespace cairn::cli {
 namespace {
 
@@ -25,12 +22,6 @@ runtime::Task<> query_items(client::Admin& admin, BrokerId id, std::string key,
   for (const client::ConfigEntry& entry : *entries) {
     if (entry.name.starts_with(key) && entry.value) items->push_back(*entry.value);
   }
-}
-
-runtime::Task<> query_node_report(client::Admin& admin, BrokerId id, status::Report& report) {
-  std::vector<std::string> keys = {std::string(config::status_node_key)};
-  auto found = co_await survey::query_report(admin.cluster(), id, std::move(keys));
-  if (found) report = *std::move(found);
 }
 
 client::ClientOptions with_status_timeout(client::ClientOptions options) {
@@ -54,23 +45,6 @@ runtime::Task<NodeStatus> query_node_status(Session& session, client::ClientOpti
   co_await runtime::do_all(session.shard.context(), std::move(questions));
   co_await admin.stop();
   co_return status;
-}
-
-runtime::Task<diagnosis::StorageStatus> query_storage(Session& session,
-                                                      client::ClientOptions options,
-                                                      client::ClusterDescription cluster) {
-  client::Admin admin(session.shard, session.network, with_status_timeout(std::move(options)));
-  std::map<BrokerId, status::Report> reports;
-  std::map<BrokerId, const status::Report*> by_broker;
-  std::vector<runtime::Task<>> queries;
-  const Result<> known = co_await admin.cluster().refresh(admin.cluster().api_deadline());
-  for (const client::BrokerNode& broker : cluster.brokers) {
-    by_broker[broker.id] = &reports[broker.id];
-    if (known) queries.push_back(query_node_report(admin, broker.id, reports[broker.id]));
-  }
-  co_await runtime::do_all(session.shard.context(), std::move(queries));
-  co_await admin.stop();
-  co_return diagnosis::merge_storage(cluster, by_broker);
 }
 
 }  // namespace cairn::cli

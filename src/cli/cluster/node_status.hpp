@@ -9,7 +9,6 @@
 #include <vector>
 
 #include <cairn/client/admin.hpp>
-#include <cairn/diagnosis/storage_status.hpp>
 
 #include "core/program.hpp"
 
@@ -21,9 +20,5 @@ using NodeStatus = std::map<BrokerId, Result<std::vector<std::string>>>;
 runtime::Task<NodeStatus> query_node_status(Session& session, client::ClientOptions options,
                                             std::vector<client::BrokerNode> brokers,
                                             std::string_view key);
-/// The same for the disks and damaged replicas. Brokers that fail to respond contribute nothing.
-runtime::Task<diagnosis::StorageStatus> query_storage(Session& session,
-                                                      client::ClientOptions options,
-                                                      client::ClusterDescription cluster);
 
 }  // namespace cairn::cli

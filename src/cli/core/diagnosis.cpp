@@ -7,8 +7,6 @@
 
 #include <cairn/protocol/messages/describe_cluster.hpp>
 
-#include "cluster/cluster_status.hpp"
-
 namespace cairn::cli {
 
 using runtime::Task;
@@ -88,7 +86,7 @@ Task<std::string> why_unacknowledged(Session& session, Globals globals, std::str
   client::Admin admin(session.shard, session.network, globals.client_options());
   const std::vector<std::string> names = {std::move(topic)};
   auto topics = co_await admin.describe_topics(names);
-  auto min_isr = co_await min_isr_of(admin, names);
+  auto min_isr = co_await survey::query_min_isr(admin.cluster(), names);
   co_await admin.stop();
   ClusterStatus seen;
   seen.quorum = fail(ErrorCode::unsupported_version);  // the quorum is not queried

@@ -5,6 +5,7 @@
 
 #include <cairn/diagnosis/health.hpp>
 #include <cairn/survey/group_reset.hpp>
+#include <cairn/survey/surveyor.hpp>
 #include <cairn/survey/transaction_search.hpp>
 
 namespace cairn::cli {

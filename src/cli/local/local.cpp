@@ -2,7 +2,6 @@
 // cairn local start|stop|status; start is in local_start.cpp.
 #include <fmt/format.h>
 
-#include "cluster/cluster_status.hpp"
 #include "cluster/health_report.hpp"
 #include "core/output.hpp"
 #include "local_commands.hpp"
@@ -125,25 +124,24 @@ struct LocalHealth {
 };
 
 Task<LocalHealth> health_of(Session& session, Globals globals, const LocalCluster& cluster) {
-  globals.timeout_seconds = std::min(globals.timeout_seconds, 5.0);
   const auto own = co_await globals_of(session, std::move(globals), cluster);
   LocalHealth out;
   if (!own) {
     out.text = fmt::format("NOT healthy: {}\n", own.error().message());
     co_return out;
   }
-  client::Admin admin(session.shard, session.network, own->client_options());
-  auto seen = co_await look_at(session, *own, admin);
-  if (seen) co_await add_ending_certificates(session, admin, *seen);
-  co_await admin.stop();
+  survey::Surveyor surveyor(session.shard, session.network, own->client_options());
+  const survey::Selection selection{.certificates = true};
+  const auto seen = co_await surveyor.survey_status(selection);
+  co_await surveyor.stop();
   if (!seen) {
     out.text = fmt::format("NOT healthy: {}\n", seen.error().message());
     co_return out;
   }
-  const auto problems = judge(*seen);
+  const auto problems = judge(seen->status);
   out.healthy = problems.empty();
-  out.text = health_as_text(*seen, problems, Detail::ten);
-  out.json = health_as_json(*seen, problems);
+  out.text = health_as_text(seen->status, problems, Detail::ten);
+  out.json = health_as_json(seen->status, problems);
   co_return out;
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn migrate check, cairn migrate status (docs/MIGRATION.md)
-#include "core/diagnosis.hpp"
 #include "core/output.hpp"
 #include "migration_report.hpp"
 #include "take_survey.hpp"
@@ -18,7 +17,6 @@ struct MigrateArguments {
 };
 
 runtime::Task<int> check_migration(Session& session, Globals globals, MigrateArguments arguments) {
-  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_timeout_seconds);
   const MigrationGoal goal{
       arguments.target == "kafka" ? Implementation::kafka : Implementation::cairn,
       arguments.accepts_downtime};
@@ -45,7 +43,6 @@ runtime::Task<int> check_migration(Session& session, Globals globals, MigrateArg
 }
 
 runtime::Task<int> show_migration(Session& session, Globals globals, MigrateArguments arguments) {
-  globals.timeout_seconds = std::min(globals.timeout_seconds, leader_timeout_seconds);
   const auto survey = co_await take_survey(session, globals, arguments.config_file);
   if (!survey) co_return report(globals, "describe the cluster", survey.error());
   if (survey->file && !survey->file->problems.empty())

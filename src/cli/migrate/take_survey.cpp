@@ -11,7 +11,6 @@
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/setup/preflight.hpp>
 
-#include "cluster/cluster_status.hpp"
 #include "node_settings.hpp"
 
 namespace cairn::cli::migration {
@@ -210,14 +209,15 @@ Task<Result<>> add_hidden_topics(client::Admin& admin, Survey& survey) {
   co_return Result<>{};
 }
 
-Task<Result<>> add_cluster_facts(Session& session, Globals globals, client::Admin& admin,
-                                 Survey& survey) {
-  CO_TRY(survey.status, co_await look_at(session, std::move(globals), admin));
+Task<Result<>> add_cluster_facts(cairn::survey::Surveyor& surveyor, Survey& survey) {
+  client::Admin& admin = surveyor.admin();
+  const cairn::survey::Selection selection;
+  CO_TRY(auto seen, co_await surveyor.survey_status(selection));
+  survey.status = std::move(seen.status);
   if (code_of(survey.status.quorum) == ErrorCode::cluster_authorization_failed) {
     co_return std::unexpected(survey.status.quorum.error());
   }
-  CO_TRY(const auto features, co_await admin.describe_features());
-  for (const client::Feature& feature : features) {
+  for (const client::Feature& feature : seen.features) {
     if (feature.level > 0) survey.features[feature.name] = feature.level;
   }
   CO_TRY(co_await add_topic_settings(admin, survey));
@@ -277,9 +277,9 @@ Task<> try_logins(Session& session, const setup::Preflight& own, Survey& survey)
 
 Task<Result<Survey>> take_survey(Session& session, Globals globals, std::string config_file) {
   Survey survey;
-  client::Admin admin(session.shard, session.network, globals.client_options());
-  const Result<> added = co_await add_cluster_facts(session, globals, admin, survey);
-  co_await admin.stop();
+  cairn::survey::Surveyor surveyor(session.shard, session.network, globals.client_options());
+  const Result<> added = co_await add_cluster_facts(surveyor, survey);
+  co_await surveyor.stop();
   CO_TRY(added);
   setup::Preflight own;
   if (!config_file.empty()) {

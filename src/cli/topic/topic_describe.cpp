@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "cluster/cluster_status.hpp"
 #include "core/output.hpp"
+#include "core/shared_logic.hpp"
 #include "topic_commands.hpp"
 
 namespace cairn::cli {
@@ -169,13 +169,13 @@ Task<int> describe_some(const Globals& globals, Admin& admin, const DescribeArgu
   auto topics = co_await topics_to_describe(globals, admin, arguments.names, code);
   if (!topics) co_return topics.error();
   Result<std::map<TopicPartition, client::Reassignment>> moves;
-  if (arguments.under_replicated) moves = co_await moves_under_way(admin);
+  if (arguments.under_replicated) moves = co_await survey::query_reassignments(admin);
   if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
   Result<std::map<std::string, std::int32_t>> min_isr;
   if (arguments.under_min_isr) {
     std::vector<std::string> names;
     for (const auto& topic : *topics) names.push_back(topic.name);
-    min_isr = co_await min_isr_of(admin, std::move(names));
+    min_isr = co_await survey::query_min_isr(admin.cluster(), std::move(names));
   }
   if (!min_isr) co_return report(globals, "read min.insync.replicas", min_isr.error());
   print_partitions(globals, filtered(*std::move(topics), arguments, *moves, *min_isr));

@@ -87,7 +87,8 @@ std::optional<Reply> growing_partition(const Asked& asked) {
 }
 
 Task<> without_quorum(Desk& desk) {
-  for (const auto lacks : {ApiKey::describe_cluster, ApiKey::describe_quorum}) {
+  for (const auto lacks :
+       {ApiKey::describe_cluster, ApiKey::describe_quorum, ApiKey::describe_topic_partitions}) {
     desk.stage.cluster.newest[lacks] = -1;
   }
   desk.stage.cluster.script = growing_partition;
