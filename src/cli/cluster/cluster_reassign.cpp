@@ -17,9 +17,7 @@ namespace cairn::cli {
 namespace {
 
 using client::Admin;
-using client::Reassignment;
 using runtime::Task;
-using UnderWay = std::map<TopicPartition, Reassignment>;
 
 void add_brokers(Json& json, const char* name, const std::vector<BrokerId>& brokers) {
   json.key(name).begin_array();
@@ -75,7 +73,6 @@ Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArgum
   const auto moves = co_await admin.list_reassignments();
   if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
   Plan chosen;
-  client::Placements placements;
   for (const auto& [id, move] : *moves) {
     const bool topic =
         arguments.topics.empty() || std::ranges::count(arguments.topics, id.topic) > 0;
@@ -83,11 +80,10 @@ Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArgum
                            std::ranges::count(arguments.partitions, id.partition.value()) > 0;
     if (!topic || !partition) continue;
     chosen.emplace(id, move.replicas);
-    placements.emplace(id, std::nullopt);
   }
   client::PartitionAnswers answers;
-  if (!placements.empty() && !arguments.dry_run) {
-    auto answered = co_await admin.alter_reassignments(std::move(placements));
+  if (!chosen.empty() && !arguments.dry_run) {
+    auto answered = co_await cancel_reassignments(admin, chosen);
     if (!answered) co_return report(globals, "cancel the reassignments", answered.error());
     answers = *std::move(answered);
   }
@@ -148,15 +144,13 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
     print_moves(globals, *moves, moves->to);
     co_return co_await move_directories(globals, admin, arguments, moves->directories);
   }
-  client::Placements placements;
-  for (const auto& [id, replicas] : moves->to) placements.emplace(id, replicas);
   const bool throttles = arguments.bytes_per_second > 0;
   if (throttles) {  // before anything moves
-    const auto throttled =
-        co_await throttle_moves(admin, moves->from, moves->to, arguments.bytes_per_second);
+    const auto throttled = co_await throttle_moves(admin, moves->from, moves->to, moves->others,
+                                                   arguments.bytes_per_second);
     if (!throttled) co_return report(globals, "set the replication throttle", throttled.error());
   }
-  const auto answers = co_await admin.alter_reassignments(std::move(placements));
+  const auto answers = co_await start_reassignments(admin, moves->to);
   if (!answers) co_return report(globals, "start the reassignments", answers.error());
   auto [started, code] = accepted(moves->to, *answers, "reassign ");
   print_moves(globals, *moves, started);
@@ -170,8 +164,12 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
   const int arrival = co_await await_arrival(session, globals, admin, started);
   if (arrival == 0 && !globals.json) say("reassigned {} partitions\n", started.size());
   if (throttles && arrival == 0) {
-    const auto cleared = co_await clear_throttles(admin, topics_of(started));
-    if (!cleared) co_return report(globals, "remove the replication throttle", cleared.error());
+    const auto is_free = co_await release_throttles(admin, topics_of(moves->to));
+    if (!is_free) co_return report(globals, "remove the replication throttle", is_free.error());
+    if (!*is_free && !globals.json) {
+      say("the throttle remains in effect for other reassignments, until you run `cairn cluster "
+          "reassign --unthrottle`\n");
+    }
   }
   co_return code != 0 ? code : arrival;
 }

@@ -8,7 +8,6 @@
 
 #include "core/text_file.hpp"
 #include "directory_moves.hpp"
-#include "spread.hpp"
 
 namespace cairn::cli {
 
@@ -17,16 +16,6 @@ namespace {
 using client::Admin;
 using runtime::Task;
 using Topics = std::vector<client::TopicMetadata>;
-
-Plan places_of(const Topics& topics) {
-  Plan out;
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      out.emplace(TopicPartition{topic.name, partition.index}, partition.replicas);
-    }
-  }
-  return out;
-}
 
 Task<std::expected<ReassignmentFile, int>> plan_from_file(Session& session, std::string file) {
   const auto text = co_await read_text_file(session, file);
@@ -77,29 +66,17 @@ std::expected<std::vector<SpreadTarget>, int> targets_of(const client::ClusterDe
   return out;
 }
 
-std::expected<Plan, int> plan_spread(const client::ClusterDescription& cluster,
-                                     const Topics& topics, const ReassignArguments& arguments) {
+std::expected<Plan, int> plan_evenly(const client::ClusterDescription& cluster, const Plan& now,
+                                     const ReassignArguments& arguments) {
   auto targets = targets_of(cluster, arguments.brokers);
   if (!targets) return std::unexpected(targets.error());
-  Spread spread(*std::move(targets));
-  Plan plan;
-  for (const auto& topic : topics) {
-    std::vector<Replicas> current;
-    for (const auto& partition : topic.partitions) current.push_back(partition.replicas);
-    std::optional<std::size_t> factor;
-    if (arguments.replication_factor > 0) factor = arguments.replication_factor;
-    auto placed = spread.place(current, factor);
-    if (!placed) {
-      return std::unexpected(
-          refuse(fmt::format("topic {} needs {} replicas, but {} fewer brokers", topic.name,
-                             factor.value_or(std::ranges::max(current, {}, &Replicas::size).size()),
-                             arguments.brokers.empty() ? "the cluster has" : "--brokers lists")));
-    }
-    for (std::size_t i = 0; i < current.size(); i++) {
-      plan.emplace(TopicPartition{topic.name, topic.partitions[i].index}, std::move((*placed)[i]));
-    }
-  }
-  return plan;
+  std::optional<std::size_t> factor;
+  if (arguments.replication_factor > 0) factor = arguments.replication_factor;
+  auto plan = plan_spread(now, *std::move(targets), factor);
+  if (plan) return *std::move(plan);
+  return std::unexpected(refuse(fmt::format(
+      "topic {} needs {} replicas, but {} fewer brokers", plan.error().topic, plan.error().replicas,
+      arguments.brokers.empty() ? "the cluster has" : "--brokers lists")));
 }
 
 Task<std::expected<Topics, int>> describe_all(const Globals& globals, Admin& admin,
@@ -120,21 +97,8 @@ Task<std::expected<Topics, int>> describe_all(const Globals& globals, Admin& adm
   co_return *std::move(topics);
 }
 
-/// While a partition is being moved its replicas are the old and the new ones: leaves the old.
-void leave_out_coming(Topics& topics, const std::map<TopicPartition, client::Reassignment>& moves) {
-  for (auto& topic : topics) {
-    for (auto& partition : topic.partitions) {
-      const auto move = moves.find({topic.name, partition.index});
-      if (move == moves.end()) continue;
-      std::erase_if(partition.replicas,
-                    [&](BrokerId id) { return std::ranges::count(move->second.adding, id) > 0; });
-    }
-  }
-}
-
 /// A partition that is being moved is asked for in any case.
-Moves compare(Plan wanted, const Plan& now,
-              const std::map<TopicPartition, client::Reassignment>& under_way) {
+Moves compare(Plan wanted, const Plan& now, const Reassignments& under_way) {
   Moves moves;
   for (auto& [id, replicas] : wanted) {
     const auto found = now.find(id);
@@ -143,18 +107,14 @@ Moves compare(Plan wanted, const Plan& now,
     if (found != now.end()) moves.from.emplace(id, found->second);
     moves.to.emplace(id, std::move(replicas));
   }
+  const std::vector<std::string> topics = topics_of(moves.to);
+  for (const auto& [id, move] : under_way) {
+    if (std::ranges::binary_search(topics, id.topic)) moves.others.emplace(id, move);
+  }
   return moves;
 }
 
 }  // namespace
-
-std::vector<std::string> topics_of(const Plan& plan) {
-  std::vector<std::string> out;
-  for (const auto& [id, replicas] : plan) {
-    if (out.empty() || out.back() != id.topic) out.push_back(id.topic);
-  }
-  return out;
-}
 
 Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& globals, Admin& admin,
                                            const ReassignArguments& arguments) {
@@ -178,13 +138,13 @@ Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& glob
   auto names = spreads ? arguments.topics : topics_of(*plan);
   auto topics = co_await describe_all(globals, admin, std::move(names), arguments.all);
   if (!topics) co_return std::unexpected(topics.error());
-  leave_out_coming(*topics, *under_way);
+  const Plan current = without_adding(replicas_of(*topics), *under_way);
   if (spreads) {
     const auto cluster = co_await admin.describe_cluster();
     if (!cluster) {
       co_return std::unexpected(report(globals, "describe the cluster", cluster.error()));
     }
-    plan = plan_spread(*cluster, *topics, arguments);
+    plan = plan_evenly(*cluster, current, arguments);
     if (!plan) co_return std::unexpected(plan.error());
   }
   const auto found = co_await find_directories(admin, directories);
@@ -193,7 +153,7 @@ Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& glob
     const ReplicaDirectory& now = found->at(wanted.first);
     return now.current == wanted.second && now.future.empty();
   });
-  Moves moves = compare(*std::move(plan), places_of(*topics), *under_way);
+  Moves moves = compare(*std::move(plan), current, *under_way);
   moves.directories = std::move(directories);
   co_return moves;
 }

@@ -5,8 +5,8 @@
 
 #include <cairn/client/admin.hpp>
 
+#include "assignments.hpp"
 #include "core/program.hpp"
-#include "reassignment_file.hpp"
 
 namespace cairn::cli {
 
@@ -33,10 +33,8 @@ struct Moves {
   Plan from;                            // as it is
   Plan to;                              // of those partitions that are not as they shall be
   PlannedDirectories directories = {};  // of the replicas that are not in theirs
+  Reassignments others = {};  // in progress in the topics of `to`, whose throttles they share
 };
-
-/// The topics a plan names.
-std::vector<std::string> topics_of(const Plan& plan);
 
 /// The exit code if that cannot be; it has said why.
 runtime::Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& globals,

@@ -16,8 +16,7 @@ using client::Admin;
 using runtime::Task;
 
 /// The plan's partitions that are still being reassigned, with their source and target brokers.
-std::vector<Copying> still_moving(const Plan& plan,
-                                  const std::map<TopicPartition, client::Reassignment>& moves) {
+std::vector<Copying> still_moving(const Plan& plan, const Reassignments& moves) {
   std::vector<Copying> out;
   for (const auto& [id, move] : moves) {
     if (!plan.contains(id)) continue;
@@ -47,20 +46,12 @@ Task<Result<std::size_t>> await_moves(Session& session, const Globals& globals, 
 
 /// The plan's partitions whose replicas differ from the plan, with their actual replicas.
 Task<Result<Plan>> not_arrived(Admin& admin, const Plan& plan) {
-  std::vector<std::string> names;
-  for (const auto& [id, replicas] : plan) {
-    if (names.empty() || names.back() != id.topic) names.push_back(id.topic);
-  }
-  CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
-  Plan others;
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      const TopicPartition id{topic.name, partition.index};
-      const auto wanted = plan.find(id);
-      if (wanted == plan.end() || wanted->second == partition.replicas) continue;
-      others.emplace(id, partition.replicas);
-    }
-  }
+  CO_TRY(const auto topics, co_await admin.describe_topics(topics_of(plan)));
+  Plan others = replicas_of(topics);
+  std::erase_if(others, [&plan](const auto& actual) {
+    const auto wanted = plan.find(actual.first);
+    return wanted == plan.end() || wanted->second == actual.second;
+  });
   co_return others;
 }
 

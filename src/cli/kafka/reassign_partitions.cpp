@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-reassign-partitions
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "clients.hpp"
+#include "cluster/assignments.hpp"
 #include "cluster/directory_moves.hpp"
-#include "cluster/reassignment_file.hpp"
-#include "cluster/spread.hpp"
 #include "cluster/throttle.hpp"
 #include "core/output.hpp"
 #include "core/text_file.hpp"
@@ -92,23 +90,13 @@ std::string plan_text(const Plan& plan) {
 Task<Result<Plan>> current_places(Admin& admin, std::vector<std::string> topics) {
   const auto described = co_await admin.describe_topics(std::move(topics));
   if (!described) co_return invalid(exception_text(described.error().code));
-  Plan plan;
   for (const auto& topic : *described) {
     if (topic.error != ErrorCode::none) {
       co_return invalid(
           exception_text(topic.error, fmt::format("Topic {} not found.", topic.name)));
     }
-    for (const auto& partition : topic.partitions) {
-      plan[{topic.name, partition.index}] = partition.replicas;
-    }
   }
-  co_return plan;
-}
-
-std::vector<std::string> topics_in(const Plan& plan) {
-  std::set<std::string> topics;
-  for (const auto& [id, replicas] : plan) topics.insert(id.topic);
-  return {topics.begin(), topics.end()};
+  co_return replicas_of(*described);
 }
 
 template <class Places>
@@ -132,32 +120,20 @@ Task<Result<>> propose(Session& session, Admin& admin, Given given) {
     targets.push_back({id, given.has("disable-rack-aware") ? std::nullopt : found->rack});
   }
   CO_TRY(const auto now, co_await current_places(admin, topics));
-  Spread spread(std::move(targets));
-  Plan proposed;
-  for (const auto& topic : topics_in(now)) {
-    std::vector<Replicas> current;
-    for (const auto& [id, replicas] : now) {
-      if (id.topic == topic) current.push_back(replicas);
-    }
-    const auto placed = spread.place(current, std::nullopt);
-    if (!placed) {
-      co_return invalid(fmt::format("Replication factor: {} larger than available brokers: {}.",
-                                    std::ranges::max(current, {}, &Replicas::size).size(),
-                                    brokers->size()));
-    }
-    for (std::size_t i = 0; i < placed->size(); i++) {
-      proposed[{topic, PartitionIndex(static_cast<std::int32_t>(i))}] = (*placed)[i];
-    }
+  const auto proposed = plan_spread(now, std::move(targets), std::nullopt);
+  if (!proposed) {
+    co_return invalid(fmt::format("Replication factor: {} larger than available brokers: {}.",
+                                  proposed.error().replicas, brokers->size()));
   }
   say("Current partition replica assignment\n{}\n\nProposed partition reassignment "
       "configuration\n{}\n",
-      plan_text(now), plan_text(proposed));
+      plan_text(now), plan_text(*proposed));
   co_return Result<>{};
 }
 
 /// The current replicas of the plan's partitions.
 Task<Result<Plan>> places_before(Admin& admin, Given given, const Plan& plan) {
-  auto all = co_await current_places(admin, topics_in(plan));
+  auto all = co_await current_places(admin, topics_of(plan));
   if (!all) co_return all;
   Plan before;
   for (const auto& [id, replicas] : plan) {
@@ -213,7 +189,7 @@ Task<Result<>> execute(Admin& admin, Given given, ReassignmentFile file) {
   if (const auto rate = given.number("throttle"); rate && *rate >= 0) {
     say("Warning: You must run --verify periodically, until the reassignment completes, to ensure "
         "the throttle is removed.\n");
-    const auto throttled = co_await throttle_moves(admin, before, plan, *rate);
+    const auto throttled = co_await throttle_moves(admin, before, plan, *under_way, *rate);
     if (!throttled) co_return invalid(exception_text(throttled.error().code));
     say("The inter-broker throttle limit was set to {} B/s\n", *rate);
   }
@@ -222,9 +198,7 @@ Task<Result<>> execute(Admin& admin, Given given, ReassignmentFile file) {
     if (!throttled) co_return invalid(exception_text(throttled.error().code));
     say("The replica-alter-dir throttle limit was set to {} B/s\n", *rate);
   }
-  client::Placements placements;
-  for (const auto& [id, replicas] : plan) placements[id] = replicas;
-  const auto results = co_await admin.alter_reassignments(std::move(placements));
+  const auto results = co_await start_reassignments(admin, plan);
   if (!results) co_return invalid(exception_text(results.error().code));
   std::string errors;
   for (const auto& [id, result] : *results) {
@@ -237,7 +211,7 @@ Task<Result<>> execute(Admin& admin, Given given, ReassignmentFile file) {
 }
 
 Task<Result<>> clear(Admin& admin, const Plan& plan) {
-  const auto topics = topics_in(plan);
+  const auto topics = topics_of(plan);
   const auto cluster = co_await admin.describe_cluster();
   if (!cluster) co_return invalid(exception_text(cluster.error().code));
   std::vector<BrokerId> brokers;
@@ -257,14 +231,9 @@ Task<Result<>> verify(Admin& admin, Given given, ReassignmentFile file) {
   if (!directories) co_return invalid(exception_text(directories.error().code));
   const auto under_way = co_await admin.list_reassignments();
   if (!under_way) co_return invalid(exception_text(under_way.error().code));
-  const auto now = co_await admin.describe_topics(topics_in(plan));
+  const auto now = co_await admin.describe_topics(topics_of(plan));
   if (!now) co_return invalid(exception_text(now.error().code));
-  Plan places;
-  for (const auto& topic : *now) {
-    for (const auto& partition : topic.partitions) {
-      places[{topic.name, partition.index}] = partition.replicas;
-    }
-  }
+  Plan places = replicas_of(*now);
   Printer out;
   out.line("Status of partition reassignment:");
   for (const auto& [id, wanted] : plan) {
@@ -294,22 +263,20 @@ Task<Result<>> cancel(Admin& admin, Given given, ReassignmentFile file) {
   const Plan& plan = file.plan;
   const auto under_way = co_await admin.list_reassignments();
   if (!under_way) co_return invalid(exception_text(under_way.error().code));
-  client::Placements placements;
-  for (const auto& [id, replicas] : plan) {
-    if (under_way->contains(id)) placements[id] = std::nullopt;
-  }
-  if (placements.empty()) {
+  Plan active = plan;
+  std::erase_if(active, [&](const auto& entry) { return !under_way->contains(entry.first); });
+  if (active.empty()) {
     say("None of the specified partition reassignments are active.\n");
   } else {
-    const auto results = co_await admin.alter_reassignments(placements);
+    const auto results = co_await cancel_reassignments(admin, active);
     if (!results) co_return invalid(exception_text(results.error().code));
     for (const auto& [id, result] : *results) {
       if (result.error == ErrorCode::none) continue;
       co_return invalid(
           fmt::format("Error cancelling partition reassignment for:\n{}: {}", id, result.message));
     }
-    say("Successfully cancelled partition reassignment{} for: {}\n",
-        placements.size() == 1 ? "" : "s", names_of_partitions(placements));
+    say("Successfully cancelled partition reassignment{} for: {}\n", active.size() == 1 ? "" : "s",
+        names_of_partitions(active));
   }
   const auto directories = co_await find_directories(admin, file.directories);
   if (!directories) co_return invalid(exception_text(directories.error().code));

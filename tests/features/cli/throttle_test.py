@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A throttled `cairn cluster reassign --wait` leaves other reassignments as they are."""
+import pytest
+
+from waiting import wait_until
+
+pytestmark = [pytest.mark.seconds(15), pytest.mark.cluster(size=3, min_insync_replicas=1)]
+THROTTLE = ("--throttle", "1KB")
+
+
+@pytest.fixture
+def topics(cli):
+    for topic in ("slow", "empty"):
+        cli("topic", "create", topic, "--assignment", "1")
+
+
+def move(cli, topic, broker, *options):
+    return cli("cluster", "reassign", "--topic", topic, "--partition", 0, "--replicas", broker, *options)
+
+
+def is_throttled(cli, *resource):
+    return "throttled" in cli("config", "get", *resource)
+
+
+def test_another_throttle_remains(cli, topics):
+    cli("perf", "produce", "slow", "--records", 20_000, "--size", 1000)
+    move(cli, "slow", 2, *THROTTLE)
+    wait_until(lambda: is_throttled(cli, "topic", "slow"), 30, "the throttle")
+    assert "remains in effect for other reassignments" in move(cli, "empty", 3, *THROTTLE, "--wait")
+    wait_until(lambda: not is_throttled(cli, "topic", "empty"), 30, "the removal of the finished throttle")
+    assert all(is_throttled(cli, *resource) for resource in (("topic", "slow"), ("broker", 1), ("broker", 2)))
+    assert [entry["topic"] for entry in cli.json("cluster", "reassign", "--list")] == ["slow"]
+
+
+def test_an_unthrottled_reassignment_gets_no_throttle(cluster, cli, topics):
+    cluster.nodes[1].stop()
+    move(cli, "slow", 2)
+    assert "remains in effect" not in move(cli, "empty", 3, *THROTTLE, "--wait")
+    for resource in (("topic", "empty"), ("topic", "slow"), ("broker", 1), ("broker", 3)):
+        wait_until(lambda resource=resource: not is_throttled(cli, *resource), 30, f"no throttle on {resource}")
+    assert [entry["topic"] for entry in cli.json("cluster", "reassign", "--list")] == ["slow"]
