@@ -80,22 +80,11 @@ Task<Result<client::Delivered>> deliver(Workspace& workspace, client::ProducerRe
 
 Task<Result<>> commit_reset(Workspace& workspace, const diagnosis::GroupFacts& group,
                             client::CommittedOffsets targets) {
-  if (group.type != "share") {
-    CO_TRY(const auto errors,
-           co_await workspace.admin().alter_group_offsets(group.id(), std::move(targets)));
-    for (const auto& [partition, error] : errors) {
-      if (error != ErrorCode::none)
-        co_return fail(
-            error, "",
-            fmt::format("the offset of {} was rejected with {}", partition, to_string(error)));
-    }
-    co_return Result<>{};
-  }
-  std::map<TopicPartition, Offset> starts;
-  for (const auto& [partition, target] : targets) starts[partition] = target.offset;
+  if (group.type != "share")
+    co_return co_await survey::apply_reset(workspace.admin(), group.id(), std::move(targets));
   client::ShareAdmin admin(workspace.shard(), workspace.network(),
                            workspace.admin().cluster().options());
-  const Result<> altered = co_await admin.alter_offsets(group.id(), std::move(starts));
+  const Result<> altered = co_await survey::apply_reset(admin, group.id(), std::move(targets));
   co_await admin.stop();
   co_return altered;
 }

@@ -99,4 +99,25 @@ Task<Result<client::CommittedOffsets>> reset_targets(Admin& admin, client::Parti
   co_return out;
 }
 
+Task<Result<>> apply_reset(Admin& admin, std::string group, client::CommittedOffsets targets) {
+  CO_TRY(const auto errors,
+         co_await admin.alter_group_offsets(std::move(group), std::move(targets)));
+  for (const auto& [partition, error] : errors) {
+    if (error == ErrorCode::none) continue;
+    if (error == ErrorCode::unknown_member_id) {
+      co_return fail(ErrorCode::non_empty_group, "the group has active members: stop them first");
+    }
+    co_return fail(error, "the coordinator rejected the offset commit",
+                   fmt::format("the coordinator rejected the offset of {}", partition));
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> apply_reset(client::ShareAdmin& admin, std::string group,
+                           client::CommittedOffsets targets) {
+  std::map<TopicPartition, Offset> starts;
+  for (const auto& [partition, target] : targets) starts[partition] = target.offset;
+  return admin.alter_offsets(std::move(group), std::move(starts));
+}
+
 }  // namespace cairn::survey

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Computes an offset reset for a group: the partitions, and the new offset of each, which is always
-// between the partition's start and end. Owner: the caller.
+// Plans and applies an offset reset for the commands and the console. The new offset of a partition
+// is always between its start and end. Owner: the caller.
 #pragma once
 
-#include <cairn/client/admin.hpp>
+#include <cairn/client/share_admin.hpp>
 #include <cairn/survey/start_point.hpp>
 
 namespace cairn::survey {
@@ -23,5 +23,12 @@ runtime::Task<Result<client::CommittedOffsets>> reset_targets(client::Admin& adm
                                                               client::Partitions partitions,
                                                               client::CommittedOffsets committed,
                                                               ResetGoal goal);
+
+/// NON_EMPTY_GROUP if the group has members.
+runtime::Task<Result<>> apply_reset(client::Admin& admin, std::string group,
+                                    client::CommittedOffsets targets);
+/// The same for a share group.
+runtime::Task<Result<>> apply_reset(client::ShareAdmin& admin, std::string group,
+                                    client::CommittedOffsets targets);
 
 }  // namespace cairn::survey

@@ -224,17 +224,9 @@ Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globa
   std::erase_if(before, [](const auto& entry) { return entry.second.offset == no_offset; });
   CO_TRY(const auto after, co_await reset_targets(admin, partitions, before, goal));
   if (!arguments.dry_run && arguments.is_share) {
-    CO_TRY(co_await set_start_offsets(shares, group, after));
+    CO_TRY(co_await survey::apply_reset(shares, group, after));
   } else if (!arguments.dry_run) {
-    CO_TRY(const auto outcome, co_await admin.alter_group_offsets(group, after));
-    for (const auto& [partition, code] : outcome) {
-      if (code == ErrorCode::unknown_member_id) {
-        co_return fail(ErrorCode::non_empty_group, "the group has active members: stop them first");
-      }
-      if (code != ErrorCode::none) {
-        co_return fail(code, "the coordinator rejected the offset commit");
-      }
-    }
+    CO_TRY(co_await survey::apply_reset(admin, group, after));
   }
   print_plan(globals, before, after);
   co_return Result<>{};

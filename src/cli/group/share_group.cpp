@@ -76,11 +76,4 @@ runtime::Task<Result<client::CommittedOffsets>> start_offsets(client::ShareAdmin
   co_return starts;
 }
 
-runtime::Task<Result<>> set_start_offsets(client::ShareAdmin& admin, std::string group,
-                                          client::CommittedOffsets offsets) {
-  std::map<TopicPartition, Offset> starts;
-  for (const auto& [partition, offset] : offsets) starts[partition] = offset.offset;
-  return admin.alter_offsets(std::move(group), std::move(starts));
-}
-
 }  // namespace cairn::cli

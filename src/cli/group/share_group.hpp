@@ -22,7 +22,5 @@ void add_share_group(Json& json, const client::GroupDescription& group,
 /// The partitions of the group, with no_offset where it has not fetched yet.
 runtime::Task<Result<client::CommittedOffsets>> start_offsets(client::ShareAdmin& admin,
                                                               std::string group);
-runtime::Task<Result<>> set_start_offsets(client::ShareAdmin& admin, std::string group,
-                                          client::CommittedOffsets offsets);
 
 }  // namespace cairn::cli

@@ -111,11 +111,8 @@ Task<Result<client::CommittedOffsets>> reset_group(Admin& admin, Given given, st
   auto targets = co_await reset_targets(admin, prepared.partitions, prepared.committed, goal);
   if (!targets) co_return invalid(message_of(targets.error().code));
   if (!given.has("execute")) co_return *std::move(targets);
-  const auto outcome = co_await admin.alter_group_offsets(group, *targets);
-  if (!outcome) co_return invalid(exception_text(outcome.error().code));
-  for (const auto& [partition, code] : *outcome) {
-    if (code != ErrorCode::none) co_return invalid(exception_text(code));
-  }
+  const auto applied = co_await survey::apply_reset(admin, group, *targets);
+  if (!applied) co_return invalid(exception_text(applied.error().code));
   co_return *std::move(targets);
 }
 
