@@ -11,7 +11,7 @@ THROTTLE = ("--throttle", "1KB")
 @pytest.fixture
 def topics(cli):
     for topic in ("slow", "empty"):
-        cli("topic", "create", topic, "--assignment", "1")
+        cli("topic", "create", topic, "--assign", "1")
 
 
 def move(cli, topic, broker, *options):
