@@ -145,42 +145,6 @@ TEST(LogMove, flushes_its_copy_while_it_is_made) {
   EXPECT_EQ(copy->flushed(), Offset(40));
 }
 
-void append_megabyte(Moving& moving) {
-  EXPECT_TRUE(moving.node.stage.run(Stage::append_owned(
-      moving.log, make_batch({.value_size = 1'000'000}), Epoch(0), record::Origin::client)));
-}
-
-/// Counts the pieces of a move to /b that are written within the device's budget.
-void count_pieces(Moving& moving, int& pieces) {
-  moving.node.stage.machine().faults().fails = [&pieces](std::string_view operation,
-                                                         const std::string& path) {
-    if (operation == "write_back" && path.starts_with("/b/")) ++pieces;
-    return false;
-  };
-}
-
-TEST(LogMove, writes_its_copy_in_pieces) {
-  int pieces = 0;
-  Moving moving(6, {.max_bytes = 1 << 30});
-  for (int i = 0; i < 10; ++i) append_megabyte(moving);
-  count_pieces(moving, pieces);
-  ASSERT_TRUE(moving.node.stage.run(moving.node->move(key, "/b")));
-  ASSERT_TRUE(moving.node.stage.world().run_until([&] { return moving.is_in("/b/topic-0"); }));
-  EXPECT_GE(pieces, 9);
-}
-
-TEST(LogMove, leaves_the_budget_if_the_log_grows_faster_than_the_copy) {
-  int pieces = 0;
-  Moving moving(6, {.max_bytes = 1 << 30});
-  for (int i = 0; i < 50; ++i) append_megabyte(moving);
-  count_pieces(moving, pieces);
-  ASSERT_TRUE(moving.node.stage.run(moving.node->move(key, "/b")));
-  ASSERT_TRUE(moving.node.stage.world().run_until([&] { return pieces > 0; }));
-  for (int i = 0; i < 100; ++i) moving.node.append(moving.log);  // the lag is counted in offsets
-  ASSERT_TRUE(moving.node.stage.world().run_until([&] { return moving.is_in("/b/topic-0"); }));
-  EXPECT_LT(pieces, 40);
-}
-
 TEST(LogMove, is_given_up_for_another_directory_or_its_own) {
   Directories node({"/a", "/b", "/c"});
   ASSERT_TRUE(node.start());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What tests of moves between log directories share: a node with two of them and a log to move.
-// Owner: log_move_test, interrupted_move_test.
+// Owner: log_move_test, interrupted_move_test, move_budget_test.
 #pragma once
 
 #include "directories_stage.hpp"
