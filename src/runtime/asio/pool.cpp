@@ -12,6 +12,13 @@ namespace {
 /// A journal has one write in flight, and each log directory has its own journal.
 constexpr int most_commits = 3;
 
+void run_job(Job& job) {
+  Context* const context = job.context;
+  job.run();
+  // From the post on the job belongs to the other thread, which may end it at once.
+  if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
+}
+
 }  // namespace
 
 Pool::Pool(int flushes, int bulk_reads) : state_(std::make_unique<State>(flushes, bulk_reads)) {}
@@ -22,8 +29,7 @@ Pool::State::State(int flushes, int bulk_reads, Threads threads)
       commits_{.most = std::min(flushes, most_commits)},
       flushes_{.most = flushes},
       bulk_{.most = bulk_reads},
-      most_threads_(
-          static_cast<std::size_t>(prompt_.most + commits_.most + compute_.most + releases_.most)) {
+      most_threads_(static_cast<std::size_t>(prompt_.most + commits_.most + releases_.most)) {
   threads_.reserve(most_threads_);
   const std::size_t first_threads = threads == Threads::at_once ? most_threads_ : 1;
   // Signals are for the main thread.
@@ -32,6 +38,7 @@ Pool::State::State(int flushes, int bulk_reads, Threads threads)
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, &before);
   while (threads_.size() < first_threads) start_thread();
+  computer_ = std::thread([this] { compute(); });
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
@@ -42,7 +49,9 @@ Pool::State::~State() {
   }
   arrived_.notify_all();
   flushed_.notify_all();
+  computable_.notify_all();
   for (std::thread& thread : threads_) thread.join();
+  computer_.join();
 }
 
 Pool::State& Pool::State::sibling(std::size_t number) {
@@ -74,7 +83,7 @@ void Pool::State::submit(Job& job, JobKind kind) {
     if (kind == JobKind::bulk && bulk_.jobs.empty()) bulk_since_ = Clock::now();
     line_of(kind).jobs.push_back(&job);
   }
-  arrived_.notify_one();
+  (kind == JobKind::compute ? computable_ : arrived_).notify_one();
 }
 
 Pool::State::Line& Pool::State::line_of(JobKind kind) {
@@ -97,7 +106,7 @@ Pool::State::Line& Pool::State::line_of(JobKind kind) {
 
 /// Whoever may start and matters most.
 Pool::State::Line* Pool::State::next_line() {
-  for (Line* line : {&prompt_, &commits_, &flushes_, &bulk_, &compute_, &releases_}) {
+  for (Line* line : {&prompt_, &commits_, &flushes_, &bulk_, &releases_}) {
     if (line->may_start() && !(line == &bulk_ && bulk_is_held())) return line;
   }
   return nullptr;
@@ -151,14 +160,24 @@ void Pool::State::work() {
     note_start(*line);
     if (next_line() != nullptr) arrived_.notify_one();
     lock.unlock();
-    Context* const context = job.context;
-    job.run();
-    // From the post on the job belongs to the other thread, which may end it at once.
-    if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
+    run_job(job);
     lock.lock();
     --line->running;
     --busy_threads_;
     if ((line == &flushes_ || line == &commits_) && !is_flushing()) flushed_.notify_all();
+  }
+}
+
+void Pool::State::compute() {
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    computable_.wait(lock, [this] { return stopping_ || !compute_.jobs.empty(); });
+    if (compute_.jobs.empty()) return;
+    Job& job = *compute_.jobs.front();
+    compute_.jobs.pop_front();
+    lock.unlock();
+    run_job(job);
+    lock.lock();
   }
 }
 

@@ -4,8 +4,9 @@
 // take at most so many threads each, so that appends and everybody else's reads always find one.
 // Somebody waits for a flush, and on one disk it queues behind what is being read: so bulk reads
 // let flushes go first for a moment, and where flushes come again and again they read one at a
-// time. What computes has one thread more, and comes last. Another one frees the blocks of removed
-// files. Owner: asio::Pool, which outlives every task that submits.
+// time. One further thread frees the blocks of removed files. Computations always run on the same
+// thread, because malloc keeps freed memory per thread. Owner: asio::Pool, which outlives every
+// task that submits.
 #pragma once
 
 #include <atomic>
@@ -70,6 +71,7 @@ class Pool::State {
   void start_thread();
   void keep_spare_thread();
   void work();
+  void compute();
   bool is_flushing() const { return commits_.running + flushes_.running > 0; }
   bool bulk_is_held() const;
   void note_start(const Line& line);
@@ -78,6 +80,7 @@ class Pool::State {
 
   std::mutex mutex_;
   std::condition_variable arrived_;
+  std::condition_variable computable_;
   std::condition_variable flushed_;  // none runs
   Line prompt_;
   Line commits_;  // journal writes, which must not queue behind flushes of whole segments
@@ -92,6 +95,7 @@ class Pool::State {
   std::size_t most_threads_;
   std::size_t busy_threads_ = 0;
   std::vector<std::thread> threads_;
+  std::thread computer_;
   std::map<std::size_t, std::unique_ptr<State>> siblings_;
 };
 
