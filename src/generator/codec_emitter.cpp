@@ -33,6 +33,7 @@ std::string emit_codec(const File& file) {
       emit_write(out, message, structure);
     }
   }
+  emit_error_definition(out, file);
   return out.text();
 }
 

@@ -20,6 +20,12 @@ std::string emit_codec(const File& file);
 void emit_read(Output& out, const Message& message, const Struct& structure);
 void emit_write(Output& out, const Message& message, const Struct& structure);
 
+/// error_response() of an API whose response has fields with `from`; nothing for other files.
+void emit_error_declaration(Output& out, const File& file);
+void emit_error_definition(Output& out, const File& file);
+/// The declarations of the broker's handle(), authorize(), split(), merge() and restore_order().
+std::string emit_broker_declarations(std::span<const File> files);
+
 /// The bodies of write_json().
 std::string emit_json(const File& file);
 /// The bodies of fill(), which gives a message random values that its version carries.

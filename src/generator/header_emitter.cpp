@@ -112,6 +112,7 @@ std::string emit_header(const File& file) {
     out.blank();
   }
   for (const Message& message : file.messages) emit_message(out, file, message);
+  emit_error_declaration(out, file);
   out.line("}}  // namespace cairn::protocol");
   return out.text();
 }

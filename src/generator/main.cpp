@@ -77,6 +77,7 @@ void generate(const fs::path& schema, const fs::path& to, std::size_t codecs) {
   write_unities(to, "json", all, codecs / 2, "#include <cairn/protocol/json_writer.hpp>");
   write_unities(to, "fill", all, codecs / 2, R"(#include "fill.hpp")");
   write(to / "cairn/protocol/api_key.hpp", emit_api_key(files));
+  write(to / "cairn/broker/api_declarations.hpp", emit_broker_declarations(files));
   write(to / "api_table_data.cpp", emit_api_table(files));
   write(to / "message_table.cpp", emit_message_table(files));
   write(to / "round_trip_table.cpp", emit_fill_table(files));

@@ -60,6 +60,7 @@ struct Field {
   std::optional<int> tag;
   std::optional<std::string> default_value;
   bool ignorable = false;
+  std::optional<std::string> from;  // the request's field that an error response repeats here
   std::string about;
 
   bool can_be_null() const { return !nullable.empty(); }
@@ -109,6 +110,9 @@ struct Api {
   bool telemetry = false;
   std::vector<Need> needs;
   std::string routing;  // an enumerator of protocol::Routing
+  bool custom_authorization = false;
+  bool controller_handles = false;
+  std::string parts;  // of a routed request: "several", "one" or "none"
 };
 
 /// One schema file: the two messages of an API, or one record or header.

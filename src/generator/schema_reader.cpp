@@ -73,6 +73,7 @@ class MessageReader {
     field.tag = mapping.number("tag");
     field.default_value = mapping.text("default");
     field.ignorable = mapping.flag("ignorable");
+    field.from = mapping.text("from");
     field.about = mapping.required_text("about");
     mapping.finish();
     set_type(field, mapping);
@@ -188,15 +189,20 @@ Need read_need(const Mapping& mapping, const std::string& text) {
   return need;
 }
 
-std::string read_routing(Mapping& mapping) {
-  static const std::set<std::string> known{"connection",  "partition",   "group",
-                                           "transaction", "share_state", "all"};
-  std::string routing = mapping.required_text("routing");
-  if (!known.contains(routing)) {
+std::string one_of(const Mapping& mapping, const std::string& key, std::string word,
+                   const std::set<std::string>& known) {
+  if (!known.contains(word)) {
     mapping.fail(
-        fmt::format("'routing' is '{}', expected one of {}", routing, fmt::join(known, ", ")));
+        fmt::format("'{}' is '{}', expected one of {}", key, word, fmt::join(known, ", ")));
   }
-  return routing;
+  return word;
+}
+
+/// The first word is the default.
+std::string choice(Mapping& mapping, const std::string& key,
+                   const std::vector<std::string>& words) {
+  return one_of(mapping, key, mapping.text(key).value_or(words.front()),
+                {words.begin(), words.end()});
 }
 
 Api read_api(Mapping& mapping) {
@@ -218,7 +224,11 @@ Api read_api(Mapping& mapping) {
   for (const YAML::Node& need : mapping.list("needs")) {
     api.needs.push_back(read_need(mapping, need.Scalar()));
   }
-  api.routing = read_routing(mapping);
+  api.routing = one_of(mapping, "routing", mapping.required_text("routing"),
+                       {"connection", "partition", "group", "transaction", "share_state", "all"});
+  api.custom_authorization = choice(mapping, "authorization", {"needs", "custom"}) == "custom";
+  api.controller_handles = choice(mapping, "handler", {"broker", "controller"}) == "controller";
+  api.parts = choice(mapping, "parts", {"several", "one", "none"});
   return api;
 }
 

@@ -8,7 +8,7 @@ math(EXPR half_count "${codec_count} / 2")
 
 # What the generator writes follows from the names of the schema files.
 file(GLOB_RECURSE schemas CONFIGURE_DEPENDS RELATIVE ${schema} ${schema}/*.yaml)
-set(headers ${generated}/cairn/protocol/api_key.hpp)
+set(headers ${generated}/cairn/protocol/api_key.hpp ${generated}/cairn/broker/api_declarations.hpp)
 set(fragments "")
 foreach(file ${schemas})
   string(REGEX REPLACE "\\.yaml$" "" path ${file})

@@ -6,6 +6,7 @@ about: "Reads records from partitions, for consumers, follower replicas and the 
 listeners: [broker, controller]
 needs: [Read Topic, ClusterAction Cluster]  # the cluster for followers
 routing: partition
+parts: none
 request:
   versions: 4-18
   flexible: 12+

@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: [Create Topic]  # on the cluster it holds for all topics
 routing: connection
+handler: controller
 request:
   versions: 2-7
   flexible: 5+
@@ -30,9 +31,9 @@ response:
   flexible: 5+
   fields:
     - {name: ThrottleTimeMs, type: int32, versions: 2+, ignorable: true, about: "Time in ms the request was delayed to enforce a quota; 0 if not delayed."}
-    - {name: Topics, type: "[]CreatableTopicResult", versions: 2+, about: "Outcome for each topic."}
+    - {name: Topics, type: "[]CreatableTopicResult", versions: 2+, from: Topics, about: "Outcome for each topic."}
     - CreatableTopicResult:
-        - {name: Name, type: string, versions: 2+, about: "Name of the topic or the configuration entry."}
+        - {name: Name, type: string, versions: 2+, from: Name, about: "Name of the topic or the configuration entry."}
         - {name: TopicId, type: uuid, versions: 7+, ignorable: true, about: "Unique ID of the topic; all zeros if not known."}
         - {name: ErrorCode, type: int16, versions: 2+, about: "Outcome of the operation; 0 means success."}
         - {name: ErrorMessage, type: string, versions: 2+, nullable: 2+, ignorable: true, about: "Text explaining the failure; null if there was none."}

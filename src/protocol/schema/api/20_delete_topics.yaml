@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: [Delete Topic]  # on the cluster it holds for all topics
 routing: connection
+handler: controller
 request:
   versions: 1-6
   flexible: 4+

@@ -6,6 +6,7 @@ listeners: [broker]
 cluster_action: true
 needs: [ClusterAction Cluster]  # Alter will do, too: administrators end transactions that hang
 routing: partition
+parts: one
 request:
   versions: 1-2
   flexible: 1+

@@ -24,7 +24,7 @@ response:
   flexible: 2+
   fields:
     - {name: ThrottleTimeMs, type: int32, versions: 1+, about: "Time in ms the request was delayed to enforce a quota; 0 if not delayed."}
-    - {name: Results, type: "[]AclCreationResult", versions: 1+, about: "Outcome for each entry, in request order."}
+    - {name: Results, type: "[]AclCreationResult", versions: 1+, from: Creations, about: "Outcome for each entry, in request order."}
     - AclCreationResult:
         - {name: ErrorCode, type: int16, versions: 1+, about: "Outcome of the operation; 0 means success."}
         - {name: ErrorMessage, type: string, versions: 1+, nullable: 1+, about: "Text explaining the failure; null if there was none."}

@@ -24,9 +24,9 @@ response:
   flexible: 2+
   fields:
     - {name: ThrottleTimeMs, type: int32, versions: 0+, about: "Time in ms the request was delayed to enforce a quota; 0 if not delayed."}
-    - {name: Responses, type: "[]AlterConfigsResourceResponse", versions: 0+, about: "Results, one per resource."}
+    - {name: Responses, type: "[]AlterConfigsResourceResponse", versions: 0+, from: Resources, about: "Results, one per resource."}
     - AlterConfigsResourceResponse:
         - {name: ErrorCode, type: int16, versions: 0+, about: "Outcome of the operation; 0 means success."}
         - {name: ErrorMessage, type: string, versions: 0+, nullable: 0+, about: "Text explaining the failure; null if there was none."}
-        - {name: ResourceType, type: int8, versions: 0+, about: "Resource type: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group."}
-        - {name: ResourceName, type: string, versions: 0+, about: "Name of the resource."}
+        - {name: ResourceType, type: int8, versions: 0+, from: ResourceType, about: "Resource type: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group."}
+        - {name: ResourceName, type: string, versions: 0+, from: ResourceName, about: "Name of the resource."}

@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: [Alter Topic]
 routing: connection
+handler: controller
 request:
   versions: 0-3
   flexible: 2+
@@ -24,8 +25,8 @@ response:
   flexible: 2+
   fields:
     - {name: ThrottleTimeMs, type: int32, versions: 0+, about: "Time in ms the request was delayed to enforce a quota; 0 if not delayed."}
-    - {name: Results, type: "[]CreatePartitionsTopicResult", versions: 0+, about: "Outcome for each topic."}
+    - {name: Results, type: "[]CreatePartitionsTopicResult", versions: 0+, from: Topics, about: "Outcome for each topic."}
     - CreatePartitionsTopicResult:
-        - {name: Name, type: string, versions: 0+, about: "Name of the topic."}
+        - {name: Name, type: string, versions: 0+, from: Name, about: "Name of the topic."}
         - {name: ErrorCode, type: int16, versions: 0+, about: "Outcome of the operation; 0 means success."}
         - {name: ErrorMessage, type: string, versions: 0+, nullable: 0+, default: null, about: "Text explaining the failure; null if there was none."}

@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: [CreateTokens User]  # for a token of another owner
 routing: connection
+handler: controller
 request:
   versions: 1-3
   flexible: 2+

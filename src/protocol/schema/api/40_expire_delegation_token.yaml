@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: []  # the owner and the renewers of the token may
 routing: connection
+handler: controller
 request:
   versions: 1-2
   flexible: 2+

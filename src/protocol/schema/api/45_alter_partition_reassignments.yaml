@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: [Alter Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0-1
   flexible: 0+
@@ -27,11 +28,11 @@ response:
     - {name: AllowReplicationFactorChange, type: bool, versions: 1+, default: true, ignorable: true, about: "Whether the reassignment may change the number of replicas."}
     - {name: ErrorCode, type: int16, versions: 0+, about: "Outcome of the operation; 0 means success."}
     - {name: ErrorMessage, type: string, versions: 0+, nullable: 0+, about: "Text explaining the failure; null if there was none."}
-    - {name: Responses, type: "[]ReassignableTopicResponse", versions: 0+, about: "Results, one per topic."}
+    - {name: Responses, type: "[]ReassignableTopicResponse", versions: 0+, from: Topics, about: "Results, one per topic."}
     - ReassignableTopicResponse:
-        - {name: Name, type: string, versions: 0+, about: "Name of the topic."}
-        - {name: Partitions, type: "[]ReassignablePartitionResponse", versions: 0+, about: "Partitions of the topic, each with its own data."}
+        - {name: Name, type: string, versions: 0+, from: Name, about: "Name of the topic."}
+        - {name: Partitions, type: "[]ReassignablePartitionResponse", versions: 0+, from: Partitions, about: "Partitions of the topic, each with its own data."}
         - ReassignablePartitionResponse:
-            - {name: PartitionIndex, type: int32, versions: 0+, about: "Zero-based number of the partition."}
+            - {name: PartitionIndex, type: int32, versions: 0+, from: PartitionIndex, about: "Zero-based number of the partition."}
             - {name: ErrorCode, type: int16, versions: 0+, about: "Outcome of the operation; 0 means success."}
             - {name: ErrorMessage, type: string, versions: 0+, nullable: 0+, about: "Text explaining the failure; null if there was none."}

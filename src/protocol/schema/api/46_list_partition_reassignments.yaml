@@ -6,6 +6,7 @@ listeners: [broker, controller]
 forwarded: true
 needs: [Describe Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Lists the client quotas that match a filter."
 listeners: [broker]
 needs: [DescribeConfigs Cluster]
 routing: connection
+authorization: custom
 request:
   versions: 0-1
   flexible: 1+

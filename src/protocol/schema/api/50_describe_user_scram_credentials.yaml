@@ -5,6 +5,7 @@ about: "Lists which SCRAM credentials users have, without secrets."
 listeners: [broker, controller]
 needs: [Describe Cluster]
 routing: connection
+authorization: custom
 request:
   versions: 0
   flexible: 0+

@@ -6,6 +6,7 @@ listeners: [controller]
 cluster_action: true
 needs: [ClusterAction Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0-1
   flexible: 1+

@@ -7,6 +7,7 @@ forwarded: true
 cluster_action: true
 needs: [Alter Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0-2
   flexible: 0+

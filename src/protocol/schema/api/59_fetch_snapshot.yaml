@@ -5,6 +5,7 @@ about: "Downloads a piece of a metadata snapshot from the quorum leader."
 listeners: [controller]
 needs: [ClusterAction Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0-1
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Lists the brokers or controllers of the cluster and its ID."
 listeners: [broker, controller]
 needs: [Alter Cluster]  # at a controller only
 routing: connection
+authorization: custom
 request:
   versions: 0-2
   flexible: 0+

@@ -7,6 +7,7 @@ forwarded: true
 cluster_action: true
 needs: [ClusterAction Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Registers a controller's endpoints and features with the active controll
 listeners: [controller]
 needs: [ClusterAction Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0
   flexible: 0+

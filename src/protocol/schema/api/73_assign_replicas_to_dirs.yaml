@@ -5,6 +5,7 @@ about: "Lets a broker report to the controller which log directory holds each re
 listeners: [controller]
 needs: [ClusterAction Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0
   flexible: 0+

@@ -5,6 +5,7 @@ about: "Fetches records for a share group member and may acknowledge earlier one
 listeners: [broker]
 needs: [Read Group, Read Topic]
 routing: partition
+parts: none
 request:
   versions: 1-2
   flexible: 1+

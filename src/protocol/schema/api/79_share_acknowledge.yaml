@@ -5,6 +5,7 @@ about: "Acknowledges the delivery of records to a share group member."
 listeners: [broker]
 needs: [Read Group, Read Topic]
 routing: partition
+parts: none
 request:
   versions: 1-2
   flexible: 1+

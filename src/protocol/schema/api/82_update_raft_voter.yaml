@@ -5,6 +5,7 @@ about: "Updates the endpoints and supported KRaft versions of a quorum voter."
 listeners: [controller]
 needs: [ClusterAction Cluster]
 routing: connection
+handler: controller
 request:
   versions: 0
   flexible: 0+

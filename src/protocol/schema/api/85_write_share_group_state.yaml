@@ -31,11 +31,11 @@ response:
   versions: 0-1
   flexible: 0+
   fields:
-    - {name: Results, type: "[]WriteStateResult", versions: 0+, about: "Outcome for each topic."}
+    - {name: Results, type: "[]WriteStateResult", versions: 0+, from: Topics, about: "Outcome for each topic."}
     - WriteStateResult:
-        - {name: TopicId, type: uuid, versions: 0+, about: "Unique ID of the topic; all zeros if not known."}
-        - {name: Partitions, type: "[]PartitionResult", versions: 0+, about: "Partitions of the topic, each with its own data."}
+        - {name: TopicId, type: uuid, versions: 0+, from: TopicId, about: "Unique ID of the topic; all zeros if not known."}
+        - {name: Partitions, type: "[]PartitionResult", versions: 0+, from: Partitions, about: "Partitions of the topic, each with its own data."}
         - PartitionResult:
-            - {name: Partition, type: int32, versions: 0+, about: "Zero-based number of the partition."}
+            - {name: Partition, type: int32, versions: 0+, from: Partition, about: "Zero-based number of the partition."}
             - {name: ErrorCode, type: int16, versions: 0+, about: "Outcome of the operation; 0 means success."}
             - {name: ErrorMessage, type: string, versions: 0+, nullable: 0+, default: null, about: "Text explaining the failure; null if there was none."}
