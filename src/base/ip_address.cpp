@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <cairn/base/ip_address.hpp>
+#include <cairn/base/text.hpp>
 
 namespace cairn {
 namespace {
@@ -14,12 +14,8 @@ namespace {
 constexpr std::size_t four = 4, sixteen = 16;
 
 std::optional<unsigned> number(std::string_view text, unsigned most) {
-  unsigned value = 0;
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, value);
-  if (text.empty() || read.ec != std::errc() || read.ptr != end || value > most)
-    return std::nullopt;
-  return value;
+  const auto value = text::number<unsigned>(text);
+  return value <= most ? value : std::nullopt;
 }
 
 /// Java reads "010.0.0.1" as decimal numbers; inet_pton rejects leading zeros.

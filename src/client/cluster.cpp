@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/client/cluster.hpp>
 #include <cairn/protocol/messages/find_coordinator.hpp>
 
@@ -37,11 +37,11 @@ Result<std::vector<runtime::Endpoint>> parse_bootstrap(std::string_view text) {
     }
     runtime::Endpoint endpoint{std::string(host), default_port};
     if (!port.empty()) {
-      const auto [end, failure] =
-          std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
-      if (failure != std::errc() || end != port.data() + port.size()) {
+      const auto number = text::number<std::uint16_t>(port);
+      if (!number) {
         return fail(ErrorCode::invalid_config, "the port must be a number from 1 to 65535");
       }
+      endpoint.port = *number;
     }
     if (endpoint.host.empty() || endpoint.port == 0) {
       return fail(ErrorCode::invalid_config, "expected host:port[,host:port...]");

@@ -6,7 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "text.hpp"
+#include <cairn/base/text.hpp>
+
 #include "values.hpp"
 
 namespace cairn::config {

@@ -8,9 +8,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/option.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 

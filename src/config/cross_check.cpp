@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/describe.hpp>
 #include <cairn/config/unsupported.hpp>
 
-#include "text.hpp"
 #include "values.hpp"
 
 namespace cairn::config {

@@ -3,7 +3,8 @@
 // controller.quorum.voters nor controller.quorum.bootstrap.servers there is one node, and it is
 // named 1, has both roles and listens on loopback. There, and where controller.quorum.voters names
 // this node alone, internal topics have one replica, since nobody else holds another.
-#include "text.hpp"
+#include <cairn/base/text.hpp>
+
 #include "values.hpp"
 
 namespace cairn::config {

@@ -5,7 +5,6 @@
 
 #include <cairn/config/describe.hpp>
 
-#include "text.hpp"
 #include "values.hpp"
 
 namespace cairn::config {

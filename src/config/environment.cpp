@@ -4,9 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/settings.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 

@@ -2,7 +2,8 @@
 // The typed fields of ServerConfig, from the values in force.
 #include <algorithm>
 
-#include "text.hpp"
+#include <cairn/base/text.hpp>
+
 #include "values.hpp"
 
 namespace cairn::config {

@@ -2,7 +2,8 @@
 // The typed settings of consumer groups.
 #include <algorithm>
 
-#include "text.hpp"
+#include <cairn/base/text.hpp>
+
 #include "values.hpp"
 
 namespace cairn::config {

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/group_settings.hpp>
 
-#include "text.hpp"
 #include "values.hpp"
 
 namespace cairn::config {
@@ -31,8 +30,7 @@ class GroupValues {
   std::int64_t number(const std::string& name) const {
     const auto text = own(kind_ + "." + name);
     if (!text) return broker_.int64(broker_key(name));
-    std::int64_t value = 0;
-    std::from_chars(text->data(), text->data() + text->size(), value);
+    std::int64_t value = text::parse_integer(*text).value_or(0);
     const std::string bounded = name.starts_with("num.") ? name.substr(4) : name;
     if (const std::string max = broker_key("max." + bounded); find(Scope::broker, max)) {
       value = std::min(value, broker_.int64(max));
@@ -65,28 +63,12 @@ class GroupValues {
   std::string kind_;
 };
 
-/// REQUIRES: `text` has the form PnDTnHnMn.nS. Ages beyond a thousand years count as that.
-Milliseconds parse_iso_duration(std::string_view duration) {
-  constexpr double longest = 3.2e13;
-  double total = 0, number = 0, fraction = 0;
-  for (const char c : text::upper(duration)) {
-    if (c == '.') {
-      fraction = 0.1;
-    } else if (c >= '0' && c <= '9') {
-      number = fraction > 0 ? number + fraction * (c - '0') : 10 * number + (c - '0');
-      fraction /= 10;
-    } else {
-      total += number * (c == 'D' ? 86'400'000 : c == 'H' ? 3'600'000 : c == 'M' ? 60'000 : 1'000);
-      number = 0;
-    }
-  }
-  return Milliseconds(static_cast<std::int64_t>(std::min(total, longest)));
-}
-
 std::optional<Milliseconds> reset_age_of(std::string_view strategy) {
   if (strategy == "latest") return std::nullopt;
   if (strategy == "earliest") return Milliseconds::max();
-  return parse_iso_duration(strategy.substr(strategy.find(':') + 1));
+  constexpr Milliseconds thousand_years(32'000'000'000'000);
+  const auto age = text::parse_duration(strategy.substr(strategy.find(':') + 1));
+  return std::min(age.value_or(thousand_years), thousand_years);
 }
 
 }  // namespace

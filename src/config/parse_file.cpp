@@ -2,10 +2,9 @@
 // A configuration file, whatever its format.
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/config/settings.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 

@@ -6,9 +6,8 @@
 #include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/settings.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 

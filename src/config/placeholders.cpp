@@ -6,11 +6,10 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/config/option.hpp>
 #include <cairn/config/placeholders.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 

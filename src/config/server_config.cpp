@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include <cairn/base/ip_address.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/config/unsupported.hpp>
 
-#include "text.hpp"
 #include "values.hpp"
 
 namespace cairn::config {

@@ -6,12 +6,11 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/config/option.hpp>
 #include <cairn/config/placeholders.hpp>
 #include <cairn/config/settings.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/topic_config.hpp>
 
-#include "text.hpp"
 #include "values.hpp"
 
 namespace cairn::config {
@@ -64,12 +63,10 @@ ThrottledReplicas throttled_of(std::string_view value) {
       replicas.all = true;
       continue;
     }
-    std::pair<std::int32_t, std::int32_t> pair;
-    const char* const end = element.data() + element.size();
-    const auto partition = std::from_chars(element.data(), end, pair.first);
-    if (partition.ec != std::errc() || partition.ptr == end || *partition.ptr != ':') continue;
-    const auto broker = std::from_chars(partition.ptr + 1, end, pair.second);
-    if (broker.ec == std::errc() && broker.ptr == end) replicas.pairs.push_back(pair);
+    const auto parts = text::split(element, ':');
+    const auto partition = text::number<std::int32_t>(parts.front());
+    const auto broker = text::number<std::int32_t>(parts.back());
+    if (parts.size() == 2 && partition && broker) replicas.pairs.emplace_back(*partition, *broker);
   }
   return replicas;
 }

@@ -3,9 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/unsupported.hpp>
-
-#include "text.hpp"
 
 namespace cairn::config {
 namespace {

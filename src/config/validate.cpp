@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/describe.hpp>
 #include <cairn/protocol/reader.hpp>
 
-#include "text.hpp"
 #include "values.hpp"
 
 namespace cairn::config {

@@ -2,8 +2,7 @@
 #include "values.hpp"
 
 #include <cairn/base/assert.hpp>
-
-#include "text.hpp"
+#include <cairn/base/text.hpp>
 
 namespace cairn::config {
 

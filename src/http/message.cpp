@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/http/message.hpp>
 
 namespace cairn::http {
@@ -15,12 +15,10 @@ Result<std::string> percent_decoded(std::string_view text) {
       continue;
     }
     const std::string_view digits = text.substr(at + 1, 2);
-    unsigned char byte = 0;
-    const char* const end =
-        std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr;
-    if (end - digits.data() != 2)
+    const auto byte = text::number<unsigned char>(digits, 16);
+    if (!byte || digits.size() != 2)
       return invalid("the query has a % that is not followed by two hexadecimal digits");
-    out += static_cast<char>(byte);
+    out += static_cast<char>(*byte);
     at += 2;
   }
   return out;

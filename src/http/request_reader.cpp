@@ -6,6 +6,8 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
+#include <cairn/base/text.hpp>
+
 namespace cairn::http {
 
 namespace {
@@ -53,10 +55,8 @@ RequestReader::Parsed parsed_of(Parser& parser) {
   if (message.method() != beast::http::verb::head)
     request.method = std::string(message.method_string());
   for (const auto& field : message) {
-    std::string name(field.name_string());
-    std::ranges::transform(name, name.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    request.headers.emplace_back(std::move(name), std::string(field.value()));
+    request.headers.emplace_back(text::lower(std::string(field.name_string())),
+                                 std::string(field.value()));
   }
   return {.outcome = RequestReader::Outcome::request,
           .request = std::move(request),

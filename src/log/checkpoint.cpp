@@ -3,6 +3,7 @@
 #include <charconv>
 #include <iterator>
 
+#include <cairn/base/text.hpp>
 #include <cairn/log/checkpoint.hpp>
 
 namespace cairn::log {
@@ -32,14 +33,6 @@ class Words {
   std::string_view rest_;
 };
 
-template <class T>
-std::optional<T> number(std::string_view word) {
-  T value{};
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), value);
-  if (error != std::errc{} || end != word.data() + word.size()) return std::nullopt;
-  return value;
-}
-
 std::unexpected<Error> void_file(const char* why) {
   return fail(ErrorCode::kafka_storage_error, why);
 }
@@ -48,10 +41,10 @@ std::unexpected<Error> void_file(const char* why) {
 template <class Entry, class ParseLine>
 Result<std::vector<Entry>> decode_checkpoint(BytesView file, ParseLine parse_line) {
   Words lines(as_text(file));
-  if (number<int>(lines.line()) != checkpoint_version) {
+  if (text::number<int>(lines.line()) != checkpoint_version) {
     return void_file("unknown checkpoint file version");
   }
-  const auto count = number<std::int32_t>(lines.line());
+  const auto count = text::number<std::int32_t>(lines.line());
   if (!count || *count < 0) return void_file("the checkpoint file has no entry count");
   std::vector<Entry> entries;
   while (!lines.at_end()) {
@@ -68,8 +61,8 @@ Result<std::vector<Entry>> decode_checkpoint(BytesView file, ParseLine parse_lin
 std::optional<PartitionOffset> parse_partition_offset(std::string_view line) {
   Words words(line);
   const std::string_view topic = words.take(' ');
-  const auto partition = number<std::int32_t>(words.take(' '));
-  const auto offset = number<std::int64_t>(words.take(' '));
+  const auto partition = text::number<std::int32_t>(words.take(' '));
+  const auto offset = text::number<std::int64_t>(words.take(' '));
   if (topic.empty() || !partition || *partition < 0 || !offset || !words.at_end()) {
     return std::nullopt;
   }
@@ -78,8 +71,8 @@ std::optional<PartitionOffset> parse_partition_offset(std::string_view line) {
 
 std::optional<EpochEntry> parse_epoch_entry(std::string_view line) {
   Words words(line);
-  const auto epoch = number<std::int32_t>(words.take(' '));
-  const auto start = number<std::int64_t>(words.take(' '));
+  const auto epoch = text::number<std::int32_t>(words.take(' '));
+  const auto start = text::number<std::int64_t>(words.take(' '));
   if (!epoch || *epoch < 0 || !start || *start < 0 || !words.at_end()) return std::nullopt;
   return EpochEntry{Epoch(*epoch), Offset(*start)};
 }
@@ -165,7 +158,7 @@ Bytes encode_partition_metadata(const TopicId& topic_id) {
 Result<TopicId> decode_partition_metadata(BytesView file) {
   Words lines(as_text(file));
   const auto version = value_of(lines.line(), "version");
-  if (!version || number<int>(*version) != 0) {
+  if (!version || text::number<int>(*version) != 0) {
     return void_file("partition.metadata has an unknown version");
   }
   const auto text = value_of(lines.line(), "topic_id");
@@ -186,9 +179,8 @@ BrokerEpoch decode_clean_marker(BytesView file) {
   if (at == std::string_view::npos) return no_broker_epoch;
   at = text.find_first_of("-0123456789", at + key.size());
   if (at == std::string_view::npos) return no_broker_epoch;
-  std::int64_t epoch = no_broker_epoch.value();
-  std::from_chars(text.data() + at, text.data() + text.size(), epoch);
-  return BrokerEpoch(epoch);
+  return BrokerEpoch(
+      text::leading_number<std::int64_t>(text.substr(at)).value_or(no_broker_epoch.value()));
 }
 
 }  // namespace cairn::log

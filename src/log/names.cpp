@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/log/names.hpp>
 
 namespace cairn::log {
@@ -39,13 +39,10 @@ constexpr std::array directories = {DirectorySuffix{DirectoryState::deleted, "-d
 
 template <class T>
 std::optional<T> decimal(std::string_view digits) {
-  T value{};
   if (!std::ranges::all_of(digits, [](char c) { return c >= '0' && c <= '9'; })) {
     return std::nullopt;
   }
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  if (error != std::errc{} || end != digits.data() + digits.size()) return std::nullopt;
-  return value;
+  return text::number<T>(digits);
 }
 
 std::optional<FileKind> kind_of(std::string_view suffix) {

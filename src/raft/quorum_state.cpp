@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <charconv>
 #include <map>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/raft/quorum_state.hpp>
 
 namespace cairn::raft {
@@ -75,11 +75,7 @@ template <class Fields>
 std::optional<std::int32_t> number(const Fields& fields, std::string_view key) {
   const auto at = fields.find(key);
   if (at == fields.end()) return std::nullopt;
-  std::int32_t value = 0;
-  const char* end = at->second.data() + at->second.size();
-  const auto read = std::from_chars(at->second.data(), end, value);
-  if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
-  return value;
+  return text::number<std::int32_t>(at->second);
 }
 
 }  // namespace

@@ -3,12 +3,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 #include <pcre2.h>
+
+#include <cairn/base/text.hpp>
 
 #include "openssl.hpp"
 
@@ -130,11 +131,10 @@ class Translation {
       digits = digits.substr(0, digits.find_first_not_of("01234567"));
       is_complete = true;
     }
-    std::uint32_t code = 0;
-    const char* end = digits.data() + digits.size();
-    const auto read = std::from_chars(digits.data(), end, code, is_octal ? 8 : 16);
+    const auto read = text::number<std::uint32_t>(digits, is_octal ? 8 : 16);
+    const std::uint32_t code = read.value_or(0);
     if (code >= 0x80) require_unicode_case();
-    if (!is_complete || read.ec != std::errc() || read.ptr != end) {
+    if (!is_complete || !read) {
       error_ = fmt::format("the escape at {} is missing digits", rest_);
     }
     replace(digits.size() + (has_braces ? 4 : 2), fmt::format("\\x{{{:x}}}", code));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 #include <ranges>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/security/kerberos.hpp>
 
 #include "java_patterns.hpp"
@@ -38,11 +38,9 @@ std::optional<std::string> filled_in(std::string_view format,
                                      const std::vector<std::string_view>& parts) {
   std::string text;
   while (const auto before = take_until(format, '$')) {
-    std::size_t number = 0;
-    const auto read = std::from_chars(format.data(), format.data() + format.size(), number);
-    if (read.ec != std::errc() || number >= parts.size()) return std::nullopt;
-    text.append(*before).append(parts[number]);
-    format.remove_prefix(static_cast<std::size_t>(read.ptr - format.data()));
+    const auto number = text::take_number<std::size_t>(format);
+    if (!number || *number >= parts.size()) return std::nullopt;
+    text.append(*before).append(parts[*number]);
   }
   return text.append(format);
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <set>
 #include <tuple>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/share/state.hpp>
 
 namespace cairn::share {
@@ -21,10 +21,7 @@ bool is_coordinator_key(std::string_view text) {
   if (second == std::string_view::npos || second == 0) return false;
   const std::size_t first = text.rfind(':', second - 1);
   if (first == std::string_view::npos || first == 0) return false;
-  std::int32_t partition = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data() + second + 1, end, partition);
-  return parsed.ec == std::errc() && parsed.ptr == end &&
+  return text::number<std::int32_t>(text.substr(second + 1)).has_value() &&
          Uuid::parse(text.substr(first + 1, second - first - 1)).has_value();
 }
 

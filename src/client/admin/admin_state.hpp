@@ -4,8 +4,8 @@
 #pragma once
 
 #include <algorithm>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/client/admin.hpp>
 
 #include "coordinator_link.hpp"
@@ -38,14 +38,13 @@ class AdminState {
                                                               Request request) {
     const bool of_broker = kind == ResourceKind::broker || kind == ResourceKind::broker_logger;
     if (!of_broker || name.empty()) co_return co_await ask(std::move(request));
-    std::int32_t id = -1;
-    const auto [end, wrong] = std::from_chars(name.data(), name.data() + name.size(), id);
-    if (wrong != std::errc() || end != name.data() + name.size()) {
+    const auto id = text::number<std::int32_t>(name);
+    if (!id) {
       co_return fail(ErrorCode::invalid_request, "the broker ID must be a number");
     }
     const Instant deadline = cluster.api_deadline();
     CO_TRY(co_await cluster.refresh(deadline));
-    co_return co_await cluster.call(BrokerId(id), Channel::control, std::move(request), deadline);
+    co_return co_await cluster.call(BrokerId(*id), Channel::control, std::move(request), deadline);
   }
 
   /// Asks any broker for what the controller decides, and whom metadata names as the controller

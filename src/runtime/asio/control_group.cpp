@@ -2,8 +2,9 @@
 #include "control_group.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
+
+#include <cairn/base/text.hpp>
 
 namespace cairn::runtime::asio {
 
@@ -19,9 +20,8 @@ struct Controller {
 
 /// "max" and "-1" mean no limit.
 std::optional<std::uint64_t> read_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && number > 0 ? std::optional(number) : std::nullopt;
+  const auto number = text::leading_number<std::uint64_t>(text);
+  return number > 0u ? number : std::nullopt;
 }
 
 std::optional<std::uint64_t> in_thousandths(std::optional<std::uint64_t> quota,

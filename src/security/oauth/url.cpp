@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/security/url.hpp>
 
 namespace cairn::security {
@@ -14,12 +14,11 @@ constexpr std::uint16_t http_port = 80, https_port = 443;
 std::string url_decoded(std::string_view text) {
   std::string decoded;
   for (std::size_t at = 0; at < text.size(); ++at) {
-    unsigned char byte = 0;
-    const char* const digits = text.data() + at + 1;
-    const bool escaped = text[at] == '%' && at + 2 < text.size() &&
-                         std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    decoded += escaped ? static_cast<char>(byte) : text[at];
-    if (escaped) at += 2;
+    const bool may_escape = text[at] == '%' && at + 2 < text.size();
+    const auto byte =
+        may_escape ? text::number<unsigned char>(text.substr(at + 1, 2), 16) : std::nullopt;
+    decoded += byte ? static_cast<char>(*byte) : text[at];
+    if (byte) at += 2;
   }
   return decoded;
 }
@@ -29,9 +28,9 @@ bool take_authority(Url& url) {
   std::string_view host = url.authority;
   const std::size_t colon = host.rfind(':');
   if (colon != host.npos && !host.ends_with(']')) {
-    const char* const end = host.data() + host.size();
-    const auto read = std::from_chars(host.data() + colon + 1, end, url.port);
-    if (read.ec != std::errc() || read.ptr != end) return false;
+    const auto port = text::number<decltype(url.port)>(host.substr(colon + 1));
+    if (!port) return false;
+    url.port = *port;
     host = host.substr(0, colon);
   }
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);

@@ -3,12 +3,12 @@
 // file, a value that is not a number counts as unset. Private to this module.
 #pragma once
 
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include <cairn/base/text.hpp>
 #include <cairn/base/time.hpp>
 #include <cairn/security/tls_settings.hpp>
 
@@ -18,9 +18,7 @@ namespace cairn::security {
 
 template <class Number>
 Number number_of(const Keys& keys, std::string_view key, Number otherwise) {
-  const std::string text = keys(key).value_or("");
-  std::from_chars(text.data(), text.data() + text.size(), otherwise);
-  return otherwise;
+  return text::leading_number<Number>(keys(key).value_or("")).value_or(otherwise);
 }
 
 /// A century at most, so that it can be added to any time.

@@ -9,11 +9,11 @@
 // Both sign the first message without its head, the second, and the third without its proof, as
 // they were sent.
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/text.hpp>
 
 #include "digests.hpp"
 #include "exchanges.hpp"
@@ -229,8 +229,7 @@ class ScramClient : public SaslClient {
     const auto nonce = attribute(server_first, "r");
     const auto salt = from_base64(attribute(server_first, "s").value_or("?"));
     const std::string_view count = attribute(server_first, "i").value_or("");
-    std::int32_t iterations = 0;
-    std::from_chars(count.data(), count.data() + count.size(), iterations);
+    const std::int32_t iterations = text::leading_number<std::int32_t>(count).value_or(0);
     const bool goes_on = nonce && nonce->size() > nonce_.size() && nonce->starts_with(nonce_);
     if (!goes_on || !salt || iterations < least_scram_iterations || iterations > max_iterations) {
       return invalid("the server's response is not a valid SCRAM message");

@@ -98,7 +98,7 @@ TEST(MetaProperties, what_others_wrote_is_kept_whatever_it_is) {
   const auto meta = decode_meta_properties(
       as_bytes("version=1\nnode.id=1\ncluster.id=c\nodd\\=\\:\\ key = a\\=b\\ \\\\ \nempty=\n"));
   ASSERT_TRUE(meta);
-  EXPECT_EQ(meta->others.at("odd=: key"), "a=b \\");
+  EXPECT_EQ(meta->others.at("odd=: key"), "a=b \\ ") << "Java keeps trailing blanks";
   EXPECT_EQ(meta->others.at("empty"), "");
   EXPECT_EQ(decode_meta_properties(encode_meta_properties(*meta)), *meta);
 }

@@ -1,12 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "text.hpp"
-
-#include <charconv>
 #include <cmath>
 
 #include <fmt/format.h>
 
-namespace cairn::config::text {
+#include <cairn/base/text.hpp>
+
+namespace cairn::text {
+namespace {
+
+std::string_view without_plus(std::string_view text) {
+  return text.starts_with('+') && !text.starts_with("+-") ? text.substr(1) : text;
+}
+
+/// Zero if the letter is not a unit in that part of a duration.
+double seconds_in(char unit, bool of_time) {
+  if (!of_time) return unit == 'D' ? 86'400 : 0;
+  return unit == 'H' ? 3'600 : unit == 'M' ? 60 : unit == 'S' ? 1 : 0;
+}
+
+}  // namespace
 
 std::string_view trim(std::string_view text) {
   constexpr std::string_view blanks = " \t\r\n\f\v";
@@ -38,22 +50,12 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
 }
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {
-  if (text.starts_with('+')) text.remove_prefix(1);
-  if (text.starts_with("+")) return std::nullopt;
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return number<std::int64_t>(without_plus(text));
 }
 
 std::optional<double> parse_double(std::string_view text) {
-  if (text.starts_with('+')) text.remove_prefix(1);
-  if (text.starts_with("+")) return std::nullopt;
-  double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  if (!std::isfinite(value)) return std::nullopt;
-  return value;
+  const auto value = number<double>(without_plus(text));
+  return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
 std::optional<bool> parse_boolean(std::string_view text) {
@@ -61,6 +63,28 @@ std::optional<bool> parse_boolean(std::string_view text) {
   if (word == "true") return true;
   if (word == "false") return false;
   return std::nullopt;
+}
+
+std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
+  const std::string letters = upper(without_plus(text));
+  std::string_view rest = letters;
+  const bool negative = rest.starts_with('-');
+  if (negative) rest.remove_prefix(1);
+  if (!rest.starts_with('P') || rest.ends_with('P') || rest.ends_with('T')) return std::nullopt;
+  double seconds = 0;
+  bool of_time = false;
+  for (rest.remove_prefix(1); !rest.empty(); rest.remove_prefix(1)) {
+    if (!of_time && rest.starts_with('T')) {
+      of_time = true;
+      continue;
+    }
+    rest = without_plus(rest);
+    const auto amount = take_number<double>(rest);
+    if (!amount || rest.empty() || seconds_in(rest.front(), of_time) == 0) return std::nullopt;
+    seconds += *amount * seconds_in(rest.front(), of_time);
+  }
+  if (!(std::abs(seconds) < 1e12)) return std::nullopt;
+  return std::chrono::milliseconds(std::llround((negative ? -seconds : seconds) * 1'000));
 }
 
 std::string java_double(double value) {
@@ -79,4 +103,4 @@ std::string java_double(double value) {
   return fmt::format("{}E{}", mantissa, parse_integer(text.substr(e + 1)).value_or(0));
 }
 
-}  // namespace cairn::config::text
+}  // namespace cairn::text
