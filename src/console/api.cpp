@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api.hpp"
 
+#include <cairn/base/text.hpp>
+
 #include "guards.hpp"
 
 namespace cairn::console {
@@ -100,7 +102,7 @@ Listing Listing::paging(Arguments& arguments) {
 
 Listing Listing::of(Arguments& arguments, const std::vector<std::string_view>& sorts) {
   Listing listing = paging(arguments);
-  listing.search = lower_case(arguments.text("search"));
+  listing.search = text::lower(arguments.text("search"));
   if (sorts.empty()) return listing;
   listing.sort = arguments.choice("sort", sorts);
   listing.is_descending = arguments.choice("order", {"asc", "desc"}) == 1;
@@ -109,7 +111,7 @@ Listing Listing::of(Arguments& arguments, const std::vector<std::string_view>& s
 
 bool Listing::matches(std::initializer_list<std::string_view> texts) const {
   return search.empty() || std::ranges::any_of(texts, [this](std::string_view text) {
-           return lower_case(text).contains(search);
+           return text::lower(text).contains(search);
          });
 }
 

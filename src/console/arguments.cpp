@@ -2,10 +2,11 @@
 #include "arguments.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
+
+#include <cairn/base/text.hpp>
 
 namespace cairn::console {
 namespace {
@@ -73,11 +74,8 @@ std::optional<std::int64_t> Arguments::integer(const char* name, std::int64_t le
                                                std::int64_t most) {
   const std::string value = text(name);
   if (value.empty()) return std::nullopt;
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error == std::errc() && end == value.data() + value.size() && number >= least &&
-      number <= most)
-    return number;
+  const auto number = cairn::text::number<std::int64_t>(value);
+  if (number && *number >= least && *number <= most) return number;
   reject(fmt::format("{} must be a whole number from {} to {}, found '{:.100}'", name, least, most,
                      value));
   return least;

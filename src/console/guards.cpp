@@ -5,6 +5,7 @@
 
 #include <cairn/base/ip_address.hpp>
 #include <cairn/base/json.hpp>
+#include <cairn/base/text.hpp>
 
 namespace cairn::console {
 namespace {
@@ -18,12 +19,12 @@ std::string host_of(std::string_view authority) {
   if (has_port) authority = authority.substr(0, colon);
   if (authority.starts_with('[') && authority.ends_with(']'))
     authority = authority.substr(1, authority.size() - 2);
-  return lower_case(authority);
+  return text::lower(authority);
 }
 
 bool is_listed(std::span<const std::string> names, const std::string& name) {
   return std::ranges::any_of(names,
-                             [&](const std::string& one) { return lower_case(one) == name; });
+                             [&](const std::string& one) { return text::lower(one) == name; });
 }
 
 /// Browsers send Origin with every request that could change something, and with cross-origin ones.
@@ -36,19 +37,11 @@ bool is_same_origin(const http::Request& request, const Settings& settings) {
   const std::size_t separator = origin.find("://");
   if (separator == std::string_view::npos) return false;
   const std::string_view authority = origin.substr(separator + 3);
-  return lower_case(authority) == lower_case(request.header("host")) ||
+  return text::lower(authority) == text::lower(request.header("host")) ||
          is_listed(settings.hosts, host_of(authority));
 }
 
 }  // namespace
-
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return lower;
-}
 
 http::Response error_response(int status, std::string_view code, std::string_view message) {
   Json json;
@@ -79,7 +72,7 @@ std::optional<http::Response> check_request(const http::Request& request, const 
                           "proxy's host name to cairn.console.hosts");
   }
   if (request.method == "POST" &&
-      !lower_case(request.header("content-type")).starts_with("application/json")) {
+      !text::lower(request.header("content-type")).starts_with("application/json")) {
     return error_response(415, "INVALID_REQUEST",
                           "the request's Content-Type must be application/json");
   }

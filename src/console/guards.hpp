@@ -13,8 +13,6 @@
 
 namespace cairn::console {
 
-std::string lower_case(std::string_view text);
-
 /// An error in the format of the API.
 http::Response error_response(int status, std::string_view code, std::string_view message);
 

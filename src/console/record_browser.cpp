@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "record_browser.hpp"
 
-#include <charconv>
 #include <deque>
 
 #include <re2/re2.h>
 
 #include <cairn/base/json.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/survey/record_reader.hpp>
 
 namespace cairn::console {
@@ -193,13 +193,16 @@ std::string cursor_text(const Cursor& cursor) {
 
 Result<Cursor> parse_cursor(std::string_view text) {
   Cursor cursor;
-  const char* const end = text.data() + text.size();
-  for (const char* at = text.data(); at != end;) {
-    std::int32_t index = -1;
-    std::int64_t offset = INT64_MIN;
-    at = std::from_chars(at, end, index).ptr;
-    if (at != end && *at == '.') at = std::from_chars(at + 1, end, offset).ptr;
-    if (index < 0 || offset < no_offset.value() || (at != end && *at++ != '_'))
+  for (std::string_view rest = text; !rest.empty();) {
+    const auto take = [&rest](char separator) {
+      const bool found = rest.starts_with(separator);
+      if (found) rest.remove_prefix(1);
+      return found;
+    };
+    const std::int32_t index = text::take_number<std::int32_t>(rest).value_or(-1);
+    const std::int64_t offset =
+        take('.') ? text::take_number<std::int64_t>(rest).value_or(INT64_MIN) : INT64_MIN;
+    if (index < 0 || offset < no_offset.value() || !(rest.empty() || take('_')))
       return invalid("cursor is not one that this API has returned");
     cursor[PartitionIndex(index)] = Offset(offset);
   }

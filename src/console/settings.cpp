@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/text.hpp>
 #include <cairn/client/options.hpp>
 #include <cairn/console/settings.hpp>
 #include <cairn/security/node_settings.hpp>
@@ -49,9 +50,9 @@ Result<ListenerConfig> choose_listener(const ServerConfig& config, bool& require
   requires_login = config.authorizer.enabled ||
                    std::ranges::any_of(
                        listeners, [&](const auto& one) { return identifies_clients(config, one); });
-  const std::string named = lower_case(setting(config, "cairn.console.listener.name"));
+  const std::string named = text::lower(setting(config, "cairn.console.listener.name"));
   std::erase_if(listeners,
-                [&](const auto& one) { return !named.empty() && lower_case(one.name) != named; });
+                [&](const auto& one) { return !named.empty() && text::lower(one.name) != named; });
   if (listeners.empty())
     return invalid("cairn.console.listener.name does not name a broker listener of this node");
   std::erase_if(listeners,
@@ -86,7 +87,7 @@ Result<std::vector<std::string>> read_hosts(const ServerConfig& config) {
           "cairn.console.hosts has '{}': expected a host name without scheme, port or wildcard",
           host));
     }
-    hosts.push_back(lower_case(host));
+    hosts.push_back(text::lower(host));
   }
   return hosts;
 }
@@ -98,7 +99,7 @@ Result<Settings> read_settings(const ServerConfig& config) {
   if (wanted == "false") return Settings{.why_off = "cairn.console.enable is false"};
   if (!config.broker_role) return Settings{.why_off = "only brokers serve it"};
   Settings settings{.allows_changes =
-                        lower_case(setting(config, "cairn.console.changes.enable")) == "true"};
+                        text::lower(setting(config, "cairn.console.changes.enable")) == "true"};
   TRY(settings.own_address, read_own_address(config));
   TRY(settings.hosts, read_hosts(config));
   const auto listener = choose_listener(config, settings.requires_login);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/diagnosis/facts.hpp>
 
 namespace cairn::diagnosis {
@@ -24,11 +24,7 @@ const Element* element_at(const std::vector<Element>& all, PartitionIndex index)
 std::optional<std::int64_t> number_in(const Settings& settings, std::string_view key) {
   const auto found = settings.find(key);
   if (found == settings.end()) return std::nullopt;
-  const std::string& text = found->second;
-  std::int64_t number = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc())
-    return std::nullopt;
-  return number;
+  return text::leading_number<std::int64_t>(found->second);
 }
 
 bool BrokerFacts::is_full(std::string_view directory) const {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the rules, selects the findings of a subject, and says which facts the rules need.
 #include <algorithm>
-#include <charconv>
+
+#include <cairn/base/text.hpp>
 
 #include "examination.hpp"
 
@@ -11,11 +12,7 @@ namespace {
 constexpr std::string_view subject_kinds[] = {"cluster",   "broker", "topic",
                                               "partition", "group",  "client"};
 
-bool is_number(std::string_view text) {
-  std::int32_t number = -1;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() && number >= 0;
-}
+bool is_number(std::string_view text) { return text::number<std::int32_t>(text) >= 0; }
 
 /// A finding about a topic explains its partitions, and the other way round.
 bool overlaps(const Subject& a, const Subject& b) {

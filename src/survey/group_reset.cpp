@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/survey/group_reset.hpp>
 
 namespace cairn::survey {
@@ -14,16 +14,12 @@ namespace {
 /// Parses "0,2". Returns nothing for other text, because the colon may be part of the name.
 std::optional<std::vector<PartitionIndex>> read_indexes(std::string_view text) {
   std::vector<PartitionIndex> indexes;
-  while (true) {
-    std::int32_t index = -1;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), index);
-    if (error != std::errc() || index < 0) return std::nullopt;
+  for (const std::string_view word : text::split(text, ',')) {
+    const std::int32_t index = text::number<std::int32_t>(word).value_or(-1);
+    if (index < 0) return std::nullopt;
     indexes.emplace_back(index);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    if (text.empty()) return indexes;
-    if (text.front() != ',') return std::nullopt;
-    text.remove_prefix(1);
   }
+  return indexes;
 }
 
 Task<Result<std::map<TopicPartition, Offset>>> offsets_at(Admin& admin,

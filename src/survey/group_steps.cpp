@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of a survey that are about groups: their list, members, offsets and lag.
+#include <cairn/base/text.hpp>
 #include <cairn/client/group_descriptions.hpp>
 #include <cairn/protocol/messages/describe_share_group_offsets.hpp>
 #include <cairn/protocol/messages/list_groups.hpp>
@@ -18,8 +19,7 @@ constexpr std::size_t groups_per_request = 50;
 
 /// Kafka capitalizes the types in some versions, and older ones name none.
 std::string type_of(std::string listed) {
-  std::ranges::transform(listed, listed.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  listed = text::lower(listed);
   return listed == "consumer" || listed == "share" || listed == "streams" ? listed : "classic";
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn feature list|upgrade|downgrade
-#include <charconv>
 
 #include <fmt/format.h>
+
+#include <cairn/base/text.hpp>
 
 #include "core/output.hpp"
 #include "core/program.hpp"
@@ -33,10 +34,8 @@ std::optional<std::pair<std::string, std::int16_t>> read_level(const std::string
   if (name == "metadata.version") {
     if (const auto named = kafka::metadata_version_named(level)) return std::pair(name, *named);
   }
-  std::int16_t number = -1;
-  const char* const end = level.data() + level.size();
-  const auto read = std::from_chars(level.data(), end, number);
-  if (read.ptr != end || read.ec != std::errc() || number < 0) return std::nullopt;
+  const std::int16_t number = text::number<std::int16_t>(level).value_or(-1);
+  if (number < 0) return std::nullopt;
   return std::pair(std::move(name), number);
 }
 

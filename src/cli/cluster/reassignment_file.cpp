@@ -2,11 +2,12 @@
 #include "reassignment_file.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+
+#include <cairn/base/text.hpp>
 
 #include "core/output.hpp"
 
@@ -124,15 +125,10 @@ std::string write_reassignment(const Plan& plan) {
 
 std::optional<std::vector<BrokerId>> read_broker_ids(std::string_view text) {
   std::vector<BrokerId> out;
-  while (true) {
-    const auto comma = text.find(',');
-    const auto word = text.substr(0, comma);
-    std::int32_t number = -1;
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-    if (error != std::errc() || end != word.data() + word.size() || number < 0) return std::nullopt;
+  for (const std::string_view word : text::split(text, ',')) {
+    const std::int32_t number = text::number<std::int32_t>(word).value_or(-1);
+    if (number < 0) return std::nullopt;
     out.emplace_back(number);
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
   }
   if (has_duplicates(out)) return std::nullopt;
   return out;

@@ -2,10 +2,10 @@
 #include "client_configs.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/client/access_admin.hpp>
 
 #include "config_changes.hpp"
@@ -176,10 +176,8 @@ Task<Result<>> alter_quota(AccessAdmin& admin, client::Configs changes, std::vec
       change.limits[key] = std::nullopt;
       continue;
     }
-    double limit = 0;
-    const char* end = value->data() + value->size();
-    const auto [read, error] = std::from_chars(value->data(), end, limit);
-    if (error != std::errc() || read != end) {
+    const auto limit = text::number<double>(*value);
+    if (!limit) {
       co_return invalid(
           fmt::format("Cannot parse quota configuration value for {}: {}", key, *value));
     }
@@ -200,7 +198,8 @@ Result<std::string> read_login(std::string_view text, client::ScramUser& user) {
   constexpr std::string_view iterations = "iterations=", password = "password=";
   if (text.starts_with(iterations)) {
     const auto comma = text.find(',');
-    const auto count = read_number(text.substr(iterations.size(), comma - iterations.size()));
+    const auto count =
+        text::parse_integer(text.substr(iterations.size(), comma - iterations.size()));
     if (!count || comma == std::string_view::npos) return invalid("Invalid credential property");
     user.iterations = static_cast<std::int32_t>(*count);
     text.remove_prefix(comma + 1);

@@ -2,13 +2,13 @@
 #include "clients.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/client/producer.hpp>
 #include <cairn/client/security.hpp>
 #include <cairn/config/settings.hpp>
@@ -29,7 +29,7 @@ class PropertyReader {
  public:
   /// Java's clients trim every value.
   explicit PropertyReader(const Properties& properties) {
-    for (const auto& [key, value] : properties) properties_.emplace(key, trimmed(value));
+    for (const auto& [key, value] : properties) properties_.emplace(key, text::trim(value));
   }
 
   void time(std::string_view key, Duration& into) {
@@ -72,9 +72,8 @@ class PropertyReader {
   std::optional<std::int64_t> number(std::string_view key) {
     const std::string* text = find(key);
     if (!text) return std::nullopt;
-    std::int64_t value = -1;
-    const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
-    if (error != std::errc() || end != text->data() + text->size() || value < 0) {
+    const std::int64_t value = text::number<std::int64_t>(*text).value_or(-1);
+    if (value < 0) {
       refuse(key, *text);
       return std::nullopt;
     }
@@ -131,7 +130,7 @@ Properties read_properties(const std::vector<std::string>& texts) {
 }
 
 bool is_true(std::string_view text) {
-  return std::ranges::equal(trimmed(text), std::string_view("true"), {}, [](char c) {
+  return std::ranges::equal(text::trim(text), std::string_view("true"), {}, [](char c) {
     return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   });
 }

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
+
 namespace cairn::cli::kafka {
 
 namespace {
@@ -16,7 +18,7 @@ Result<client::Configs> read_added(std::string_view text) {
       if (text[end] == '[') inside = true;
       if (text[end] == ']') inside = false;
     }
-    const auto pair = trimmed(text.substr(0, end));
+    const auto pair = text::trim(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (pair.empty()) continue;
     const auto equals = pair.find('=');
@@ -25,9 +27,9 @@ Result<client::Configs> read_added(std::string_view text) {
           "Invalid entity config: all configs to be added must be in the format \"key=val\" or  "
           "\"key=[val1,val2]\" to group values which contain commas.");
     }
-    auto value = trimmed(pair.substr(equals + 1));
+    auto value = text::trim(pair.substr(equals + 1));
     if (value.starts_with('[') && value.ends_with(']')) value = value.substr(1, value.size() - 2);
-    changes[std::string(trimmed(pair.substr(0, equals)))] = std::string(value);
+    changes[std::string(text::trim(pair.substr(0, equals)))] = std::string(value);
   }
   return changes;
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/config/settings.hpp>
 #include <cairn/protocol/messages/list_config_resources.hpp>
 
@@ -101,7 +102,7 @@ Result<Chosen> chosen_entity(const Given& given) {
   }
   const Chosen& chosen = all.front();
   const bool of_broker = chosen.entity->type.starts_with("broker") && !chosen.of_all_brokers;
-  if (of_broker && chosen.name && !read_number(*chosen.name)) {
+  if (of_broker && chosen.name && !text::parse_integer(*chosen.name)) {
     return invalid(
         fmt::format("The entity name for {} must be a valid integer broker id, found: {}",
                     chosen.entity->type, *chosen.name));

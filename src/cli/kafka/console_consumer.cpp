@@ -2,6 +2,8 @@
 // kafka-console-consumer
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "record_printer.hpp"
 #include "records/consume.hpp"
@@ -42,7 +44,7 @@ constexpr Option consumer_options_taken[] = {
 };
 
 bool is_offset(const std::string& text) {
-  return text == "earliest" || text == "latest" || read_number(text).value_or(-1) >= 0;
+  return text == "earliest" || text == "latest" || text::parse_integer(text).value_or(-1) >= 0;
 }
 
 std::string check_console_consumer(const Given& given) {
@@ -100,7 +102,7 @@ Result<std::pair<ConsumeArguments, ConsumePlan>> plan_consuming(
   const std::string offset = given.text("offset");
   if (options.offset_reset == client::OffsetReset::latest) plan.start.kind = Kind::end;
   if (offset == "earliest") plan.start.kind = Kind::beginning;
-  if (const auto number = read_number(offset)) plan.start = {Kind::offset, *number};
+  if (const auto number = text::parse_integer(offset)) plan.start = {Kind::offset, *number};
   if (!options.group_id.empty() && options.auto_commit) plan.commit = CommitWhen::after_output;
   return std::pair(std::move(arguments), std::move(plan));
 }

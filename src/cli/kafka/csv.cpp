@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/text.hpp>
+
 #include "options.hpp"
 
 namespace cairn::cli::kafka {
@@ -14,7 +16,7 @@ Result<std::string> take_csv_field(std::string_view& text) {
   const auto take_until_separator = [&text] {
     const std::string_view taken = text.substr(0, text.find_first_of(",\n"));
     text.remove_prefix(taken.size());
-    return trimmed(taken);
+    return text::trim(taken);
   };
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   if (!text.starts_with('"')) return std::string(take_until_separator());

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "exceptions.hpp"
@@ -112,14 +114,14 @@ Task<Result<Levels>> requested_levels(Admin& admin, Given given) {
   }
   for (const auto& text : given.texts("feature")) {
     const auto equals = text.find('=');
-    const std::string name(trimmed(text.substr(0, equals)));
+    const std::string name(text::trim(text.substr(0, equals)));
     std::optional<std::int64_t> level = 0;
     if (command != "disable") {
       if (equals == std::string::npos) {
         co_return invalid(
             fmt::format("Can't parse feature=level string {}: equals sign not found.", text));
       }
-      level = read_number(trimmed(text).substr(equals + 1));
+      level = text::parse_integer(text::trim(text).substr(equals + 1));
     }
     if (!level || *level < 0 || *level > std::numeric_limits<std::int16_t>::max()) {
       co_return invalid(

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "exceptions.hpp"
@@ -46,7 +48,7 @@ Result<std::int64_t> read_place(const std::string& text) {
   for (const auto& [name, value] : names) {
     if (text == name) return value;
   }
-  const auto number = read_number(text);
+  const auto number = text::parse_integer(text);
   if (number) return *number;
   return invalid(fmt::format(
       "Malformed time argument {}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp "
@@ -73,8 +75,8 @@ Result<PartitionRule> read_rule(std::string_view text) {
   const auto dash = range.find('-');
   const auto from = range.substr(0, dash);
   const auto to = dash == std::string_view::npos ? "" : range.substr(dash + 1);
-  const auto first = read_number(from);
-  const auto end = read_number(to);
+  const auto first = text::parse_integer(from);
+  const auto end = text::parse_integer(to);
   if ((!from.empty() && !first) || (!to.empty() && !end)) {
     return invalid(fmt::format("Invalid rule specification: {}", text));
   }
@@ -93,7 +95,7 @@ Result<std::vector<PartitionRule>> read_rules(const Given& given) {
   if (!rules.empty()) return rules;
   TRY(auto topics, TopicPattern::parse(given.text("topic", ".*")));
   for (const auto& id : split(given.text("partitions"), ',')) {
-    const auto number = read_number(id);
+    const auto number = text::parse_integer(id);
     if (!number) {
       return invalid(
           fmt::format("--partitions expects a comma separated list of numeric partition ids, but "

@@ -2,6 +2,8 @@
 // kafka-ready, as in Confluent's images (cub kafka-ready): waits for a number of live brokers.
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "tool_list.hpp"
 
@@ -21,14 +23,14 @@ std::string check_ready(const Given& given) {
   const auto& words = given.words();
   Rules rules(given);
   rules.needs("bootstrap-server");
-  rules.demand(words.size() == 2 && read_number(words[0]) && read_number(words[1]),
+  rules.demand(words.size() == 2 && text::parse_integer(words[0]) && text::parse_integer(words[1]),
                "expected the number of brokers and how many seconds to wait, as 1 60");
   return rules.complaint();
 }
 
 Task<int> run_ready(Session& session, Given given) {
-  const std::int64_t wanted = *read_number(given.words()[0]);
-  const std::chrono::seconds timeout(*read_number(given.words()[1]));
+  const std::int64_t wanted = *text::parse_integer(given.words()[0]);
+  const std::chrono::seconds timeout(*text::parse_integer(given.words()[1]));
   Properties over = {{"bootstrap.servers", given.text("bootstrap-server")}};
   if (given.has("security-protocol")) over["security.protocol"] = given.text("security-protocol");
   const auto properties = co_await load_properties(session, given.text("config"), std::move(over));

@@ -6,6 +6,8 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "core/text_file.hpp"
@@ -32,14 +34,8 @@ constexpr Option election_options[] = {
      R"(JSON file with the partitions: {"partitions":[{"topic":"orders","partition":0}]})"},
 };
 
-/// Kafka's tool parses enum values case-insensitively.
-std::string lower(std::string text) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
-  return text;
-}
-
 std::string check_election(const Given& given) {
-  const std::string type = lower(given.text("election-type"));
+  const std::string type = text::lower(given.text("election-type"));
   Rules rules(given);
   rules.needs("bootstrap-server").needs("election-type");
   rules.demand(type == "preferred" || type == "unclean",
@@ -91,7 +87,7 @@ Task<Result<std::optional<client::Partitions>>> partitions_to_elect(Session& ses
 Task<int> run_election_tool(Session& session, Admin& admin, Given given) {
   auto partitions = co_await partitions_to_elect(session, given);
   if (!partitions) co_return complain(partitions.error());
-  const bool unclean = lower(given.text("election-type")) == "unclean";
+  const bool unclean = text::lower(given.text("election-type")) == "unclean";
   const char* type = unclean ? "UNCLEAN" : "PREFERRED";
   const auto election = unclean ? client::Election::unclean : client::Election::preferred;
   const auto results = co_await admin.elect_leaders(election, *std::move(partitions));

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
 
 #include "clients.hpp"
@@ -61,7 +62,7 @@ Task<int> run_log_dirs_tool(Session&, Admin& admin, Given given) {
   for (const auto& broker : cluster->brokers) existing.push_back(broker.id.value());
   std::vector<std::int32_t> wanted;
   for (const auto& text : split(given.text("broker-list"), ',')) {
-    const auto id = static_cast<std::int32_t>(read_number(text).value_or(-1));
+    const auto id = static_cast<std::int32_t>(text::parse_integer(text).value_or(-1));
     if (std::ranges::count(existing, id) == 0) {
       co_return complain(
           fmt::format("ERROR: The given brokers do not exist from --broker-list: {}. Current "

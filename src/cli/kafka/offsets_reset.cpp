@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "columns.hpp"
 #include "consumer_groups.hpp"
@@ -13,7 +15,6 @@
 #include "core/text_file.hpp"
 #include "csv.hpp"
 #include "exceptions.hpp"
-#include "iso_duration.hpp"
 #include "records/format.hpp"
 
 namespace cairn::cli::kafka {
@@ -33,8 +34,8 @@ Result<ResetPlan> read_plan(std::string_view text, const std::vector<std::string
     const std::string line = fmt::to_string(fmt::join(cells, ","));
     if (cells.size() > 3 && cells.back().empty()) cells.pop_back();
     if (cells.size() == 3 && groups.size() == 1) cells.insert(cells.begin(), groups.front());
-    const auto partition = cells.size() == 4 ? read_number(cells[2]) : std::nullopt;
-    const auto offset = cells.size() == 4 ? read_number(cells[3]) : std::nullopt;
+    const auto partition = cells.size() == 4 ? text::parse_integer(cells[2]) : std::nullopt;
+    const auto offset = cells.size() == 4 ? text::parse_integer(cells[3]) : std::nullopt;
     if (!partition || !offset) {
       return invalid(fmt::format("expected [group,]topic,partition,offset, found '{}'", line));
     }
@@ -57,7 +58,7 @@ Result<ResetGoal> goal_of(const Given& given, WallTime now) {
     goal.to = *time;
   }
   if (given.has("by-duration")) {
-    const auto ago = read_iso_duration(given.text("by-duration"));
+    const auto ago = text::parse_duration(given.text("by-duration"));
     if (!ago) return invalid("by-duration: expected a duration as in P1DT2H30M");
     goal.to = {Kind::time, std::max<std::int64_t>(to_timestamp(now) - ago->count(), 0)};
   }

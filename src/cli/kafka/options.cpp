@@ -2,10 +2,11 @@
 #include "options.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include <fmt/format.h>
+
+#include <cairn/base/text.hpp>
 
 namespace cairn::cli::kafka {
 
@@ -23,7 +24,7 @@ const Option* option_lettered(std::span<const Option> options, char letter) {
 }
 
 bool is_number(std::string_view text, Takes takes) {
-  const auto number = read_number(text);
+  const auto number = text::parse_integer(text);
   using Narrow = std::numeric_limits<std::int32_t>;
   return number &&
          (takes == Takes::number || (*number >= Narrow::min() && *number <= Narrow::max()));
@@ -120,7 +121,7 @@ std::vector<std::string> Given::texts(std::string_view name) const {
 }
 
 std::optional<std::int64_t> Given::number(std::string_view name) const {
-  return read_number(text(name));
+  return text::parse_integer(text(name));
 }
 
 Rules& Rules::needs(std::string_view name) {
@@ -140,28 +141,10 @@ Rules& Rules::demand(bool holds, std::string_view complaint) {
   return *this;
 }
 
-std::optional<std::int64_t> read_number(std::string_view text) {
-  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r\n";
-  const auto begin = text.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return "";
-  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
-
 std::vector<std::string> split(std::string_view text, char separator) {
   std::vector<std::string> pieces;
-  while (!text.empty()) {
-    const auto end = text.find(separator);
-    const auto piece = trimmed(text.substr(0, end));
-    if (!piece.empty()) pieces.emplace_back(piece);
-    text = end == std::string_view::npos ? "" : text.substr(end + 1);
+  for (const std::string_view piece : text::split(text, separator)) {
+    if (!text::trim(piece).empty()) pieces.emplace_back(text::trim(piece));
   }
   return pieces;
 }

@@ -77,10 +77,7 @@ class Rules {
   std::string complaint_;
 };
 
-/// Parses an integer as Java does: a leading plus sign is allowed.
-std::optional<std::int64_t> read_number(std::string_view text);
 /// Splits the text, trims each piece and drops empty pieces.
 std::vector<std::string> split(std::string_view text, char separator);
-std::string_view trimmed(std::string_view text);
 
 }  // namespace cairn::cli::kafka

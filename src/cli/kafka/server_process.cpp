@@ -4,6 +4,8 @@
 // in that file.
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "tool_list.hpp"
@@ -81,7 +83,7 @@ int start_server(const std::vector<std::string>& words, Machine& machine) {
 
 Task<int> end_server(Session& session, std::string folder) {
   const auto text = co_await runtime::read_file(session.disk, folder + "/kafkaServer.pid");
-  const auto pid = text ? read_number(trimmed(as_text(*text))) : std::nullopt;
+  const auto pid = text ? text::parse_integer(text::trim(as_text(*text))) : std::nullopt;
   const auto process =
       pid ? session.processes.look(static_cast<runtime::ProcessId>(*pid)) : std::nullopt;
   if (!process || !process->program.ends_with(server_program)) {

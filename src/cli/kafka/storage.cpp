@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/random.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/snapshot_file.hpp>
@@ -28,7 +29,7 @@ namespace {
 constexpr std::size_t salt_size = 20;
 
 std::optional<std::int32_t> iterations_in(const std::string& text) {
-  const auto number = read_number(text);
+  const auto number = text::parse_integer(text);
   if (!number || *number < security::least_scram_iterations ||
       *number > security::most_scram_iterations) {
     return std::nullopt;
@@ -142,8 +143,8 @@ Result<raft::VoterSet> read_voters(const std::string& text, const std::string& l
     if (at == one.npos || directory == one.npos || port == one.npos || port < at) {
       return invalid(fmt::format("{}: expected id@host:port:directory", one));
     }
-    const auto id = read_number(one.substr(0, at));
-    const auto number = read_number(one.substr(port + 1, directory - port - 1));
+    const auto id = text::parse_integer(one.substr(0, at));
+    const auto number = text::parse_integer(one.substr(port + 1, directory - port - 1));
     const auto uuid = Uuid::parse(one.substr(directory + 1));
     if (!id || !number || !uuid) {
       return invalid(fmt::format("{}: expected id@host:port:directory", one));

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "tool_list.hpp"
@@ -93,7 +95,7 @@ Result<Assignment> read_replica_assignment(const Given& given) {
     const auto index = static_cast<std::int32_t>(assignment.size());
     auto& replicas = assignment[index];
     for (const auto& id : split(partition, ':')) {
-      const auto number = read_number(id);
+      const auto number = text::parse_integer(id);
       if (!number) return invalid(fmt::format("For input string: \"{}\"", id));
       const BrokerId broker(static_cast<std::int32_t>(*number));
       if (std::ranges::count(replicas, broker) > 0) {
@@ -130,7 +132,7 @@ Result<client::NewTopic> new_topic(const Given& given) {
           "requirement failed: Invalid topic config: all configs to be added must be in the format "
           "\"key=val\".");
     }
-    topic.configs[std::string(trimmed(key))] = std::string(trimmed(value));
+    topic.configs[std::string(text::trim(key))] = std::string(text::trim(value));
   }
   TRY(auto assignment, read_replica_assignment(given));
   topic.assignment = std::move(assignment);
@@ -229,7 +231,7 @@ struct TopicSurroundings {
     const auto found =
         std::ranges::find(entries, "min.insync.replicas", &client::ConfigEntry::name);
     const auto number =
-        found == entries.end() ? std::nullopt : read_number(found->value.value_or(""));
+        found == entries.end() ? std::nullopt : text::parse_integer(found->value.value_or(""));
     return static_cast<std::size_t>(number.value_or(1));
   }
 };

@@ -2,9 +2,10 @@
 #include "local_nodes.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
+
+#include <cairn/base/text.hpp>
 
 #include "security/certificate_files.hpp"
 
@@ -24,10 +25,7 @@ bool is_node(const runtime::RunningProcess& process, const std::string& config_f
 }
 
 runtime::ProcessId parse_pid(BytesView content) {
-  const std::string_view text = as_text(content);
-  runtime::ProcessId id = 0;
-  std::from_chars(text.data(), text.data() + text.size(), id);
-  return id;
+  return text::leading_number<runtime::ProcessId>(as_text(content)).value_or(0);
 }
 
 }  // namespace

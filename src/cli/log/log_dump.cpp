@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn log dump PATH...
-#include <charconv>
 
 #include <fmt/format.h>
 

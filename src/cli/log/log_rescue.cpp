@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn log rescue DIRECTORY...: the last resort for a cluster whose metadata is corrupt or lost.
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/protocol/messages/describe_quorum.hpp>
@@ -132,20 +132,16 @@ std::map<std::string, std::int32_t> read_counts(const std::vector<std::string>& 
   std::map<std::string, std::int32_t> counts;
   for (const std::string& text : texts) {
     const auto equals = text.find('=');
-    std::from_chars(text.data() + equals + 1, text.data() + text.size(),
-                    counts[text.substr(0, equals)]);
+    counts[text.substr(0, equals)] =
+        text::number<std::int32_t>(text.substr(equals + 1)).value_or(0);
   }
   return counts;
 }
 
 std::string topic_count(const std::string& text) {
   const auto equals = text.find('=');
-  std::int32_t count = 0;
-  const char* const end = text.data() + text.size();
-  const auto read = equals == std::string::npos
-                        ? std::from_chars_result{}
-                        : std::from_chars(text.data() + equals + 1, end, count);
-  const bool good = read.ptr == end && count > 0 && equals > 0;
+  const bool good = equals != std::string::npos && equals > 0 &&
+                    text::number<std::int32_t>(text.substr(equals + 1)) > 0;
   return good ? "" : fmt::format("expected TOPIC=NUMBER, found '{}'", text);
 }
 

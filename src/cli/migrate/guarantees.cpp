@@ -2,8 +2,8 @@
 #include "guarantees.hpp"
 
 #include <algorithm>
-#include <charconv>
 
+#include <cairn/base/text.hpp>
 #include <cairn/metadata/failure_detector.hpp>
 
 namespace cairn::cli::migration {
@@ -37,11 +37,10 @@ Guarantees guarantees_of(const Survey& survey) {
   count_flushed_partitions(survey, out);
   const SurveyedNode* active = survey.node(survey.active_controller());
   if (active == nullptr) return out;
-  const std::string text = active->setting("broker.session.timeout.ms");
-  std::int64_t session = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), session).ec != std::errc())
-    return out;
-  out.after_exit = out.after_stall = milliseconds(session);
+  const auto session =
+      text::leading_number<std::int64_t>(active->setting("broker.session.timeout.ms"));
+  if (!session) return out;
+  out.after_exit = out.after_stall = milliseconds(*session);
   if (active->implementation != Implementation::cairn) return out;
   out.after_exit = milliseconds(0);
   const auto is_fast = [](const SurveyedNode& node) {
@@ -49,7 +48,7 @@ Guarantees guarantees_of(const Survey& survey) {
   };
   if (std::ranges::all_of(survey.nodes, is_fast)) {
     out.after_stall =
-        std::chrono::ceil<milliseconds>(metadata::silence_limit(milliseconds(session)));
+        std::chrono::ceil<milliseconds>(metadata::silence_limit(milliseconds(*session)));
   }
   return out;
 }

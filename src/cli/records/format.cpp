@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "format.hpp"
 
-#include <charconv>
-
 #include <cairn/base/format.hpp>
+#include <cairn/base/text.hpp>
 
 #include "core/output.hpp"
 
@@ -39,14 +38,12 @@ Result<char> read_escape(std::string_view text, std::size_t& at) {
     case '\\':
       return '\\';
     case 'x': {
-      unsigned value = 0;
-      if (at + 2 > text.size()) return fail(ErrorCode::invalid_config, "\\x needs two hex digits");
-      const auto [end, error] = std::from_chars(&text[at], &text[at] + 2, value, 16);
-      if (error != std::errc() || end != &text[at] + 2) {
+      const auto value = text::number<unsigned>(text.substr(at, 2), 16);
+      if (!value || at + 2 > text.size()) {
         return fail(ErrorCode::invalid_config, "\\x needs two hex digits");
       }
       at += 2;
-      return static_cast<char>(value);
+      return static_cast<char>(*value);
     }
     default:
       return fail(ErrorCode::invalid_config, "unknown escape: use \\n \\t \\r \\\\ \\0 \\xHH");
@@ -55,8 +52,9 @@ Result<char> read_escape(std::string_view text, std::size_t& at) {
 
 template <class T>
 bool read_number(std::string_view text, T& into) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), into);
-  return error == std::errc() && end == text.data() + text.size() && !text.empty();
+  const auto number = text::number<T>(text);
+  if (number) into = *number;
+  return number.has_value();
 }
 
 /// 2026-01-31, 2026-01-31T12:00:00, 2026-01-31T12:00:00.123, each with or without Z.

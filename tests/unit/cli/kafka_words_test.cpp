@@ -8,7 +8,6 @@
 #include "src/cli/kafka/columns.hpp"
 #include "src/cli/kafka/csv.hpp"
 #include "src/cli/kafka/exceptions.hpp"
-#include "src/cli/kafka/iso_duration.hpp"
 #include "src/cli/kafka/line_reader.hpp"
 #include "src/cli/kafka/options.hpp"
 #include "src/cli/kafka/record_printer.hpp"
@@ -195,16 +194,6 @@ TEST(KafkaRecordPrinter, reads_numbers_as_their_deserializer_does) {
   const std::string serialization = "org.apache.kafka.common.serialization.";
   EXPECT_EQ(printed({{"value.deserializer", serialization + "LongDeserializer"}}, record), "1\n");
   EXPECT_TRUE(printed({{"value.deserializer", "com.example.Avro"}}, record).starts_with("refused"));
-}
-
-TEST(IsoDuration, is_read_as_java_reads_it) {
-  using std::chrono::milliseconds;
-  EXPECT_EQ(read_iso_duration("P1DT2H30M"), milliseconds((26 * 60 + 30) * 60'000));
-  EXPECT_EQ(read_iso_duration("PT0.5S"), milliseconds(500));
-  EXPECT_EQ(read_iso_duration("-PT1M"), milliseconds(-60'000));
-  for (const char* text : {"", "P", "PT", "1D", "P1H", "PT1", "PT1X", "P1DT", "PT1e300H"}) {
-    EXPECT_FALSE(read_iso_duration(text)) << text;
-  }
 }
 
 TEST(KafkaColumns, are_as_wide_as_scripts_know_them) {
