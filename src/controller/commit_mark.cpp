@@ -2,9 +2,9 @@
 #include "commit_mark.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/log/checkpoint.hpp>
 
 namespace cairn::controller {
@@ -19,8 +19,7 @@ std::string commit_mark_text(DirectoryId directory, Offset end) {
 
 /// Zero if the file is invalid, or describes the log of another directory.
 Offset decode_commit_mark(std::string_view text, DirectoryId directory) {
-  std::int64_t end = 0;
-  std::from_chars(text.data(), text.data() + text.size(), end);
+  const std::int64_t end = text::leading_number<std::int64_t>(text).value_or(0);
   return Offset(text == commit_mark_text(directory, Offset(end)) ? end : 0);
 }
 

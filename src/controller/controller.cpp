@@ -53,9 +53,10 @@ Task<typename Request::Response> ask_to_grow(Core& core, const Request& request,
       std::min<std::uint64_t>(partitions * bytes_of_partition, max_outbox_bytes);
   const bool decides = core.active() && !core.stopping;
   if (decides && !co_await core.log.may_grow(bytes)) {
-    co_return refuse(request, {ErrorCode::kafka_storage_error,
-                               "the controller's metadata log disk is full: free some space to "
-                               "create resources; deletions and changes still work"});
+    co_return error_response(request,
+                             Error{ErrorCode::kafka_storage_error,
+                                   "the controller's metadata log disk is full: free some space to "
+                                   "create resources; deletions and changes still work"});
   }
   co_return co_await core.perform(request, std::move(decide));
 }

@@ -18,6 +18,7 @@
 #include <cairn/metadata/brokers.hpp>
 #include <cairn/metadata/decision.hpp>
 #include <cairn/metadata/implementation.hpp>
+#include <cairn/protocol/error_response.hpp>
 #include <cairn/protocol/messages/controller_registration.hpp>
 #include <cairn/raft/formation.hpp>
 #include <cairn/raft/membership.hpp>
@@ -34,7 +35,6 @@
 #include "metadata_timeline.hpp"
 #include "peers.hpp"
 #include "publisher.hpp"
-#include "refusals.hpp"
 #include "role_report.hpp"
 #include "snapshot_schedule.hpp"
 
@@ -212,13 +212,13 @@ runtime::Task<typename Request::Response> Controller::Core::perform(const Reques
     co_await let_quorum_change();
   }
   const Result<> room = co_await room_in_outbox();
-  if (!room) co_return refuse(request, room.error());
+  if (!room) co_return error_response(request, room.error());
   metadata::Decision<typename Request::Response> decision = decide(latest());
   if (!decision.records.empty()) enqueue(std::move(decision.records));
   // An answer without records waits too: for the commit of what it saw.
   const MetadataTimeline::Basis basis = timeline.basis();
   const Result<> confirmed = co_await commit_of(basis);
-  if (!confirmed) co_return refuse(request, confirmed.error());
+  if (!confirmed) co_return error_response(request, confirmed.error());
   co_await publisher.delivered(basis.end - 1, now() + max_delivery_wait);
   co_return std::move(decision.response);
 }

@@ -9,7 +9,6 @@
 #include <cairn/raft/membership.hpp>
 
 #include "core.hpp"
-#include "refusals.hpp"
 
 namespace cairn::controller {
 
@@ -23,7 +22,7 @@ constexpr int patience = 5;
 
 template <class Request>
 typename Request::Response answer(const Request& request, const Result<>& changed) {
-  if (!changed) return refuse(request, changed.error());
+  if (!changed) return error_response(request, changed.error());
   typename Request::Response response;
   response.error_message.reset();
   return response;

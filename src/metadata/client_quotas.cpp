@@ -184,8 +184,8 @@ ConnectionRates connection_rates(const Image& image) {
 
 Decision<AlterClientQuotasResponse> alter_client_quotas(const Image& image,
                                                         const AlterClientQuotasRequest& request) {
-  Decision<AlterClientQuotasResponse> decision{.records = {},
-                                               .response = refuse_quotas(request, {})};
+  Decision<AlterClientQuotasResponse> decision{
+      .records = {}, .response = error_response(request, ErrorCode::none, "")};
   std::map<QuotaEntity, int> times;
   for (const auto& entry : request.entries) {
     QuotaEntity entity;
@@ -201,22 +201,6 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const Image& image,
   }
   if (request.validate_only) decision.records.clear();
   return decision;
-}
-
-AlterClientQuotasResponse refuse_quotas(const AlterClientQuotasRequest& request,
-                                        const ApiError& why) {
-  AlterClientQuotasResponse response;
-  for (const auto& entry : request.entries) {
-    auto& result = response.entries.emplace_back();
-    result.error_code = why.code;
-    result.error_message = to_message(why);
-    for (const auto& part : entry.entity) {
-      auto& same = result.entity.emplace_back();
-      same.entity_type = part.entity_type;
-      same.entity_name = part.entity_name;
-    }
-  }
-  return response;
 }
 
 }  // namespace cairn::metadata

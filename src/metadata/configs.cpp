@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <set>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/metadata/configs.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/flushing.hpp>
@@ -297,11 +297,7 @@ std::string name_of(const ConfigResource& resource) {
 }  // namespace
 
 std::optional<BrokerId> parse_broker_id(std::string_view name) {
-  std::int32_t id = 0;
-  const char* end = name.data() + name.size();
-  const auto read = std::from_chars(name.data(), end, id);
-  if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
-  return BrokerId(id);
+  return text::number<std::int32_t>(name).transform([](std::int32_t id) { return BrokerId(id); });
 }
 
 std::string settings_without_effect(const Image* before, const Image& after, BrokerId self) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <charconv>
 #include <span>
 
 #include <fmt/format.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/flushing.hpp>
@@ -127,9 +127,7 @@ PartitionChange::Rules partition_rules(const Image& image, const config::ServerC
 std::int32_t effective_min_isr(const Image& image, const Topic& topic,
                                const config::ServerConfig& server) {
   const std::string text = topic_value(image, topic, server, "min.insync.replicas");
-  std::int32_t value = 1;
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return std::max(value, 1);
+  return std::max(text::leading_number<std::int32_t>(text).value_or(1), 1);
 }
 
 bool unclean_election_enabled(const Image& image, const Topic& topic,
@@ -255,31 +253,14 @@ ElectionOutcome elect_one(const Image& image, const config::ServerConfig& server
 
 }  // namespace
 
-ElectLeadersResponse refuse_election(const ElectLeadersRequest& request, const ApiError& why) {
-  ElectLeadersResponse response;
-  response.error_code = why.code;
-  if (!request.topic_partitions) return response;
-  for (const auto& wanted : *request.topic_partitions) {
-    auto& topic = response.replica_election_results.emplace_back();
-    topic.topic = wanted.topic;
-    for (const std::int32_t index : wanted.partitions) {
-      auto& partition = topic.partition_result.emplace_back();
-      partition.partition_id = index;
-      partition.error_code = why.code;
-      partition.error_message = to_message(why);
-    }
-  }
-  return response;
-}
-
 Decision<ElectLeadersResponse> elect_leaders(const Image& image, const config::ServerConfig& server,
                                              const ElectLeadersRequest& request,
                                              const LogReports& reports) {
   Decision<ElectLeadersResponse> decision;
   if (request.election_type != preferred_type && request.election_type != unclean_type) {
-    decision.response = refuse_election(
-        request, error(ErrorCode::invalid_request,
-                       fmt::format("Unknown election type {}", request.election_type)));
+    decision.response =
+        error_response(request, ErrorCode::invalid_request,
+                       fmt::format("Unknown election type {}", request.election_type));
     return decision;
   }
   const Election election =

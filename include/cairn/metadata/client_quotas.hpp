@@ -50,8 +50,5 @@ ConnectionRates connection_rates(const Image& image);
 
 Decision<protocol::AlterClientQuotasResponse> alter_client_quotas(
     const Image& image, const protocol::AlterClientQuotasRequest& request);
-/// The same error for every entity.
-protocol::AlterClientQuotasResponse refuse_quotas(const protocol::AlterClientQuotasRequest& request,
-                                                  const ApiError& why);
 
 }  // namespace cairn::metadata

@@ -135,9 +135,6 @@ Decision<protocol::AlterPartitionResponse> alter_partition(
     const Image& image, const config::ServerConfig& server,
     const protocol::AlterPartitionRequest& request, std::int16_t version);
 
-/// One error for everything the request named.
-protocol::ElectLeadersResponse refuse_election(const protocol::ElectLeadersRequest& request,
-                                               const ApiError& why);
 /// An unclean election takes the most complete log of those in `reports`.
 Decision<protocol::ElectLeadersResponse> elect_leaders(const Image& image,
                                                        const config::ServerConfig& server,

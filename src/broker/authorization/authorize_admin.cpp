@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Authorizes the admin APIs. They need an ACL on the topic, or one on the cluster for all topics.
 #include <array>
-#include <cctype>
-#include <set>
 
 #include <fmt/format.h>
 
-#include <cairn/metadata/client_quotas.hpp>
+#include <cairn/base/text.hpp>
 #include <cairn/protocol/api_table.hpp>
 
 #include "permits.hpp"
@@ -117,15 +115,6 @@ std::vector<Result> refuse_resources(const Access& access, Request& request,
   return refused;
 }
 
-/// Adds one error result for each requested change.
-template <class Request, class Result>
-void refuse_each(std::vector<Result>& results, std::size_t count) {
-  Result rejection;
-  rejection.error_code = cluster_denied;
-  rejection.error_message = cluster_denial_text<Request>();
-  results.assign(count, rejection);
-}
-
 template <class Request>
 PermitFor<Request> permit_changes(const Access& access, Request& request) {
   using Result = typename decltype(Request::Response::responses)::value_type;
@@ -143,9 +132,8 @@ std::string cluster_denial_text(ApiKey api, AclOperation needed) {
   constexpr std::array naming{ApiKey::create_acls, ApiKey::delete_acls, ApiKey::describe_acls,
                               ApiKey::alter_user_scram_credentials, ApiKey::update_features};
   if (std::ranges::find(naming, api) == naming.end()) return denial_text(cluster_denied);
-  std::string permission(to_string(needed));
-  for (char& letter : permission) letter = static_cast<char>(std::toupper(letter));
-  return fmt::format("Request {} needs {} permission.", api_entry(api).name, permission);
+  return fmt::format("Request {} needs {} permission.", api_entry(api).name,
+                     text::upper(to_string(needed)));
 }
 
 PermitFor<MetadataRequest> authorize(const Access& access, MetadataRequest& request,
@@ -342,30 +330,6 @@ PermitFor<DescribeUserScramCredentialsRequest> authorize(
   return refused;
 }
 
-PermitFor<AlterUserScramCredentialsRequest> authorize(const Access& access,
-                                                      AlterUserScramCredentialsRequest& request,
-                                                      std::int16_t) {
-  if (access.may_on_cluster(on_cluster<AlterUserScramCredentialsRequest>)) return {};
-  std::set<std::string> users;
-  for (const auto& each : request.deletions) users.insert(each.name);
-  for (const auto& each : request.upsertions) users.insert(each.name);
-  AlterUserScramCredentialsResponse response;
-  for (const std::string& user : users) {
-    auto& result = response.results.emplace_back();
-    result.user = user;
-    result.error_code = cluster_denied;
-    result.error_message = cluster_denial_text<AlterUserScramCredentialsRequest>();
-  }
-  return {.rejection = std::move(response)};
-}
-
-PermitFor<AlterClientQuotasRequest> authorize(const Access& access,
-                                              AlterClientQuotasRequest& request, std::int16_t) {
-  if (access.may_on_cluster(on_cluster<AlterClientQuotasRequest>)) return {};
-  return {.rejection =
-              metadata::refuse_quotas(request, {cluster_denied, denial_text(cluster_denied)})};
-}
-
 PermitFor<DescribeClientQuotasRequest> authorize(const Access& access, DescribeClientQuotasRequest&,
                                                  std::int16_t) {
   auto permitted = need_on_cluster<DescribeClientQuotasRequest>(access);
@@ -373,57 +337,10 @@ PermitFor<DescribeClientQuotasRequest> authorize(const Access& access, DescribeC
   return permitted;
 }
 
-PermitFor<CreateAclsRequest> authorize(const Access& access, CreateAclsRequest& request,
-                                       std::int16_t) {
-  if (access.may_on_cluster(on_cluster<CreateAclsRequest>)) return {};
-  CreateAclsResponse response;
-  refuse_each<CreateAclsRequest>(response.results, request.creations.size());
-  return {.rejection = std::move(response)};
-}
-
-PermitFor<DeleteAclsRequest> authorize(const Access& access, DeleteAclsRequest& request,
-                                       std::int16_t) {
-  if (access.may_on_cluster(on_cluster<DeleteAclsRequest>)) return {};
-  DeleteAclsResponse response;
-  refuse_each<DeleteAclsRequest>(response.filter_results, request.filters.size());
-  return {.rejection = std::move(response)};
-}
-
-/// Java's client expects every partition in the response, also beside a top-level error.
-PermitFor<AlterPartitionReassignmentsRequest> authorize(const Access& access,
-                                                        AlterPartitionReassignmentsRequest& request,
-                                                        std::int16_t) {
-  auto permitted = need_on_cluster<AlterPartitionReassignmentsRequest>(access);
-  if (!permitted.rejection) return permitted;
-  for (const auto& topic : request.topics) {
-    auto& result = permitted.rejection->responses.emplace_back();
-    result.name = topic.name;
-    for (const auto& partition : topic.partitions) {
-      auto& outcome = result.partitions.emplace_back();
-      outcome.partition_index = partition.partition_index;
-      outcome.error_code = cluster_denied;
-      outcome.error_message = permitted.rejection->error_message;
-    }
-  }
-  return permitted;
-}
-
 PermitFor<ElectLeadersRequest> authorize(const Access& access, ElectLeadersRequest& request,
                                          std::int16_t) {
   if (access.may_on_cluster(on_cluster<ElectLeadersRequest>)) return {};
-  ElectLeadersResponse response;
-  response.error_code = cluster_denied;
-  if (!request.topic_partitions) return {.rejection = std::move(response)};
-  for (const auto& topic : *request.topic_partitions) {
-    auto& result = response.replica_election_results.emplace_back();
-    result.topic = topic.topic;
-    for (const std::int32_t partition : topic.partitions) {
-      auto& outcome = result.partition_result.emplace_back();
-      outcome.partition_id = partition;
-      outcome.error_code = cluster_denied;
-    }
-  }
-  return {.rejection = std::move(response)};
+  return {.rejection = error_response(request, cluster_denied, "")};
 }
 
 }  // namespace cairn::broker

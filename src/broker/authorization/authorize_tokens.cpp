@@ -2,7 +2,7 @@
 // Authorizes access to other users' delegation tokens: by ACLs on the owner, or on the token.
 #include <cairn/metadata/delegation_tokens.hpp>
 
-#include "permits_of_tokens.hpp"
+#include "permits.hpp"
 
 namespace cairn::broker {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "apis.hpp"
 #include "exchange.hpp"
-#include "handlers/data/data.hpp"
 
 namespace cairn::broker {
 

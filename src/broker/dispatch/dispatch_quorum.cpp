@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "apis.hpp"
 #include "exchange.hpp"
 #include "handlers/by_controller.hpp"
-#include "handlers/envelope.hpp"
 
 namespace cairn::broker {
 

@@ -2,13 +2,12 @@
 // Envelope (key 58), version 0. A broker hands a client's request to the active controller: the
 // request's own frame inside, and who the client is. The answer's frame goes back the same way.
 // Only requests that brokers forward may come so.
-#include "envelope.hpp"
-
 #include <algorithm>
 
 #include <cairn/base/ip_address.hpp>
 #include <cairn/protocol/records/embedded/default_principal_data.hpp>
 
+#include "apis.hpp"
 #include "dispatch/route.hpp"
 #include "forward.hpp"
 

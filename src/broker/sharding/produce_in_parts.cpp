@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "handlers/data/data.hpp"
+#include "apis.hpp"
 #include "produce_order.hpp"
 #include "scatter_gather.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "handlers/data/data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 

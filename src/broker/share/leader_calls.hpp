@@ -7,7 +7,7 @@
 #include <cairn/broker/shares.hpp>
 #include <cairn/coordinator/shard_owners.hpp>
 
-#include "handlers/data/data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 

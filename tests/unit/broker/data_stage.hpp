@@ -3,7 +3,7 @@
 // Clients, followers and leaders are the test. Owner: a test.
 #pragma once
 
-#include "src/broker/handlers/data/data.hpp"
+#include "src/broker/apis.hpp"
 #include "unit/partition/table_stage.hpp"
 
 namespace cairn::broker::testing {

@@ -7,7 +7,7 @@
 #include <cairn/log/names.hpp>
 #include <cairn/partition/partition_table.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 namespace {

@@ -6,7 +6,7 @@
 #include <cairn/metadata/topics.hpp>
 #include <cairn/partition/partition_table.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 namespace {

@@ -9,7 +9,7 @@
 #include <cairn/metadata/features.hpp>
 #include <cairn/partition/partition_table.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 namespace {

@@ -2,7 +2,7 @@
 // DescribeProducers (key 61), version 0: the producers a partition's leader remembers (KIP-664).
 #include <cairn/partition/partition_table.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 namespace {

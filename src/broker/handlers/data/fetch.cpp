@@ -10,8 +10,8 @@
 
 #include <cairn/base/mutant.hpp>
 
+#include "apis.hpp"
 #include "authorization/access.hpp"
-#include "data.hpp"
 #include "fetch_part.hpp"
 #include "fetch_partitions.hpp"
 #include "handlers/on_controller.hpp"

@@ -8,7 +8,7 @@
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/repairs.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 namespace {

@@ -6,7 +6,7 @@
 #include <cairn/partition/leadership_check.hpp>
 #include <cairn/partition/partition_table.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 

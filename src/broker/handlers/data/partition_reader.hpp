@@ -10,7 +10,7 @@
 #include <cairn/partition/leadership_check.hpp>
 #include <cairn/replication/fetch_session.hpp>
 
-#include "data.hpp"
+#include "apis.hpp"
 
 namespace cairn::broker {
 

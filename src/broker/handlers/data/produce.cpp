@@ -8,8 +8,8 @@
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/record/batch.hpp>
 
+#include "apis.hpp"
 #include "current_leader.hpp"
-#include "data.hpp"
 #include "handlers/transaction/transaction_batches.hpp"
 #include "status/client_events.hpp"
 

@@ -7,8 +7,8 @@
 #pragma once
 
 #include <cairn/metadata/delegation_tokens.hpp>
-#include <cairn/protocol/messages/describe_delegation_token.hpp>
 
+#include "apis.hpp"
 #include "handlers/forward.hpp"
 
 namespace cairn::broker {
@@ -44,9 +44,5 @@ runtime::Task<typename Request::Response> handle(Broker& broker, const RequestCo
                                        context, std::move(request));
   co_return co_await std::move(response);
 }
-
-runtime::Task<protocol::DescribeDelegationTokenResponse> handle(
-    Broker& broker, const RequestContext& context,
-    protocol::DescribeDelegationTokenRequest request);
 
 }  // namespace cairn::broker

@@ -3,7 +3,7 @@
 // producer gets a new producer ID. A transactional producer gets the ID of its transactional ID,
 // with a new epoch that fences all earlier ones. 3: the producer may present its current ID and
 // epoch (KIP-360); 4: PRODUCER_FENCED.
-#include "handlers/data/data.hpp"
+#include "apis.hpp"
 #include "status/client_events.hpp"
 #include "transactions.hpp"
 
