@@ -16,8 +16,8 @@ from classes import class_sizes
 from includes import includes
 
 # In order: a module may include only itself and modules above it (docs/ARCHITECTURE.md).
-MODULES = ["base", "protocol", "record", "log", "config", "status", "raft", "metadata", "replication", "machine", "group",
-           "share", "transaction", "security", "quota", "runtime", "storage", "transport", "setup", "client", "diagnosis",
+MODULES = ["base", "protocol", "record", "log", "config", "status", "balance", "raft", "metadata", "replication", "machine",
+           "group", "share", "transaction", "security", "quota", "runtime", "storage", "transport", "setup", "client", "diagnosis",
            "survey", "controller", "partition", "coordinator", "broker", "http", "console", "server", "cli"]
 PURE = {*MODULES[:MODULES.index("runtime")], "diagnosis"}  # diagnosis takes only value types from client
 CLIENT_SIDE = {"client", "diagnosis", "survey"}
