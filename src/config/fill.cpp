@@ -91,6 +91,13 @@ void fill_log(const Values& values, ServerConfig& server) {
   if (std::ranges::find(log.cordoned_dirs, "*") != log.cordoned_dirs.end()) {
     log.cordoned_dirs = log.dirs;
   }
+  const std::vector<std::string> drains = values.list("cairn.balancer.drain");
+  for (const std::string& dir : log.dirs) {
+    const bool is_drained =
+        std::ranges::count(drains, fmt::format("{}", server.node_id)) > 0 ||
+        std::ranges::count(drains, fmt::format("{}:{}", server.node_id, dir)) > 0;
+    if (is_drained) log.cordoned_dirs.push_back(dir);
+  }
   log.recovery_threads_per_dir = values.int32("num.recovery.threads.per.data.dir");
   log.retention_check_interval = values.ms("log.retention.check.interval.ms");
   log.flush_offset_checkpoint_interval = values.ms("log.flush.offset.checkpoint.interval.ms");

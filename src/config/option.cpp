@@ -65,8 +65,8 @@ std::string_view with_words(Scope scope, std::string_view name) {
 
 std::span<const Option> options(Scope scope) {
   static const std::vector<Option> broker =
-      join({tables::coordinators(), tables::groups(), tables::log(), tables::network(),
-            tables::node(), tables::remote(), tables::security()});
+      join({tables::balancer(), tables::coordinators(), tables::groups(), tables::log(),
+            tables::network(), tables::node(), tables::remote(), tables::security()});
   static const std::vector<Option> topic = join({tables::topic()});
   static const std::vector<Option> group = join({tables::group()});
   static const std::vector<Option> client_metrics = join({tables::client_metrics()});

@@ -28,6 +28,7 @@ constexpr Check list_of(std::string_view words, std::uint8_t flags) {
 }
 
 // Broker keys, by area.
+std::span<const Option> balancer();
 std::span<const Option> coordinators();
 std::span<const Option> groups();
 std::span<const Option> log();

@@ -161,6 +161,12 @@ Validation check_dynamic_names(BrokerTarget target, const Overrides& overrides,
   for (const auto& key : changed) {
     const auto* option = find(Scope::broker, key);
     if (option == nullptr || !overrides.contains(key)) continue;
+    if (target == BrokerTarget::one_broker && key.starts_with("cairn.balancer.")) {
+      return refuse(
+          ErrorCode::invalid_request,
+          fmt::format("{} applies to the whole cluster; set it as the default of all brokers",
+                      key));
+    }
     if (option->update == UpdateMode::read_only) {
       fixed.push_back(key);
     } else if (option->name == key && is_per_listener(*option)) {

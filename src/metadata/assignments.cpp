@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/metadata/balancer_state.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/snapshot.hpp>
 
@@ -31,10 +32,11 @@ std::optional<std::string> to_message(const ApiError& error) {
 
 std::vector<UsableBroker> usable_brokers(const Image& image) {
   std::vector<UsableBroker> brokers;
+  const std::set<BrokerId> drained = drained_brokers(image);
   for (const auto& [id, broker] : image.brokers) {
     // A broker keeps the flag after it has stopped, and then counts like any fenced one.
     const bool is_leaving = broker.in_controlled_shutdown && !broker.fenced;
-    if (is_leaving || all_cordoned(broker)) continue;
+    if (is_leaving || all_cordoned(broker) || drained.contains(id)) continue;
     brokers.push_back({id, broker.rack, broker.fenced});
   }
   // Like a fenced broker, one without a healthy disk gets a replica only if no other can.
@@ -56,6 +58,7 @@ ApiError check_assignment(const Image& image, const std::vector<BrokerId>& repli
   }
   std::vector<BrokerId> sorted = replicas;
   std::ranges::sort(sorted);
+  const std::set<BrokerId> drained = drained_brokers(image);
   for (std::size_t i = 0; i < sorted.size(); ++i) {
     const Broker* broker = image.broker(sorted[i]);
     if (broker == nullptr) {
@@ -63,7 +66,8 @@ ApiError check_assignment(const Image& image, const std::vector<BrokerId>& repli
                                      "such broker is registered.",
                                      sorted[i]));
     }
-    if (all_cordoned(*broker) && std::ranges::find(held, sorted[i]) == held.end()) {
+    const bool is_cordoned = all_cordoned(*broker) || drained.contains(sorted[i]);
+    if (is_cordoned && std::ranges::find(held, sorted[i]) == held.end()) {
       return error(code, fmt::format("The manual partition assignment includes broker {}, but all "
                                      "its log directories are cordoned.",
                                      sorted[i]));
@@ -93,7 +97,7 @@ ApiError check_alive(const Image& image, const std::vector<BrokerId>& replicas,
 }
 
 Placed place_partitions(const Image& image, std::int32_t count, std::int16_t replication_factor,
-                        Random& random) {
+                        Placing& placing, const Topic* growing) {
   std::vector<UsableBroker> brokers = usable_brokers(image);
   const auto refused = [&](std::string why) {
     return Placed{error(ErrorCode::invalid_replication_factor,
@@ -111,8 +115,10 @@ Placed place_partitions(const Image& image, std::int32_t count, std::int16_t rep
                     "cordoned.",
                     replication_factor, brokers.size()));
   }
-  auto placed = place(std::move(brokers), count, replication_factor, random);
+  auto placed =
+      place(std::move(brokers), count, replication_factor, placing.random, placing.loads, growing);
   if (!placed) return refused(placed.error().why);
+  for (const Assignment& replicas : *placed) placing.loads.add(replicas);
   return {{}, *std::move(placed)};
 }
 

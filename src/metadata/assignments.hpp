@@ -44,8 +44,13 @@ struct Placed {
   ApiError error;
   std::vector<Assignment> assignments;
 };
+/// For the topics of one request, each of which adds to the loads.
+struct Placing {
+  Random& random;
+  BrokerLoads loads;
+};
 /// Placement with Kafka's words for what is wrong.
 Placed place_partitions(const Image& image, std::int32_t count, std::int16_t replication_factor,
-                        Random& random);
+                        Placing& placing, const Topic* growing = nullptr);
 
 }  // namespace cairn::metadata

@@ -37,7 +37,7 @@ ApiError check_count(const Topic& topic, std::int32_t count) {
   return {};
 }
 
-ApiError choose(const Image& image, const Topic& topic, const WantedTopic& wanted, Random& random,
+ApiError choose(const Image& image, const Topic& topic, const WantedTopic& wanted, Placing& placing,
                 std::vector<Assignment>& assignments) {
   const std::int32_t first = topic.partition_count();
   const auto more = static_cast<std::size_t>(wanted.count - first);
@@ -45,7 +45,7 @@ ApiError choose(const Image& image, const Topic& topic, const WantedTopic& wante
   const std::size_t factor = topic.partitions.begin()->second.replicas.size();
   if (!wanted.assignments) {
     Placed placed = place_partitions(image, static_cast<std::int32_t>(more),
-                                     static_cast<std::int16_t>(factor), random);
+                                     static_cast<std::int16_t>(factor), placing, &topic);
     assignments = std::move(placed.assignments);
     return std::move(placed.error);
   }
@@ -82,7 +82,9 @@ std::int64_t partitions_wanted(const Image& image, const CreatePartitionsRequest
 
 Decision<CreatePartitionsResponse> create_partitions(const Image& image,
                                                      const CreatePartitionsRequest& request,
-                                                     Random& random, const TakePartitions& take) {
+                                                     Random& random, const TakePartitions& take,
+                                                     const BrokerLoads& loads) {
+  Placing placing{random, loads};
   Decision<CreatePartitionsResponse> decision;
   std::set<std::string> once, twice;
   for (const WantedTopic& wanted : request.topics) {
@@ -106,7 +108,7 @@ Decision<CreatePartitionsResponse> create_partitions(const Image& image,
       wrong = error(ErrorCode::unknown_topic_or_partition);
     } else {
       wrong = check_count(*topic, wanted.count);
-      if (wrong.ok()) wrong = choose(image, *topic, wanted, random, assignments);
+      if (wrong.ok()) wrong = choose(image, *topic, wanted, placing, assignments);
       if (wrong.ok()) wrong = check_quota(take, assignments.size());
     }
     result.error_code = wrong.code;

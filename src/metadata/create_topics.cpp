@@ -119,7 +119,7 @@ ApiError plan_manual(const Image& image, const Creatable& topic, TopicPlan& plan
 }
 
 ApiError plan_placed(const Image& image, const config::ServerConfig& server, const Creatable& topic,
-                     Random& random, TopicPlan& plan) {
+                     Placing& placing, TopicPlan& plan) {
   if (topic.replication_factor < -1 || topic.replication_factor == 0) {
     return error(ErrorCode::invalid_replication_factor,
                  "Replication factor must be larger than 0, or -1 to use the default value.");
@@ -133,7 +133,7 @@ ApiError plan_placed(const Image& image, const config::ServerConfig& server, con
   const auto factor = topic.replication_factor == -1
                           ? static_cast<std::int16_t>(server.controller.default_replication_factor)
                           : topic.replication_factor;
-  Placed placed = place_partitions(image, count, factor, random);
+  Placed placed = place_partitions(image, count, factor, placing);
   plan.assignments = std::move(placed.assignments);
   return std::move(placed.error);
 }
@@ -193,7 +193,7 @@ void add_success(const config::ServerConfig& server, const TopicPlan& plan,
 }
 
 ApiError plan_topic(const Image& image, const config::ServerConfig& server, const Creatable& topic,
-                    Collisions& collisions, Random& random, TopicPlan& plan) {
+                    Collisions& collisions, Placing& placing, TopicPlan& plan) {
   if (ApiError wrong = check_topic_name(topic.name); !wrong.ok()) return wrong;
   if (topic.name == log::metadata_topic_name) {
     return error(ErrorCode::invalid_request,
@@ -209,7 +209,7 @@ ApiError plan_topic(const Image& image, const config::ServerConfig& server, cons
   }
   if (ApiError wrong = plan_configs(server, topic, plan); !wrong.ok()) return wrong;
   if (!topic.assignments.empty()) return plan_manual(image, topic, plan);
-  return plan_placed(image, server, topic, random, plan);
+  return plan_placed(image, server, topic, placing, plan);
 }
 
 }  // namespace
@@ -245,7 +245,8 @@ ApiError check_topic_name(std::string_view name) {
 
 Decision<CreateTopicsResponse> create_topics(const Image& image, const CreateTopicsRequest& request,
                                              const config::ServerConfig& server, Random& random,
-                                             const TakePartitions& take) {
+                                             const TakePartitions& take, const BrokerLoads& loads) {
+  Placing placing{random, loads};
   Decision<CreateTopicsResponse> decision;
   const std::set<std::string> twice = names_that_stand_twice(request);
   const bool too_many = partitions_wanted(request, server) > max_partitions_per_request;
@@ -265,7 +266,7 @@ Decision<CreateTopicsResponse> create_topics(const Image& image, const CreateTop
       wrong =
           error(ErrorCode::policy_violation, "Excessively large number of partitions per request.");
     } else {
-      wrong = plan_topic(image, server, topic, collisions, random, plan);
+      wrong = plan_topic(image, server, topic, collisions, placing, plan);
       if (wrong.ok()) wrong = check_quota(take, plan.assignments.size());
     }
     if (!wrong.ok()) {

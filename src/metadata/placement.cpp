@@ -1,103 +1,109 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <map>
 
+#include <cairn/balance/plan.hpp>
 #include <cairn/metadata/placement.hpp>
-
-#include "wire.hpp"
 
 namespace cairn::metadata {
 namespace {
 
-/// The brokers of one rack, dealt out in turn; fenced ones only when no other is left.
-class Rack {
- public:
-  void add(const UsableBroker& broker) {
-    (broker.fenced ? fenced_ : unfenced_).push_back(broker.id);
+std::vector<balance::Broker> brokers_to_place_on(std::vector<UsableBroker> usable,
+                                                 const BrokerLoads& loads) {
+  const bool has_room = std::ranges::any_of(usable, [&](const UsableBroker& one) {
+    return !one.fenced && !loads.crowded.contains(one.id);
+  });
+  std::vector<balance::Broker> brokers;
+  for (UsableBroker& one : usable) {
+    const auto found = loads.counts.find(one.id);
+    const BrokerLoads::Counts counts =
+        found == loads.counts.end() ? BrokerLoads::Counts() : found->second;
+    brokers.push_back(
+        {.id = one.id,
+         .rack = std::move(one.rack).value_or(""),
+         .state = one.fenced ? balance::BrokerState::down : balance::BrokerState::live,
+         .is_last_resort = one.fenced || (has_room && loads.crowded.contains(one.id)),
+         .other_replicas = counts.replicas,
+         .other_leaders = counts.leaders});
   }
-  bool can_lead() const { return !unfenced_.empty(); }
-  void shuffle(Random& random) {
-    std::ranges::shuffle(unfenced_, random);
-    std::ranges::shuffle(fenced_, random);
-  }
-  /// Leaders go round; followers begin behind the leader, one further each round, so that the same
-  /// brokers do not always stand together. REQUIRES: can_lead().
-  BrokerId take_leader() {
-    const std::size_t count = unfenced_.size();
-    const std::size_t index = leaders_ % count;
-    next_unfenced_ = index + 1 + leaders_ / count;
-    ++leaders_;
-    return unfenced_[index];
-  }
-  /// A broker that is not in `taken`; none if all are. The first follower of another rack's leader
-  /// comes from a round of its own, so that each broker gets as many as the others.
-  BrokerId take_follower(const Assignment& taken) {
-    const auto is_taken = [&taken](BrokerId id) { return contains(taken, id); };
-    if (const std::size_t count = unfenced_.size();
-        count > 0 && std::ranges::none_of(unfenced_, is_taken)) {
-      next_unfenced_ = count - 1 - (guests_ + guests_ / count) % count;
-      ++guests_;
-    }
-    const BrokerId id = take(unfenced_, next_unfenced_, taken);
-    return id == no_broker ? take(fenced_, next_fenced_, taken) : id;
-  }
+  return brokers;
+}
 
- private:
-  static BrokerId take(const std::vector<BrokerId>& from, std::size_t& next,
-                       const Assignment& taken) {
-    for (std::size_t tried = 0; tried < from.size(); ++tried) {
-      const BrokerId id = from[next++ % from.size()];
-      if (!contains(taken, id)) return id;
-    }
-    return no_broker;
-  }
+/// A request may create thousands of small topics, so each is planned on the few brokers of each
+/// rack that it could use.
+void keep_least_loaded(std::vector<balance::Broker>& brokers, std::size_t per_rack,
+                       Random& random) {
+  std::ranges::shuffle(brokers, random);
+  std::ranges::sort(brokers, {}, [](const balance::Broker& one) {
+    return std::tuple(one.state, one.is_last_resort, one.other_replicas);
+  });
+  std::map<std::string, std::size_t> kept;
+  std::erase_if(brokers, [&](const balance::Broker& one) { return ++kept[one.rack] > per_rack; });
+}
 
-  std::vector<BrokerId> unfenced_, fenced_;
-  std::size_t leaders_ = 0, guests_ = 0, next_unfenced_ = 0, next_fenced_ = 0;
-};
-
-/// Racks in turn: partition n's leader comes from rack n, its followers from the racks after it.
-Assignment deal(std::vector<Rack>& racks, std::size_t first, std::int16_t replication_factor) {
-  Assignment assignment;
-  std::size_t at = first;
-  while (!racks[at % racks.size()].can_lead()) ++at;
-  assignment.push_back(racks[at % racks.size()].take_leader());
-  std::size_t refused = 0;
-  while (assignment.size() < static_cast<std::size_t>(replication_factor)) {
-    const BrokerId id = racks[++at % racks.size()].take_follower(assignment);
-    if (id != no_broker) {
-      assignment.push_back(id);
-      refused = 0;
-    } else if (++refused > racks.size()) {
-      break;
-    }
+void add_existing(const Topic& growing, balance::Cluster& cluster) {
+  BrokerLoads own;
+  for (const auto& [index, partition] : growing.partitions) {
+    balance::Partition held{.index = index, .hold = balance::Hold::excluded};
+    for (const BrokerId id : partition.replicas) held.replicas.push_back({.broker = id});
+    cluster.topics.front().partitions.push_back(std::move(held));
+    own.add(partition.replicas);
   }
-  return assignment;
+  for (balance::Broker& broker : cluster.brokers) {
+    broker.other_replicas =
+        std::max<std::int64_t>(broker.other_replicas - own.counts[broker.id].replicas, 0);
+    broker.other_leaders =
+        std::max<std::int64_t>(broker.other_leaders - own.counts[broker.id].leaders, 0);
+  }
 }
 
 }  // namespace
 
+void BrokerLoads::add(const Assignment& replicas, int times) {
+  for (const BrokerId id : replicas) counts[id].replicas += times;
+  if (!replicas.empty()) counts[replicas.front()].leaders += times;
+}
+
+void BrokerLoads::update(const Image& before, const Image& after) {
+  using Topics = decltype(Image::topics);
+  using Partitions = decltype(Topic::partitions);
+  const Partitions none;
+  Topics::difference(
+      before.topics, after.topics, [&](const Topics::Entry* was, const Topics::Entry* is) {
+        Partitions::difference(was == nullptr ? none : was->second->partitions,
+                               is == nullptr ? none : is->second->partitions,
+                               [this](const Partitions::Entry* old, const Partitions::Entry* now) {
+                                 if (old != nullptr) add(old->second.replicas, -1);
+                                 if (now != nullptr) add(now->second.replicas);
+                               });
+      });
+}
+
 Result<std::vector<Assignment>> place(std::vector<UsableBroker> brokers, std::int32_t count,
-                                      std::int16_t replication_factor, Random& random) {
-  if (replication_factor <= 0 || static_cast<std::size_t>(replication_factor) > brokers.size()) {
+                                      std::int16_t replication_factor, Random& random,
+                                      const BrokerLoads& loads, const Topic* growing) {
+  const auto factor = static_cast<std::size_t>(replication_factor);
+  if (replication_factor <= 0 || factor > brokers.size()) {
     return fail(ErrorCode::invalid_replication_factor,
                 "too few brokers for the replication factor");
   }
   if (std::ranges::all_of(brokers, &UsableBroker::fenced)) {
     return fail(ErrorCode::invalid_replication_factor, "all brokers are fenced");
   }
-  std::map<std::optional<std::string>, Rack> by_name;
-  for (const UsableBroker& broker : brokers) by_name[broker.rack].add(broker);
-  std::vector<Rack> racks;
-  for (auto& [name, rack] : by_name) racks.push_back(std::move(rack));
-  std::ranges::shuffle(racks, random);
-  for (Rack& rack : racks) rack.shuffle(random);
-
-  const std::size_t start = random.below(racks.size());
-  std::vector<Assignment> assignments;
-  assignments.reserve(static_cast<std::size_t>(count));
-  for (std::int32_t i = 0; i < count; ++i) {
-    assignments.push_back(deal(racks, start + static_cast<std::size_t>(i), replication_factor));
+  balance::Cluster cluster{.brokers = brokers_to_place_on(std::move(brokers), loads),
+                           .topics = {{}}};
+  if (growing == nullptr) {
+    keep_least_loaded(cluster.brokers, static_cast<std::size_t>(count) * factor, random);
+  } else {
+    add_existing(*growing, cluster);
+  }
+  const std::int32_t first = growing == nullptr ? 0 : growing->partition_count();
+  for (std::int32_t i = 0; i < count; ++i)
+    cluster.topics.front().partitions.push_back({.index = PartitionIndex(first + i)});
+  balance::Plan plan = balance::plan(cluster, {.replication_factor = factor, .seed = random()});
+  std::vector<Assignment> assignments(static_cast<std::size_t>(count));
+  for (balance::Move& move : plan.moves) {
+    assignments.at(static_cast<std::size_t>(move.partition.partition.value() - first)) =
+        std::move(move.to);
   }
   return assignments;
 }

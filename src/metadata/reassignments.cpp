@@ -23,10 +23,6 @@ struct Reassigned {
   std::optional<Record> record;
 };
 
-bool is_reassigning(const Partition& partition) {
-  return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
-}
-
 std::vector<BrokerId> sorted(std::vector<BrokerId> ids) {
   std::ranges::sort(ids);
   return ids;
@@ -120,6 +116,19 @@ Reassigned reassign(const Image& image, const config::ServerConfig& server, cons
 }
 
 }  // namespace
+
+bool is_reassigning(const Partition& partition) {
+  return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
+}
+
+std::optional<Record> reassign_partition(const Image& image, const config::ServerConfig& server,
+                                         const Topic& topic, PartitionIndex index,
+                                         const std::optional<std::vector<BrokerId>>& target) {
+  const Partition* partition = topic.partition(index);
+  if (partition == nullptr) return std::nullopt;
+  const Reassignment one{image, server, topic, index, *partition};
+  return (target ? one.begin(*target, true) : one.cancel()).record;
+}
 
 Decision<AlterPartitionReassignmentsResponse> alter_partition_reassignments(
     const Image& image, const config::ServerConfig& server,

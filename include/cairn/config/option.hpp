@@ -50,6 +50,7 @@ enum class Rule : std::uint8_t {
   non_empty,           // a string of at least one character
   gzip_level,          // 1..9 or -1
   throttled_replicas,  // * or [partition]:[broker],...
+  drains,              // [broker] or [broker]:[absolute path],...
   client_match,        // NAME=REGEX list of client metrics subscriptions
   share_offset_reset,  // latest, earliest or by_duration:PnDTnHnMn.nS
 };

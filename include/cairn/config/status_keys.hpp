@@ -13,6 +13,8 @@ inline constexpr std::string_view status_users_key = "cairn.status.users";
 inline constexpr std::string_view status_problems_key = "cairn.status.security.problems";
 /// One item: Cairn's version. A Kafka node returns none.
 inline constexpr std::string_view status_version_key = "cairn.status.version";
+/// Returns the entries of balance::Status instead, which are named cairn.balancer.*.
+inline constexpr std::string_view status_balancer_key = "cairn.status.balancer";
 
 /// The items of the following keys are those of status/report.hpp, and all are named
 /// cairn.status.report.N.

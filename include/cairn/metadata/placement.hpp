@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the replicas of new partitions go: spread over racks and brokers, leaders evenly, fenced
-// brokers never leading. Pure: brokers and a Random come in, assignments go out. The rule is
-// Kafka's striped placement (a choice, not a contract: peers replay what was chosen).
+// Where the replicas of new partitions go. The planner of the balancer chooses: as many racks as
+// possible, the topic's replicas and leaders evenly, and then the brokers with the fewest of both.
+// Fenced brokers never lead. Pure; it is a choice, not a contract, because peers replay the result.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include <cairn/base/ids.hpp>
 #include <cairn/base/random.hpp>
 #include <cairn/base/result.hpp>
+#include <cairn/metadata/image.hpp>
 
 namespace cairn::metadata {
 
@@ -22,9 +23,24 @@ struct UsableBroker {
 
 using Assignment = std::vector<BrokerId>;  // the first is the preferred leader
 
-/// `count` assignments of `replication_factor` distinct brokers. Errors: invalid_replication_factor
-/// when there are too few brokers, or none that is not fenced.
+/// What the brokers hold already.
+struct BrokerLoads {
+  struct Counts {
+    std::int64_t replicas = 0, leaders = 0;
+  };
+  std::map<BrokerId, Counts> counts = {};
+  std::set<BrokerId> crowded = {};  // they have no disk with room, and are chosen last
+
+  void add(const Assignment& replicas, int times = 1);
+  /// Follows a change of the topics, at the cost of what has changed.
+  void update(const Image& before, const Image& after);
+};
+
+/// `count` assignments of `replication_factor` distinct brokers, for a new topic or for one that
+/// grows. Errors: invalid_replication_factor when there are too few brokers, or all are fenced.
 Result<std::vector<Assignment>> place(std::vector<UsableBroker> brokers, std::int32_t count,
-                                      std::int16_t replication_factor, Random& random);
+                                      std::int16_t replication_factor, Random& random,
+                                      const BrokerLoads& loads = {},
+                                      const Topic* growing = nullptr);
 
 }  // namespace cairn::metadata

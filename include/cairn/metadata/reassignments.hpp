@@ -22,6 +22,12 @@ Decision<protocol::AlterPartitionReassignmentsResponse> alter_partition_reassign
     const Image& image, const config::ServerConfig& server,
     const protocol::AlterPartitionReassignmentsRequest& request);
 
+/// For one partition; no `target` cancels. Nothing if that is rejected or changes nothing.
+std::optional<Record> reassign_partition(const Image& image, const config::ServerConfig& server,
+                                         const Topic& topic, PartitionIndex index,
+                                         const std::optional<std::vector<BrokerId>>& target);
+bool is_reassigning(const Partition& partition);
+
 /// Has no records.
 Decision<protocol::ListPartitionReassignmentsResponse> list_partition_reassignments(
     const Image& image, const protocol::ListPartitionReassignmentsRequest& request);

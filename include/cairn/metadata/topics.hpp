@@ -13,6 +13,7 @@
 #include <cairn/config/server_config.hpp>
 #include <cairn/metadata/decision.hpp>
 #include <cairn/metadata/image.hpp>
+#include <cairn/metadata/placement.hpp>
 #include <cairn/protocol/messages/create_partitions.hpp>
 #include <cairn/protocol/messages/create_topics.hpp>
 #include <cairn/protocol/messages/delete_topics.hpp>
@@ -45,7 +46,8 @@ Decision<protocol::CreateTopicsResponse> create_topics(const Image& image,
                                                        const protocol::CreateTopicsRequest& request,
                                                        const config::ServerConfig& server,
                                                        Random& random,
-                                                       const TakePartitions& take = {});
+                                                       const TakePartitions& take = {},
+                                                       const BrokerLoads& loads = {});
 
 /// Versions 1-5 name topics, 6 names them or gives their ids.
 Decision<protocol::DeleteTopicsResponse> delete_topics(const Image& image,
@@ -56,6 +58,6 @@ Decision<protocol::DeleteTopicsResponse> delete_topics(const Image& image,
 
 Decision<protocol::CreatePartitionsResponse> create_partitions(
     const Image& image, const protocol::CreatePartitionsRequest& request, Random& random,
-    const TakePartitions& take = {});
+    const TakePartitions& take = {}, const BrokerLoads& loads = {});
 
 }  // namespace cairn::metadata

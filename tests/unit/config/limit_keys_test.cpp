@@ -22,6 +22,8 @@ max.incremental.fetch.session.cache.slots num.recovery.threads.per.data.dir prod
 queued.max.request.bytes quota.window.num replica.alter.log.dirs.io.max.bytes.per.second
 request_percentage socket.listen.backlog.size cairn.journal.max.bytes
 group.share.max.share.sessions cairn.log.scrub.bytes.per.second
+cairn.balancer.max.bytes.per.second cairn.balancer.min.bytes.per.second
+cairn.balancer.max.disk.percent
 )";
 
 /// For the whole request or response, however many shards work on it.

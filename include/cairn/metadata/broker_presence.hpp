@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// How long each broker has been active or absent, as one active controller has seen it. A new
+// controller starts all times anew, which only makes the balancer wait longer. Pure. Owner:
+// Balancer.
+#pragma once
+
+#include <deque>
+
+#include <cairn/balance/state.hpp>
+#include <cairn/metadata/image.hpp>
+
+namespace cairn::metadata {
+
+class BrokerPresence {
+ public:
+  /// Returns whether a registration has changed since the previous call.
+  bool observe(const Image& image, Instant now);
+
+  /// The registered brokers, and the unregistered ones that have replicas.
+  std::vector<BrokerId> brokers() const;
+  balance::BrokerState state_of(BrokerId id, const balance::Settings& settings, Instant now) const;
+  bool has_lost_directory(BrokerId id, const balance::Settings& settings, Instant now) const;
+  /// Since when it has been active, or absent.
+  Instant since(BrokerId id) const { return seen_.at(id).since; }
+  /// Whether it is absent or has a failed directory, and had replicas there at the last search.
+  bool has_unavailable_replicas(BrokerId id) const { return unavailable_.contains(id); }
+
+ private:
+  struct Seen {
+    bool is_active = false;
+    BrokerEpoch epoch = no_broker_epoch;
+    Instant since{};
+    std::optional<Instant> offline_since = {};  // it is active, with replicas in a failed directory
+    std::deque<Instant> returns = {};           // the recent ones
+  };
+
+  void find_unavailable(const Image& image, Instant now);
+
+  std::map<BrokerId, Seen> seen_;
+  std::set<BrokerId> unavailable_;
+  Image observed_;
+  Instant next_search_{};
+};
+
+}  // namespace cairn::metadata

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <cairn/metadata/balancer_state.hpp>
+
+#include "new_records.hpp"
+
+namespace cairn::metadata {
+namespace {
+
+/// No broker has this ID, so no node applies the entries and no request can change them. Kafka
+/// stores them, and requires a number.
+ConfigResource state_resource() { return {ResourceType::broker, "-1"}; }
+
+balance::Mode mode_of(const Image& image, const balance::Entries& entries, BrokerId controller,
+                      bool all_brokers_do) {
+  bool all_controllers_do = true;
+  for (const auto& [id, unused] : image.controllers) all_controllers_do &= runs_balancer(image, id);
+  if (controller == no_broker ? !all_controllers_do : !runs_balancer(image, controller)) {
+    return balance::Mode::unavailable;
+  }
+  if (const auto enable = balance::Settings::decode(entries).enable) {
+    return *enable ? balance::Mode::on : balance::Mode::paused;
+  }
+  const bool acts =
+      all_brokers_do && all_controllers_do && balance::State::decode(entries).is_new_cluster;
+  return acts ? balance::Mode::on : balance::Mode::proposing;
+}
+
+/// Calls change(state) only if the balancer has anything that an operator could override.
+template <class Change>
+void change_for_operator(const Image& image, std::vector<Record>& records, Change change) {
+  balance::State state = balance::State::decode(*balancer_entries(image));
+  if (!state.has_round() && state.moves.empty()) return;
+  change(state);
+  std::ranges::move(state_records(image, state), std::back_inserter(records));
+}
+
+}  // namespace
+
+bool runs_balancer(const Image& image, BrokerId controller) {
+  if (const auto* registration = image.controllers.find(controller)) {
+    return std::ranges::any_of(registration->features,
+                               [](const auto& one) { return one.name == balancer_feature.name; });
+  }
+  // Controllers register only from metadata.version 3.7 on.
+  const Broker* broker = image.broker(controller);
+  return broker != nullptr && broker->features.contains(balancer_feature.name);
+}
+
+std::shared_ptr<const Overrides> balancer_entries(const Image& image) {
+  return image.overrides(ResourceType::broker, state_resource().name);
+}
+
+balance::Entries describe_balancer(const Image& image, const config::ServerConfig& server,
+                                   BrokerId controller) {
+  balance::Entries entries = *balancer_entries(image);
+  const auto dynamic = image.overrides(ResourceType::broker, "");
+  for (const config::Option& option : config::options(config::Scope::broker)) {
+    if (!option.name.starts_with("cairn.balancer.")) continue;
+    const auto set = dynamic->find(option.name);
+    const config::Setting* configured = server.settings.find(option.name);
+    entries[std::string(option.name)] = set != dynamic->end()   ? set->second
+                                        : configured != nullptr ? configured->value
+                                                                : option.default_value;
+  }
+  std::set<BrokerId> agents;
+  for (const auto& [id, broker] : image.brokers) {
+    if (broker.features.contains(balancer_feature.name)) agents.insert(id);
+  }
+  const balance::Mode mode =
+      mode_of(image, entries, controller, agents.size() == image.brokers.size());
+  return balance::Status::encode(mode, agents, std::move(entries));
+}
+
+balance::Status balancer_status(const Image& image, const config::ServerConfig& server,
+                                BrokerId controller) {
+  return balance::Status::decode(describe_balancer(image, server, controller));
+}
+
+std::set<BrokerId> drained_brokers(const Image& image) {
+  const auto dynamic = image.overrides(ResourceType::broker, "");
+  std::set<BrokerId> ids;
+  if (!dynamic->contains(balance::drain_key)) return ids;
+  const balance::Settings settings = balance::Settings::decode(*dynamic);
+  for (const balance::Drain& drain : settings.drains) {
+    if (drain.directory.empty()) ids.insert(drain.broker);
+  }
+  return ids;
+}
+
+std::vector<Record> state_records(const Image& image, const balance::State& state) {
+  // Entries that a later version has written are kept.
+  const balance::Entries before = balance::State::decode(*balancer_entries(image)).encode();
+  const balance::Entries after = state.encode();
+  std::vector<Record> records;
+  for (const auto& [key, value] : before) {
+    if (!after.contains(key)) records.push_back(config_record(state_resource(), key, std::nullopt));
+  }
+  for (const auto& [key, value] : after) {
+    const auto old = before.find(key);
+    if (old == before.end() || old->second != value)
+      records.push_back(config_record(state_resource(), key, value));
+  }
+  return records;
+}
+
+std::vector<Record> with_new_cluster_mark(std::vector<Record> records) {
+  std::ranges::move(state_records(Image(), {.is_new_cluster = true}), std::back_inserter(records));
+  return records;
+}
+
+void note_events(const Image& image, const balance::Settings& settings, balance::State& state) {
+  std::erase_if(state.members,
+                [&](const auto& member) { return image.broker(member.first) == nullptr; });
+  std::erase_if(state.receivers.ids, [&](BrokerId id) {
+    return image.broker(id) == nullptr || settings.drains_broker(id);
+  });
+  for (const auto& [id, broker] : image.brokers) {
+    if (settings.drains_broker(id)) continue;
+    const std::size_t directories = std::max<std::size_t>(broker.log_dirs.size(), 1);
+    const auto member = state.members.find(id);
+    if (member != state.members.end() && (member->second == 0 || member->second >= directories))
+      continue;
+    state.members[id] = directories;
+    if (!image.topics.empty() && !state.receivers.all) state.receivers.ids.insert(id);
+  }
+  if (settings.requested != state.served && !settings.requested.empty())
+    state.receivers = {.all = true};
+  state.served = settings.requested;
+  if (!state.has_round()) state.end_round();
+}
+
+void note_manual(const Image& image,
+                 const protocol::AlterPartitionReassignmentsRequest& /*request*/,
+                 Decision<protocol::AlterPartitionReassignmentsResponse>& decision) {
+  change_for_operator(image, decision.records, [&](balance::State& state) {
+    for (const auto& topic : decision.response.responses) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code != ErrorCode::none) continue;
+        const balance::PartitionKey key(image.topic(topic.name)->id,
+                                        PartitionIndex(partition.partition_index));
+        state.moves.erase(key);
+        state.add_manual(key);
+      }
+    }
+  });
+}
+
+void note_manual(const Image& image, const protocol::CreateTopicsRequest& request,
+                 Decision<protocol::CreateTopicsResponse>& decision) {
+  std::set<std::string_view> assigned;
+  for (const auto& topic : request.topics) {
+    if (!topic.assignments.empty()) assigned.insert(topic.name);
+  }
+  if (assigned.empty() || decision.records.empty()) return;
+  change_for_operator(image, decision.records, [&](balance::State& state) {
+    for (const auto& topic : decision.response.topics) {
+      if (topic.error_code == ErrorCode::none && assigned.contains(topic.name)) {
+        state.add_manual({topic.topic_id, balance::whole_topic});
+      }
+    }
+  });
+}
+
+void note_manual(const Image& image, const protocol::CreatePartitionsRequest& request,
+                 Decision<protocol::CreatePartitionsResponse>& decision) {
+  if (decision.records.empty()) return;
+  change_for_operator(image, decision.records, [&](balance::State& state) {
+    for (const auto& wanted : request.topics) {
+      const Topic* topic = image.topic(wanted.name);
+      if (topic != nullptr && wanted.assignments)
+        state.add_manual({topic->id, balance::whole_topic});
+    }
+  });
+}
+
+}  // namespace cairn::metadata
