@@ -36,6 +36,17 @@ std::string why_not_registered(ErrorCode code) {
 
 }  // namespace
 
+bool BrokerLife::was_unregistered() const {
+  const metadata::Image& image = *core_.committed();
+  return epoch_ != no_broker_epoch && image.offset.value() >= epoch_.value() &&
+         image.broker(core_.config.node_id) == nullptr;
+}
+
+bool BrokerLife::is_decommissioned() const {
+  return was_unregistered() ||
+         metadata::drained_brokers(*core_.committed()).contains(core_.config.node_id);
+}
+
 protocol::BrokerRegistrationRequest BrokerLife::registration() const {
   protocol::BrokerRegistrationRequest request;
   request.broker_id = core_.config.node_id.value();
@@ -44,6 +55,7 @@ protocol::BrokerRegistrationRequest BrokerLife::registration() const {
   describe_self(request, self_.endpoints);
   add_features(request, metadata::flush_declaration(core_.config));
   add_features(request, {&metadata::disk_reports_feature, 1});
+  add_features(request, {&metadata::balancer_feature, 1});
   request.rack = core_.config.rack;
   request.log_dirs = self_.log_dirs;
   request.previous_broker_epoch = self_.previous_epoch.value();

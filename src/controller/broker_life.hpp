@@ -30,6 +30,10 @@ class BrokerLife {
 
   DiskReporter& disks() { return disks_; }
   BrokerEpoch epoch() const { return epoch_; }
+  /// An operator has unregistered the broker while it ran.
+  bool was_unregistered() const;
+  /// The same, or the broker is being drained.
+  bool is_decommissioned() const;
   protocol::BrokerHeartbeatRequest heartbeat() const;
   void note_controller(std::optional<BrokerId> active);
   /// Sends the next heartbeat at once.

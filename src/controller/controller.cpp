@@ -132,8 +132,10 @@ Task<protocol::CreateTopicsResponse> Controller::create_topics(
     protocol::CreateTopicsRequest request, ChangeCaller caller) {
   MutationQuota quota(core_->config, mutation_rates_, std::move(caller), 6, core_->now());
   auto decide = [&](const Image& image) {
-    auto decision = metadata::create_topics(image, request, core_->effective_config(),
-                                            core_->shard.random(), quota.by(image));
+    auto decision =
+        metadata::create_topics(image, request, core_->effective_config(), core_->shard.random(),
+                                quota.by(image), core_->balancing.loads());
+    metadata::note_manual(image, request, decision);
     decision.response.throttle_time_ms = quota.throttle_time_ms();
     return decision;
   };
@@ -162,8 +164,9 @@ Task<protocol::CreatePartitionsResponse> Controller::create_partitions(
     protocol::CreatePartitionsRequest request, ChangeCaller caller) {
   MutationQuota quota(core_->config, mutation_rates_, std::move(caller), 3, core_->now());
   auto decide = [&](const Image& image) {
-    auto decision =
-        metadata::create_partitions(image, request, core_->shard.random(), quota.by(image));
+    auto decision = metadata::create_partitions(image, request, core_->shard.random(),
+                                                quota.by(image), core_->balancing.loads());
+    metadata::note_manual(image, request, decision);
     decision.response.throttle_time_ms = quota.throttle_time_ms();
     return decision;
   };
@@ -254,7 +257,9 @@ Task<protocol::ElectLeadersResponse> Controller::elect_leaders(
 Task<protocol::AlterPartitionReassignmentsResponse> Controller::alter_partition_reassignments(
     protocol::AlterPartitionReassignmentsRequest request) {
   auto decide = [&](const Image& image) {
-    return metadata::alter_partition_reassignments(image, core_->config, request);
+    auto decision = metadata::alter_partition_reassignments(image, core_->config, request);
+    metadata::note_manual(image, request, decision);
+    return decision;
   };
   co_return co_await core_->perform(request, decide);
 }
@@ -293,6 +298,7 @@ Task<protocol::ControllerRegistrationResponse> Controller::register_controller(
 
 Task<protocol::AssignReplicasToDirsResponse> Controller::assign_replicas_to_dirs(
     protocol::AssignReplicasToDirsRequest request) {
+  if (metadata::is_load_report(request)) co_return core_->balancing.accept_report(request);
   auto decide = [&](const Image& image) {
     return metadata::assign_replicas_to_dirs(image, core_->config, request);
   };

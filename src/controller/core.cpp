@@ -89,6 +89,7 @@ void Controller::Core::enqueue(std::vector<metadata::Record> records) {
   if (elections) elections->note(latest(), records);
   timeline.enqueue(std::move(records), node->epoch(), environment.now_ms());
   last_append = now();
+  balancing.wake();
   work.set();
 }
 
@@ -129,6 +130,7 @@ void Controller::Core::activate() {
   last_look_for_leaderless = now();
   heartbeats.start(latest(), now());
   disk_decisions.activate();
+  balancing.wake();
   for (const auto& [id, broker_known] : latest().brokers) {
     // When it began to leave only the controller before knew; whoever applies this epoch's
     // beginning has applied that too.
@@ -145,8 +147,8 @@ void Controller::Core::activate() {
   if (latest().metadata_version() == 0) {
     logging::info("controller activation: the metadata log is empty, writing {} bootstrap records",
                   bootstrap.size());
-    enqueue(
-        metadata::in_transaction("Bootstrap records", metadata::first_records(bootstrap, config)));
+    auto records = metadata::with_new_cluster_mark(metadata::first_records(bootstrap, config));
+    enqueue(metadata::in_transaction("Bootstrap records", std::move(records)));
   }
   if (!is_registered()) {
     enqueue(metadata::register_controller(latest(), own_controller_registration()).records);
@@ -164,6 +166,7 @@ void Controller::Core::resign_if_unheard() {
 void Controller::Core::deactivate() {
   timeline.deactivate();
   disk_decisions.deactivate();
+  balancing.deactivate();
   kraft_upgrade.reset();
   next_voters.reset();
   progress.set();

@@ -24,6 +24,7 @@
 #include <cairn/raft/membership.hpp>
 #include <cairn/storage/environment.hpp>
 
+#include "balancing.hpp"
 #include "broker_life.hpp"
 #include "commit_mark.hpp"
 #include "disk_decisions.hpp"
@@ -170,6 +171,7 @@ struct Controller::Core {
   Publisher publisher;
   metadata::Heartbeats heartbeats;
   DiskDecisions disk_decisions{*this};
+  Balancing balancing{*this};
   Peers peers;
   QuorumLink link;
   LeaderWatch leader_watch;
@@ -194,7 +196,6 @@ struct Controller::Core {
   std::optional<raft::VoterSet> next_voters;  // the same
 
   SnapshotSchedule snapshots;
-  bool clean_due = false;
   Instant last_append{};
   Instant last_look_for_leaderless{};
 

@@ -62,7 +62,7 @@ runtime::Task<Result<>> Controller::Core::turn() {
       progress.set();
     }
   }
-  if (clean_due) co_return co_await clean_log();
+  if (snapshots.is_cleaning_due()) co_return co_await clean_log();
   fence_silent_brokers();
   maybe_elect_leaderless();
   maybe_snapshot();

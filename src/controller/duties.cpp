@@ -26,6 +26,8 @@ Task<protocol::BrokerRegistrationResponse> Controller::Core::decide_registration
     if (decision.response.error_code == ErrorCode::none) {
       const BrokerEpoch epoch(decision.response.broker_epoch);
       heartbeats.touch(BrokerId(request.broker_id), epoch, context.now, no_offset);
+      enqueue(std::exchange(decision.records, {}));
+      balancing.note_registration();
     }
     return decision;
   };
@@ -77,6 +79,7 @@ protocol::ControllerRegistrationRequest Controller::Core::own_controller_registr
   describe_self(request, identity.controller_endpoints);
   add_features(request, {&metadata::controller_marker, 1});
   add_features(request, {&metadata::disk_reports_feature, 1});
+  add_features(request, {&metadata::balancer_feature, 1});
   return request;
 }
 
@@ -100,7 +103,7 @@ bool Controller::Core::is_registered() const {
 Task<> Controller::Core::keep_registered() {
   while (!stopping && !failed.is_set()) {
     const bool can = metadata::supports_controller_registration(committed()->metadata_version());
-    if (can && !is_registered() && !active()) {
+    if (can && !is_registered() && !active() && !broker.was_unregistered()) {
       auto answer = co_await call_active(Lane::heartbeats, own_controller_registration(),
                                          heartbeat_timeout());
       if (answer && answer->error_code != ErrorCode::none &&

@@ -234,7 +234,9 @@ Task<> Controller::Core::seek_vote() {
   raft::VoteSeeker seeker(self, patience * config.quorum.fetch_timeout);
   while (!stopping && !failed.is_set()) {
     const bool votes = node->voters().contains(self);
-    if (!votes && node->kraft_version() >= 1 && node->caught_up()) co_await ask_for_vote(seeker);
+    if (!votes && node->kraft_version() >= 1 && node->caught_up() && !broker.is_decommissioned()) {
+      co_await ask_for_vote(seeker);
+    }
     const Duration pause = votes ? 20 * look_again : look_again;
     if (!co_await shard.clock().sleep_for(pause)) co_return;
   }

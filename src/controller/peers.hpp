@@ -17,7 +17,17 @@
 
 namespace cairn::controller {
 
-enum class Lane { votes, fetches, heartbeats, changes, forwarding, brief, formation, disk_reports };
+enum class Lane {
+  votes,
+  fetches,
+  heartbeats,
+  changes,
+  forwarding,
+  brief,
+  formation,
+  disk_reports,
+  load_reports
+};
 
 class Peers {
  public:

@@ -94,8 +94,9 @@ Task<Result<protocol::AlterPartitionResponse>> Controller::ask_alter_partition(
 Task<Result<protocol::AssignReplicasToDirsResponse>> Controller::ask_assign_replicas_to_dirs(
     protocol::AssignReplicasToDirsRequest request) {
   if (core_->active()) co_return co_await assign_replicas_to_dirs(std::move(request));
-  co_return co_await core_->call_active(Lane::changes, std::move(request),
-                                        core_->heartbeat_timeout());
+  // A large report must not delay the changes of ISRs.
+  const Lane lane = metadata::is_load_report(request) ? Lane::load_reports : Lane::changes;
+  co_return co_await core_->call_active(lane, std::move(request), core_->heartbeat_timeout());
 }
 
 Task<Result<>> Controller::report_logs(std::vector<metadata::LogReport> reports) {

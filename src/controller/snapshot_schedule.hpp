@@ -29,6 +29,9 @@ class SnapshotSchedule {
 
   void begin(Instant now);
   void end() { running_ = false; }
+  /// After a snapshot, the log before it may be deleted.
+  void set_cleaning_due(bool is_due) { is_cleaning_due_ = is_due; }
+  bool is_cleaning_due() const { return is_cleaning_due_; }
 
  private:
   const config::MetadataLogConfig& limits_;
@@ -36,6 +39,7 @@ class SnapshotSchedule {
   Instant last_{};
   bool forced_ = false;
   bool running_ = false;
+  bool is_cleaning_due_ = false;
 };
 
 }  // namespace cairn::controller

@@ -74,6 +74,7 @@ runtime::Task<Result<>> Controller::Core::start() {
                                  inbox.emplace_back(LeaderIsSilent{});
                                  work.set();
                                }));
+  if (config.controller_role) tasks.spawn(balancing.run());
   if (config.controller_role && config.tokens.enabled) tasks.spawn(remove_expired_tokens());
   if (config.controller_role && !is_alone()) tasks.spawn(keep_registered());
   if (config.controller_role && config.quorum.auto_join && !is_alone()) tasks.spawn(seek_vote());

@@ -111,7 +111,7 @@ runtime::Task<> Controller::Core::take_snapshot() {
   snapshots.end();
   if (id) {
     node->snapshot_taken(*id);
-    clean_due = true;
+    snapshots.set_cleaning_due(true);
   } else {
     logging::error("writing a metadata snapshot failed: {}", id.error().why);
   }
@@ -119,7 +119,7 @@ runtime::Task<> Controller::Core::take_snapshot() {
 }
 
 runtime::Task<Result<>> Controller::Core::clean_log() {
-  clean_due = false;
+  snapshots.set_cleaning_due(false);
   const Result<Offset> start = co_await log.clean();
   if (start) node->log_start_moved(*start);
   // What finds no room now is done after the next snapshot.

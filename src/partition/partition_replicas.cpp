@@ -80,15 +80,30 @@ Task<bool> Partition::is_leader_for_controller() {
 }
 
 bool Partition::holds_back(BrokerId follower) const {
-  if (!throttled_.leader || !leader_ || replication_ == nullptr) return false;
+  if (!leader_ || replication_ == nullptr) return false;
+  MoveThrottle& moves = replication_->move_throttle();
+  if (moves.limits({topic_id_, id().partition}, follower)) {
+    // Once it has all committed records, producers may be waiting for it.
+    const replication::FollowerProgress* progress = leader_->follower(follower);
+    const bool is_behind = progress != nullptr && progress->log_end() < high_watermark();
+    if (is_behind &&
+        moves.holds_back({topic_id_, id().partition}, log_->size(), shard_.clock().now()))
+      return true;
+  }
+  if (!throttled_.leader) return false;
   const std::vector<BrokerId>& isr = leader_->leadership().isr;
   return std::ranges::find(isr, follower) == isr.end() &&
          replication_->leader_throttle().exceeded(shard_.clock().now());
 }
 
-void Partition::count_sent(std::size_t bytes) {
-  if (!throttled_.leader || replication_ == nullptr) return;
-  replication_->leader_throttle().take(static_cast<double>(bytes), shard_.clock().now());
+void Partition::count_sent(BrokerId follower, std::size_t bytes) {
+  if (replication_ == nullptr) return;
+  MoveThrottle& moves = replication_->move_throttle();
+  if (moves.limits({topic_id_, id().partition}, follower)) {
+    moves.count_sent({topic_id_, id().partition}, log_->size(), bytes, shard_.clock().now());
+  }
+  if (throttled_.leader)
+    replication_->leader_throttle().take(static_cast<double>(bytes), shard_.clock().now());
 }
 
 bool Partition::proposes(const IsrProposal& proposal) const {
@@ -134,7 +149,9 @@ replication::FollowerLog Partition::follower_log() const {
           .log_end = log_->log_end(),
           .flushed = log_->durable(),
           .high_watermark = log_->high_watermark(),
-          .epochs = log_->epochs()};
+          .epochs = log_->epochs(),
+          .is_paced =
+              replication_ != nullptr && replication_->receives_move({topic_id_, id().partition})};
 }
 
 Result<> Partition::check_follower(Epoch epoch) const {

@@ -108,8 +108,10 @@ Task<> PartitionTable::apply_changes(std::shared_ptr<const metadata::Image> imag
   const std::shared_ptr<const metadata::Image> before = std::exchange(image_, image);
   const metadata::Changes changes = metadata::difference(before.get(), *image);
   bool brokers_changed = false;
+  const std::string self = fmt::format("{}", static_config_.node_id);
   for (const metadata::ConfigResource& resource : changes.configs) {
-    brokers_changed |= resource.type == ResourceType::broker;
+    brokers_changed |=
+        resource.type == ResourceType::broker && (resource.name.empty() || resource.name == self);
   }
   if (brokers_changed) adopt_broker_configs(*image);
   for (const metadata::TopicChange& change : changes.topics) {

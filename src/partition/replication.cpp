@@ -33,6 +33,7 @@ Replication::Replication(runtime::Shard& shard, runtime::Network& network,
 
 void Replication::adopt(std::shared_ptr<const metadata::Image> image) {
   image_ = std::move(image);
+  move_throttle_.adopt(*image_);
   fetchers_.adopt(image_);
   repairs_.adopt(image_);
   adopted_.set();

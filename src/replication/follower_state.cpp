@@ -35,7 +35,8 @@ FetchWish FollowerState::wish(const FollowerLog& log, std::int32_t max_bytes) co
 
 bool FollowerState::must_flush(const FollowerLog& log) const {
   if (log.flushed >= log.log_end || MUTANT("L9-follower")) return false;
-  return leader_high_watermark_ == no_offset || log.log_end >= leader_high_watermark_;
+  return log.is_paced || leader_high_watermark_ == no_offset ||
+         log.log_end >= leader_high_watermark_;
 }
 
 FollowerStep FollowerState::on_answer(const FetchWish& asked, const FetchedPartition& answer,

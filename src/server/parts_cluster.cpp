@@ -7,6 +7,7 @@
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/configs.hpp>
 
+#include "balancer_agent.hpp"
 #include "loopback_address.hpp"
 #include "parts.hpp"
 
@@ -277,6 +278,7 @@ Task<StartResult> Node::Parts::join_cluster() {
   }
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
   start_vitals();
+  BalancerAgent::start(tasks, shards, broker_epoch);
   start_accepting();
   co_await on_each_shard([this](DataSide& side) { side.tasks.spawn(report_places(side)); });
   co_await on_each_shard([](DataSide& side) { side.start_client_tasks(); });

@@ -40,6 +40,7 @@ class IsrChanges {
   void watch(std::shared_ptr<Partition> partition);
   void unwatch(const replication::ReplicaKey& key);
   void count(const replication::IsrProposal& committed);
+  double shrinks() const { return shrinks_.value; }
   Duration lag_time_max() const { return lag_time_max_; }
   runtime::Task<> stop();
 

@@ -165,7 +165,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   /// have is used up (KIP-73).
   bool holds_back(BrokerId follower) const;
   /// What was sent to a follower, in or out of sync: it counts against the rate.
-  void count_sent(std::size_t bytes);
+  void count_sent(BrokerId follower, std::size_t bytes);
   /// Asks the active controller whether this broker leads, with this ISR. REQUIRES: leads().
   runtime::Task<bool> is_leader_for_controller();
   bool proposes(const replication::IsrProposal& proposal) const;

@@ -10,6 +10,7 @@
 #include <cairn/metadata/image.hpp>
 #include <cairn/partition/isr_changes.hpp>
 #include <cairn/partition/log_reporter.hpp>
+#include <cairn/partition/move_throttle.hpp>
 #include <cairn/partition/repairs.hpp>
 #include <cairn/partition/replica_fetchers.hpp>
 #include <cairn/runtime/shared_rates.hpp>
@@ -19,6 +20,7 @@ namespace cairn::partition {
 /// What throttled replicas send and receive (KIP-73), counted over all shards of a node.
 struct ReplicationThrottles {
   runtime::SharedRate leader, follower;
+  runtime::SharedRate moves;  // what leaders send for the balancer
 };
 
 class Replication {
@@ -39,6 +41,11 @@ class Replication {
   Repairs& repairs() { return repairs_; }
   /// Of what is sent to followers of throttled replicas.
   runtime::SharedRate& leader_throttle() { return throttles_->leader; }
+  MoveThrottle& move_throttle() { return move_throttle_; }
+  /// Whether the balancer is moving a replica of the partition to this broker.
+  bool receives_move(const MoveThrottle::Key& key) const {
+    return move_throttle_.limits(key, self_);
+  }
   /// For ISR rules: the registration's epoch if the broker is neither fenced nor shutting down.
   const replication::EligibleEpoch& eligible() const { return eligible_; }
   /// The registration's epoch, fenced or not; no_broker_epoch if there is none.
@@ -64,6 +71,7 @@ class Replication {
   std::shared_ptr<const metadata::Image> image_;
   replication::EligibleEpoch eligible_;
   std::shared_ptr<ReplicationThrottles> throttles_;
+  MoveThrottle move_throttle_{throttles_->moves};
   ReplicaFetchers fetchers_;
   IsrChanges isr_changes_;
   LogReporter log_reporter_;

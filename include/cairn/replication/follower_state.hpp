@@ -28,6 +28,9 @@ struct FollowerLog {
   Offset flushed;
   Offset high_watermark;
   const log::EpochCache& epochs;
+  /// The balancer is adding this replica. One flush of its whole log would delay the producers of
+  /// all logs on its disk, so it flushes after each fetch.
+  bool is_paced = false;
 };
 
 /// A partition of a Fetch response.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of the ApiVersions handler that a session calls itself. Pure.
+// The part of the ApiVersions handler that a session calls itself, because it must also respond to
+// a version that it cannot parse. Pure.
 #pragma once
 
 #include "apis.hpp"

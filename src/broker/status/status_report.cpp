@@ -6,7 +6,9 @@
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/config/status_keys.hpp>
+#include <cairn/controller/controller.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
+#include <cairn/metadata/balancer_state.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/replication.hpp>
@@ -255,6 +257,18 @@ runtime::Task<std::vector<config::Entry>> describe_status(Broker& broker,
                                                           std::span<const std::string> keys) {
   std::vector<config::Entry> entries;
   const reporting::Wanted wanted = reporting::parse(keys);
+  if (std::ranges::count(keys, config::status_balancer_key) > 0) {
+    auto find_active = [&controller = broker.controller] { return controller.active_controller(); };
+    const BrokerId active =
+        co_await runtime::call_on(broker.shard, broker.controller_shard, find_active);
+    balance::Entries status = metadata::describe_balancer(*broker.image(), broker.config, active);
+    for (auto& [name, value] : status) {
+      config::Entry& entry = entries.emplace_back();
+      entry.name = name;
+      entry.value = std::move(value);
+      entry.read_only = true;
+    }
+  }
   // The handlers of a controller listener run on a shard that owns no partition and no group.
   if (!wanted.any() || context.caller.on_controller_listener) co_return entries;
   const Access access(broker.config, broker.image(), context, DecidedBy::broker);

@@ -233,11 +233,11 @@ TEST_F(ReplicasTest, holds_back_who_catches_up_faster_than_throttled_replicas_ma
   rates.leader_throttled_rate = 1'000;
   replication->configure(rates);
   lead(3, {self, other});
-  partition->count_sent(500);
+  partition->count_sent(BrokerId(2), 500);
   EXPECT_FALSE(partition->holds_back(third)) << "the topic does not name it";
   partition->configure(stage.options, 1, {.leader = true});
   EXPECT_FALSE(partition->holds_back(third)) << "what was sent before does not count";
-  partition->count_sent(500);
+  partition->count_sent(BrokerId(2), 500);
   EXPECT_TRUE(partition->holds_back(third));
   EXPECT_FALSE(partition->holds_back(other)) << "is in sync";
   stage.world().run_for(501ms);

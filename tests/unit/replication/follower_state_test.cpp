@@ -188,6 +188,9 @@ TEST(FollowerState, flushes_before_it_tells_an_end_that_may_count) {
   stand.state.on_taken(Offset(100), Offset(20));
   EXPECT_FALSE(stand.state.must_flush(stand.log()));  // committed without it long ago
   EXPECT_FALSE(stand.state.caught_up());
+  FollowerLog paced = stand.log();
+  paced.is_paced = true;
+  EXPECT_TRUE(stand.state.must_flush(paced));
   stand.log_end = 100;
   stand.state.on_taken(Offset(100), Offset(100));
   EXPECT_TRUE(stand.state.must_flush(stand.log()));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the handlers of the administrative APIs share. Constants.
+// What the handlers of the administrative APIs share. The handlers themselves are declared in the
+// generated apis.hpp. Constants.
 #pragma once
 
 #include "apis.hpp"

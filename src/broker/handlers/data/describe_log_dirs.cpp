@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include <cairn/broker/log_dirs.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/partition/partition_table.hpp>
 
@@ -89,6 +90,23 @@ runtime::Task<protocol::DescribeLogDirsResponse> handle(Broker& broker, const Re
     response.results.back().is_cordoned = report.online && report.cordoned && tells_cordoned;
   }
   co_return response;
+}
+
+runtime::Task<protocol::DescribeLogDirsResponse> describe_all_log_dirs(Broker& broker) {
+  const RequestContext context;
+  protocol::DescribeLogDirsResponse all;
+  for (Broker* const side : broker.shards) {
+    auto describe_shard = [side, &context] {
+      return handle(*side, context, protocol::DescribeLogDirsRequest{.topics = std::nullopt});
+    };
+    auto part = co_await runtime::call_on(broker.shard, side->shard, describe_shard);
+    if (side == broker.shards.front()) {
+      all = std::move(part);
+    } else {
+      merge(all, std::move(part));
+    }
+  }
+  co_return all;
 }
 
 }  // namespace cairn::broker

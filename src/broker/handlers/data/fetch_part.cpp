@@ -200,7 +200,7 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
   if (size == 0) co_return size;
   bytes_in_turn_ += size;
   if (reader_.is_follower()) {
-    one.partition->count_sent(size);
+    one.partition->count_sent(reader_.replica(), size);
     broker_.traffic.replication_bytes_out.add(static_cast<double>(size));
   } else {
     broker_.traffic.bytes_out.add(static_cast<double>(size));
