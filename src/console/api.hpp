@@ -32,6 +32,7 @@ Reply get_findings(Call call);
 Reply get_events(Call call);
 Reply get_brokers(Call call);
 Reply get_broker(Call call);
+Reply get_balance(Call call);
 // topic_api.cpp
 Reply get_topics(Call call);
 Reply get_topic(Call call);

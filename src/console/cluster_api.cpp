@@ -2,6 +2,7 @@
 // The overview, findings, events and brokers.
 #include <cairn/base/event_codes.hpp>
 #include <cairn/config/option.hpp>
+#include <cairn/diagnosis/balance_report.hpp>
 
 #include "api.hpp"
 
@@ -259,6 +260,24 @@ Reply get_brokers(Call call) {
   json.begin_object().field("as_of", to_timestamp(facts.taken)).key("items").begin_array();
   for (const auto& [id, broker] : brokers) write_broker(json, facts, *broker, counts.brokers[id]);
   write_quorum(json.end_array(), facts);
+  co_return finish(json);
+}
+
+Reply get_balance(Call call) {
+  constexpr std::size_t most_moves = 50;
+  CO_TRY(call.arguments.check());
+  CO_TRY(const auto snapshot, co_await call.workspace.snapshot());
+  const Facts& facts = *snapshot->facts;
+  CO_TRY(check_reports(facts));
+  if (!facts.knows_quorum) {
+    co_return fail(ErrorCode::cluster_authorization_failed,
+                   "this needs the Describe permission on the cluster");
+  }
+  if (!facts.balance)
+    co_return fail(ErrorCode::not_controller, "the controller quorum has no leader");
+  Json json;
+  diagnosis::BalanceReport(facts).write(
+      json.begin_object().field("as_of", to_timestamp(facts.taken)), most_moves);
   co_return finish(json);
 }
 

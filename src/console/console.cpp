@@ -28,6 +28,7 @@ constexpr Route api_routes[] = {
     {"findings", Effect::reads, get_findings},
     {"events", Effect::reads, get_events},
     {"brokers", Effect::reads, get_brokers},
+    {"balance", Effect::reads, get_balance},
     {"broker", Effect::reads, get_broker},
     {"configs", Effect::reads, get_configs},
     {"topics", Effect::reads, get_topics},

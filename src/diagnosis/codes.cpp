@@ -36,6 +36,7 @@ constexpr std::string_view code_names[] = {
     "move_target_fenced",
     "move_target_full",
     "move_throttled",
+    "balancer_stalled",
     "broker_fenced",
     "directory_failed",
     "voter_lagging",
@@ -95,6 +96,7 @@ constexpr std::string_view code_names[] = {
     "replica_repaired",
     "single_replica",
     "single_rack",
+    "uneven_load",
     "throttle_forgotten",
     "features_outdated",
 };

@@ -100,7 +100,7 @@ Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker, std::vector<std::s
 
 Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
   protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
-  CO_TRY(const auto response, co_await inquiry.submit(broker, std::move(request)));
+  CO_TRY(auto response, co_await inquiry.submit(broker, std::move(request)));
   if (response.error_code != ErrorCode::none) co_return rejected(response.error_code);
   diagnosis::BrokerFacts& facts = inquiry.facts.brokers.at(broker);
   for (const auto& result : response.results) {
@@ -116,6 +116,7 @@ Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
       const client::TopicMetadata* const topic = inquiry.facts.topic(listed.name);
       for (const auto& one : listed.partitions) {
         directory.log_bytes += one.partition_size;
+        ++directory.logs;
         // The response also names topics that the user may not describe.
         diagnosis::LogFacts* const log = inquiry.log(topic, one.partition_index);
         if (log == nullptr) continue;
@@ -126,6 +127,16 @@ Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
     }
     facts.directories.push_back(std::move(directory));
   }
+  inquiry.log_dirs[broker] = std::move(response);
+  co_return Result<>{};
+}
+
+Task<Result<>> add_balancer_status(Inquiry& inquiry, BrokerId broker) {
+  std::vector<std::string> keys = {std::string(config::status_balancer_key)};
+  CO_TRY(const ConfigEntries entries,
+         co_await describe_broker(inquiry.cluster, broker, std::move(keys)));
+  if (!inquiry.balancer.empty()) co_return Result<>{};
+  for (const auto& entry : entries) inquiry.balancer[entry.name] = entry.value.value_or("");
   co_return Result<>{};
 }
 

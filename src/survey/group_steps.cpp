@@ -2,6 +2,7 @@
 // The steps of a survey that are about groups: their list, members, offsets and lag.
 #include <cairn/base/text.hpp>
 #include <cairn/client/group_descriptions.hpp>
+#include <cairn/diagnosis/lag.hpp>
 #include <cairn/protocol/messages/describe_share_group_offsets.hpp>
 #include <cairn/protocol/messages/list_groups.hpp>
 #include <cairn/protocol/messages/offset_fetch.hpp>
@@ -138,7 +139,7 @@ void finish_groups(Facts& facts) {
       if (log == nullptr || log->end == no_offset) {
         offset.lag.reset();
       } else if (!offset.lag) {
-        offset.lag = std::max<std::int64_t>(log->end - std::max(offset.committed, log->start), 0);
+        offset.lag = diagnosis::lag_in_log(offset.committed, log->start, log->end);
       }
     }
   }

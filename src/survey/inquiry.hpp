@@ -8,6 +8,7 @@
 #include <span>
 
 #include <cairn/diagnosis/finding.hpp>
+#include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/protocol/needs.hpp>
 #include <cairn/runtime/task.hpp>
 
@@ -24,6 +25,8 @@ struct Inquiry {
   std::vector<std::int32_t> topic_operations = {};
   std::set<TopicPartition> undecided = {};  // the last stable offset is below the high watermark
   std::vector<client::TopicMetadata> undescribed = {};  // topics with an error and no partitions
+  std::map<BrokerId, protocol::DescribeLogDirsResponse> log_dirs = {};
+  balance::Entries balancer = {};  // from the first broker that reports any
 
   bool may(AclOperation operation) const { return allows(cluster_operations, operation); }
   bool may(AclOperation operation, const client::TopicMetadata& topic) const {
@@ -79,6 +82,11 @@ runtime::Task<Result<>> add_node_report(Inquiry& inquiry, BrokerId broker);
 runtime::Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker,
                                     std::vector<std::string> keys);
 runtime::Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker);
+runtime::Task<Result<>> add_balancer_status(Inquiry& inquiry, BrokerId broker);
+
+// balance_steps.cpp
+/// Builds the planner's input from the topics, the reassignments and the directories.
+void finish_balance(Inquiry& inquiry);
 
 // certificate_steps.cpp
 /// Adds the broker's certificate to the facts if it expires soon.

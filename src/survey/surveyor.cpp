@@ -75,6 +75,8 @@ Task<> survey_broker(Inquiry& inquiry, BrokerId id) {
   if (inquiry.may(AclOperation::describe))
     of_node.emplace_back("log directories", add_directories(inquiry, id));
   of_node.emplace_back("groups", add_groups(inquiry, id, Members::wanted));
+  if (inquiry.facts.knows_reports)
+    of_topics.emplace_back("balancer", add_balancer_status(inquiry, id));
   of_topics.emplace_back("offsets", add_offsets(inquiry, id));
   if (is_first) of_topics.emplace_back("topic settings", add_min_isr(inquiry, id));
   std::vector<Task<>> both;
@@ -238,6 +240,7 @@ Task<Result<Facts>> Surveyor::survey(diagnosis::Question question) {
   co_await runtime::do_all(shard.context(), std::move(steps));
   facts.taken = shard.clock().wall();
   finish_groups(facts);
+  finish_balance(inquiry);
   facts.events = merge_events(facts.brokers);
   co_await record_times_->fill_in(inquiry);
   note_unknown_ages(facts);
@@ -261,6 +264,30 @@ Task<Result<StatusSurvey>> Surveyor::survey_status(Selection selection) {
   if (!status.is_as_last_known()) co_await add_selected(inquiry, network_, selection);
   std::ranges::move(inquiry.undescribed, std::back_inserter(status.topics));
   co_return StatusSurvey{std::move(status), std::move(features)};
+}
+
+Task<Result<Facts>> Surveyor::survey_balance() {
+  Inquiry inquiry{admin_.cluster()};
+  Facts& facts = inquiry.facts;
+  CO_TRY(co_await add_cluster(inquiry, admin_));
+  if (!inquiry.may(AclOperation::describe) || !inquiry.may(AclOperation::describe_configs)) {
+    co_return fail(ErrorCode::cluster_authorization_failed,
+                   "the Describe and DescribeConfigs permissions on the cluster are required");
+  }
+  CO_TRY(co_await add_quorum_and_moves(facts.status, controller_admin_));
+  std::vector<Task<>> brokers;
+  for (const client::BrokerNode& broker : facts.status.cluster.brokers) {
+    facts.brokers[broker.id] = {};
+    Steps steps;
+    steps.emplace_back("balancer", add_balancer_status(inquiry, broker.id));
+    steps.emplace_back("log directories", add_directories(inquiry, broker.id));
+    brokers.push_back(take_steps(inquiry, broker.id, std::move(steps)));
+  }
+  co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(brokers));
+  finish_balance(inquiry);
+  if (facts.balance) co_return std::move(facts);
+  co_return fail(ErrorCode::not_controller,
+                 "the controller quorum has no leader, or no broker responds");
 }
 
 Task<Result<Facts>> Surveyor::survey_lag(BrokerId coordinator) {

@@ -41,6 +41,7 @@ enum class Code : std::uint8_t {
   move_target_fenced,
   move_target_full,
   move_throttled,
+  balancer_stalled,
   broker_fenced,
   directory_failed,
   voter_lagging,
@@ -101,6 +102,7 @@ enum class Code : std::uint8_t {
   replica_repaired,
   single_replica,
   single_rack,
+  uneven_load,
   throttle_forgotten,
   features_outdated,
 };

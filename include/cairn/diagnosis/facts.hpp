@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include <cairn/balance/state.hpp>
 #include <cairn/diagnosis/health.hpp>
 #include <cairn/status/report.hpp>
 
@@ -30,6 +31,7 @@ struct DirectoryFacts {
   std::string path = {};
   bool is_online = true;
   std::int64_t total_bytes = -1, usable_bytes = -1, log_bytes = 0;
+  std::size_t logs = 0;
   std::map<TopicPartition, std::int64_t> sizes =
       {};  // only if it is unhealthy, low on space or filling
 
@@ -79,6 +81,12 @@ struct ReportedEvent : HistoryEvent {
   BrokerId reported_by = no_broker;
 };
 
+/// The planner's input, as a client sees it.
+struct BalanceFacts {
+  balance::Status status = {};
+  balance::Cluster cluster = {};
+};
+
 struct Facts {
   WallTime taken = {};
   ClusterStatus status = {};
@@ -89,7 +97,8 @@ struct Facts {
   std::map<std::string, Settings, std::less<>> topic_settings = {};  // of topics_to_examine()
   std::vector<GroupFacts> groups = {};
   std::vector<client::Feature> features = {};
-  std::vector<ReportedEvent> events = {};  // the newest first
+  std::vector<ReportedEvent> events = {};    // the newest first
+  std::optional<BalanceFacts> balance = {};  // nothing without the Describe permission
   std::vector<std::string> unavailable = {};
   std::shared_ptr<const Facts> earlier = {};  // for rates; null if there is none
 

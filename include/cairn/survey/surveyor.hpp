@@ -30,7 +30,7 @@ struct StatusSurvey {
 
 class Surveyor {
  public:
-  /// For survey_status() alone.
+  /// For survey_status() and survey_balance() alone.
   Surveyor(runtime::Shard& shard, runtime::Network& network, client::ClientOptions options);
   /// `time_for_ages` bounds the fetches that find the age of unread records. What they find is
   /// remembered, so later surveys complete it.
@@ -44,6 +44,9 @@ class Surveyor {
   /// The brokers, topics, quorum and reassignments; it fails if one of them is unavailable. A
   /// quorum that does not respond is part of the status, and then nothing selected is collected.
   runtime::Task<Result<StatusSurvey>> survey_status(Selection selection);
+  /// The brokers, topics, quorum and reassignments, and Facts::balance. It fails if the quorum has
+  /// no leader, or the user may not describe the cluster.
+  runtime::Task<Result<diagnosis::Facts>> survey_balance();
   /// Only the groups of one coordinator, with their lag.
   runtime::Task<Result<diagnosis::Facts>> survey_lag(BrokerId coordinator);
 
@@ -59,6 +62,9 @@ class Surveyor {
 
 /// None where the brokers are too old to list them.
 runtime::Task<Result<Reassignments>> query_reassignments(client::Admin& admin);
+/// The topics that the user may not describe. Metadata omits them, but DescribeLogDirs lists them.
+runtime::Task<Result<std::vector<std::string>>> query_hidden_topics(
+    client::Admin& admin, const diagnosis::ClusterStatus& status);
 /// min.insync.replicas by topic, from any broker.
 runtime::Task<Result<std::map<std::string, std::int32_t>>> query_min_isr(
     client::Cluster& cluster, std::vector<std::string> topics);

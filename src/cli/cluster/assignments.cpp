@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/balance/plan.hpp>
+
 namespace cairn::cli {
 
 Plan replicas_of(const std::vector<client::TopicMetadata>& topics) {
@@ -35,21 +37,34 @@ std::vector<std::string> topics_of(const Plan& plan) {
 std::expected<Plan, TooFewBrokers> plan_spread(const Plan& current,
                                                std::vector<SpreadTarget> targets,
                                                std::optional<std::size_t> replication_factor) {
-  Spread spread(std::move(targets));
-  Plan plan;
-  for (auto first = current.begin(); first != current.end();) {
-    const std::string& topic = first->first.topic;
-    std::vector<Replicas> partitions;
-    for (auto at = first; at != current.end() && at->first.topic == topic; ++at) {
-      partitions.push_back(at->second);
-    }
-    auto placed = spread.place(partitions, replication_factor);
-    if (!placed) {
-      const std::size_t most = std::ranges::max(partitions, {}, &Replicas::size).size();
-      return std::unexpected(TooFewBrokers{topic, replication_factor.value_or(most)});
-    }
-    for (Replicas& replicas : *placed) plan.emplace((first++)->first, std::move(replicas));
+  const bool has_racks =
+      std::ranges::all_of(targets, [](const SpreadTarget& one) { return one.rack.has_value(); });
+  std::map<BrokerId, balance::Broker> brokers;
+  for (SpreadTarget& target : targets) {
+    brokers[target.id] = {.id = target.id,
+                          .rack = has_racks ? std::move(target.rack).value_or("") : ""};
   }
+  balance::Cluster cluster;
+  for (const auto& [id, replicas] : current) {
+    const std::size_t factor = replication_factor.value_or(replicas.size());
+    if (factor > targets.size()) return std::unexpected(TooFewBrokers{id.topic, factor});
+    if (cluster.topics.empty() || cluster.topics.back().name != id.topic)
+      cluster.topics.push_back({.name = id.topic});
+    balance::Partition& partition = cluster.topics.back().partitions.emplace_back();
+    partition.index = id.partition;
+    for (const BrokerId broker : replicas) {
+      partition.replicas.push_back({.broker = broker});
+      // As lost, its rack need not be kept.
+      brokers.try_emplace(
+          broker,
+          balance::Broker{.id = broker, .state = balance::BrokerState::lost, .is_drained = true});
+    }
+  }
+  for (auto& [id, broker] : brokers) cluster.brokers.push_back(std::move(broker));
+  balance::Plan planned = balance::plan(
+      cluster, {.receivers = {.all = true}, .replication_factor = replication_factor});
+  Plan plan = current;
+  for (balance::Move& move : planned.moves) plan[move.partition] = std::move(move.to);
   return plan;
 }
 

@@ -6,7 +6,6 @@
 #include <cairn/survey/surveyor.hpp>
 
 #include "reassignment_file.hpp"
-#include "spread.hpp"
 
 namespace cairn::cli {
 
@@ -18,11 +17,16 @@ Plan replicas_of(const std::vector<client::TopicMetadata>& topics);
 Plan without_adding(Plan replicas, const Reassignments& in_progress);
 std::vector<std::string> topics_of(const Plan& plan);
 
+struct SpreadTarget {
+  BrokerId id;
+  std::optional<std::string> rack;  // counts only if every target has one
+};
 /// A topic that needs more brokers than there are.
 struct TooFewBrokers {
   std::string topic;
   std::size_t replicas = 0;
 };
+/// Spreads the replicas and leaders evenly over the targets and their racks, with few moves.
 /// Without a replication factor, each partition keeps its own.
 std::expected<Plan, TooFewBrokers> plan_spread(const Plan& current,
                                                std::vector<SpreadTarget> targets,

@@ -147,6 +147,8 @@ void add_cluster(CLI::App& app, Program& program) {
   });
   add_cluster_health(*cluster, program);
   add_cluster_quorum(*cluster, program);
+  add_cluster_balance(*cluster, program);
+  add_cluster_decommission(*cluster, program);
   add_cluster_reassign(*cluster, program);
   add_cluster_elect(*cluster, program);
   add_cluster_controllers(*cluster, program);

@@ -10,6 +10,8 @@ namespace cairn::cli {
 
 void add_cluster_health(CLI::App& cluster, Program& program);
 void add_cluster_quorum(CLI::App& cluster, Program& program);
+void add_cluster_balance(CLI::App& cluster, Program& program);
+void add_cluster_decommission(CLI::App& cluster, Program& program);
 void add_cluster_reassign(CLI::App& cluster, Program& program);
 void add_cluster_elect(CLI::App& cluster, Program& program);
 void add_cluster_controllers(CLI::App& cluster, Program& program);

@@ -52,6 +52,10 @@ Task<> add_open_transactions(client::Admin& admin, ClusterStatus& status) {
 Task<Result<ClusterStatus>> look(survey::Surveyor& surveyor) {
   const survey::Selection selection{.reports = true, .certificates = true};
   CO_TRY(auto seen, co_await surveyor.survey_status(selection));
+  if (code_of(seen.status.quorum) == ErrorCode::cluster_authorization_failed) {
+    co_return fail(ErrorCode::cluster_authorization_failed,
+                   "the command needs the Describe permission on the cluster");
+  }
   if (judge(seen.status).empty()) co_await add_open_transactions(surveyor.admin(), seen.status);
   if (judge(seen.status).empty()) add_disabled_features(seen.features, seen.status);
   co_return std::move(seen.status);

@@ -129,6 +129,10 @@ Task<Result<>> throttle_directory_moves(Admin& admin, PlannedDirectories moves,
   co_return Result<>{};
 }
 
+Task<Result<>> release_directory_throttle(Admin& admin) {
+  return configure_brokers(admin, {{directory_rate, std::nullopt}});
+}
+
 Task<Result<>> clear_throttles(Admin& admin, std::vector<std::string> topics) {
   client::Configs no_rates = rates(std::nullopt);
   no_rates[directory_rate] = std::nullopt;

@@ -15,6 +15,7 @@ runtime::Task<Result<>> throttle_moves(client::Admin& admin, Plan from, Plan to,
                                        Reassignments others, std::int64_t bytes_per_second);
 runtime::Task<Result<>> throttle_directory_moves(client::Admin& admin, PlannedDirectories moves,
                                                  std::int64_t bytes_per_second);
+runtime::Task<Result<>> release_directory_throttle(client::Admin& admin);
 /// Removes the rates from all brokers, and the throttled replicas from these topics.
 runtime::Task<Result<>> clear_throttles(client::Admin& admin, std::vector<std::string> topics);
 /// Undoes throttle_moves() for these topics, except for what throttled reassignments in progress

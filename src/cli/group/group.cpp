@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cairn/client/admin.hpp>
+#include <cairn/diagnosis/lag.hpp>
 
 #include "consumer_group.hpp"
 #include "core/output.hpp"
@@ -31,9 +32,11 @@ struct GroupArguments {
 struct Row {
   std::optional<Offset> committed;
   std::optional<Offset> end;
+  Offset start{0};
   const client::GroupMember* member = nullptr;
   std::optional<std::int64_t> lag() const {
-    return committed && end ? std::optional(*end - *committed) : std::nullopt;
+    if (!committed || !end) return std::nullopt;
+    return diagnosis::lag_in_log(*committed, start, *end);
   }
 };
 using Rows = std::map<TopicPartition, Row>;
@@ -60,17 +63,29 @@ Task<int> list(Session& /*session*/, Globals globals, GroupArguments /*arguments
 Task<Result<Rows>> read_rows(Admin& admin, const client::GroupDescription& group) {
   CO_TRY(const auto committed, co_await admin.group_offsets(group.id));
   Rows rows;
-  std::map<TopicPartition, std::int64_t> ends_wanted;
-  constexpr std::int64_t latest = -1;
+  std::map<TopicPartition, std::int64_t> starts_wanted, ends_wanted;
+  constexpr std::int64_t earliest = -2, latest = -1;
   for (const auto& [partition, offset] : committed) rows[partition].committed = offset.offset;
   for (const auto& member : group.members) {
     for (const auto& partition : member.partitions) rows[partition].member = &member;
   }
-  for (const auto& [partition, row] : rows) ends_wanted[partition] = latest;
+  for (const auto& [partition, row] : rows) {
+    starts_wanted[partition] = earliest;
+    ends_wanted[partition] = latest;
+  }
   if (rows.empty()) co_return rows;
   CO_TRY(const auto ends, co_await admin.list_offsets(std::move(ends_wanted)));
   for (const auto& [partition, end] : ends) {
-    if (end) rows[partition].end = end->offset;
+    if (end) {
+      rows[partition].end = end->offset;
+    } else {
+      starts_wanted.erase(partition);  // a second request would wait for the same leader
+    }
+  }
+  if (starts_wanted.empty()) co_return rows;
+  CO_TRY(const auto starts, co_await admin.list_offsets(std::move(starts_wanted)));
+  for (const auto& [partition, start] : starts) {
+    if (start) rows[partition].start = start->offset;
   }
   co_return rows;
 }

@@ -8,7 +8,6 @@
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
-#include <cairn/protocol/messages/describe_log_dirs.hpp>
 #include <cairn/setup/preflight.hpp>
 
 #include "node_settings.hpp"
@@ -181,34 +180,6 @@ Task<Result<>> add_topic_settings(client::Admin& admin, Survey& survey) {
   co_return Result<>{};
 }
 
-/// Metadata omits the topics that the user may not describe, but DescribeLogDirs lists them.
-Task<Result<>> add_hidden_topics(client::Admin& admin, Survey& survey) {
-  CO_TRY(co_await admin.cluster().refresh(admin.cluster().api_deadline()));
-  std::set<std::string> unlisted;
-  for (const client::BrokerNode& broker : survey.status.cluster.brokers) {
-    protocol::DescribeLogDirsRequest request;
-    request.topics = std::nullopt;
-    CO_TRY(const auto response,
-           co_await admin.cluster().call(broker.id, client::Channel::control, std::move(request),
-                                         admin.cluster().api_deadline()));
-    if (response.error_code != ErrorCode::none) {
-      co_return fail(response.error_code, "DescribeLogDirs failed", to_string(response.error_code));
-    }
-    for (const auto& directory : response.results) {
-      for (const auto& topic : directory.topics) unlisted.insert(topic.name);
-    }
-  }
-  for (const client::TopicMetadata& topic : survey.status.topics) unlisted.erase(topic.name);
-  if (unlisted.empty()) co_return Result<>{};
-  std::vector<std::string> names(unlisted.begin(), unlisted.end());
-  CO_TRY(const auto topics, co_await admin.describe_topics(std::move(names)));
-  for (const client::TopicMetadata& topic : topics) {
-    if (topic.error != ErrorCode::topic_authorization_failed) continue;
-    survey.hidden_topics.push_back(topic.name);
-  }
-  co_return Result<>{};
-}
-
 Task<Result<>> add_cluster_facts(cairn::survey::Surveyor& surveyor, Survey& survey) {
   client::Admin& admin = surveyor.admin();
   const cairn::survey::Selection selection;
@@ -226,8 +197,9 @@ Task<Result<>> add_cluster_facts(cairn::survey::Surveyor& surveyor, Survey& surv
     survey.failed_queries.push_back(
         fmt::format("{} cannot be listed: {}", subject, error.message()));
   };
-  const Result<> searched = co_await add_hidden_topics(admin, survey);
-  if (!searched) note_failure("the brokers' replicas", searched.error());
+  auto hidden = co_await cairn::survey::query_hidden_topics(admin, survey.status);
+  if (!hidden) note_failure("the brokers' replicas", hidden.error());
+  if (hidden) survey.hidden_topics = *std::move(hidden);
   auto groups = co_await admin.list_groups();
   if (!groups) note_failure("the groups", groups.error());
   if (groups) survey.groups = *std::move(groups);

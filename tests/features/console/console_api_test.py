@@ -202,6 +202,18 @@ def test_every_broker_shows_the_whole_cluster(site):
     assert_equal(len({eventually(lambda: check(console)) for console in site.consoles}), 1)
 
 
+def test_the_balance_shows_the_distribution_and_the_proposed_moves(site):
+    site.cairn("topic", "create", "gathered", *["--assign", "1,2"] * 24)
+
+    def check(console):
+        balance = console.get("/balance")
+        assert_equal(column(balance["brokers"], "id", "rack", "state"), [(id_, f"rack-{id_}", "live") for id_ in (1, 2, 3)])
+        assert balance["mode"] == "on" and not balance["balancing"] and not balance["in_progress"], balance
+        assert any(move["topic"] == "gathered" and 3 in move["to"] and move["text"] for move in balance["moves"]), balance
+        assert balance["brokers"][2]["planned"]["replicas"] > balance["brokers"][2]["now"]["replicas"], balance
+    eventually(lambda: check(site.consoles[0]))
+
+
 def test_topics_are_paged_sorted_and_filtered(site):
     site.fill("list-a", 50, 50)
     site.fill("list-b", 1, 1, 1)

@@ -89,6 +89,7 @@ def test_every_page_shows_the_cluster(console):
             ("overview", ".stat", "3 of 3"),
             ("brokers", "tr", f"127.0.0.1:{console.cluster.nodes[2].port}"),
             ("brokers", "tr", "Node 3"),
+            ("brokers?tab=balance", "tr:has(progress)", "Broker 3"),
             ("brokers/2", "td", str(console.cluster.nodes[1].directory)),
             ("brokers/2?tab=configuration&q=log.dirs", "tr", "File"),
             ("topics", "tr", "orders"),

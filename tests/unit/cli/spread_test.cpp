@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "src/cli/cluster/spread.hpp"
-
 #include <set>
 
 #include <gmock/gmock.h>
@@ -8,8 +6,25 @@
 
 #include <cairn/base/random.hpp>
 
+#include "src/cli/cluster/assignments.hpp"
+
 namespace cairn::cli {
 namespace {
+
+using Replicas = std::vector<BrokerId>;
+
+std::optional<std::vector<Replicas>> spread(std::vector<SpreadTarget> on,
+                                            const std::vector<Replicas>& current,
+                                            std::optional<std::size_t> factor) {
+  Plan before;
+  for (const Replicas& replicas : current)
+    before[{"t", PartitionIndex(static_cast<int>(before.size()))}] = replicas;
+  const auto after = plan_spread(before, std::move(on), factor);
+  if (!after) return std::nullopt;
+  std::vector<Replicas> placed;
+  for (const auto& [id, replicas] : *after) placed.push_back(replicas);
+  return placed;
+}
 
 Replicas on_brokers(std::initializer_list<int> ids) {
   Replicas out;
@@ -48,14 +63,14 @@ int moved(const std::vector<Replicas>& from, const std::vector<Replicas>& to) {
 TEST(Spread, keeps_the_replica_count_of_each_partition) {
   const std::vector<Replicas> current = {on_brokers({1}), on_brokers({1, 2, 3}),
                                          on_brokers({1, 2})};
-  const auto placed = *Spread(targets(4)).place(current, std::nullopt);
+  const auto placed = spread(targets(4), current, std::nullopt).value();
   for (std::size_t i = 0; i < current.size(); ++i) EXPECT_EQ(placed[i].size(), current[i].size());
 }
 
 TEST(Spread, leaves_an_even_topic_as_it_is) {
   const std::vector<Replicas> current = {on_brokers({1, 2, 3}), on_brokers({2, 3, 1}),
                                          on_brokers({3, 1, 2})};
-  EXPECT_EQ(*Spread(targets(3)).place(current, 3), current);
+  EXPECT_EQ(spread(targets(3), current, 3).value(), current);
 }
 
 TEST(Spread, moves_to_a_new_broker_only_its_share) {
@@ -64,7 +79,7 @@ TEST(Spread, moves_to_a_new_broker_only_its_share) {
     current.insert(current.end(),
                    {on_brokers({1, 2, 3}), on_brokers({2, 3, 1}), on_brokers({3, 1, 2})});
   }
-  const auto placed = *Spread(targets(4)).place(current, 3);
+  const auto placed = spread(targets(4), current, 3).value();
   for (const auto& [id, count] : replicas_each(placed)) EXPECT_EQ(count, 9) << id.value();
   for (const auto& [id, count] : leaders_each(placed)) EXPECT_EQ(count, 3) << id.value();
   EXPECT_EQ(moved(current, placed), 9);
@@ -73,7 +88,7 @@ TEST(Spread, moves_to_a_new_broker_only_its_share) {
 TEST(Spread, empties_a_broker_that_is_no_target) {
   const std::vector<Replicas> current = {on_brokers({4, 1}), on_brokers({1, 4}),
                                          on_brokers({2, 3})};
-  const auto placed = *Spread(targets(3)).place(current, 2);
+  const auto placed = spread(targets(3), current, 2).value();
   for (const auto& replicas : placed) {
     EXPECT_THAT(replicas, ::testing::Not(::testing::Contains(BrokerId(4))));
   }
@@ -82,9 +97,9 @@ TEST(Spread, empties_a_broker_that_is_no_target) {
 
 TEST(Spread, changes_the_replication_factor) {
   const std::vector<Replicas> current = {on_brokers({1}), on_brokers({1}), on_brokers({1})};
-  const auto wider = *Spread(targets(3)).place(current, 3);
+  const auto wider = spread(targets(3), current, 3).value();
   for (const auto& [id, count] : leaders_each(wider)) EXPECT_EQ(count, 1) << id.value();
-  const auto narrower = *Spread(targets(3)).place(wider, 1);
+  const auto narrower = spread(targets(3), wider, 1).value();
   for (const auto& [id, count] : replicas_each(narrower)) EXPECT_EQ(count, 1) << id.value();
 }
 
@@ -92,7 +107,7 @@ TEST(Spread, puts_replicas_on_as_many_racks_as_there_are) {
   const std::vector<SpreadTarget> racked = {
       {BrokerId(1), "a"}, {BrokerId(2), "a"}, {BrokerId(3), "b"}, {BrokerId(4), "b"}};
   const std::vector<Replicas> current(8, on_brokers({1, 2}));
-  const auto placed = *Spread(racked).place(current, 2);
+  const auto placed = spread(racked, current, 2).value();
   for (const auto& replicas : placed) {
     EXPECT_NE(replicas[0] <= BrokerId(2), replicas[1] <= BrokerId(2));
   }
@@ -101,19 +116,20 @@ TEST(Spread, puts_replicas_on_as_many_racks_as_there_are) {
 }
 
 TEST(Spread, does_not_gather_small_topics_on_few_brokers) {
-  Spread spread(targets(3));
-  std::vector<Replicas> all;
-  for (int topic = 0; topic < 6; topic++) {
-    const auto placed = *spread.place({on_brokers({9})}, 1);
-    all.push_back(placed.front());
+  for (const int broker : {1, 9}) {
+    Plan before;
+    for (int topic = 0; topic < 6; topic++)
+      before[{std::to_string(topic), PartitionIndex(0)}] = on_brokers({broker});
+    const Plan after = plan_spread(before, targets(3), 1).value();
+    std::vector<Replicas> all;
+    for (const auto& [id, replicas] : after) all.push_back(replicas);
+    for (const auto& [id, count] : replicas_each(all)) EXPECT_EQ(count, 2) << id.value();
   }
-  for (const auto& [id, count] : replicas_each(all)) EXPECT_EQ(count, 2) << id.value();
 }
 
 TEST(Spread, refuses_fewer_brokers_than_replicas) {
-  EXPECT_EQ(code_of(Spread(targets(2)).place({on_brokers({1})}, 3)),
-            ErrorCode::invalid_replication_factor);
-  EXPECT_EQ(code_of(Spread({}).place({on_brokers({1})}, 1)), ErrorCode::invalid_replication_factor);
+  EXPECT_FALSE(spread(targets(2), {on_brokers({1})}, 3));
+  EXPECT_FALSE(spread({}, {on_brokers({1})}, 1));
 }
 
 TEST(Spread, is_even_whatever_it_begins_with) {
@@ -128,7 +144,7 @@ TEST(Spread, is_even_whatever_it_begins_with) {
       for (int i = 0; i < size; i++) ids.emplace(static_cast<std::int32_t>(random.between(1, 10)));
       replicas.assign(ids.begin(), ids.end());
     }
-    const auto placed = *Spread(targets(count)).place(current, factor);
+    const auto placed = spread(targets(count), current, factor).value();
     const auto each = replicas_each(placed);
     const auto leaders = leaders_each(placed);
     int least = 1000;

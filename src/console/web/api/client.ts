@@ -9,6 +9,7 @@ export interface Reads {
   events: api.Page<api.ClusterEvent>;
   brokers: api.Brokers;
   broker: api.BrokerDetail;
+  balance: api.Balance;
   configs: api.Page<api.Config>;
   topics: api.Page<api.Topic>;
   topic: api.TopicDetail;

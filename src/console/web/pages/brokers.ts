@@ -17,6 +17,7 @@ import { trafficCharts } from "../ui/traffic";
 import {
   badge, brokerLink, card, emptyState, muted, pageHeader, stat, stats, type Tone,
 } from "../ui/widgets";
+import { balanceTab } from "./balance";
 
 const TONES: Record<Broker["state"] | Disk["state"], Tone> = {
   running: "good", recovering: "warning", fenced: "critical", unreachable: "critical",
@@ -26,7 +27,15 @@ const TONES: Record<Broker["state"] | Disk["state"], Tone> = {
 export function brokersPage(scope: Scope): Child {
   return [
     pageHeader("Brokers", null, changeButton("Elect preferred leaders", electLeaders)),
-    live(scope, feed(scope, "brokers"), (brokers) => [brokerTable(brokers), quorumTable(brokers)]),
+    tabs(scope, [
+      {
+        id: "state",
+        title: "State",
+        build: (tab) =>
+          live(tab, feed(tab, "brokers"), (all) => [brokerTable(all), quorumTable(all)]),
+      },
+      { id: "balance", title: "Balance", build: balanceTab },
+    ]),
   ];
 }
 
