@@ -17,7 +17,8 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   transaction_run.cpp transaction_client.cpp transaction_workload.cpp transaction_checkers.cpp
   ../unit/storage/cleaning_model.cpp journal_check.cpp kinds.cpp tapped_network.cpp
   group_run.cpp consumer_group_run.cpp share_group_run.cpp streams_group_run.cpp ownership_checker.cpp
-  share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp)
+  share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp
+  balancer_probe.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -41,6 +42,7 @@ foreach(kind ${group_kinds})
   cairn_simulation(${kind} ${simulate} --kind ${kind} --seeds 20 --seconds 15 --twice 20)
 endforeach()
 cairn_simulation(disks ${simulate} --kind disks --seeds 6 --seconds 15 --twice 6)
+cairn_simulation(balancer ${simulate} --kind balancer --seeds 4 --seconds 15 --twice 4)
 cairn_simulation(storage ${simulate} --kind storage --seeds 60)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_simulation(storage_races ${simulate} --kind storage --first 4461 --seeds 8)
@@ -57,6 +59,7 @@ endfunction()
 
 cairn_long_simulation(cluster 500 --kind cluster --seconds 15 --twice 50)
 cairn_long_simulation(disks 500 --kind disks --seconds 15 --twice 50)
+cairn_long_simulation(balancer 300 --kind balancer --seconds 15 --twice 50)
 cairn_long_simulation(transactions 200 --kind transactions --seconds 15 --twice 50)
 foreach(kind quorum replicas silence)
   cairn_long_simulation(${kind} 300 --kind ${kind} --seconds 15 --twice 50)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an administrator asks the active controller for while faults strike: leaders where they were
 // meant to be, replicas elsewhere. Whether it is done is seen in the metadata, not in the answer.
+#include <cairn/balance/state.hpp>
 #include <cairn/controller/controller.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/protocol/messages/alter_partition_reassignments.hpp>
@@ -32,6 +33,16 @@ runtime::Task<> lower_elr(controller::Controller& controller) {
 runtime::Task<> ask_for_move(controller::Controller& controller,
                              AlterPartitionReassignmentsRequest request) {
   const auto answer = co_await controller.alter_partition_reassignments(std::move(request));
+  static_cast<void>(answer);
+}
+
+runtime::Task<> ask_for_default(controller::Controller& controller, std::string key,
+                                std::string value) {
+  constexpr std::int8_t broker_resource = 4;
+  protocol::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({.resource_type = broker_resource,
+                               .configs = {{.name = std::move(key), .value = std::move(value)}}});
+  const auto answer = co_await controller.incremental_alter_configs(std::move(request));
   static_cast<void>(answer);
 }
 
@@ -88,6 +99,23 @@ void ClusterNemesis::reassign(int) {
   runtime::Shard& shard = cluster_.node(*leader).controller()->shard();
   controller::Controller& controller = *cluster_.node(*leader).controller();
   shard.tasks().spawn(ask_for_move(controller, draw_move(world_.random(), *controller.image())));
+}
+
+void ClusterNemesis::set_default(std::string_view key, std::string value) {
+  const auto leader = cluster_.leader();
+  if (!leader) return;
+  controller::Controller& controller = *cluster_.node(*leader).controller();
+  controller.shard().tasks().spawn(ask_for_default(controller, std::string(key), std::move(value)));
+}
+
+void ClusterNemesis::direct_balancer(int victim) {
+  ++count_;
+  const std::uint64_t choice = world_.random().below(10);
+  if (choice < 5) return set_default(balance::drain_key, fmt::to_string(victim));
+  if (choice < 7) return set_default(balance::drain_key, "");
+  if (choice < 9) return set_default(balance::requested_key, fmt::to_string(count_));
+  set_default(balance::enable_key, "false");
+  last_up_to(std::chrono::seconds(3), [this] { set_default(balance::enable_key, "auto"); });
 }
 
 }  // namespace cairn::simulation

@@ -51,7 +51,8 @@ ClusterNemesis::ClusterNemesis(world::World& world, QuorumCluster& cluster, cons
       {on.clock, "clock step", &Self::step_clock},
       {on.lost_disks, "lost disk", &Self::lose_disk},
       {plan.elections, "election", &Self::elect},
-      {plan.reassignments, "reassignment", &Self::reassign}};
+      {plan.reassignments, "reassignment", &Self::reassign},
+      {plan.balances, "balancer", &Self::direct_balancer}};
   for (const auto& [drawn, name, strike] : all) {
     if (drawn) strikes_.emplace_back(name, strike);
   }

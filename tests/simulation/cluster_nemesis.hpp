@@ -26,6 +26,8 @@ class ClusterNemesis {
   void stall_client(const std::string& host, Duration longest);
   /// Asks for a cluster without eligible leader replicas, as older ones are.
   void give_up_elr();
+  /// Sets a key for all brokers, if there is an active controller. The change may be lost.
+  void set_default(std::string_view key, std::string value);
   void heal();
 
   // For faults that another nemesis injects.
@@ -65,6 +67,7 @@ class ClusterNemesis {
   void lose_disk(int victim);
   void elect(int victim);  // cluster_moves.cpp
   void reassign(int victim);
+  void direct_balancer(int victim);
 
   bool is_yet_to_return(int broker) const;
   bool is_whole_again() const;

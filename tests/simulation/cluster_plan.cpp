@@ -127,16 +127,39 @@ ClusterPlan draw_plan_for(Random& random, std::vector<Roles> roles) {
   return plan;
 }
 
-}  // namespace
-
-ClusterPlan draw_cluster_plan(Random& random) {
-  ClusterPlan plan = draw_plan_for(random, draw_roles(random));
+void draw_losses(Random& random, ClusterPlan& plan) {
   plan.elr = random.chance(0.5);
   // What two have acknowledged outlives one disk. A voter would lose its vote with it.
   const bool may_lose = plan.elr && plan.settings.at("min.insync.replicas") == "2";
   plan.faults.lost_disks =
       may_lose && std::ranges::count(plan.roles, Roles::broker) > 0 && random.chance(0.7);
   if (may_lose && random.chance(0.4)) leave_flushes_to_the_system(random, plan);
+}
+
+}  // namespace
+
+ClusterPlan draw_cluster_plan(Random& random) {
+  ClusterPlan plan = draw_plan_for(random, draw_roles(random));
+  draw_losses(random, plan);
+  return plan;
+}
+
+ClusterPlan draw_balancer_plan(Random& random) {
+  const std::vector<Roles> layouts[] = {roles_of(3, 0, 1), roles_of(3, 0, 2), roles_of(0, 1, 4)};
+  ClusterPlan plan = draw_plan_for(random, layouts[random.below(std::size(layouts))]);
+  draw_losses(random, plan);
+  plan.balances = true;
+  plan.has_late_broker = random.chance(0.6);
+  plan.racks = random.chance(0.4) ? static_cast<int>(random.between(2, 3)) : 0;
+  plan.topics.at("topic-0").partitions = static_cast<std::int32_t>(random.between(4, 8));
+  auto& settings = plan.settings;
+  settings["cairn.balancer.settle.ms"] = fmt::format("{}", random.between(100, 1'500));
+  settings["cairn.balancer.repair.delay.ms"] = fmt::format("{}", random.between(1'000, 6'000));
+  if (random.chance(0.5)) {  // so that faults strike during a copy
+    settings["cairn.balancer.min.bytes.per.second"] = "2000";
+    settings["cairn.balancer.max.bytes.per.second"] = "4000";
+    settings["replica.fetch.max.bytes"] = "200";
+  }
   return plan;
 }
 
@@ -216,6 +239,8 @@ std::string ClusterPlan::words() const {
                                  {unflushed, " without flushes"},
                                  {elections, " elections"},
                                  {reassignments, " reassignments"},
+                                 {has_late_broker, " late broker"},
+                                 {racks > 0, " racks"},
                                  {topics.contains("trimmed"), " trimming"},
                                  {topics.contains("passing"), " re-creation"},
                                  {topics.contains("compacted"), " compaction"},

@@ -30,7 +30,10 @@ struct ClusterPlan {
   bool unflushed = false;  // Kafka's flush.messages: what is acknowledged is in memory
   Duration longest_quiet = std::chrono::seconds(3);
   ClusterFaults faults;
-  int faulty_disk = 0;  // the node that suffers the faults of disk_nemesis.hpp; 0: none
+  int faulty_disk = 0;           // the node that suffers the faults of disk_nemesis.hpp; 0: none
+  bool balances = false;         // an administrator drains brokers, requests rounds and pauses them
+  bool has_late_broker = false;  // the last node starts after the topics were created
+  int racks = 0;
 
   int size() const { return static_cast<int>(roles.size()); }
   int brokers() const;
@@ -43,5 +46,7 @@ struct ClusterPlan {
 ClusterPlan draw_cluster_plan(Random& random);
 /// At least three brokers that flush, min.insync.replicas=2, and one node with a faulty disk.
 ClusterPlan draw_faulty_disk_plan(Random& random);
+/// Four or five brokers, and a balancer that reacts within seconds.
+ClusterPlan draw_balancer_plan(Random& random);
 
 }  // namespace cairn::simulation

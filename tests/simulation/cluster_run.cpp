@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster_run.hpp"
 
+#include <ranges>
+
 #include <fmt/format.h>
 
+#include "balancer_probe.hpp"
 #include "cluster_nemesis.hpp"
 #include "disk_nemesis.hpp"
 #include "replica_probe.hpp"
@@ -22,7 +25,7 @@ class ClusterRun {
       : options_(options),
         world_(options.seed),
         plan_(draw_plan(world_.random())),
-        cluster_(world_, plan_.roles, plan_.settings),
+        cluster_(world_, plan_.roles, plan_.settings, plan_.racks),
         probe_([this] { return running(); }, [this] { return cluster_.newest_image(); }),
         nemesis_(world_, cluster_, plan_, hosts_of_clients()),
         stage_{.history = history_, .bootstrap = cluster_.brokers(), .metadata_age = 10s} {
@@ -36,8 +39,7 @@ class ClusterRun {
 
   RunResult go() {
     began_ = world_.now();
-    cluster_.start_all();
-    if (!run_until([this] { return cluster_.all_ready(); }, 2min)) return stuck("the first start");
+    if (!start_first_nodes()) return stuck("the first start");
     if (!plan_.elr) nemesis_.give_up_elr();
     start_client(world_, "admin", [this](world::Process& process) {
       return create_topics(process.shard(), process.network(), stage_, plan_.topics);
@@ -58,6 +60,8 @@ class ClusterRun {
     if (!eventually([this] { return cluster_.all_agree(); }, convergence)) return stuck("the news");
     stage_.stop = true;
     if (!settle(10min)) return stuck("the clients' end");
+    if (plan_.balances && !let_balancer_finish())
+      return stuck(fmt::format("the balancer, with {} left,", balancer_.remaining_work()));
     if (!eventually([this] { return is_settled(); }, convergence)) return stuck("convergence");
     compare_logs();
     for (int id = 1; id <= plan_.size(); ++id) {
@@ -77,6 +81,13 @@ class ClusterRun {
  private:
   // ---- what runs ----
 
+  bool start_first_nodes() {
+    const auto ids = std::views::iota(1, plan_.size() + (plan_.has_late_broker ? 0 : 1));
+    for (const int id : ids) cluster_.start(id);
+    const auto is_ready = [this](int id) { return cluster_.node(id).ready(); };
+    return run_until([&] { return std::ranges::all_of(ids, is_ready); }, 2min);
+  }
+
   ProbedNode running_one(int id) { return {BrokerId(id), cluster_.node(id).partitions()}; }
   std::vector<ProbedNode> running() {
     std::vector<ProbedNode> all;
@@ -88,6 +99,7 @@ class ClusterRun {
 
   /// At every turn of the clock: into each replica now and then, and after acknowledgements.
   void look() {
+    balancer_.look(cluster_.newest_image());
     const bool due = world_.now() >= next_look_;
     if (due) {
       next_look_ = world_.now() + 20ms;
@@ -247,6 +259,26 @@ class ClusterRun {
            generations.size() == 1 && held == all;
   }
 
+  /// I48. A broker that has failed often waits up to five minutes for its leaders.
+  bool let_balancer_finish() {
+    const auto is_finished = [this] {
+      if (balancer_.status().settings.enable == false) {
+        nemesis_.set_default(balance::enable_key, "auto");
+        return false;
+      }
+      return balancer_.remaining_work().empty() && in_sync();
+    };
+    for (int round = 0; round < 2; ++round) {  // a broker's share may be due just after the first
+      if (!eventually(is_finished, 6min)) return false;
+      cluster_.run_for(2s);
+    }
+    const std::size_t moves = balancer_.started_moves();
+    cluster_.run_for(20s);
+    if (balancer_.started_moves() > moves)
+      probe_.violations().push_back({"I48", "the balancer moves replicas without an event"});
+    return true;
+  }
+
   bool is_settled() { return cluster_.all_agree() && probe_.settled(); }
 
   bool settle(Duration limit) {
@@ -338,6 +370,8 @@ class ClusterRun {
                      .plan = plan_.words()};
     if (disks_) disks_->add_to(result);
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
+    for (const Violation& one : balancer_.violations()) result.violations.push_back(one);
+    if (plan_.balances) result.plan += fmt::format("; {} moves", balancer_.started_moves());
     for (const Send& send : history_.sends) result.acknowledged += send.outcome == Outcome::ok;
     return result;
   }
@@ -377,6 +411,7 @@ class ClusterRun {
   ClusterPlan plan_;
   QuorumCluster cluster_;
   ReplicaProbe probe_;
+  BalancerProbe balancer_;
   ClusterNemesis nemesis_;
   std::optional<DiskNemesis> disks_;
   Stage stage_;
@@ -392,6 +427,10 @@ RunResult simulate_cluster(const RunOptions& options) {
 
 RunResult simulate_cluster_with_faulty_disk(const RunOptions& options) {
   return ClusterRun(options, draw_faulty_disk_plan).go();
+}
+
+RunResult simulate_cluster_with_balancer(const RunOptions& options) {
+  return ClusterRun(options, draw_balancer_plan).go();
 }
 
 }  // namespace cairn::simulation

@@ -13,5 +13,7 @@ namespace cairn::simulation {
 RunResult simulate_cluster(const RunOptions& options);
 /// The same with one faulty disk (disk_nemesis.hpp).
 RunResult simulate_cluster_with_faulty_disk(const RunOptions& options);
+/// The same with spare brokers, and the events that make the balancer move replicas.
+RunResult simulate_cluster_with_balancer(const RunOptions& options);
 
 }  // namespace cairn::simulation

@@ -33,6 +33,7 @@ constexpr SimulatedKind all_kinds[] = {
     {RunKind::share_groups, "share-groups", simulate_share_groups},
     {RunKind::streams_groups, "streams-groups", simulate_streams_groups},
     {RunKind::disks, "disks", simulate_faulty_disk},
+    {RunKind::balancer, "balancer", simulate_cluster_with_balancer},
 };
 
 }  // namespace

@@ -21,6 +21,7 @@ enum class RunKind : std::uint8_t {
   share_groups,
   streams_groups,
   disks,     // disk_nemesis.hpp: a cluster in which one disk is faulty
+  balancer,  // balancer_probe.hpp: a cluster whose replicas the balancer moves
   cleaning,  // only for mutants: the cleaner's model (tests/unit/storage/cleaning_model.hpp)
   other,     // only for mutants: no simulation, only unit tests
 };

@@ -82,7 +82,7 @@ std::vector<Roles> roles_of(int combined, int controllers, int brokers) {
 }
 
 QuorumCluster::QuorumCluster(world::World& world, const std::vector<Roles>& roles,
-                             std::map<std::string, std::string> settings)
+                             std::map<std::string, std::string> settings, int racks)
     : world_(world) {
   std::vector<std::string> voters;
   for (std::size_t i = 0; i < roles.size(); ++i) {
@@ -98,6 +98,7 @@ QuorumCluster::QuorumCluster(world::World& world, const std::vector<Roles>& role
     if (roles[i] == Roles::controller)
       own["listeners"] = fmt::format("CONTROLLER://{}:9093", host(id));
     if (roles[i] == Roles::broker) own["listeners"] = fmt::format("PLAINTEXT://{}:9092", host(id));
+    if (racks > 0) own["broker.rack"] = fmt::format("rack-{}", id % racks);
     Member& member = members_.emplace_back();
     member.roles = roles[i];
     member.node = std::make_unique<SimNode>(world, host(id), std::move(own));

@@ -26,8 +26,9 @@ std::vector<Roles> roles_of(int combined, int controllers, int brokers);
 class QuorumCluster {
  public:
   /// Nodes 1, 2, ... with these roles, on hosts node-1, node-2, ...; every controller is a voter.
+  /// The nodes take turns in the racks.
   QuorumCluster(world::World& world, const std::vector<Roles>& roles,
-                std::map<std::string, std::string> settings = {});
+                std::map<std::string, std::string> settings = {}, int racks = 0);
 
   SimNode& node(int id) { return *members_[static_cast<std::size_t>(id) - 1].node; }
   int size() const { return static_cast<int>(members_.size()); }

@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A cluster grows from three nodes to five and back while transactions copy a topic. The active controller is killed during both
+changes. The copy has each record once, and in order."""
+import contextlib
+import itertools
+import signal
+import subprocess
+import time
+
+import pytest
+
+from copiers import Copier, committed, example, first_difference
+from resizing import QUICK, await_copies, await_rest, fill, loads, new_node, set_rate
+from waiting import poll, wait_until
+
+PARTITIONS = 5
+
+
+def feed(cluster, cli, partition):
+    file = cluster.directory / f"lines-{partition}"
+    file.write_text("".join(f"p{partition} line {i}\n" for i in range(100_000)))
+    return subprocess.Popen(cli.command("--timeout", 60, "produce", "from", file, "-p", partition, "--rate", 100),
+                            stderr=subprocess.DEVNULL)
+
+
+def kill_the_controller_during_a_move(cluster, cli, among):
+    await_copies(cli)
+    (active := cluster.active(among)).kill()
+    time.sleep(1)
+    active.start(seconds=60)
+    set_rate(cli, 100_000_000)
+
+
+def voters(cli):
+    return sorted(voter["node"] for voter in cli.json("cluster", "quorum")["voters"])
+
+
+def grow(cluster, cli):
+    set_rate(cli, 100_000)
+    for _ in range(2):
+        new_node(cluster, is_controller=True).start()
+    kill_the_controller_during_a_move(cluster, cli, cluster.nodes)
+    report = await_rest(cli, lambda report: len(report["brokers"]) == 5 and all(loads(report).values()), 120)
+    for field in ("replicas", "leaders"):
+        assert max(loads(report, field).values()) - min(loads(report, field).values()) <= 4, report["brokers"]
+    wait_until(lambda: voters(cli) == [1, 2, 3, 4, 5], 60, "five voters")
+
+
+def shrink(cluster, cli):
+    set_rate(cli, 100_000)
+    with cli.in_background("cluster", "decommission", 5) as command:
+        kill_the_controller_during_a_move(cluster, cli, cluster.nodes)
+        assert command.wait(120) == 0
+    cli("cluster", "health", "--wait", 60)
+    cli("cluster", "decommission", 4)
+    assert voters(cli) == [1, 2, 3]
+    for node in cluster.nodes[3:]:
+        node.stop()
+    cli("cluster", "health", "--wait", 60)
+    assert voters(cli) == sorted(loads(cli.json("cluster", "balance"))) == [1, 2, 3]
+
+
+@pytest.mark.seconds(60)
+@pytest.mark.cluster(size=3, **QUICK)
+def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):
+    fill(cli, "ballast", 10, 40)
+    for topic in ("from", "to"):
+        cli("topic", "create", topic, "-p", PARTITIONS)
+    bootstrap = cluster.bootstrap
+    copiers = [Copier(example, cluster.directory, bootstrap, "from", "to", "copiers", name) for name in ("one", "two")]
+    with contextlib.ExitStack() as stack:
+        feeders = [stack.enter_context(feed(cluster, cli, partition)) for partition in range(PARTITIONS)]
+        for process in (*feeders, *copiers):
+            stack.callback(process.kill)
+        for copier in copiers:
+            copier.start()
+            stack.callback(lambda copier=copier: print(copier.tail()))
+        wait_until(lambda: all(committed(bootstrap, "to", PARTITIONS)), 60, "the first copies")
+        grow(cluster, cli)
+        shrink(cluster, cli)
+        for feeder in feeders:
+            assert feeder.poll() is None, "a producer has failed"
+            feeder.send_signal(signal.SIGINT)
+            feeder.wait(60)
+        counts = map(len, committed(bootstrap, "from", PARTITIONS))
+        expected = [[f"P{p} LINE {i}" for i in range(count)] for p, count in enumerate(counts)]
+        poll(lambda: committed(bootstrap, "to", PARTITIONS) == expected or time.sleep(0.3), 120)
+        for p, values, wanted in zip(itertools.count(), committed(bootstrap, "to", PARTITIONS), expected, strict=False):
+            is_exact = values == wanted
+            assert is_exact, f"partition {p}: {first_difference(values, wanted)}"
+        assert all(copier.process.poll() is None for copier in copiers), "a copier has failed"
