@@ -43,10 +43,13 @@ class Setup(enum.Enum):
     FRESH_CONSOLE = enum.auto()
     FRESH_NODE = enum.auto()
     FRESH_THREE_NODES = enum.auto()
+    FRESH_FOUR_NODES = enum.auto()
     FRESH_FAULTY_DISKS = enum.auto()  # three nodes, each on a LoopDisk
 
     @property
     def nodes(self) -> int:
+        if self is Setup.FRESH_FOUR_NODES:
+            return 4
         return 3 if self in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES, Setup.FRESH_FAULTY_DISKS) else 1
 
 

@@ -92,8 +92,9 @@ class Server:
         finally:
             os.kill(pid, signal.SIGCONT)
 
-    def admin(self, *words: str, stdin: str = "") -> None:
-        subprocess.run([PROGRAMS / "cairn", "-b", self.address(), *words], input=stdin, text=True, check=True, stdout=subprocess.DEVNULL)
+    def admin(self, *words: str, stdin: str = "") -> str:
+        command = [str(PROGRAMS / "cairn"), "-b", self.address(), *words]
+        return subprocess.run(command, input=stdin, text=True, check=True, stdout=subprocess.PIPE).stdout
 
     def delete_topic(self, topic: str) -> None:
         """Returns when the files are removed, so that their removal does not run during the next measurement."""

@@ -50,6 +50,7 @@ constexpr Measurement measurements[] = {
     {"connect", "new connections for --seconds, with the TLS and login of --property",
      measure_connect},
     {"checks", "of permissions, with rules for --resources; needs no server", measure_checks},
+    {"plan", "of the balancer for --brokers and --partitions; needs no server", measure_plan},
 };
 
 void add_options(CLI::App& app, Options& options, std::string& codec) {
@@ -82,6 +83,7 @@ void add_options(CLI::App& app, Options& options, std::string& codec) {
   app.add_option("--transaction-ms", options.transaction_ms,
                  "as many records as go into this time");
   app.add_option("--resources", options.resources, "that have rules");
+  app.add_option("--brokers", options.brokers, "for plan")->check(CLI::Range(5, 10'000));
   app.add_option("--directory", options.data_directory, "the server's log.dirs, for beside");
   app.add_option("--warm-bytes", options.warm_bytes,
                  "memory touched for each replica, and freed as the run writes");

@@ -38,6 +38,7 @@ struct Options {
   std::uint64_t warm_bytes = 0;
   int records = 1;                      // of a transaction
   std::size_t resources = 200'000;      // that have rules
+  int brokers = 200;                    // of the cluster that is planned
   double transaction_ms = 0;            // instead: as many records as go into this time
   std::string data_directory = "/tmp";  // of the server
 };
@@ -60,6 +61,8 @@ void measure_transactions(const Options& options);
 void measure_connect(const Options& options);
 /// Whether a user may read a topic, over and over, with rules for as many `resources`.
 void measure_checks(const Options& options);
+/// One plan of the balancer for `brokers` and `partitions`.
+void measure_plan(const Options& options);
 
 /// CPU seconds of the server and of this process since construction.
 class CpuWatch {
