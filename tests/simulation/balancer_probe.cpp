@@ -92,8 +92,10 @@ std::string BalancerProbe::remaining_work() const {
         return fmt::format("the preferred leader of {}-{}", topic->name, index);
       }
       for (const BrokerId replica : partition.replicas) {
-        // A drain stops where it would lose a rack.
-        if (status_.settings.drains_broker(replica) && !image_->broker(replica)->rack)
+        // A drain stops where it would lose a rack, or where every broker has a replica.
+        const bool may_stay =
+            image_->broker(replica)->rack || partition.replicas.size() == image_->brokers.size();
+        if (status_.settings.drains_broker(replica) && !may_stay)
           return fmt::format("draining {}-{} from broker {}", topic->name, index, replica);
       }
     }

@@ -136,35 +136,7 @@ void draw_losses(Random& random, ClusterPlan& plan) {
   if (may_lose && random.chance(0.4)) leave_flushes_to_the_system(random, plan);
 }
 
-}  // namespace
-
-ClusterPlan draw_cluster_plan(Random& random) {
-  ClusterPlan plan = draw_plan_for(random, draw_roles(random));
-  draw_losses(random, plan);
-  return plan;
-}
-
-ClusterPlan draw_balancer_plan(Random& random) {
-  const std::vector<Roles> layouts[] = {roles_of(3, 0, 1), roles_of(3, 0, 2), roles_of(0, 1, 4)};
-  ClusterPlan plan = draw_plan_for(random, layouts[random.below(std::size(layouts))]);
-  draw_losses(random, plan);
-  plan.balances = true;
-  plan.has_late_broker = random.chance(0.6);
-  plan.racks = random.chance(0.4) ? static_cast<int>(random.between(2, 3)) : 0;
-  plan.topics.at("topic-0").partitions = static_cast<std::int32_t>(random.between(4, 8));
-  auto& settings = plan.settings;
-  settings["cairn.balancer.settle.ms"] = fmt::format("{}", random.between(100, 1'500));
-  settings["cairn.balancer.repair.delay.ms"] = fmt::format("{}", random.between(1'000, 6'000));
-  if (random.chance(0.5)) {  // so that faults strike during a copy
-    settings["cairn.balancer.min.bytes.per.second"] = "2000";
-    settings["cairn.balancer.max.bytes.per.second"] = "4000";
-    settings["replica.fetch.max.bytes"] = "200";
-  }
-  return plan;
-}
-
-ClusterPlan draw_faulty_disk_plan(Random& random) {
-  ClusterPlan plan = draw_plan_for(random, draw_roles_with_three_brokers(random));
+void draw_faulty_disk(Random& random, ClusterPlan& plan) {
   const bool has_sole_controller = plan.size() - plan.brokers() == 1;
   plan.faulty_disk = static_cast<int>(random.between(has_sole_controller ? 2 : 1, plan.size()));
   plan.elr = random.chance(0.85);
@@ -180,6 +152,38 @@ ClusterPlan draw_faulty_disk_plan(Random& random) {
   plan.settings["cairn.log.scrub.interval.ms"] = fmt::format("{}", random.between(2'000, 10'000));
   plan.settings["log.initial.task.delay.ms"] = "1000";
   plan.settings["log.cleaner.backoff.ms"] = "2000";
+}
+
+}  // namespace
+
+ClusterPlan draw_cluster_plan(Random& random) {
+  ClusterPlan plan = draw_plan_for(random, draw_roles(random));
+  draw_losses(random, plan);
+  return plan;
+}
+
+ClusterPlan draw_balancer_plan(Random& random) {
+  const std::vector<Roles> layouts[] = {roles_of(3, 0, 1), roles_of(3, 0, 2), roles_of(0, 1, 4)};
+  ClusterPlan plan = draw_plan_for(random, layouts[random.below(std::size(layouts))]);
+  random.chance(0.25) ? draw_faulty_disk(random, plan) : draw_losses(random, plan);
+  plan.balances = true;
+  plan.has_late_broker = plan.faulty_disk == 0 && random.chance(0.7);
+  plan.racks = random.chance(0.4) ? static_cast<int>(random.between(2, 3)) : 0;
+  plan.topics.at("topic-0").partitions = static_cast<std::int32_t>(random.between(4, 8));
+  auto& settings = plan.settings;
+  settings["cairn.balancer.settle.ms"] = fmt::format("{}", random.between(100, 1'500));
+  settings["cairn.balancer.repair.delay.ms"] = fmt::format("{}", random.between(1'000, 6'000));
+  if (random.chance(0.5)) {  // so that faults strike during a copy
+    settings["cairn.balancer.min.bytes.per.second"] = "2000";
+    settings["cairn.balancer.max.bytes.per.second"] = "4000";
+    settings["replica.fetch.max.bytes"] = "200";
+  }
+  return plan;
+}
+
+ClusterPlan draw_faulty_disk_plan(Random& random) {
+  ClusterPlan plan = draw_plan_for(random, draw_roles_with_three_brokers(random));
+  draw_faulty_disk(random, plan);
   return plan;
 }
 

@@ -46,7 +46,7 @@ struct ClusterPlan {
 ClusterPlan draw_cluster_plan(Random& random);
 /// At least three brokers that flush, min.insync.replicas=2, and one node with a faulty disk.
 ClusterPlan draw_faulty_disk_plan(Random& random);
-/// Four or five brokers, and a balancer that reacts within seconds.
+/// Four or five brokers, and a balancer that reacts within seconds. One disk may be faulty.
 ClusterPlan draw_balancer_plan(Random& random);
 
 }  // namespace cairn::simulation

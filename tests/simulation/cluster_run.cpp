@@ -51,6 +51,7 @@ class ClusterRun {
       if (disks_) disks_->misbehave();
     }
     nemesis_.heal();
+    if (disks_ && plan_.balances && !end_drains()) return stuck("ending the drain");
     if (disks_ && !disks_->finish()) return stuck("the disk's recovery");
     if (!eventually([this] { return everybody_is_up(); }, 2min)) return stuck("the last start");
     if (!eventually([this] { return in_sync(); }, convergence)) return stuck("catching up");
@@ -257,6 +258,20 @@ class ClusterRun {
     }
     return stage_.members.size() == static_cast<std::size_t>(plan_.consumers) &&
            generations.size() == 1 && held == all;
+  }
+
+  /// The canary's topic has replicas on chosen brokers, which a cordon would reject. The request
+  /// shows that no earlier drain is still uncommitted.
+  bool end_drains() {
+    const auto has_ended = [this] {
+      cluster_.start_missing();
+      const balance::Settings& settings = balancer_.status().settings;
+      if (settings.drains.empty() && settings.requested == "last") return true;
+      nemesis_.set_default(balance::drain_key, "");
+      nemesis_.set_default(balance::requested_key, "last");
+      return false;
+    };
+    return eventually(has_ended, 2min);
   }
 
   /// I48. A broker that has failed often waits up to five minutes for its leaders.

@@ -134,7 +134,7 @@ class Kafka:
         return path
 
     def format(self, *arguments, cluster_id="Y2Fpcm4tdGVzdC1rYWZrYQ"):
-        standalone = ["--standalone"] if self.dynamic and "--initial-controllers" not in arguments else []
+        standalone = ["--standalone"] if self.dynamic and not {"--initial-controllers", "--no-initial-controllers"} & {*arguments} else []
         words = ("format", "-t", cluster_id, *standalone, *arguments, "-c", self.properties())
         if self.tools and self.version == VERSION:
             self.tools("storage", *words)

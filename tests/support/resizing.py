@@ -25,7 +25,7 @@ def new_node(cluster, is_controller=False, **overrides):
         node.settings.pop("advertised.listeners", None)
     node.settings |= {key.replace("_", "."): value for key, value in overrides.items()}
     if isinstance(node, Kafka):
-        node.format()
+        node.format("--no-initial-controllers")
     cluster.nodes.append(node)
     return node
 

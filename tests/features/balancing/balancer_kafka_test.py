@@ -8,8 +8,24 @@ from both_servers import SERVERS, NumberProducer, assert_stored, cluster_of
 from command_line import Cli
 from mixed_cluster import MixedCluster
 from resizing import await_report, await_rest, fill, loads, new_node
+from waiting import wait_until
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90)]
+
+
+class WithOneController(MixedCluster):
+    def await_health(self):
+        """`cairn migrate check` would object to the missing spare voter."""
+        wait_until(lambda: Cli(self.bootstrap, "--command-config", self.client_file).attempt(
+            "cluster", "health", "--wait", 10).stdout.count("brokers 2"), 120, "two brokers")
+        self.cairn("cluster", "health", "--wait", 60)
+
+    def replace_all(self, kind):
+        for node in reversed(self.nodes):
+            node.stop()
+        for node in self.nodes:
+            node.start(kind)
+        self.await_health()
 
 
 @SERVERS
@@ -35,13 +51,12 @@ def test_a_partition_that_moves_under_load_loses_and_repeats_nothing(server):
 def test_a_migrated_cluster_only_proposes_and_returns_to_kafka_during_a_move(folder):
     settings = {"broker.session.timeout.ms": 4000, "broker.heartbeat.interval.ms": 500, "default.replication.factor": 1,
                 "min.insync.replicas": 1}
-    with MixedCluster(folder, layout=("controller", "broker", "broker"), secure=True, **settings).start() as cluster:
+    with WithOneController(folder, layout=("controller", "broker", "broker"), secure=True, **settings).start() as cluster:
         cli = Cli(cluster.bootstrap, "--command-config", cluster.client_file)
         cli("topic", "create", "t", *["--assign", 2] * 8)
-        cli("perf", "produce", "t", "--records", 8000, "--size", 1000, "--partitioner", "round-robin")
+        cli("perf", "produce", "t", "--records", 32_000, "--size", 1000, "--partitioner", "round-robin")
         assert cli.json("cluster", "balance")["mode"] == "unavailable"
-        for node in cluster.nodes:
-            cluster.replace(node, "cairn")
+        cluster.replace_all("cairn")
         cli("config", "set", "broker", "default", "cairn.balancer.settle.ms=0")
         time.sleep(3)
         report = cli.json("cluster", "balance")
@@ -49,10 +64,7 @@ def test_a_migrated_cluster_only_proposes_and_returns_to_kafka_during_a_move(fol
         cli("config", "set", "broker", "default", "cairn.balancer.enable=true", "cairn.balancer.min.bytes.per.second=1000",
             "cairn.balancer.max.bytes.per.second=1000")
         await_report(cli, lambda report: report["in_progress"], "a move")
-        for node in cluster.nodes:
-            node.stop()
-        for node in cluster.nodes:
-            node.start("kafka")
-        cluster.await_health()
+        cli("config", "set", "broker", "default", "cairn.balancer.settle.ms=60000")  # so that the target's stop cancels nothing
+        cluster.replace_all("kafka")
         await_rest(cli, lambda report: loads(report)[3] > 0)
-        assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 8000
+        assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 32_000

@@ -18,6 +18,9 @@ ONLINE = [
     "cluster reassign --file {plan}",
     "cluster reassign --cancel",
     "cluster reassign --unthrottle",
+    "cluster balance --run",
+    "cluster decommission 1",
+    "cluster decommission 2 --cancel",
     "group reset g --topic still --to end",
     "group reset shared --share --topic still --to end",
     "transaction abort open",
@@ -44,7 +47,7 @@ def test_the_forms_cover_every_command():
 
 def state_of(cli):
     queries = ["cluster reassign --list", "config get broker 1", "config get topic moving", "config get topic still", "feature list",
-               "group describe g", "group describe shared"]
+               "group describe g", "group describe shared", "config get broker default"]
     return {"voters": cli("kafka-metadata-quorum", "describe", "--status").partition("CurrentVoters")[2],
             "transaction": cli.json("transaction", "describe", "open")[0]["state"],
             "replicas": cli("kafka-topics", "--describe", "--topic", "still"),
@@ -65,7 +68,8 @@ class AnyTool:
 
 
 @pytest.mark.cluster(size=3, min_insync_replicas=1, offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1,
-                     share_coordinator_state_topic_num_partitions=1)
+                     share_coordinator_state_topic_num_partitions=1, offsets_topic_replication_factor=2,
+                     transaction_state_log_replication_factor=2, share_coordinator_state_topic_replication_factor=2)
 def test_a_dry_run_changes_nothing_in_a_cluster(cluster, cli, folder):
     cairn = AnyTool(cli)
     for topic in ("still", "moving"):
