@@ -18,7 +18,7 @@ foreach(source ${targets})
     file(GLOB readers ${PROJECT_SOURCE_DIR}/src/metadata/*.cpp ${PROJECT_SOURCE_DIR}/src/raft/*.cpp)
     list(APPEND readers ${PROJECT_SOURCE_DIR}/src/storage/directories/meta_properties.cpp)
     target_sources(${name} PRIVATE ${readers})
-    target_link_libraries(${name} PRIVATE cairn_group cairn_config cairn_protocol_json)
+    target_link_libraries(${name} PRIVATE cairn_balance cairn_group cairn_config cairn_protocol_json)
     cairn_unite(${name} 0)
     # Compiled a second time: quickly, then.
     target_compile_options(${name} PRIVATE -O0)
