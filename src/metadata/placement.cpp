@@ -56,6 +56,22 @@ void add_existing(const Topic& growing, balance::Cluster& cluster) {
   }
 }
 
+/// New partitions are interchangeable. As in Kafka, neighbors get different leaders, so a client
+/// that uses a range of the partitions uses all brokers.
+std::vector<Assignment> with_leaders_in_turn(std::vector<Assignment> assignments) {
+  std::map<BrokerId, std::pair<std::size_t, std::size_t>>
+      turns;  // its round, and its place in each
+  std::map<std::pair<std::size_t, std::size_t>, Assignment> ordered;
+  for (Assignment& replicas : assignments) {
+    auto& turn = turns.try_emplace(replicas.at(0), 0, turns.size()).first->second;
+    ordered.emplace(turn, std::move(replicas));
+    ++turn.first;
+  }
+  assignments.clear();
+  for (auto& [turn, replicas] : ordered) assignments.push_back(std::move(replicas));
+  return assignments;
+}
+
 }  // namespace
 
 void BrokerLoads::add(const Assignment& replicas, int times) {
@@ -105,7 +121,7 @@ Result<std::vector<Assignment>> place(std::vector<UsableBroker> brokers, std::in
     assignments.at(static_cast<std::size_t>(move.partition.partition.value() - first)) =
         std::move(move.to);
   }
-  return assignments;
+  return with_leaders_in_turn(std::move(assignments));
 }
 
 }  // namespace cairn::metadata

@@ -96,7 +96,9 @@ def dump(c):
         return lambda text: "\n".join(sorted(re.findall(pattern, normalise(text))))
 
     note("dumped", "--deep-iteration", digested, "isvalid: true")
-    note("__cluster_metadata", "--cluster-metadata-decoder", records(r'payload: .*(?:TOPIC|PARTITION|CONFIG)_RECORD.*'), "t1")
+    not_balancer_state = r'(?!.*"resourceName":"-1","name":"cairn\.balancer\.state\.)'  # a documented difference
+    note("__cluster_metadata", "--cluster-metadata-decoder",
+         records(rf'payload: {not_balancer_state}.*(?:TOPIC|PARTITION|CONFIG)_RECORD.*'), "t1")
     note("__consumer_offsets", "--offsets-decoder", records(r'key: .*"group":"g1".*'), "t1")
     if not c.is_kafka:
         check_with_kafka(broker.directory / "data")

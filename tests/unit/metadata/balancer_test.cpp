@@ -265,6 +265,17 @@ TEST(BalancingLeaders, are_returned_a_thousand_at_a_time) {
   EXPECT_THAT(cluster.leaders(), Each(2'000));
 }
 
+TEST(Placement, lets_the_brokers_lead_a_topic_in_turn) {
+  testing::Cluster cluster(3);
+  const protocol::CreateTopicsRequest request{.topics = {testing::Cluster::wanted("t", 30, 3)}};
+  cluster.apply_all(create_topics(cluster.image, request, cluster.server, cluster.random).records);
+  const auto leader = [&](int index) {
+    return cluster.image.topic("t")->partition(PartitionIndex(index))->leader;
+  };
+  EXPECT_EQ(std::set({leader(0), leader(1), leader(2)}).size(), 3U);
+  for (int index = 3; index < 30; ++index) EXPECT_EQ(leader(index), leader(index - 3));
+}
+
 TEST(Placement, fills_the_emptiest_brokers_without_gathering_a_topic_on_them) {
   testing::Cluster cluster(4);
   BrokerLoads loads;

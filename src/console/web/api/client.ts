@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests to the console's API, typed by their path.
+import type { Balance } from "./balance";
 import type * as api from "./types";
 
 export interface Reads {
@@ -9,7 +10,7 @@ export interface Reads {
   events: api.Page<api.ClusterEvent>;
   brokers: api.Brokers;
   broker: api.BrokerDetail;
-  balance: api.Balance;
+  balance: Balance;
   configs: api.Page<api.Config>;
   topics: api.Page<api.Topic>;
   topic: api.TopicDetail;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Balance tab of the Brokers page: the distribution of the replicas, and the balancer's moves.
-import type { Balance, BrokerLoad, Load } from "../api/types";
+import type { Balance, BrokerLoad, Load } from "../api/balance";
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
 import { bytes, count, sentence, UNKNOWN } from "../core/format";
@@ -103,7 +103,8 @@ function plan(balance: Balance): HTMLElement {
       ({ ...move, from: `${move.broker}:${move.from}`, to: `${move.broker}:${move.to}` })),
   ];
   const runs = balance.mode === "on" && (balance.balancing || balance.drains.length > 0);
-  return card(titleOf(runs ? "Planned moves" : "Proposed moves", rows.length, balance.total_planned),
+  const title = runs ? "Planned moves" : "Proposed moves";
+  return card(titleOf(title, rows.length, balance.total_planned),
     table({
       key: ({ topic, partition, to }) => `${topic}-${partition}-${to}`,
       columns: [
