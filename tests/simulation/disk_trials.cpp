@@ -34,6 +34,14 @@ bool leads_offline_partition(const metadata::Image& image, BrokerId broker,
   return false;
 }
 
+bool has_cordon(const metadata::Image& image) {
+  std::size_t cordoned = 0;
+  for (const auto& [id, broker] : image.brokers) {
+    if (broker.cordoned_log_dirs) cordoned += broker.cordoned_log_dirs->size();
+  }
+  return cordoned > 0;
+}
+
 double in_seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
 }  // namespace
@@ -43,6 +51,8 @@ bool DiskNemesis::finish() {
   if (cluster_.roles(faulty_) == Roles::controller && random().chance(0.5)) return true;
   // A half-open connection is a network fault until it times out, also after the cluster recovers.
   world_.fabric().reset_forgotten();
+  // The cordon of a drain ends with the broker's next heartbeat.
+  cluster_.run_until([this] { return !has_cordon(*cluster_.newest_image()); }, longest_recovery);
   if (!canary_.create_topic(canary_.spread())) {
     broke("I29", "the canary's topic was not created");
     return false;

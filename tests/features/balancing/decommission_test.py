@@ -86,7 +86,7 @@ def test_the_cordon_holds_and_the_command_resumes_and_cancels(cluster, cli, four
     cli(*DECOMMISSION, 4, "--cancel")
     await_report(cli, lambda report: not report["drains"] and all(copy["reason"] != "drain" for copy in report["in_progress"]),
                  "the cancellation")
-    cli("topic", "create", "explicit", "--assign", "4")
+    wait_until(lambda: cli.attempt("topic", "create", "explicit", "--assign", "4").returncode == 0, 30, "the end of the cordon")
     with cli.in_background(*DECOMMISSION, 4):
         await_report(cli, lambda report: report["drains"], "the second drain")
     set_rate(cli, 100_000_000)
