@@ -3,9 +3,11 @@
 A copier's name is its transactional ID, which it keeps over restarts."""
 import pathlib
 import subprocess
+import time
 
 from cairn_process import BUILD, CAIRN, PYTHON, run
 from kafka_process import java
+from waiting import poll
 
 TRANSFORM = pathlib.Path(__file__).resolve().parents[1] / "clients/python/transform.py"
 JAVA_TRANSFORM = TRANSFORM.parents[1] / "kafka/Transform.java"
@@ -31,6 +33,23 @@ def jvm(bootstrap, source, target, group, name):
                 "--input-partition", 0, "--output-topic", target, "--consumer-group", group, "--transactional-id", name,
                 "--transaction-size", 50, "--transaction-timeout", 10000, "--max-messages", 1 << 30, "--group-mode",
                 "--use-group-metadata", "--enable-random-aborts")
+
+
+def feed(cluster, topic, partition, count, rate):
+    """Starts a producer of numbered lines, at `rate` records per second."""
+    file = cluster.directory / f"lines-{partition}"
+    file.write_text("".join(f"p{partition} line {i}\n" for i in range(count)))
+    return subprocess.Popen([CAIRN, "--bootstrap", cluster.bootstrap, "--timeout", "60", "produce", topic, file,
+                             "-p", str(partition), "--rate", str(rate)], stderr=subprocess.DEVNULL)
+
+
+def assert_copied(bootstrap, topic, counts):
+    """Waits until the topic has what `example` makes of so many lines of feed() in each partition, once and in order."""
+    expected = [[f"P{p} LINE {i}" for i in range(count)] for p, count in enumerate(counts)]
+    poll(lambda: committed(bootstrap, topic, len(expected)) == expected or time.sleep(0.3), 120)
+    for p, values in enumerate(committed(bootstrap, topic, len(expected))):
+        is_exact = values == expected[p]  # pytest's own comparison of such long lists is slow
+        assert is_exact, f"partition {p}: {first_difference(values, expected[p])}"
 
 
 def committed(bootstrap, topic, partitions, **options):

@@ -2,25 +2,16 @@
 """A cluster grows from three nodes to five and back while transactions copy a topic. The active controller is killed during both
 changes. The copy has each record once, and in order."""
 import contextlib
-import itertools
 import signal
-import subprocess
 import time
 
 import pytest
 
-from copiers import Copier, committed, example, first_difference
+from copiers import Copier, assert_copied, committed, example, feed
 from resizing import QUICK, await_copies, await_rest, fill, loads, new_node, set_rate
-from waiting import poll, wait_until
+from waiting import wait_until
 
 PARTITIONS = 5
-
-
-def feed(cluster, cli, partition):
-    file = cluster.directory / f"lines-{partition}"
-    file.write_text("".join(f"p{partition} line {i}\n" for i in range(100_000)))
-    return subprocess.Popen(cli.command("--timeout", 60, "produce", "from", file, "-p", partition, "--rate", 100),
-                            stderr=subprocess.DEVNULL)
 
 
 def kill_the_controller_during_a_move(cluster, cli, among):
@@ -69,7 +60,7 @@ def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):
     bootstrap = cluster.bootstrap
     copiers = [Copier(example, cluster.directory, bootstrap, "from", "to", "copiers", name) for name in ("one", "two")]
     with contextlib.ExitStack() as stack:
-        feeders = [stack.enter_context(feed(cluster, cli, partition)) for partition in range(PARTITIONS)]
+        feeders = [stack.enter_context(feed(cluster, "from", partition, 100_000, 100)) for partition in range(PARTITIONS)]
         for process in (*feeders, *copiers):
             stack.callback(process.kill)
         for copier in copiers:
@@ -82,10 +73,5 @@ def test_a_cluster_grows_and_shrinks_under_transactional_load(cluster, cli):
             assert feeder.poll() is None, "a producer has failed"
             feeder.send_signal(signal.SIGINT)
             feeder.wait(60)
-        counts = map(len, committed(bootstrap, "from", PARTITIONS))
-        expected = [[f"P{p} LINE {i}" for i in range(count)] for p, count in enumerate(counts)]
-        poll(lambda: committed(bootstrap, "to", PARTITIONS) == expected or time.sleep(0.3), 120)
-        for p, values, wanted in zip(itertools.count(), committed(bootstrap, "to", PARTITIONS), expected, strict=False):
-            is_exact = values == wanted
-            assert is_exact, f"partition {p}: {first_difference(values, wanted)}"
+        assert_copied(bootstrap, "to", map(len, committed(bootstrap, "from", PARTITIONS)))
         assert all(copier.process.poll() is None for copier in copiers), "a copier has failed"

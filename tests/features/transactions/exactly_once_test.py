@@ -5,27 +5,16 @@ import contextlib
 import os
 import random
 import signal
-import subprocess
 import time
 
 import pytest
 
-from cairn_process import CAIRN
-from copiers import Copier, committed, example, first_difference
-from waiting import poll
+from copiers import Copier, assert_copied, example, feed
 
 pytestmark = pytest.mark.seconds(30)
 SECONDS = int(os.environ.get("CAIRN_SECONDS", 20))
 PARTITIONS = 3
 RATE = 400  # records a second, to each partition
-
-
-def feed(cluster, partition, count):
-    """Produces numbered lines for the duration of the faults."""
-    file = cluster.directory / f"lines-{partition}"
-    file.write_text("".join(f"p{partition} line {i}\n" for i in range(count)))
-    return subprocess.Popen([CAIRN, "--bootstrap", cluster.bootstrap, "--timeout", "60", "produce", "from", file,
-                             "-p", str(partition), "--rate", str(RATE)], stderr=subprocess.DEVNULL)
 
 
 def freeze(process, seconds):
@@ -66,12 +55,11 @@ def test_the_copy_is_exact_while_copiers_and_nodes_fail(cluster, cli):
     seed = int(os.environ.get("CAIRN_SEED", random.randrange(1 << 32)))
     print(f"CAIRN_SEED={seed}")
     count = RATE * SECONDS
-    expected = [[f"P{p} LINE {i}" for i in range(count)] for p in range(PARTITIONS)]
     for topic in ("from", "to"):
         cli("topic", "create", topic, "-p", PARTITIONS)
     copiers = [Copier(example, cluster.directory, cluster.bootstrap, "from", "to", "copiers", name) for name in ("one", "two")]
     with contextlib.ExitStack() as stack:
-        feeders = [stack.enter_context(feed(cluster, p, count)) for p in range(PARTITIONS)]
+        feeders = [stack.enter_context(feed(cluster, "from", p, count, RATE)) for p in range(PARTITIONS)]
         for process in (*feeders, *copiers):
             stack.callback(process.kill)
         for copier in copiers:
@@ -80,10 +68,7 @@ def test_the_copy_is_exact_while_copiers_and_nodes_fail(cluster, cli):
         print(inject_faults(cluster, copiers, random.Random(seed)))
         for feeder in feeders:
             assert feeder.wait(120) == 0, "the lines were not delivered"
-        poll(lambda: committed(cluster.bootstrap, "to", PARTITIONS) == expected or time.sleep(0.3), 120)
-        for p, values in enumerate(committed(cluster.bootstrap, "to", PARTITIONS)):
-            is_exact = values == expected[p]  # pytest's own comparison of such long lists is slow
-            assert is_exact, f"partition {p}: {first_difference(values, expected[p])}"
+        assert_copied(cluster.bootstrap, "to", [count] * PARTITIONS)
         for copier in copiers:
             copier.process.terminate()
             assert copier.process.wait(60) == 0, "a copier failed"

@@ -8,7 +8,7 @@ import random
 import time
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from cairn_process import PYTHON
@@ -56,7 +56,13 @@ def wait_for_group(bootstrap, name, counts, copiers):
     def all_copied():
         for copier in copiers:
             copier.keep()
-        return [place.offset for place in group.committed(places, TIMEOUT)] == counts
+        try:
+            return [place.offset for place in group.committed(places, TIMEOUT)] == counts
+        except KafkaException as failure:
+            # The coordinator moves when a restarted node regains its leaders, and librdkafka leaves this retry to its caller.
+            if failure.args[0].code() != KafkaError.NOT_COORDINATOR:
+                raise
+            return False
 
     wait_for_records(all_copied, TIMEOUT, f"the commit of {counts} by {name}")
     group.close()
