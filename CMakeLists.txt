@@ -21,7 +21,7 @@ cairn_module(record LINK cairn_protocol ZLIB::ZLIB PkgConfig::lz4 PkgConfig::zst
 cairn_module(log LINK cairn_record)
 cairn_module(config LINK cairn_log yaml-cpp)
 cairn_module(status LINK cairn_base)
-cairn_module(balance LINK cairn_protocol)
+cairn_module(balance LINK cairn_config cairn_protocol)
 cairn_module(raft LINK cairn_log)
 cairn_module(metadata LINK cairn_balance cairn_config cairn_raft)
 cairn_module(replication LINK cairn_log)

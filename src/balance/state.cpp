@@ -74,10 +74,6 @@ Reason reason_named(std::string_view name) {
 
 }  // namespace
 
-std::string Drain::text() const {
-  return directory.empty() ? fmt::format("{}", broker) : fmt::format("{}:{}", broker, directory);
-}
-
 Settings Settings::decode(const Entries& entries) {
   const auto number = [&](std::string_view name, std::int64_t otherwise) {
     return text::parse_integer(entry_of(entries, name)).value_or(otherwise);
@@ -96,11 +92,8 @@ Settings Settings::decode(const Entries& entries) {
                     .max_bytes_per_second = static_cast<double>(number("max.bytes.per.second", 0))};
   for (const auto topic : elements_of(entries, "excluded.topics"))
     settings.excluded_topics.emplace_back(topic);
-  for (const std::string_view drain : elements_of(entries, "drain")) {
-    const std::size_t colon = drain.find(':');
-    settings.drains.insert(
-        {BrokerId(field_of(drain, 0)),
-         std::string(colon == std::string_view::npos ? "" : drain.substr(colon + 1))});
+  for (const std::string_view element : elements_of(entries, "drain")) {
+    if (auto drain = Drain::parse(element)) settings.drains.insert(*std::move(drain));
   }
   return settings;
 }

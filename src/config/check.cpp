@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/text.hpp>
+#include <cairn/config/drain.hpp>
 #include <cairn/config/option.hpp>
 
 namespace cairn::config {
@@ -118,15 +119,11 @@ bool is_client_match(std::string_view element) {
   return true;
 }
 
-bool is_drain(std::string_view element) {
-  return text::take_number<std::int32_t>(element) >= 0 &&
-         (element.empty() || element.starts_with(":/"));
-}
-
 Checked check_list(const Option& option, std::string_view value) {
   const auto elements = split_list(value);
   const auto& check = option.check;
   if (check.rule == Rule::throttled_replicas) return check_throttled_replicas(option, elements);
+  const auto is_drain = [](std::string_view element) { return Drain::parse(element).has_value(); };
   if (check.rule == Rule::drains && !std::ranges::all_of(elements, is_drain)) {
     return invalid_value(option, value,
                          "Each element must be a broker ID, or ID:PATH with an absolute path");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <cairn/base/text.hpp>
+#include <cairn/config/drain.hpp>
 
 #include "values.hpp"
 
@@ -91,12 +92,11 @@ void fill_log(const Values& values, ServerConfig& server) {
   if (std::ranges::find(log.cordoned_dirs, "*") != log.cordoned_dirs.end()) {
     log.cordoned_dirs = log.dirs;
   }
-  const std::vector<std::string> drains = values.list("cairn.balancer.drain");
-  for (const std::string& dir : log.dirs) {
-    const bool is_drained =
-        std::ranges::count(drains, fmt::format("{}", server.node_id)) > 0 ||
-        std::ranges::count(drains, fmt::format("{}:{}", server.node_id, dir)) > 0;
-    if (is_drained) log.cordoned_dirs.push_back(dir);
+  for (const std::string& element : values.list("cairn.balancer.drain")) {
+    const std::optional<Drain> drain = Drain::parse(element);
+    for (const std::string& dir : log.dirs) {
+      if (drain && drain->covers(server.node_id, dir)) log.cordoned_dirs.push_back(dir);
+    }
   }
   log.recovery_threads_per_dir = values.int32("num.recovery.threads.per.data.dir");
   log.retention_check_interval = values.ms("log.retention.check.interval.ms");

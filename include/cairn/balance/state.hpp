@@ -9,6 +9,7 @@
 
 #include <cairn/balance/plan.hpp>
 #include <cairn/base/time.hpp>
+#include <cairn/config/drain.hpp>
 
 namespace cairn::balance {
 
@@ -20,14 +21,7 @@ inline constexpr std::string_view enable_key = "cairn.balancer.enable";
 inline constexpr std::string_view drain_key = "cairn.balancer.drain";
 inline constexpr std::string_view requested_key = "cairn.balancer.requested";
 
-/// "4" or "4:/data/b" in cairn.balancer.drain.
-struct Drain {
-  BrokerId broker = no_broker;
-  std::string directory = {};  // empty: the whole broker
-
-  std::string text() const;
-  auto operator<=>(const Drain&) const = default;
-};
+using config::Drain;
 
 /// The keys cairn.balancer.*.
 struct Settings {
