@@ -108,22 +108,31 @@ const BalanceFacts& balance_of(const Facts& facts) {
   return *facts.balance;
 }
 
+std::shared_ptr<const balance::Plan> current_plan(const BalanceFacts& facts) {
+  if (facts.current_plan == nullptr) {
+    const balance::Status& status = facts.status;
+    const bool has_round = status.mode == balance::Mode::on && status.state.has_round();
+    facts.current_plan = std::make_shared<const balance::Plan>(balance::plan(
+        facts.cluster, has_round ? status.current_goals() : status.requested_goals()));
+  }
+  return facts.current_plan;
+}
+
 }  // namespace
 
-BalanceReport::BalanceReport(const Facts& all, std::optional<balance::Goals> goals)
-    : facts(balance_of(all)) {
-  const balance::Status& status = facts.status;
-  const bool has_round = status.mode == balance::Mode::on && status.state.has_round();
-  plan = balance::plan(
-      facts.cluster, goals.value_or(has_round ? status.current_goals() : status.requested_goals()));
+BalanceReport::BalanceReport(const Facts& all)
+    : BalanceReport(all, current_plan(balance_of(all))) {}
+
+BalanceReport::BalanceReport(const Facts& all, std::shared_ptr<const balance::Plan> made)
+    : facts(balance_of(all)), plan(std::move(made)) {
   for (const balance::Topic& topic : facts.cluster.topics) {
     for (const balance::Partition& partition : topic.partitions)
-      add_copies(all, status.state, topic, partition, copies);
+      add_copies(all, facts.status.state, topic, partition, copies);
   }
 }
 
 std::int64_t BalanceReport::bytes_left() const {
-  std::int64_t bytes = plan.bytes_to_copy();
+  std::int64_t bytes = plan->bytes_to_copy();
   for (const Copy& copy : copies) bytes += copy.bytes_left;
   return bytes;
 }
@@ -149,23 +158,23 @@ void BalanceReport::write(Json& json, std::size_t most) const {
       .begin_array();
   for (const balance::Drain& drain : status.settings.drains) json.value(drain.text());
   json.end_array().key("brokers").begin_array();
-  for (std::size_t i = 0; i < plan.before.size(); ++i) {
-    const BrokerId id = plan.before[i].id;
+  for (std::size_t i = 0; i < plan->before.size(); ++i) {
+    const BrokerId id = plan->before[i].id;
     json.begin_object()
         .field("id", id.value())
         .field("rack", rack_of(id))
         .field("state", state_of(id));
-    write_load(json, "now", plan.before[i]);
-    write_load(json, "planned", plan.after[i]);
+    write_load(json, "now", plan->before[i]);
+    write_load(json, "planned", plan->after[i]);
     json.end_object();
   }
   json.end_array().key("in_progress").begin_array();
   for (std::size_t i = 0; i < std::min(most, copies.size()); ++i) write_copy(json, copies[i]);
-  write_moves(json.end_array(), plan, most);
+  write_moves(json.end_array(), *plan, most);
   json.field("total_in_progress", std::ssize(copies))
-      .field("total_planned", std::ssize(plan.moves) + std::ssize(plan.directory_moves));
+      .field("total_planned", std::ssize(plan->moves) + std::ssize(plan->directory_moves));
   json.field("bytes_left", bytes_left()).key("obstacles").begin_array();
-  for (const balance::Obstacle& obstacle : plan.obstacles) write_obstacle(json, obstacle);
+  for (const balance::Obstacle& obstacle : plan->obstacles) write_obstacle(json, obstacle);
   json.end_array();
 }
 

@@ -20,7 +20,7 @@ bool changes_much(const balance::BrokerLoad& before, const balance::BrokerLoad& 
 }
 
 void examine_evenness(Examination& exam, const BalanceReport& report) {
-  const balance::Plan& plan = report.plan;
+  const balance::Plan& plan = *report.plan;
   Finding finding{.code = Code::uneven_load,
                   .summary = "the brokers are unevenly loaded",
                   .next_command = "cairn cluster balance"};
@@ -48,7 +48,7 @@ void examine_balance(Examination& exam) {
     return;
   const BalanceReport report(exam.facts);
   const balance::Status& status = report.facts.status;
-  for (const balance::Obstacle& obstacle : report.plan.obstacles) {
+  for (const balance::Obstacle& obstacle : report.plan->obstacles) {
     // A full disk has findings of its own.
     if (obstacle.goal > balance::Reason::loss || obstacle.is_temporary()) continue;
     exam.add({.code = Code::balancer_stalled,

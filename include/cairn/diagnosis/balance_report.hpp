@@ -17,13 +17,14 @@ struct Copy {
 };
 
 struct BalanceReport {
-  /// REQUIRES: facts.balance. Without `goals`: those of the round in progress, or else those of a
-  /// request to balance.
-  explicit BalanceReport(const Facts& facts, std::optional<balance::Goals> goals = {});
+  /// REQUIRES for both: facts.balance. The first has the plan of the round in progress, or else
+  /// that of a request to balance.
+  explicit BalanceReport(const Facts& facts);
+  BalanceReport(const Facts& facts, std::shared_ptr<const balance::Plan> plan);
 
   const BalanceFacts& facts;
   std::vector<Copy> copies;
-  balance::Plan plan;
+  std::shared_ptr<const balance::Plan> plan;
 
   std::int64_t bytes_left() const;
   /// "live", "down", "lost" or "draining".

@@ -85,6 +85,9 @@ struct ReportedEvent : HistoryEvent {
 struct BalanceFacts {
   balance::Status status = {};
   balance::Cluster cluster = {};
+  /// The plan for the balancer's own goals, once a BalanceReport has made it. A plan can take
+  /// seconds, and the console makes many reports from one survey.
+  mutable std::shared_ptr<const balance::Plan> current_plan = {};
 };
 
 struct Facts {

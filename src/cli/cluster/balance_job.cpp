@@ -26,8 +26,8 @@ class BalanceProgress {
       : progress_(globals.errors_go_to_terminal), next_line_(now + line_interval) {}
 
   void show(const BalanceReport& report, Instant now) {
-    const std::int64_t moves = std::ssize(report.copies) + std::ssize(report.plan.moves) +
-                               std::ssize(report.plan.directory_moves);
+    const std::int64_t moves = std::ssize(report.copies) + std::ssize(report.plan->moves) +
+                               std::ssize(report.plan->directory_moves);
     // Each move counts a little, so that empty partitions advance the bar too.
     const double left = static_cast<double>(report.bytes_left() + moves * (64 << 10));
     most_ = std::max({most_, left, 1.0});
@@ -36,8 +36,8 @@ class BalanceProgress {
         fmt::format("{}, {} and {} left", progress_bar(1 - left / most_), counted(moves, "move"),
                     human_bytes(static_cast<double>(report.bytes_left())));
     if (const auto time = time_left_.guess()) text += ", about " + rough_time(*time);
-    if (report.copies.empty() && !report.plan.obstacles.empty())
-      text += "; " + describe(report.plan.obstacles.front());
+    if (report.copies.empty() && !report.plan->obstacles.empty())
+      text += "; " + describe(report.plan->obstacles.front());
     progress_.show(now, text);
     if (progress_.is_on() || now < next_line_) return;
     next_line_ = now + line_interval;
@@ -64,7 +64,7 @@ bool is_job_done(const BalanceJob& job, const Facts& facts, const BalanceReport&
     return is_served && !state.has_round();
   }
   const auto changes_directory = [](const diagnosis::Copy& copy) { return copy.from == copy.to; };
-  return runner.is_idle() && report.plan.empty() &&
+  return runner.is_idle() && report.plan->empty() &&
          std::ranges::none_of(report.copies, changes_directory);
 }
 
@@ -74,8 +74,8 @@ Result<> check_job(const BalanceJob& job, const BalanceReport& report) {
   if (job.by_controller && status.mode != balance::Mode::on) {
     return fail(ErrorCode::invalid_config, "the balancer is no longer on", explain(status.mode));
   }
-  if (!job.drain || !report.plan.empty() || !report.copies.empty()) return {};
-  for (const balance::Obstacle& obstacle : report.plan.obstacles) {
+  if (!job.drain || !report.plan->empty() || !report.copies.empty()) return {};
+  for (const balance::Obstacle& obstacle : report.plan->obstacles) {
     if (!obstacle.is_temporary())
       return fail(ErrorCode::invalid_replica_assignment, "the drain is stalled",
                   describe(obstacle));
@@ -135,7 +135,10 @@ diagnosis::BalanceFacts& balance_facts(Facts& facts) {
 
 BalanceReport BalanceJob::plan(Facts& facts) const {
   diagnosis::BalanceFacts& known = balance_facts(facts);
-  if (!drain) return BalanceReport(facts, known.status.requested_goals());
+  const auto report = [&facts](balance::Plan made) {
+    return BalanceReport(facts, std::make_shared<const balance::Plan>(std::move(made)));
+  };
+  if (!drain) return report(balance::plan(known.cluster, known.status.requested_goals()));
   auto& brokers = known.cluster.brokers;
   if (std::ranges::count(brokers, drain->broker, &balance::Broker::id) == 0) {
     brokers.push_back({.id = drain->broker, .state = balance::BrokerState::down, .accepts = false});
@@ -150,21 +153,21 @@ BalanceReport BalanceJob::plan(Facts& facts) const {
   } else {
     directory->is_drained = true;
   }
-  BalanceReport report(facts,
-                       balance::Goals{.max_disk_percent = known.status.settings.max_disk_percent});
+  balance::Plan made =
+      balance::plan(known.cluster, {.max_disk_percent = known.status.settings.max_disk_percent});
   const auto leaves = [this](const balance::Transfer& one) {
     return one.from == drain->broker && one.reason <= balance::Reason::loss;
   };
-  std::erase_if(report.plan.moves, [&](const balance::Move& move) {
+  std::erase_if(made.moves, [&](const balance::Move& move) {
     return std::ranges::none_of(move.transfers, leaves);
   });
-  std::erase_if(report.plan.directory_moves, [this](const balance::DirectoryMove& move) {
+  std::erase_if(made.directory_moves, [this](const balance::DirectoryMove& move) {
     return move.broker != drain->broker || move.from != drain->directory;
   });
-  std::erase_if(report.plan.obstacles, [this](const balance::Obstacle& obstacle) {
+  std::erase_if(made.obstacles, [this](const balance::Obstacle& obstacle) {
     return obstacle.broker != drain->broker || obstacle.goal > balance::Reason::loss;
   });
-  return report;
+  return report(std::move(made));
 }
 
 std::size_t BalanceJob::remaining_replicas(const Facts& facts) const {

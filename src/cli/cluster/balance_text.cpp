@@ -61,8 +61,8 @@ std::string brokers_text(const diagnosis::BalanceReport& report) {
     return load.disk_percent ? fmt::format("{:.0f} %", *load.disk_percent) : "-";
   };
   Table table({">BROKER", "RACK", "STATE", ">REPLICAS", ">LEADERS", ">BYTES", ">DISK"});
-  for (std::size_t i = 0; i < report.plan.before.size(); ++i) {
-    const balance::BrokerLoad &before = report.plan.before[i], &after = report.plan.after[i];
+  for (std::size_t i = 0; i < report.plan->before.size(); ++i) {
+    const balance::BrokerLoad &before = report.plan->before[i], &after = report.plan->after[i];
     const std::string_view rack = report.rack_of(before.id);
     table.add({fmt::format("{}", before.id), std::string(rack.empty() ? "-" : rack),
                std::string(report.state_of(before.id)),
@@ -75,7 +75,7 @@ std::string brokers_text(const diagnosis::BalanceReport& report) {
 }
 
 std::string moves_text(const diagnosis::BalanceReport& report) {
-  const balance::Plan& plan = report.plan;
+  const balance::Plan& plan = *report.plan;
   if (plan.empty()) return copies_text(report.copies);
   Table table({"PARTITION", "FROM", "TO", ">BYTES", "REASON"});
   std::size_t all = 0;
@@ -95,8 +95,8 @@ std::string moves_text(const diagnosis::BalanceReport& report) {
 }
 
 std::string obstacles_text(const diagnosis::BalanceReport& report) {
-  std::string text = report.plan.obstacles.empty() ? "" : "\nobstacles:\n";
-  for (const balance::Obstacle& obstacle : report.plan.obstacles)
+  std::string text = report.plan->obstacles.empty() ? "" : "\nobstacles:\n";
+  for (const balance::Obstacle& obstacle : report.plan->obstacles)
     text += fmt::format("  {}\n", printable(describe(obstacle)));
   return text;
 }

@@ -29,10 +29,10 @@ void print_balance(const Globals& globals, const diagnosis::BalanceReport& repor
   const bool is_automatic =
       status.mode == balance::Mode::on &&
       (status.state.has_round() ||
-       (!report.plan.moves.empty() && is_urgent(report.plan.moves.back().reason)));
-  if (report.plan.empty() && report.copies.empty()) {
+       (!report.plan->moves.empty() && is_urgent(report.plan->moves.back().reason)));
+  if (report.plan->empty() && report.copies.empty()) {
     say("\nnothing to move\n");
-  } else if (!report.plan.empty() && !is_automatic) {
+  } else if (!report.plan->empty() && !is_automatic) {
     say("\n`cairn cluster balance --run` runs this plan\n");
   }
 }
@@ -69,7 +69,7 @@ Task<int> balance_cluster(Session& session, Globals globals, BalanceArguments ar
     co_return code;
   if (!globals.json) {
     const diagnosis::BalanceReport first = job.plan(*facts);
-    if (!first.plan.empty()) say("{}{}\n", brokers_text(first), moves_text(first));
+    if (!first.plan->empty()) say("{}{}\n", brokers_text(first), moves_text(first));
   }
   if (job.by_controller) {
     auto request = co_await request_round(session, admin, status);
@@ -80,7 +80,7 @@ Task<int> balance_cluster(Session& session, Globals globals, BalanceArguments ar
   if (!last) co_return last.error();
   const diagnosis::BalanceReport result = job.plan(*last);
   const bool is_blocked = std::ranges::any_of(
-      result.plan.obstacles,
+      result.plan->obstacles,
       [](const balance::Obstacle& one) { return one.goal != balance::Reason::racks; });
   print_balance(globals, result, is_blocked ? "blocked" : "done");
   co_return is_blocked ? 1 : 0;

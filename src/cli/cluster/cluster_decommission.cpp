@@ -261,7 +261,7 @@ Task<int> check_decommission(const Globals& globals, const DecommissionArguments
                              Decommission& work, const BalanceJob& job) {
   const diagnosis::BalanceReport first = job.plan(work.facts());
   std::vector<std::string> reasons;
-  for (const balance::Obstacle& obstacle : first.plan.obstacles) {
+  for (const balance::Obstacle& obstacle : first.plan->obstacles) {
     if (!obstacle.is_temporary()) reasons.push_back(printable(describe(obstacle)));
   }
   std::string voter = co_await work.why_voter_stays();

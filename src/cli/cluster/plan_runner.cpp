@@ -31,12 +31,12 @@ Task<Result<>> PlanRunner::advance(const diagnosis::Facts& facts,
   });
   CO_TRY(co_await elect_leaders(facts));
   PlannedDirectories directories;
-  const auto directory_moves = next_directory_moves(report.facts.cluster, report.plan);
+  const auto directory_moves = next_directory_moves(report.facts.cluster, *report.plan);
   for (const balance::DirectoryMove& move : directory_moves)
     directories[{move.partition, move.broker}] = move.to;
   CO_TRY(co_await move_directories(std::move(directories)));
   if (is_idle()) {
-    queue_ = balance::MoveQueue(report.plan.moves);
+    queue_ = balance::MoveQueue(report.plan->moves);
     co_return Result<>{};
   }
   const auto find = [&](const TopicPartition& id) -> std::optional<balance::PartitionState> {
