@@ -23,6 +23,13 @@ Counter& move_counter(Metrics& metrics) {
                          "Reassignments that the balancer has ordered on this controller.");
 }
 
+/// A year at most, so that it can be added to any time.
+std::optional<Duration> leader_check_interval(const config::ServerConfig& config) {
+  if (!config.controller.auto_leader_rebalance) return std::nullopt;
+  return std::min<std::chrono::seconds>(config.controller.leader_imbalance_check_interval,
+                                        std::chrono::days(365));
+}
+
 }  // namespace
 
 runtime::Task<> Balancing::run() {
@@ -72,7 +79,7 @@ runtime::Task<> Balancing::take_step() {
                 [this](const auto& one) { return core_.latest().broker(one.first) == nullptr; });
   const metadata::LoadReports reports = reports_;
   const metadata::Balancer::Input input{*image, status, reports,
-                                        core_.config.controller.auto_leader_rebalance, core_.now()};
+                                        leader_check_interval(core_.config), core_.now()};
   metadata::BalancerOrders orders;
   std::function<void()> step = [&] { orders = balancer->step(input); };
   co_await core_.disk.compute(std::move(step));
@@ -86,7 +93,7 @@ runtime::Task<> Balancing::take_step() {
   const balance::Status latest = status_of(core_.latest());
   auto records = metadata::carry_out(core_.latest(), core_.config, latest, orders);
   if (!records.empty()) core_.enqueue(std::move(records));
-  if (latest.mode == balance::Mode::on && !orders.elections.empty()) {
+  if (!orders.elections.empty()) {
     auto elections = metadata::elect_preferred(core_.latest(), core_.config, orders.elections);
     if (!elections.empty()) core_.enqueue(std::move(elections));
   }

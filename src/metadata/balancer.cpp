@@ -52,6 +52,7 @@ BalancerOrders Balancer::step(const Input& input) {
   has_leaders_to_restore_ |= presence_.observe(input.image, input.now);
   read_reports(input, orders);
   const std::vector<balance::Step> running = review_moves(input, orders);
+  restore_leaders(input, orders);
   if (input.status.mode != balance::Mode::on) {
     queue_ = {};
     planned_for_ = {};
@@ -74,7 +75,6 @@ BalancerOrders Balancer::step(const Input& input) {
     running_bytes_[key] = step.bytes;
     if (input.status.state.has_round()) moved_.insert(key);
   }
-  if (has_leaders_to_restore_ && input.elects_leaders) find_elections(input, orders);
   has_leaders_to_restore_ |= !running.empty() || !orders.steps.empty();
   orders.obstacles = reported_obstacles_.size();
   return orders;
@@ -281,8 +281,18 @@ void Balancer::make_plan(const Input& input, bool is_idle, BalancerOrders& order
   queue_ = balance::MoveQueue(std::move(plan.moves));
 }
 
-void Balancer::find_elections(const Input& input, BalancerOrders& orders) {
+/// Kafka's periodic check runs in every mode. It skips a broker that has only just returned, whose
+/// address clients may not know yet. While the balancer is on, a settled broker does not wait for
+/// it.
+void Balancer::restore_leaders(const Input& input, BalancerOrders& orders) {
+  if (!input.leader_check_interval) return;
+  const Instant after_interval = input.now + *input.leader_check_interval;
+  next_leader_check_ = next_leader_check_.value_or(after_interval);
+  const bool is_check_due = input.now >= *next_leader_check_;
+  if (!is_check_due && (!has_leaders_to_restore_ || input.status.mode != balance::Mode::on)) return;
   has_leaders_to_restore_ = false;
+  const Duration least_uptime =
+      std::min(input.status.settings.settle, *input.leader_check_interval);
   for (const auto& [id, topic] : input.image.topics) {
     for (const auto& [index, partition] : topic->partitions) {
       const BrokerId preferred = partition.replicas.front();
@@ -294,12 +304,13 @@ void Balancer::find_elections(const Input& input, BalancerOrders& orders) {
         continue;
       has_leaders_to_restore_ = true;
       const bool is_ready =
-          partition.in_isr(preferred) &&
+          (is_check_due && presence_.since(preferred) + least_uptime <= input.now) ||
           presence_.state_of(preferred, input.status.settings, input.now) == BrokerState::live;
-      if (is_ready) orders.elections.push_back({topic->name, index});
+      if (is_ready && partition.in_isr(preferred)) orders.elections.push_back({topic->name, index});
       if (orders.elections.size() == most_elections) return;
     }
   }
+  if (is_check_due) next_leader_check_ = after_interval;
 }
 
 }  // namespace cairn::metadata

@@ -28,6 +28,19 @@ std::vector<balance::Broker> brokers_to_place_on(std::vector<UsableBroker> usabl
   return brokers;
 }
 
+/// New topics tend to be the busy ones, so a broker that is far behind, such as a new one, must not
+/// get them all. Its deficit counts only often enough for it to get about twice its `share`.
+void limit_catching_up(std::vector<balance::Broker>& brokers, std::int64_t balance::Broker::* count,
+                       double share, Random& random) {
+  constexpr std::int64_t far_behind = 8;
+  std::ranges::sort(brokers, {},
+                    [count](const auto& one) { return std::pair(one.*count, one.id); });
+  const std::int64_t median = brokers[brokers.size() / 2].*count;
+  for (balance::Broker& broker : brokers) {
+    if (broker.*count + far_behind < median && !random.chance(2 * share)) broker.*count = median;
+  }
+}
+
 /// A request may create thousands of small topics, so each is planned on the few brokers of each
 /// rack that it could use.
 void keep_least_loaded(std::vector<balance::Broker>& brokers, std::size_t per_rack,
@@ -108,6 +121,10 @@ Result<std::vector<Assignment>> place(std::vector<UsableBroker> brokers, std::in
   balance::Cluster cluster{.brokers = brokers_to_place_on(std::move(brokers), loads),
                            .topics = {{}}};
   if (growing == nullptr) {
+    const double share = count / static_cast<double>(cluster.brokers.size());
+    limit_catching_up(cluster.brokers, &balance::Broker::other_leaders, share, random);
+    limit_catching_up(cluster.brokers, &balance::Broker::other_replicas, share * replication_factor,
+                      random);
     keep_least_loaded(cluster.brokers, static_cast<std::size_t>(count) * factor, random);
   } else {
     add_existing(*growing, cluster);

@@ -134,9 +134,6 @@ void BrokerWatch::publish(std::shared_ptr<const metadata::Image> image) {
   image_ = std::move(image);
   if (!controller_.is_active() || image_->brokers.size() < 2 || tasks_.stopping()) return;
   detector_.allow_pauses(kafka_brokers(*image_));
-  if (config_.controller.auto_leader_rebalance && !std::exchange(restoring_, true)) {
-    tasks_.spawn(restore_leaders());
-  }
   const Epoch epoch = controller_.quorum_status().epoch;
   if (std::exchange(active_in_, epoch) != epoch) begin(*image_);
   if (!std::exchange(looking_, true)) tasks_.spawn(look_after_brokers());
@@ -278,18 +275,6 @@ Task<> BrokerWatch::fence(metadata::FailureDetector::Lost lost) {
   request.want_fence = true;
   auto fencing = controller_.broker_heartbeat(std::move(request));
   co_await std::move(fencing);
-}
-
-/// auto.leader.rebalance.enable: every partition whose preferred replica may lead is led by it.
-Task<> BrokerWatch::restore_leaders() {
-  while (co_await shard_.clock().sleep_for(config_.controller.leader_imbalance_check_interval)) {
-    if (!controller_.is_active()) break;
-    protocol::ElectLeadersRequest preferred;
-    preferred.topic_partitions.reset();
-    auto electing = controller_.elect_leaders(std::move(preferred));
-    co_await std::move(electing);
-  }
-  restoring_ = false;
 }
 
 }  // namespace cairn::server

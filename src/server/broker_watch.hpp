@@ -2,8 +2,7 @@
 // What tells the active controller sooner than a session timeout that a broker is lost: the actor
 // around metadata/failure_detector.hpp. It sees the heartbeats and fetches of metadata that come to
 // this node, and connections that close; asks brokers at their addresses when told to; and has the
-// controller fence those that are lost. Also brings leaderships back to the preferred replicas from
-// time to time.
+// controller fence those that are lost.
 // On the controller's shard; the controller itself decides. Owner: ControlSide.
 #pragma once
 
@@ -52,7 +51,6 @@ class BrokerWatch {
   std::vector<runtime::Endpoint> addresses_of(BrokerId id) const;
   runtime::Task<> ask(BrokerId id);
   runtime::Task<> fence(metadata::FailureDetector::Lost lost);
-  runtime::Task<> restore_leaders();
   Instant now() const { return shard_.clock().now(); }
 
   runtime::Network& network_;
@@ -66,7 +64,6 @@ class BrokerWatch {
   std::uint64_t connections_ = 0;
   Epoch active_in_ = no_epoch;  // the epoch in which this node became the active controller
   bool looking_ = false;
-  bool restoring_ = false;
   runtime::Event look_now_;
   runtime::TaskGroup tasks_;
 };

@@ -34,7 +34,8 @@ class Balancer {
     const Image& image;
     const balance::Status& status;
     const LoadReports& reports;
-    bool elects_leaders = true;  // auto.leader.rebalance.enable
+    /// leader.imbalance.check.interval.seconds; nothing without auto.leader.rebalance.enable.
+    std::optional<Duration> leader_check_interval = {};
     Instant now{};
   };
 
@@ -64,7 +65,7 @@ class Balancer {
   bool needs_plan(const Input& input);
   balance::Cluster build_cluster(const Input& input) const;
   void make_plan(const Input& input, bool is_idle, BalancerOrders& orders);
-  void find_elections(const Input& input, BalancerOrders& orders);
+  void restore_leaders(const Input& input, BalancerOrders& orders);
 
   BrokerPresence presence_;
   std::map<BrokerId, Disks> disks_;
@@ -78,6 +79,7 @@ class Balancer {
   std::map<balance::PartitionKey, Instant> target_unusable_since_;
   std::set<std::string> reported_obstacles_;
   bool has_leaders_to_restore_ = false;
+  std::optional<Instant> next_leader_check_;
 };
 
 /// The records for everything but the elections, which need the image that these produce.

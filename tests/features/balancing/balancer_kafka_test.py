@@ -4,11 +4,13 @@ import time
 
 import pytest
 
-from both_servers import SERVERS, NumberProducer, assert_stored, cluster_of
+from both_servers import SERVERS, NumberProducer, assert_stored, assigned_consumer, cluster_of, create, read_until, wait_for_isr
+from cairn_process import Cairn
 from command_line import Cli
 from mixed_cluster import MixedCluster
 from resizing import await_report, await_rest, fill, loads, new_node
 from waiting import wait_until
+from wire import Client
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(90)]
 
@@ -46,6 +48,38 @@ def test_a_partition_that_moves_under_load_loses_and_repeats_nothing(server):
         cluster.nodes.pop().kill()
         assert_stored(cluster, "numbers", producer.flush())
         assert loads(cli.json("cluster", "balance"))[1] >= 7
+
+
+@SERVERS
+def test_a_new_broker_does_not_lead_all_new_topics(server):
+    with cluster_of(server, 1, cairn_balancer_enable="false") as cluster:
+        cli = Cli(cluster.bootstrap)
+        for _ in range(2):
+            new_node(cluster).start()
+        await_report(cli, lambda report: list(loads(report)) == [1, 2, 3], "three brokers")
+        cli("topic", "create", "old", *["--assign", 1, "--assign", 2] * 150)
+        client = Client(cluster.nodes[0].bootstrap, 60)
+        assert {client.create_topic(f"new-{number}", replicas=1) for number in range(120)} == {0}
+        report = await_report(cli, lambda report: sum(loads(report).values()) == 420, "all topics")
+        assert 15 < loads(report)[3] < 110, loads(report)
+
+
+@SERVERS
+def test_leaders_return_under_a_producer_without_idempotence(server):
+    """An election rejects the requests in progress, so this producer may repeat them. It loses none."""
+    returning = {"cairn_balancer_settle_ms": 2000} if server is Cairn else {"leader_imbalance_check_interval_seconds": 2}
+    with cluster_of(server, 3, **returning) as cluster:
+        create(cluster, "t", "2:1:3")
+        with NumberProducer(cluster, "t", enable_idempotence=False, max_in_flight=1).sending(pause=0.001) as producer:
+            for _ in range(2):
+                cluster.nodes[1].stop()
+                cluster.nodes[1].start()
+                wait_until(lambda: wait_for_isr(cluster, "t", {1, 2, 3}) == 2, 120, "the return of the leader")
+        sent = producer.flush()
+        with assigned_consumer(cluster, "t") as consumer:
+            stored = read_until(consumer, sent[-1:])
+        print(f"{len(stored) - len(sent)} of {len(sent)} records were repeated")
+        assert list(dict.fromkeys(stored)) == sent
 
 
 def test_a_migrated_cluster_only_proposes_and_returns_to_kafka_during_a_move(folder):

@@ -24,6 +24,7 @@ struct BalancedCluster : Cluster {
   std::int64_t partition_bytes = gib;
   std::map<int, std::int64_t> other_bytes;  // on each broker's disk of 100 GiB
   std::chrono::seconds copy_time{3};
+  std::optional<Duration> leader_check_interval = std::chrono::hours(24);
   std::vector<balance::Step> copies;
   std::vector<std::string> warnings;
 
@@ -63,7 +64,8 @@ struct BalancedCluster : Cluster {
     for (const Instant end = now + duration; now < end; now += std::chrono::seconds(1)) {
       catch_up();
       const balance::Status before = status();
-      const BalancerOrders orders = balancer.step({image, before, reports(), true, now});
+      const BalancerOrders orders =
+          balancer.step({image, before, reports(), leader_check_interval, now});
       apply_all(carry_out(image, server, before, orders));
       apply_all(elect_preferred(image, server, orders.elections));
       std::ranges::copy_if(orders.steps, std::back_inserter(copies),

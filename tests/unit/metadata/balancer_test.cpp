@@ -265,6 +265,48 @@ TEST(BalancingLeaders, are_returned_a_thousand_at_a_time) {
   EXPECT_THAT(cluster.leaders(), Each(2'000));
 }
 
+TEST(BalancingLeaders, return_at_the_periodic_check_while_the_balancer_is_paused) {
+  testing::BalancedCluster cluster(2);
+  cluster.create({testing::Cluster::wanted("t", 4'000, 2)});
+  cluster.configure("cairn.balancer.enable", "false");
+  cluster.leader_check_interval = seconds(30);
+  cluster.stop(1);
+  cluster.start(1);
+  cluster.run(seconds(30));
+  EXPECT_THAT(cluster.leaders(), ElementsAre(0, 4'000));
+  cluster.run(seconds(2));
+  EXPECT_THAT(cluster.leaders(), Each(2'000));
+}
+
+TEST(BalancingLeaders, stay_without_auto_leader_rebalance) {
+  testing::BalancedCluster cluster(2);
+  cluster.create({testing::Cluster::wanted("t", 4, 2)});
+  cluster.leader_check_interval.reset();
+  cluster.stop(1);
+  cluster.start(1);
+  cluster.run(seconds(600));
+  EXPECT_THAT(cluster.leaders(), ElementsAre(0, 4));
+}
+
+TEST(Placement, gives_a_new_broker_about_twice_its_share_of_new_topics) {
+  for (const int size : {4, 40}) {
+    Random random(1);
+    BrokerLoads loads;
+    std::vector<UsableBroker> brokers;
+    for (int id = 0; id < size; ++id) {
+      brokers.push_back({.id = BrokerId(id)});
+      if (id > 0) loads.counts[BrokerId(id)] = {.replicas = 3'000, .leaders = 1'000};
+    }
+    const int share = 50;
+    for (int topic = 0; topic < share * size; ++topic)
+      loads.add(place(brokers, 1, 3, random, loads).value().front());
+    const BrokerLoads::Counts added = loads.counts[BrokerId(0)];
+    EXPECT_GT(added.leaders, share) << size;
+    EXPECT_LT(added.leaders, 3 * share) << size;
+    EXPECT_LT(added.replicas, 3 * 3 * share) << size;
+  }
+}
+
 TEST(Placement, lets_the_brokers_lead_a_topic_in_turn) {
   testing::Cluster cluster(3);
   const protocol::CreateTopicsRequest request{.topics = {testing::Cluster::wanted("t", 30, 3)}};
