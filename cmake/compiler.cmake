@@ -58,9 +58,9 @@ set(CMAKE_EXE_LINKER_FLAGS_DEV "-fsanitize=address,undefined ${CAIRN_UNUSED_FLAG
 set(CMAKE_CXX_FLAGS_THREADS "-O1 -g1 -fsanitize=thread")
 set(CMAKE_EXE_LINKER_FLAGS_THREADS "-fsanitize=thread ${CAIRN_UNUSED_FLAGS_AT_LINK}")
 set(CMAKE_CXX_FLAGS_TEST "-O1")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -march=x86-64-v2 -mtune=generic")
-if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
-  set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -march=x86-64-v2 -mtune=generic")
 endif()
 if(PROJECT_IS_TOP_LEVEL)  # templates make many functions alike, and each program needs a part of the modules
   set(CMAKE_EXE_LINKER_FLAGS_RELEASE "-Wl,--gc-sections")

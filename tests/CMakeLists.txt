@@ -19,6 +19,8 @@ target_precompile_headers(cairn_pch_tests PRIVATE ${PROJECT_SOURCE_DIR}/cmake/pc
 # Those that carry a simulation of their own are.
 set(CAIRN_OPTIMISED_TESTS cairn_raft_tests)
 
+add_custom_target(cairn_unit_tests)
+
 function(cairn_test_program name)
   cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${arg_SOURCES})
@@ -31,6 +33,7 @@ function(cairn_test_program name)
     target_precompile_headers(${name} REUSE_FROM cairn_pch_tests)
   endif()
   cairn_unite(${name} 0)
+  add_dependencies(cairn_unit_tests ${name})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS unit)
 endfunction()

@@ -7,6 +7,7 @@
 #include <regex>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/text.hpp>
 #include <cairn/config/drain.hpp>

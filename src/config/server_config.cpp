@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/ip_address.hpp>
 #include <cairn/base/text.hpp>

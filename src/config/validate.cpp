@@ -6,6 +6,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/text.hpp>
 #include <cairn/config/describe.hpp>

@@ -2,6 +2,8 @@
 // From an opened directory to an active controller, and back to rest.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include <cairn/base/log.hpp>
 #include <cairn/log/names.hpp>
 

@@ -3,6 +3,8 @@
 // throttling and rejected records.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {

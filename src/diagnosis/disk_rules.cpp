@@ -3,6 +3,8 @@
 // their space.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 namespace cairn::diagnosis {
 
 bool Examination::covers(const TopicPartition& partition) const {

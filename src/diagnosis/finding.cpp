@@ -2,6 +2,8 @@
 // Runs the rules, selects the findings of a subject, and says which facts the rules need.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include <cairn/base/text.hpp>
 
 #include "examination.hpp"

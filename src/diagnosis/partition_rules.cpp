@@ -3,6 +3,8 @@
 // cause share one finding.
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/tiering.hpp>

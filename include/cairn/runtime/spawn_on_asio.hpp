@@ -47,7 +47,7 @@ struct TaskResult {
   std::exception_ptr exception;
 };
 
-/// The completion signature of an awaited Task, which selects the handler at the end of this file.
+/// The completion signature of an awaited Task, which selects the awaiter at the end of this file.
 template <class T>
 struct TaskCompletion : TaskResult<T> {};
 
@@ -166,15 +166,17 @@ auto co_spawn(Where&& where, cairn::runtime::Task<T> task, Token&& token) {
 
 /// Unwraps the result for the awaitable. The usual signature (exception_ptr, T) would need a
 /// default-constructible T, and Boost 1.81 cannot await it.
-template <class T, class Executor>
-class detail::awaitable_async_op_handler<void(cairn::runtime::detail::TaskCompletion<T>), Executor>
-    : public awaitable_async_op_handler<void(cairn::runtime::detail::TaskResult<T>), Executor> {
-  using Plain = awaitable_async_op_handler<void(cairn::runtime::detail::TaskResult<T>), Executor>;
+template <class T, class Operation, class Executor>
+class detail::awaitable_async_op<void(cairn::runtime::detail::TaskCompletion<T>), Operation,
+                                 Executor>
+    : public awaitable_async_op<void(cairn::runtime::detail::TaskResult<T>), Operation, Executor> {
+  using Plain =
+      awaitable_async_op<void(cairn::runtime::detail::TaskResult<T>), Operation, Executor>;
 
  public:
   using Plain::Plain;
 
-  static T resume(typename Plain::result_type& result) { return Plain::resume(result).take(); }
+  T await_resume() { return Plain::await_resume().take(); }
 };
 
 }  // namespace boost::asio

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include <cairn/base/log.hpp>
 #include <cairn/broker/initial_users.hpp>
 #include <cairn/config/describe.hpp>

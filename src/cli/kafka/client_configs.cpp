@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/text.hpp>
 #include <cairn/client/access_admin.hpp>

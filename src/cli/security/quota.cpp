@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/client/access_admin.hpp>
 #include <cairn/metadata/client_quotas.hpp>

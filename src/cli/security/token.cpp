@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/client/token_admin.hpp>
 #include <cairn/security/delegation_tokens.hpp>

@@ -5,6 +5,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/client/access_admin.hpp>

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <map>
 
+#include <fmt/ranges.h>
+
 namespace cairn::storage {
 
 namespace {

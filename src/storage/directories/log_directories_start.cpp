@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include <fmt/ranges.h>
+
 #include <cairn/base/log.hpp>
 #include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+# A toolchain file: Clang builds for arm64 with the libraries of scripts/fetch-arm64, and QEMU runs the results.
+set(CMAKE_SYSTEM_NAME Linux)
+set(CMAKE_SYSTEM_PROCESSOR aarch64)
+if(DEFINED ENV{CAIRN_TEST_CACHE})
+  set(CMAKE_SYSROOT $ENV{CAIRN_TEST_CACHE}/arm64)
+else()
+  set(CMAKE_SYSROOT $ENV{HOME}/.cache/cairn-tests/arm64)
+endif()
+if(NOT EXISTS ${CMAKE_SYSROOT}/packages)
+  message(FATAL_ERROR "The libraries for arm64 are missing: run scripts/fetch-arm64")
+endif()
+
+include(${CMAKE_CURRENT_LIST_DIR}/choose_compiler.cmake)
+if(NOT CMAKE_CXX_COMPILER)
+  cairn_find_compiler(clang++ ${CAIRN_OLDEST_Clang})
+endif()
+set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
+set(CMAKE_EXE_LINKER_FLAGS_INIT -fuse-ld=lld)
+set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64 -L ${CMAKE_SYSROOT})
+
+set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
+set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
+set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
+set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
+set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
