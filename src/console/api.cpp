@@ -65,7 +65,7 @@ std::unexpected<Error> not_found(ErrorCode code, std::string_view kind, std::str
 Result<> check_reports(const Facts& facts) {
   if (facts.knows_reports) return {};
   return fail(ErrorCode::cluster_authorization_failed,
-              "this needs the DescribeConfigs permission on the cluster");
+              "this needs the Describe and the DescribeConfigs permission on the cluster");
 }
 
 Task<std::map<BrokerId, status::Report>> query_reports(Workspace& workspace, const Facts& facts,

@@ -13,11 +13,10 @@ namespace cairn::server {
 
 std::optional<CommandLine> parse_command_line(int argc, const char* const* argv, int& exit_code) {
   CommandLine line;
-  const std::map<std::string, logging::Level> levels{{"trace", logging::Level::trace},
-                                                     {"debug", logging::Level::debug},
-                                                     {"info", logging::Level::info},
-                                                     {"warn", logging::Level::warn},
-                                                     {"error", logging::Level::error}};
+  const std::map<std::string, logging::Level> levels{
+      {"trace", logging::Level::trace},  {"debug", logging::Level::debug},
+      {"info", logging::Level::info},    {"warn", logging::Level::warn},
+      {"warning", logging::Level::warn}, {"error", logging::Level::error}};
   CLI::App app(
       "A server compatible with Apache Kafka. Without arguments, runs a single node on "
       "127.0.0.1:9092 and stores its data in the user's data directory.",
@@ -39,12 +38,12 @@ std::optional<CommandLine> parse_command_line(int argc, const char* const* argv,
     const auto level = levels.find(CLI::ignore_case(word));
     if (level == levels.end()) {
       throw CLI::ValidationError(
-          "--log-level", word + " is not a log level; use trace, debug, info, warn or error");
+          "--log-level", word + " is not a log level; use trace, debug, info, warning or error");
     }
     line.log_level = level->second;
   };
   app.add_option_function<std::string>("--log-level", set_level,
-                                       "Minimum level to log: trace, debug, info, warn or error")
+                                       "Minimum level to log: trace, debug, info, warning or error")
       ->type_name("LEVEL");
   try {
     app.parse(argc, argv);

@@ -186,7 +186,8 @@ runtime::Task<> return_memory_after_bursts(runtime::Clock& clock) {
 /// What test harnesses for containers wait for in the log: Kafka's own words when it serves.
 void tell_harnesses(BrokerId id) {
   logging::info(
-      "as Kafka says it: [KafkaServer id={}] started, Kafka Server started, Transitioning from "
+      "startup message for Kafka tools: [KafkaServer id={}] started, Kafka Server started, "
+      "Transitioning from "
       "RECOVERY to RUNNING",
       id);
 }

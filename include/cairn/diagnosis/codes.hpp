@@ -27,6 +27,8 @@ enum class Code : std::uint8_t {
   replica_unrepairable,
   committed_truncated,
   // warning
+  broker_fenced,
+  directory_failed,
   disk_slow,
   replica_corrupt,
   replica_lost_records,
@@ -42,8 +44,6 @@ enum class Code : std::uint8_t {
   move_target_full,
   move_throttled,
   balancer_stalled,
-  broker_fenced,
-  directory_failed,
   voter_lagging,
   controller_not_voter,
   isr_flapping,
@@ -110,7 +110,7 @@ enum class Code : std::uint8_t {
 enum class Severity : std::uint8_t { critical, warning, info };
 
 constexpr Severity severity_of(Code code) {
-  if (code < Code::disk_slow) return Severity::critical;
+  if (code < Code::broker_fenced) return Severity::critical;
   return code < Code::offsets_reset ? Severity::warning : Severity::info;
 }
 

@@ -92,7 +92,7 @@ std::string overview_as_text(Overview& seen) {
                broker.rack.value_or("-"), seen.silent.contains(broker.id) ? "silent" : state,
                fmt::to_string(share.leads), fmt::to_string(share.holds)});
   };
-  for (const auto& broker : seen.cluster.brokers) add(broker, "serves");
+  for (const auto& broker : seen.cluster.brokers) add(broker, "running");
   for (const auto& broker : seen.cluster.fenced) add(broker, "fenced");
   const auto& [controller, why_unknown] = seen.controller;
   const auto if_any = [](const char* what, std::int64_t number) {

@@ -50,11 +50,15 @@ void print_local_nodes(const Globals& globals, const LocalCluster& cluster,
   json.field("bootstrap", cluster.bootstrap()).key("nodes").begin_array();
   for (const auto& node : nodes) {
     const auto at = [](int port) { return fmt::format("127.0.0.1:{}", port); };
-    const char* state = !node.process ? "stopped" : node.serves ? "serves" : "starting";
+    const char* state = !node.process ? "stopped" : node.serves ? "running" : "starting";
     table.add({fmt::to_string(node.id), node.process ? fmt::to_string(node.process->id) : "-",
                state, at(cluster.broker_port(node.id)), at(cluster.controller_port(node.id)),
                at(cluster.metrics_port(node.id)), cluster.log_file(node.id)});
-    json.begin_object().field("id", node.id).field("state", state).key("pid");
+    // Scripts compare the released value.
+    json.begin_object()
+        .field("id", node.id)
+        .field("state", node.process && node.serves ? "serves" : state)
+        .key("pid");
     node.process ? json.value(node.process->id) : json.null();
     json.field("clients", at(cluster.broker_port(node.id)));
     json.field("controller", at(cluster.controller_port(node.id)));

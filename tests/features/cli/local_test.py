@@ -101,7 +101,7 @@ def test_a_cluster_starts_serves_and_says_where(local):
     local.run("topic", "create", "orders", "-p", 6, "-r", 3)
     local.run("produce", "orders", "-K", ":", stdin="".join(f"k{i}:{i}\n" for i in range(100)))
     shown = local.run("local", "status")
-    assert "healthy" in shown and shown.count("serves") == 3, shown
+    assert "healthy" in shown and shown.count("running") == 3, shown
     assert local.json("local", "status")["health"]["healthy"]
     assert local.json("cluster", "health")["problems"] == []
     assert "nothing to start" in local.run("local", "start")

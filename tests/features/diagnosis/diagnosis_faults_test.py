@@ -129,7 +129,7 @@ def test_a_followers_directory_fails(scene):
     wait_until(lambda: list(disk.root.glob("orders-*")), 30, "a replica on the faulty disk")
     disk.fail(fault_shim.WRITE | fault_shim.ALLOCATE | fault_shim.SYNC)
     cairn.expect("topic orders", "follower_directory_failed", "broker 3")
-    assert str(disk.root) in cairn.expect("broker 3", "directory_failed", after=["follower_directory_failed"])["summary"]
+    assert str(disk.root) in cairn.expect("broker 3", "directory_failed")["summary"]
 
 
 def test_a_follower_recovers_its_logs(scene):

@@ -6,8 +6,8 @@ namespace cairn::diagnosis {
 class PartitionCauses : public Scene {
  protected:
   void lose_follower() { partition(0).isr = ids({1, 2}); }
-  Finding expect(Code code, std::string_view cause) {
-    return first("partition", "orders-0", code, cause);
+  Finding expect(Code code, std::string_view cause, std::optional<Code> origin = {}) {
+    return first("partition", "orders-0", code, cause, origin);
   }
   void throttle(int id) {
     report(id).replicas[0].is_throttled = true;
@@ -48,15 +48,17 @@ TEST_F(PartitionCauses, follower_is_fenced) {
           .partition = 0,
           .broker = BrokerId(3)},
          40s);
-  EXPECT_EQ(expect(Code::follower_fenced, "broker 3 is fenced").since, facts.taken - 40s);
+  EXPECT_EQ(expect(Code::follower_fenced, "broker 3 is fenced", Code::broker_fenced).since,
+            facts.taken - 40s);
   EXPECT_THAT(findings("partition", "orders-1"), IsEmpty());
 }
 
 TEST_F(PartitionCauses, partitions_with_one_cause_share_a_finding) {
   for (const std::size_t index : {0U, 1U}) partition(index).isr = ids({1, 2});
   fence(3);
-  EXPECT_EQ(first("broker", "3", Code::follower_fenced, "broker 3").summary,
-            "orders-0 and orders-1 are under-replicated");
+  EXPECT_EQ(
+      first("topic", "orders", Code::follower_fenced, "broker 3", Code::broker_fenced).summary,
+      "orders-0 and orders-1 are under-replicated");
 }
 
 TEST_F(PartitionCauses, follower_recovers_its_logs) {
@@ -70,8 +72,8 @@ TEST_F(PartitionCauses, follower_has_a_failed_directory) {
   lose_follower();
   partition(0).offline = ids({3});
   broker(3).directories[0].is_online = false;
-  expect(Code::follower_directory_failed, "broker 3");
-  EXPECT_EQ(findings("broker", "3").back().code, Code::directory_failed);
+  expect(Code::follower_directory_failed, "broker 3", Code::directory_failed);
+  EXPECT_EQ(findings("broker", "3").front().code, Code::directory_failed);
 }
 
 TEST_F(PartitionCauses, follower_is_throttled) {
@@ -187,7 +189,7 @@ TEST_F(PartitionCauses, a_move_in_progress_is_no_finding) {
 TEST_F(PartitionCauses, move_has_a_fenced_target) {
   move_to_broker_3();
   fence(3);
-  expect(Code::move_target_fenced, "broker 3");
+  expect(Code::move_target_fenced, "broker 3", Code::broker_fenced);
 }
 
 TEST_F(PartitionCauses, move_has_a_full_target) {

@@ -108,14 +108,16 @@ class Scene : public ::testing::Test {
     return diagnose(facts, {Subject::parse(kind, std::move(name)).value()});
   }
 
-  /// The first finding for the subject is also the first for the whole cluster, and is complete.
-  Finding first(std::string_view kind, std::string name, Code code, std::string_view cause) const {
+  /// The first finding for the subject is complete. It is also the first for the whole cluster,
+  /// unless that is `origin`, its cause on a broker.
+  Finding first(std::string_view kind, std::string name, Code code, std::string_view cause,
+                std::optional<Code> origin = {}) const {
     const std::vector<Finding> all = findings(), own = findings(kind, std::move(name));
     if (all.empty() || own.empty()) {
       ADD_FAILURE() << "expected " << to_string(code) << ", but there is no finding";
       return {};
     }
-    EXPECT_EQ(to_string(all.front().code), to_string(code));
+    EXPECT_EQ(to_string(all.front().code), to_string(origin.value_or(code)));
     EXPECT_EQ(to_string(own.front().code), to_string(code));
     EXPECT_THAT(own.front().cause, HasSubstr(std::string(cause)));
     EXPECT_FALSE(own.front().summary.empty());

@@ -165,7 +165,7 @@ TEST_F(StorageCauses, the_slow_disk_of_a_stopped_broker_is_outdated) {
   exclude_broker_3();
   fence(3);
   publish_for_broker_3(State::slow);
-  EXPECT_THAT(codes(), ::testing::ElementsAre("follower_fenced", "broker_fenced"));
+  EXPECT_THAT(codes(), ::testing::ElementsAre("broker_fenced", "follower_fenced"));
 }
 
 TEST_F(StorageCauses, full_disk_says_that_its_partitions_have_moved) {
