@@ -81,8 +81,11 @@ class CrossCheck {
     }
     const bool is_voter = ids.contains(server_.node_id);
     if (server_.controller_role && !quorum.voters.empty() && !is_voter) {
-      problem("controller.quorum.voters",
-              fmt::format("must include this controller, node.id {}", server_.node_id.value()));
+      problem(
+          "controller.quorum.voters",
+          fmt::format("must include this controller, node.id {}; to run it as a broker only, set "
+                      "cairn.roles.from.voters.enable=true",
+                      server_.node_id.value()));
     }
     if (!server_.controller_role && is_voter) {
       problem(

@@ -3,6 +3,10 @@
 // controller.quorum.voters nor controller.quorum.bootstrap.servers there is one node, and it is
 // named 1, has both roles and listens on loopback. There, and where controller.quorum.voters names
 // this node alone, internal topics have one replica, since nobody else holds another.
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
 #include <cairn/base/text.hpp>
 
 #include "values.hpp"
@@ -22,6 +26,11 @@ class Derivation {
                     .origin = Origin::derived,
                     .where = std::string(because)}},
                   unused_);
+  }
+
+  void replace(std::string_view key, const std::vector<std::string>& elements) {
+    if (settings_.contains(key))
+      settings_.fill_in(key, fmt::format("{}", fmt::join(elements, ",")));
   }
 
   bool is_set(std::string_view key) const {
@@ -47,6 +56,27 @@ bool is_only_voter(const Derivation& derivation) {
   if (voters.size() != 1) return false;
   const auto id = text::parse_integer(voters[0].substr(0, voters[0].find('@')));
   return id && id == text::parse_integer(text::trim(derivation.value("node.id")));
+}
+
+/// cairn.roles.from.voters.enable
+void drop_controller_role_unless_voter(Derivation& derivation) {
+  const auto voters = split_list(derivation.value("controller.quorum.voters"));
+  const auto own_id = text::parse_integer(text::trim(derivation.value("node.id")));
+  const auto is_own = [own_id](const std::string& voter) {
+    return text::parse_integer(voter.substr(0, voter.find('@'))) == own_id;
+  };
+  const bool is_broker =
+      std::ranges::count(split_list(derivation.value("process.roles")), "broker") > 0;
+  if (!is_broker || voters.empty() || std::ranges::any_of(voters, is_own)) return;
+  derivation.replace("process.roles", {"broker"});
+  const auto names = split_list(text::upper(derivation.value("controller.listener.names")));
+  for (const std::string_view key : {"listeners", "advertised.listeners"}) {
+    auto listeners = split_list(derivation.value(key));
+    std::erase_if(listeners, [&names](const std::string& listener) {
+      return std::ranges::count(names, text::upper(listener.substr(0, listener.find(':')))) > 0;
+    });
+    derivation.replace(key, listeners);
+  }
 }
 
 std::string default_listeners(const std::string& roles, const std::string& controller_names) {
@@ -89,6 +119,8 @@ void derive(StaticConfig& settings, std::string default_data_dir) {
     derivation.set("broker.id", derivation.value("node.id"), "node.id");
   }
   derivation.set("controller.listener.names", "CONTROLLER", "Cairn's default");
+  if (text::parse_boolean(text::trim(derivation.value("cairn.roles.from.voters.enable"))) == true)
+    drop_controller_role_unless_voter(derivation);
   derivation.set("listeners",
                  default_listeners(derivation.value("process.roles"),
                                    derivation.value("controller.listener.names")),

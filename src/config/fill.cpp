@@ -41,6 +41,7 @@ void fill_controller(const Values& values, ServerConfig& server) {
       .unclean_leader_election_interval = values.ms("unclean.leader.election.interval.ms"),
       .default_replication_factor = values.int32("default.replication.factor"),
       .num_partitions = values.int32("num.partitions"),
+      .fits_default_replication_factor = values.flag("cairn.default.replication.factor.fit.enable"),
       .delete_topic = values.flag("delete.topic.enable"),
       .quota_time = std::chrono::seconds(values.int64("controller.quota.window.num") *
                                          values.int64("controller.quota.window.size.seconds")),

@@ -29,10 +29,14 @@ const Option* find_exactly(Scope scope, std::string_view name) {
 
 /// Those that Kafka reads for each listener on its own.
 bool exists_per_listener(std::string_view key) {
-  constexpr std::array<std::string_view, 7> keys = {
-      "cairn.scram.allowed.users",    "cairn.scram.node.logins", "connections.max.reauth.ms",
-      "max.connection.creation.rate", "max.connections",         "num.network.threads",
-      "principal.builder.class"};
+  constexpr std::array<std::string_view, 8> keys = {"cairn.scram.allowed.users",
+                                                    "cairn.scram.node.logins",
+                                                    "cairn.ssl.keystore.key.location",
+                                                    "connections.max.reauth.ms",
+                                                    "max.connection.creation.rate",
+                                                    "max.connections",
+                                                    "num.network.threads",
+                                                    "principal.builder.class"};
   return key.starts_with("ssl.") || key.starts_with("sasl.") ||
          std::ranges::find(keys, key) != keys.end();
 }

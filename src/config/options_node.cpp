@@ -34,6 +34,13 @@ std::span<const Option> node() {
       {"cairn.data.shards", Type::int32, "0", between(0, 64), read_only, internal, honoured, "",
        "Number of threads (shards) that serve clients and other brokers, each owning a subset of "
        "the partitions; 0 means one per CPU, at most 8."},
+      {"cairn.default.replication.factor.fit.enable", Type::boolean, "false", any, read_only,
+       internal, honoured, "",
+       "Whether default.replication.factor is lowered to the number of registered brokers."},
+      {"cairn.roles.from.voters.enable", Type::boolean, "false", any, read_only, internal, honoured,
+       "",
+       "Whether a broker that is not in controller.quorum.voters drops the controller role and its "
+       "controller listeners, so that all nodes can share one configuration."},
       {"controlled.shutdown.enable", Type::boolean, "true", any, read_only, listed, honoured, "",
        "Whether a broker transfers partition leadership before it shuts down."},
       {"controller.listener.names", Type::list, nullptr,

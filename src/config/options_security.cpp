@@ -34,6 +34,8 @@ std::span<const Option> security() {
       {"cairn.scram.node.logins", Type::password, nullptr, any, read_only, internal, honoured, "",
        "JAAS entry whose user_NAME options are additional SCRAM credentials for nodes, used for "
        "credential rotation."},
+      {"cairn.ssl.keystore.key.location", Type::string, nullptr, any, read_only, internal, honoured,
+       "", "PEM file with the private key, if ssl.keystore.location has only the certificates."},
       {"connection.failed.authentication.delay.ms", Type::int32, "100", at_least(0), read_only,
        listed, honoured, "", "Delay before a connection is closed after failed authentication."},
       {"connections.max.reauth.ms", Type::int64, "0", any, read_only, listed, honoured, "",

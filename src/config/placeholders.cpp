@@ -281,6 +281,16 @@ void replace_placeholders(StaticConfig& settings, const Surroundings& surroundin
   for (const auto& key : unfilled) settings.remove(key);
 }
 
+std::string source_file(const StaticConfig& settings, std::string_view key) {
+  const Setting* setting = settings.find(key);
+  if (setting == nullptr) return {};
+  const auto reference = find_reference(setting->as_written);
+  if (!reference || reference->whole != text::trim(setting->as_written)) return {};
+  const Providers providers(settings);
+  if (providers.find(reference->provider) != Provider::directory) return {};
+  return providers.file_of(*reference, Provider::directory).value_or("");
+}
+
 std::string_view find_placeholder(std::string_view value) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 6> brackets = {
       {{"${", "}"}, {"$(", ")"}, {"{{", "}}"}, {"@", "@"}, {"%", "%"}, {"<", ">"}}};

@@ -14,6 +14,7 @@
 
 #include "core.hpp"
 #include "mutation_quota.hpp"
+#include "quorum_wait.hpp"
 
 namespace cairn::controller {
 
@@ -88,6 +89,8 @@ std::optional<Instant> Controller::suspected_since(BrokerId id) const {
 }
 
 Task<Result<>> Controller::start() {
+  if (!core_->config.is_whole_quorum())
+    core_->tasks.spawn(report_quorum_waits(core_->shard.clock(), core_->node, core_->peers));
   CO_TRY(co_await core_->start());
   if (core_->config.controller_role && !core_->is_alone()) core_->tasks.spawn(keep_voter_current());
   co_return Result<>{};

@@ -56,9 +56,11 @@ void add_node(BrokerId id, const Endpoints& endpoints, std::string Endpoints::va
 }
 
 /// The voters, as Kafka has it, and the controllers among the observers, which nothing else tells
-/// from brokers: those that have registered, and before that those that are configured to vote.
+/// from brokers: those that have registered, and before that those that are configured to vote. A
+/// removed controller may still be configured, and stays among the observers for minutes.
 void add_nodes(const raft::Node& node, const raft::Leader& leader, const metadata::Image& image,
-               const raft::VoterSet& configured, DescribeQuorumResponse& response) {
+               const raft::VoterSet& configured, Instant now, DescribeQuorumResponse& response) {
+  constexpr Duration running_within = std::chrono::seconds(5);
   const raft::VoterSet& voters = node.voters();
   for (const raft::Voter& voter : voters.voters()) {
     add_node(voter.key.id, voter.endpoints, &raft::Endpoint::listener, response);
@@ -67,7 +69,8 @@ void add_nodes(const raft::Node& node, const raft::Leader& leader, const metadat
   for (const auto& [key, progress] : leader.observers) {
     const auto* controller = image.controllers.find(key.id);
     const raft::Voter* voter = configured.find(key.id);
-    const bool is_controller = controller != nullptr || voter != nullptr;
+    const bool is_controller =
+        controller != nullptr || (voter != nullptr && progress.last_fetch + running_within >= now);
     if (!is_controller || voters.find(key.id) != nullptr || !added.insert(key.id).second) continue;
     using Registered = protocol::RegisterControllerRecord::ControllerEndpoint;
     if (controller != nullptr) {
@@ -111,7 +114,7 @@ runtime::Task<DescribeQuorumResponse> Controller::describe_quorum(DescribeQuorum
     }
   }
   if (version >= 2 && leader != nullptr) {
-    add_nodes(*node, *leader, core_->latest(), core_->static_voters(), response);
+    add_nodes(*node, *leader, core_->latest(), core_->static_voters(), core_->now(), response);
   }
   co_return response;
 }

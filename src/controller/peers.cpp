@@ -126,6 +126,17 @@ std::string Peers::name_of(BrokerId id) const {
                           : fmt::format("controller {} at {}", id, where);
 }
 
+std::string Peers::connection_state(BrokerId id) const {
+  std::string state = "not connected";
+  for (const Lane lane : {Lane::formation, Lane::fetches, Lane::votes}) {
+    const auto peer = peers_.find({id, lane});
+    if (peer == peers_.end()) continue;
+    if (peer->second->connected()) return "connected";
+    if (const Result<>& dial = peer->second->last_dial(); !dial) state = dial.error().message();
+  }
+  return state;
+}
+
 runtime::Task<> Peers::stop() {
   stopped_ = true;
   for (auto& [key, peer] : std::exchange(peers_, {})) tasks_.spawn(let_go(peer));

@@ -53,6 +53,8 @@ class Peers {
   /// which have ids from -2 down.
   const std::vector<BrokerId>& configured() const { return configured_; }
   std::string name_of(BrokerId id) const;
+  /// "connected", or why the last attempt to connect has failed.
+  std::string connection_state(BrokerId id) const;
 
   runtime::Task<> stop();
 

@@ -118,6 +118,13 @@ ApiError plan_manual(const Image& image, const Creatable& topic, TopicPlan& plan
   return {};
 }
 
+std::int16_t default_replication_factor(const Image& image, const config::ServerConfig& server) {
+  std::int64_t factor = server.controller.default_replication_factor;
+  if (server.controller.fits_default_replication_factor)
+    factor = std::clamp<std::int64_t>(static_cast<std::int64_t>(image.brokers.size()), 1, factor);
+  return static_cast<std::int16_t>(factor);
+}
+
 ApiError plan_placed(const Image& image, const config::ServerConfig& server, const Creatable& topic,
                      Placing& placing, TopicPlan& plan) {
   if (topic.replication_factor < -1 || topic.replication_factor == 0) {
@@ -130,9 +137,8 @@ ApiError plan_placed(const Image& image, const config::ServerConfig& server, con
   }
   const std::int32_t count =
       topic.num_partitions == -1 ? server.controller.num_partitions : topic.num_partitions;
-  const auto factor = topic.replication_factor == -1
-                          ? static_cast<std::int16_t>(server.controller.default_replication_factor)
-                          : topic.replication_factor;
+  const auto factor = topic.replication_factor == -1 ? default_replication_factor(image, server)
+                                                     : topic.replication_factor;
   Placed placed = place_partitions(image, count, factor, placing);
   plan.assignments = std::move(placed.assignments);
   return std::move(placed.error);

@@ -2,7 +2,10 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
+#include <cairn/config/placeholders.hpp>
 #include <cairn/security/jaas.hpp>
 #include <cairn/security/node_settings.hpp>
 
@@ -146,6 +149,32 @@ Result<> add_mechanism(LoginRules& rules, Mechanism mechanism, const config::Ser
   return {};
 }
 
+/// Inline PEM values that a config provider has read from files are read from those files again, so
+/// that a renewed certificate is loaded.
+void follow_source_files(const config::ServerConfig& server, const std::string& listener,
+                         TlsSettings& tls) {
+  const auto file_of = [&](std::string_view name, const std::string& value) {
+    for (const std::string& key : {key_of(listener, name), std::string(name)}) {
+      const config::Setting* setting = server.settings.find(key);
+      if (setting != nullptr && !value.empty() && text::trim(setting->value) == text::trim(value))
+        return config::source_file(server.settings, key);
+    }
+    return std::string();
+  };
+  if (std::string file = file_of("ssl.truststore.certificates", tls.trusted.certificates);
+      !file.empty()) {
+    tls.trusted.location = std::move(file);
+    tls.trusted.certificates.clear();
+  }
+  std::string chain = file_of("ssl.keystore.certificate.chain", tls.identity.certificates);
+  std::string key = file_of("ssl.keystore.key", tls.identity.private_key.value);
+  if (chain.empty() || key.empty()) return;
+  tls.identity.location = std::move(chain);
+  tls.identity.key_location = std::move(key);
+  tls.identity.certificates.clear();
+  tls.identity.private_key = {};
+}
+
 }  // namespace
 
 Result<LoginRules> read_login_rules(const config::ServerConfig& server, const std::string& listener,
@@ -186,6 +215,15 @@ Result<TlsSettings> read_listener_tls(const config::ServerConfig& server,
   auto settings = read_tls_settings(
       [&](std::string_view key) { return config::value_of(server, key_of(listener, key)); });
   if (!settings) return invalid(fmt::format("listener {}: {}", listener, settings.error()));
+  settings->identity.key_location =
+      config::value_of(server, key_of(listener, "cairn.ssl.keystore.key.location")).value_or("");
+  if (!settings->identity.key_location.empty() && settings->identity.location.empty()) {
+    return invalid(
+        fmt::format("listener {}: cairn.ssl.keystore.key.location needs the certificates in "
+                    "ssl.keystore.location; set both",
+                    listener));
+  }
+  follow_source_files(server, listener, *settings);
   // SASL identifies the client, so only the listener-prefixed key enables client certificates.
   const std::string own = key_of(listener, "ssl.client.auth");
   if (uses_sasl(protocol) && !server.settings.contains(own) &&

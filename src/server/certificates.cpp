@@ -53,9 +53,10 @@ Task<Result<>> Certificates::load() {
 
 Task<std::vector<WallTime>> Certificates::times_of(const security::TlsSettings& settings) {
   std::vector<WallTime> times;
-  for (const auto* store : {&settings.identity, &settings.trusted}) {
-    if (store->location.empty()) continue;
-    const auto status = co_await disk_.stat(store->location);
+  for (const std::string* path :
+       {&settings.identity.location, &settings.identity.key_location, &settings.trusted.location}) {
+    if (path->empty()) continue;
+    const auto status = co_await disk_.stat(*path);
     times.push_back(status ? status->modified : WallTime{});
   }
   co_return times;

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 
+#include <cairn/base/text.hpp>
 #include <cairn/broker/request_metrics.hpp>
 
 #include "disk_exposure.hpp"
+#include "sync_check.hpp"
 
 namespace cairn::server {
 namespace {
@@ -277,6 +279,8 @@ http::Routes Exposure::start() {
   http::Routes routes;
   routes.add("/metrics", [this](const http::Request&) { return metrics(); });
   http::add_health_routes(routes, [this] { return readiness(); });
+  routes.add("/health/in-sync",
+             [this](http::Request request) { return in_sync(std::move(request)); });
   return routes;
 }
 
@@ -294,6 +298,7 @@ Task<> Exposure::await_running() {
   // The first data shard assigns these only while the node starts.
   controller_ = exposed_.controller.get();
   disks_ = exposed_.disks.get();
+  running_since_ = exposed_.control.clock().now();
 }
 
 Task<http::Readiness> Exposure::readiness() {
@@ -311,6 +316,39 @@ Task<http::Readiness> Exposure::readiness() {
   if (of_shards->ready && !of_disks.why.empty())
     of_shards->why = of_disks.why + (of_shards->why.empty() ? "" : "; ") + of_shards->why;
   co_return *std::move(of_shards);
+}
+
+Task<std::string> Exposure::why_not_in_sync(std::chrono::seconds min_uptime) {
+  const http::Readiness serving = co_await readiness();
+  if (!serving.ready) co_return serving.why;
+  if (controller_ == nullptr) co_return "the node is starting";
+  std::string why = why_metadata_is_behind(controller_->quorum_status(), exposed_.config);
+  if (why.empty() && exposed_.config.broker_role) {
+    // In a large cluster, the search would delay the controller's heartbeats.
+    auto search = [image = controller_->image(), self = exposed_.config.node_id] {
+      return why_replicas_are_behind(*image, self);
+    };
+    why = co_await runtime::call_on(exposed_.control, exposed_.data, search);
+  }
+  const Duration uptime = exposed_.control.clock().now() - running_since_;
+  if (!why.empty() || uptime >= min_uptime) co_return why;
+  co_return fmt::format("the node has run for {} of {} s", uptime / std::chrono::seconds(1),
+                        min_uptime.count());
+}
+
+Task<http::Response> Exposure::in_sync(http::Request request) {
+  constexpr std::string_view parameter = "min_uptime_seconds=";
+  std::optional<std::uint16_t> seconds;
+  if (request.query.empty()) seconds = 0;
+  if (request.query.starts_with(parameter))
+    seconds = text::number<std::uint16_t>(std::string_view(request.query).substr(parameter.size()));
+  if (!seconds) {
+    co_return http::Response{.status = 400,
+                             .body = "the only parameter is min_uptime_seconds, from 0 to 65535\n"};
+  }
+  const std::string why = co_await why_not_in_sync(std::chrono::seconds(*seconds));
+  if (why.empty()) co_return http::Response{.body = "in sync\n"};
+  co_return http::Response{.status = 503, .body = "not in sync: " + why + "\n"};
 }
 
 Task<http::Response> Exposure::metrics() {

@@ -46,6 +46,8 @@ class Exposure {
  private:
   runtime::Task<> await_running();
   runtime::Task<http::Readiness> readiness();
+  runtime::Task<std::string> why_not_in_sync(std::chrono::seconds min_uptime);
+  runtime::Task<http::Response> in_sync(http::Request request);
   runtime::Task<http::Response> metrics();
   runtime::Task<std::vector<Sample>> control_samples();
 
@@ -55,6 +57,7 @@ class Exposure {
   /// Copies of the pointers that belong to the first data shard; null until the node runs.
   const controller::Controller* controller_ = nullptr;
   const DiskMonitor* disks_ = nullptr;
+  Instant running_since_{};
   runtime::TaskGroup tasks_;
 };
 

@@ -21,6 +21,15 @@ def issue(folder, name, *hosts):
     return dict(line.split("=", 1) for line in printed.splitlines() if not line.startswith("#"))
 
 
+def tls_secret(folder, *hosts):
+    """The three files of a Secret of type kubernetes.io/tls, by name. Each folder has a CA of its own."""
+    (folder / "certificates/secret.pem").unlink(missing_ok=True)
+    stores = issue(folder, "secret", *hosts)
+    return {"tls.crt": run("openssl", "x509", "-in", stores["ssl.keystore.location"]),
+            "tls.key": run("openssl", "pkey", "-in", stores["ssl.keystore.location"]),
+            "ca.crt": pathlib.Path(stores["ssl.truststore.location"]).read_text()}
+
+
 def jaas(mechanism, user=ADMIN, password=PASSWORD, **users):
     """`users` are the server's users, in the form of the PLAIN login module."""
     others = "".join(f' user_{name}="{secret}"' for name, secret in users.items())

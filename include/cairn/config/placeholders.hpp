@@ -39,6 +39,10 @@ std::vector<std::string> files_referred_to(const Overrides& properties);
 void replace_placeholders(Overrides& properties, const Surroundings& surroundings,
                           Problems& problems);
 
+/// The file whose whole content is the value of this key, by DirectoryConfigProvider. Empty if the
+/// value has another source.
+std::string source_file(const StaticConfig& settings, std::string_view key);
+
 /// The first part of a value that looks like a template's placeholder: ${X}, $(X), $X, {{X}}, @X@,
 /// %X% or <X>. Empty if there is none.
 std::string_view find_placeholder(std::string_view value);

@@ -82,7 +82,7 @@ struct ControllerConfig {
   std::chrono::seconds leader_imbalance_check_interval;
   Milliseconds unclean_leader_election_interval;
   std::int32_t default_replication_factor, num_partitions;
-  bool delete_topic;
+  bool fits_default_replication_factor, delete_topic;
   std::chrono::seconds quota_time;  // of whose changes as many may come at once
 };
 

@@ -25,6 +25,8 @@ struct StoreSettings {
   Secret key_password = {};       // of the private key; empty: the store's
   std::string certificates = {};  // in PEM
   Secret private_key = {};        // in PEM
+  std::string key_location =
+      {};  // a PEM file with the private key, if `location` has only certificates
 
   bool is_given() const { return !location.empty() || !certificates.empty(); }
   bool operator==(const StoreSettings&) const = default;

@@ -66,6 +66,8 @@ class Peer {
   const runtime::Endpoint& endpoint() const { return endpoint_; }
   /// A call would leave at once.
   bool connected() const { return link_ != nullptr && !connecting_; }
+  /// The result of the last attempt to connect.
+  const Result<>& last_dial() const { return dialled_; }
 
   /// Calls in the highest common version within request_timeout.
   template <class Request>

@@ -15,7 +15,7 @@ namespace cairn::transport {
 
 using LoadedTls = std::expected<std::shared_ptr<const security::TlsContext>, std::string>;
 
-/// The file of a store; empty if it has no location.
+/// The file of a store, followed by that of its private key; empty if it has no location.
 runtime::Task<Result<Bytes>> read_store_file(runtime::Disk& disk,
                                              const security::StoreSettings& store);
 

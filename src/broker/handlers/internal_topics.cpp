@@ -69,6 +69,7 @@ Topic auto_created_topic(const config::ServerConfig& config, const std::string& 
   topic.num_partitions = if_set("num.partitions", config.controller.num_partitions);
   topic.replication_factor = static_cast<std::int16_t>(
       if_set("default.replication.factor", config.controller.default_replication_factor));
+  if (config.controller.fits_default_replication_factor) topic.replication_factor = -1;
   if (name == "__consumer_offsets") {
     topic.num_partitions = config.offsets.topic_num_partitions;
     topic.replication_factor = internal_replicas(config, "offsets.topic.replication.factor",

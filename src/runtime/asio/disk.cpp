@@ -105,7 +105,9 @@ std::unexpected<Error> refusal(const char* operation, const std::string& path, i
       tell_owner(path);
       return fail(ErrorCode::kafka_storage_error, "permission denied");
     case EROFS:
-      return fail(ErrorCode::kafka_storage_error, "the file system is read-only");
+      return fail(ErrorCode::kafka_storage_error,
+                  "the file system is read-only; mount it writable, or add it to ReadWritePaths= "
+                  "of the systemd service");
     default:
       return disk_fault(operation, path, error);
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/config/server_config.hpp>
 #include <cairn/security/jaas.hpp>
@@ -14,11 +15,11 @@
 namespace cairn::security {
 namespace {
 
-constexpr std::array<std::string_view, 10> login_variables = {
+constexpr std::array<std::string_view, 11> login_variables = {
     "KAFKA_CLIENT_USERS",    "KAFKA_CLIENT_PASSWORDS",    "KAFKA_BROKER_USER",
     "KAFKA_BROKER_PASSWORD", "KAFKA_INTER_BROKER_USER",   "KAFKA_INTER_BROKER_PASSWORD",
     "KAFKA_CONTROLLER_USER", "KAFKA_CONTROLLER_PASSWORD", "KAFKA_CLIENT_SASL_MECHANISM",
-    "CAIRN_ADMIN_PASSWORD"};
+    "CAIRN_ADMIN_PASSWORD",  "CAIRN_NODE_PASSWORD"};
 constexpr std::string_view accepts_brokers_variable = "CAIRN_CONTROLLER_ACCEPTS_INTER_BROKER_USER";
 constexpr std::string_view plain_module = "org.apache.kafka.common.security.plain.PlainLoginModule";
 constexpr std::string_view scram_module = "org.apache.kafka.common.security.scram.ScramLoginModule";
@@ -113,7 +114,9 @@ void add_administrator(ImageTranslation& image, Account administrator, Accounts&
   const std::string password_file = folder + std::string(node_password_file);
   const bool is_shared = image.container.files.contains(folder + std::string(shared_login_file));
   NodeAccounts nodes{.own = administrator};
-  if (!is_shared || image.container.files.contains(password_file)) {
+  if (std::string given = image.variable("CAIRN_NODE_PASSWORD"); !given.empty()) {
+    nodes = {Account{"cairn-node", std::move(given)}};
+  } else if (!is_shared || image.container.files.contains(password_file)) {
     const Account node{"cairn-node", image.text_of(password_file, "CAIRN_ADMIN_PASSWORD")};
     if (node.password.empty()) image.problems.push_back(password_file + " contains no password");
     nodes = is_shared ? NodeAccounts{administrator, {node}} : NodeAccounts{node};
@@ -232,6 +235,9 @@ void translate_logins(ImageTranslation& image) {
   Accounts accounts = bitnami_accounts(image);
   if (std::string password = image.variable("CAIRN_ADMIN_PASSWORD"); !password.empty()) {
     add_administrator(image, {"admin", std::move(password)}, accounts);
+  } else if (!image.variable("CAIRN_NODE_PASSWORD").empty()) {
+    image.problems.emplace_back(
+        "CAIRN_NODE_PASSWORD has no effect without CAIRN_ADMIN_PASSWORD; set both");
   }
   const std::string jaas_file = accounts.administrator ? "" : mounted_jaas_file(image.container);
   if (!accounts.brokers.own && jaas_file.empty()) return;

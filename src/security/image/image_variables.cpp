@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cairn/security/image_variables.hpp>
 
@@ -59,9 +60,23 @@ void refuse_unknown_variables(ImageTranslation& image) {
   }
 }
 
-/// TLS, SASL and ACLs on every listener, with the certificates that docker/run has issued.
-void protect_everything(ImageTranslation& image) {
+/// A mounted Kubernetes Secret of type kubernetes.io/tls, or else what docker/run has issued.
+void use_certificates_folder(ImageTranslation& image) {
   const std::string folder = certificates_folder(image.container.environment);
+  if (image.container.files.contains(folder + "/tls.crt")) {
+    image.force("ssl.keystore.location", folder + "/tls.crt", admin_variable);
+    image.force("cairn.ssl.keystore.key.location", folder + "/tls.key", admin_variable);
+    image.force("ssl.truststore.location", folder + "/ca.crt", admin_variable);
+    return;
+  }
+  const std::string_view node = variable_in(image.container.environment, "CAIRN_CERTIFICATE_NAME");
+  image.force("ssl.keystore.location", fmt::format("{}/{}.pem", folder, node), admin_variable);
+  image.force("ssl.truststore.location", folder + "/authority.pem", admin_variable);
+}
+
+/// TLS, SASL and ACLs on every listener.
+void protect_everything(ImageTranslation& image) {
+  use_certificates_folder(image);
   std::vector<std::string> protocols;
   for (const ImageListener& listener : image.listeners()) {
     protocols.push_back(listener.name + ":SASL_SSL");
@@ -73,11 +88,8 @@ void protect_everything(ImageTranslation& image) {
   if (const std::string others = image.value("super.users"); !others.empty()) {
     super_users += ";" + others;
   }
-  const std::string_view node = variable_in(image.container.environment, "CAIRN_CERTIFICATE_NAME");
   const std::pair<std::string, std::string> keys[] = {
       {"listener.security.protocol.map", fmt::format("{}", fmt::join(protocols, ","))},
-      {"ssl.keystore.location", fmt::format("{}/{}.pem", folder, node)},
-      {"ssl.truststore.location", folder + "/authority.pem"},
       {"sasl.enabled.mechanisms", "SCRAM-SHA-512,PLAIN"},
       {"sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-512"},
       {"sasl.mechanism.controller.protocol", "SCRAM-SHA-512"},
@@ -110,6 +122,7 @@ std::vector<std::string> files_of_image(const Environment& environment) {
   for (const auto& [name, path] : environment) {
     if (name.ends_with("_FILE") && is_translated(name) && !path.empty()) files.push_back(path);
   }
+  files.push_back(certificates_folder(environment) + "/tls.crt");
   add_store_files(environment, files);
   add_login_files(environment, files);
   return files;

@@ -145,3 +145,10 @@ def test_a_user_who_sees_only_some_topics_is_refused(cluster, cli):
         return Cli(address, "--command-config", file)
     wait_until(lambda: "Describe permission on all topics" in refusal(as_user("limited"), 3, "--dry-run"), 30, "the refusal")
     assert as_user(ADMIN).json(*DECOMMISSION, 3, "--dry-run")["moves"]
+
+
+@pytest.mark.cluster(size=4, **QUICK)
+def test_a_removed_controller_that_the_others_still_list_is_no_problem(cluster, cli):
+    cli("cluster", "decommission", 4)
+    cluster.nodes[3].stop()
+    cli("cluster", "health", "--wait", 60)

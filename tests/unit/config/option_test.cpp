@@ -83,6 +83,7 @@ TEST(Options, add_only_documented_keys_of_our_own) {
                                            "cairn.console.listener.name",
                                            "cairn.console.tls.enable",
                                            "cairn.data.shards",
+                                           "cairn.default.replication.factor.fit.enable",
                                            "cairn.group.consumer.fast.rebalance.enable",
                                            "cairn.group.share.fair.enable",
                                            "cairn.hanging.transactions.end",
@@ -91,10 +92,12 @@ TEST(Options, add_only_documented_keys_of_our_own) {
                                            "cairn.log.scrub.bytes.per.second",
                                            "cairn.log.scrub.interval.ms",
                                            "cairn.max.connections.before.login.per.ip",
+                                           "cairn.roles.from.voters.enable",
                                            "cairn.scram.allowed.users",
                                            "cairn.scram.initial.users",
                                            "cairn.scram.initial.users.created",
                                            "cairn.scram.node.logins",
+                                           "cairn.ssl.keystore.key.location",
                                            "super.users"}));
 }
 

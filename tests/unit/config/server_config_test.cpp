@@ -137,6 +137,18 @@ TEST(ServerConfig, wants_its_controller_among_the_voters) {
               ElementsAre(HasSubstr("must include this controller, node.id 4")));
 }
 
+TEST(ServerConfig, drops_the_controller_role_beyond_the_voters_on_request) {
+  auto pairs = cluster_with({{"cairn.roles.from.voters.enable", "true"}});
+  EXPECT_TRUE(server(pairs).controller_role);
+  pairs[0].second = "4";
+  const auto node = server(pairs);
+  EXPECT_TRUE(node.broker_role);
+  EXPECT_FALSE(node.controller_role);
+  EXPECT_THAT(node.listeners, SizeIs(1));
+  pairs[1].second = "controller";
+  EXPECT_THAT(problems_of(pairs), Contains(HasSubstr("must include this controller")));
+}
+
 TEST(ServerConfig, of_a_broker_alone_needs_controllers_elsewhere) {
   EXPECT_THAT(problems_of({{"process.roles", "broker"}}),
               Contains(HasSubstr("specify the controllers in")));

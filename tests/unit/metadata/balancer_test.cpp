@@ -294,7 +294,7 @@ TEST(Placement, gives_a_new_broker_about_twice_its_share_of_new_topics) {
     BrokerLoads loads;
     std::vector<UsableBroker> brokers;
     for (int id = 0; id < size; ++id) {
-      brokers.push_back({.id = BrokerId(id)});
+      brokers.push_back({.id = BrokerId(id), .rack = {}});
       if (id > 0) loads.counts[BrokerId(id)] = {.replicas = 3'000, .leaders = 1'000};
     }
     const int share = 50;

@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A private key and a certificate in separate files, as in a Kubernetes Secret, are loaded again when they are renewed."""
+import pytest
+
+from cairn_process import free_port
+from command_line import Cli
+from protection import client_settings, tls_secret, write_properties
+from waiting import wait_until
+
+BY_LOCATION = {"ssl.keystore.location": "{}/tls.crt", "cairn.ssl.keystore.key.location": "{}/tls.key"}
+BY_PROVIDER = {"config.providers": "dir", "config.providers.dir.class": "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
+               "ssl.keystore.certificate.chain": "${{dir:{}:tls.crt}}", "ssl.keystore.key": "${{dir:{}:tls.key}}"}
+
+
+@pytest.mark.cluster(start=False)
+@pytest.mark.parametrize("settings", [BY_LOCATION, BY_PROVIDER], ids=["location", "provider"])
+def test_a_renewed_pair_is_loaded_and_half_a_pair_is_not(cluster, node, folder, settings):
+    address, mounted = f"127.0.0.1:{free_port()}", folder / "mounted"
+    mounted.mkdir()
+    first, second = (tls_secret(folder / name, "127.0.0.1") for name in ("first", "second"))
+
+    def mount(secret, *names):
+        for name in names:
+            (mounted / name).write_text(secret[name])
+
+    def is_trusted_by(secret):
+        (folder / "ca.crt").write_text(secret["ca.crt"])
+        trust = client_settings("SSL", ssl={"ssl.truststore.location": folder / "ca.crt"})
+        cli = Cli(address, "--command-config", write_properties(folder / "client.properties", trust))
+        return cli.attempt("topic", "list").returncode == 0
+
+    mount(first, "tls.crt", "tls.key")
+    node.settings |= {key: value.format(mounted) for key, value in settings.items()}
+    node.settings["listeners"] += f",SSL://{address}"
+    cluster.start()
+    assert is_trusted_by(first) and not is_trusted_by(second)
+    mount(second, "tls.crt")
+    wait_until(lambda: "the private key does not match" in node.log.read_text(), 60, "the rejection of half a pair")
+    assert is_trusted_by(first)
+    mount(second, "tls.key")
+    wait_until(lambda: is_trusted_by(second), 60, "the use of the new certificate")
