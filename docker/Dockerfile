@@ -18,13 +18,14 @@ RUN cmake --preset release -D CCACHE=OFF -D "CAIRN_COMMIT=$CAIRN_COMMIT" \
 
 FROM debian:12-slim
 # netcat and BusyBox's wget and ps: what health checks and start scripts of others call.
+# curl, jq and openssl: what the scripts of the Helm chart call.
 RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    busybox ca-certificates libcurl4 libfmt9 libgssapi-krb5-2 libisal2 liblz4-1 libpcre2-8-0 libre2-9 libsnappy1v5 \
-    libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzstd1 netcat-openbsd zlib1g \
+    busybox ca-certificates curl jq libcurl4 libfmt9 libgssapi-krb5-2 libisal2 liblz4-1 libpcre2-8-0 libre2-9 libsnappy1v5 \
+    libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzstd1 netcat-openbsd openssl zlib1g \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY --from=build /source/build/release/bin/cairnd /source/build/release/bin/cairn /usr/local/bin/
 COPY docker/single.properties /etc/cairn/
-COPY docker/health docker/layout docker/run docker/start /usr/local/lib/cairn/
+COPY docker/client-files docker/health docker/layout docker/run docker/start /usr/local/lib/cairn/
 RUN /usr/local/lib/cairn/layout && cairnd --version
 
 # The user cairn; as a number, for Kubernetes can only tell from that that it is not root.

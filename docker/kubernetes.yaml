@@ -5,7 +5,8 @@
 #   kubectl rollout status statefulset/cairn
 #   kubectl exec cairn-0 -- cairn cluster health
 #
-# Clients inside Kubernetes bootstrap from cairn:9092. Set `image` to the image that you pushed.
+# Clients bootstrap from cairn:9092, or from cairn.NAMESPACE:9092 in other namespaces. Set `image` to the image that
+# you pushed. Security, external access and safe scaling need the Helm chart; see docs/KUBERNETES.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -58,18 +59,27 @@ spec:
       containers:
         - name: cairn
           image: cairn
+          imagePullPolicy: IfNotPresent
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: KAFKA_NODE_ID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
             - {name: KAFKA_PROCESS_ROLES, value: "broker,controller"}
+            # Pods beyond the third are brokers only.
+            - {name: KAFKA_CAIRN_ROLES_FROM_VOTERS_ENABLE, value: "true"}
             - name: KAFKA_CONTROLLER_QUORUM_VOTERS
               value: "0@cairn-0.cairn:9093,1@cairn-1.cairn:9093,2@cairn-2.cairn:9093"
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092,CONTROLLER://:9093"}
-            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD_NAME).cairn:9092"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD_NAME).cairn.$(NAMESPACE).svc:9092"}
             - {name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3"}
             - {name: KAFKA_MIN_INSYNC_REPLICAS, value: "2"}
+            # A restarted pod has a new address. DNS may return the old one for 30 s, and a client then waits 30 s for
+            # its connection. The pod must not lead before that, so these times equal that of the readiness probe.
+            - {name: KAFKA_CAIRN_BALANCER_SETTLE_MS, value: "65000"}
+            - {name: KAFKA_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS, value: "65"}
             - {name: KAFKA_CAIRN_HTTP_LISTENER, value: ":9404"}
             - {name: CAIRN_BOOTSTRAP, value: "localhost:9092"}
           ports:
@@ -77,18 +87,14 @@ spec:
             - {name: controllers, containerPort: 9093}
             - {name: metrics, containerPort: 9404}
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          # A pod first becomes ready when all partitions are in sync, so a rolling update waits before it
-          # replaces the next pod. After that, the pod is ready whenever it serves requests.
+          # Rollouts and evictions wait until the pod's own replicas are in sync.
           readinessProbe:
-            exec:
-              command:
-                - sh
-                - -c
-                - '[ -e /tmp/in-sync ] || { cairn cluster health && touch /tmp/in-sync; } && /usr/local/lib/cairn/health'
-            periodSeconds: 5
-            timeoutSeconds: 10
+            httpGet: {path: "/health/in-sync?min_uptime_seconds=65", port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 2
           resources:
-            requests: {cpu: 500m, memory: 512Mi}
+            requests: {cpu: 250m, memory: 512Mi}
             limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false

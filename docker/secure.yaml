@@ -4,7 +4,9 @@
 #
 #   export CAIRN_ADMIN_PASSWORD=...
 #   docker compose --file docker/compose.yaml --file docker/secure.yaml up --build --detach
-#   docker compose --file docker/compose.yaml --file docker/secure.yaml cp broker-1:/etc/cairn/certificates .
+#   docker compose --file docker/compose.yaml --file docker/secure.yaml cp broker-1:/etc/cairn/certificates/cairn-client .
+#   cairn --bootstrap 127.0.0.1:9092 --command-config cairn-client/client.properties cluster health
+#   kcat -b 127.0.0.1:9092 -F cairn-client/librdkafka.properties -L
 #
 # The web console is at https://127.0.0.1:9407/console/ (and ports 9408 and 9409). It requires a login.
 

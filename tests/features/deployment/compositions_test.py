@@ -107,19 +107,18 @@ def assert_shows_three_brokers(console):
 
 
 def test_own_secure(composition, folder):
-    """Three nodes authenticate to each other. A client on the host uses the client.properties from the certificates folder."""
+    """Three nodes authenticate to each other. A client on the host uses the files that docker/secure.yaml says to copy."""
     composition("up", "--detach", "--no-build")
     wait_until(lambda: "created" in composition.inside("broker-2", "sh", "-c", "cairn topic create t --partitions 6 || true"),
                TIMEOUT_SECONDS, "a cluster")
-    run("docker", "cp", f"{composition.container('broker-1')}:/etc/cairn/certificates/.", folder)
-    properties = (folder / "client.properties").read_text().replace("/etc/cairn/certificates", str(folder))
-    (folder / "client.properties").write_text(properties)
+    run("docker", "cp", f"{composition.container('broker-1')}:/etc/cairn/certificates/cairn-client", folder)
     at = f"127.0.0.1:{composition.environment['CAIRN_PORT_3']}"
-    client = [CAIRN, "--bootstrap", at, "--command-config", folder / "client.properties"]
+    client = [CAIRN, "--bootstrap", at, "--command-config", folder / "cairn-client/client.properties"]
     run(*client, "produce", "t", stdin="hello\n")
     assert run(*client, "consume", "t", "--exit") == "hello\n"
     assert subprocess.run([CAIRN, "--bootstrap", at, "topic", "list"], capture_output=True).returncode != 0
-    trust = ssl.create_default_context(cafile=re.search(r"^ssl.truststore.location=(.*)", properties, re.M)[1])
+    assert run("kcat", "-b", at, "-F", "cairn-client/librdkafka.properties", "-C", "-t", "t", "-e", cwd=folder) == "hello\n"
+    trust = ssl.create_default_context(cafile=folder / "cairn-client/authority.pem")
     console = Console(int(composition.environment["CAIRN_CONSOLE_PORT_3"]), trust)
     assert console.rejection("GET", "/brokers").status == 401
     assert_shows_three_brokers(console.log_in("admin", PASSWORD))

@@ -27,7 +27,7 @@ cd "$0/root"
 mount -t proc proc proc && mount --rbind /dev dev && mount -t tmpfs -o mode=1777 tmpfs tmp
 rm -f usr/local/bin/cairn usr/local/bin/cairnd
 mkdir -p usr/local/lib/cairn etc/cairn
-cp "$source"/docker/{health,run,start} usr/local/lib/cairn/
+cp "$source"/docker/{client-files,health,run,start} usr/local/lib/cairn/
 cp "$source/docker/single.properties" etc/cairn/
 for program in cairn cairnd; do touch usr/local/bin/$program && mount --bind "$programs/$program" usr/local/bin/$program; done
 "$source/docker/layout" "$PWD"
@@ -167,6 +167,23 @@ def test_the_admin_password_enables_security():
     for user in (1000, 0):
         status, text = container("bash", "-c", SECURED, user=user, CAIRN_ADMIN_PASSWORD='of "admin",\\ and')
         assert status == 0 and "created topic closed" in text and "User:admin" in text, (status, text)
+
+
+MOUNTED_SECRET = f"""set -e; cd /tmp; cairn certificate a --host localhost --host "$(hostname)" >/dev/null
+secret=/etc/cairn/certificates
+openssl x509 -in certificates/a.pem >$secret/tls.crt; openssl pkey -in certificates/a.pem >$secret/tls.key
+cp certificates/authority.pem $secret/ca.crt; chmod a-w $secret
+/usr/local/lib/cairn/run 2>&1 | grep CAIRN_NODE_PASSWORD_FILE
+echo 'n&"' >node; CAIRN_NODE_PASSWORD_FILE=/tmp/node /usr/local/lib/cairn/run & node=$!
+{AWAIT_HEALTH}
+cairn -b localhost:9092 --command-config /tmp/cairn-client/client.properties topic create closed
+{STOP}"""
+
+
+def test_the_admin_password_works_with_mounted_certificates():
+    status, text = container("bash", "-c", MOUNTED_SECRET, CAIRN_ADMIN_PASSWORD='a&"b')
+    assert status == 0 and "created topic closed" in text, (status, text)
+    expect_error("is read-only and has none", "tls.crt", volumes=["/etc/cairn/certificates:1001"], CAIRN_ADMIN_PASSWORD="a")
 
 
 def test_data_is_stored_in_the_mounted_volume():
