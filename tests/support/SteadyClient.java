@@ -2,6 +2,7 @@
 // The Java client with its default timeouts, as a program for steady_clients.py, which describes its arguments and output.
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -20,7 +21,9 @@ public class SteadyClient {
     Thread reader = new Thread(SteadyClient::awaitEndOfInput);
     reader.setDaemon(true);
     reader.start();
-    Map<String, Object> settings = Map.of("bootstrap.servers", arguments[1]);
+    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", arguments[1]));
+    System.getenv().getOrDefault("STEADY_PROPERTIES", "").lines().map(line -> line.split("=", 2))
+        .forEach(pair -> settings.put(pair[0], pair[1]));
     int partitions = Integer.parseInt(arguments[3]);
     if (arguments[0].equals("produce")) produce(settings, arguments[2], partitions);
     else consume(settings, arguments[2], partitions);

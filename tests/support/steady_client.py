@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """librdkafka with its default timeouts, as a program for steady_clients.py, which describes its arguments and output."""
 import itertools
+import os
 import select
 import sys
 import time
@@ -15,7 +16,8 @@ def input_has_ended():
 
 
 def produce(bootstrap, topic, partitions):
-    producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "acks": "all", "log_level": 2})
+    security = dict(line.split("=", 1) for line in os.environ.get("STEADY_PROPERTIES", "").splitlines())
+    producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap, "acks": "all", "log_level": 2} | security)
 
     def report(error, message, sent):
         if error:

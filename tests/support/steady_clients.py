@@ -3,7 +3,7 @@
 
 Both programs take `produce|consume BOOTSTRAP TOPIC PARTITIONS`, and run until the end of their input. A producer sends one record
 to each partition every 50 ms, with acks=all. A consumer reads every partition from its start. Both print `error TEXT`, or
-`record` and the fields of a Record."""
+`record` and the fields of a Record. A producer also reads KEY=VALUE lines from the variable STEADY_PROPERTIES."""
 import collections
 import itertools
 import pathlib
@@ -27,11 +27,11 @@ Record = collections.namedtuple("Record", "partition offset value began ended")
 class SteadyClient:
     """As a context manager it kills the process at the end."""
 
-    def __init__(self, library, role, bootstrap, topic, partitions):
+    def __init__(self, library, role, bootstrap, topic, partitions, program=None):
         self.library, self.topic, self.partitions = library, topic, partitions
         self.records, self.errors = [], []
-        self.process = subprocess.Popen([*PROGRAMS[library], role, bootstrap, topic, str(partitions)], text=True, errors="replace",
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.process = subprocess.Popen([*(program or PROGRAMS[library]), role, bootstrap, topic, str(partitions)], text=True,
+                                        errors="replace", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 
@@ -71,8 +71,8 @@ class SteadyConsumer(SteadyClient):
 
 
 class SteadyProducer(SteadyClient):
-    def __init__(self, library, bootstrap, topic, partitions):
-        super().__init__(library, "produce", bootstrap, topic, partitions)
+    def __init__(self, library, bootstrap, topic, partitions, program=None):
+        super().__init__(library, "produce", bootstrap, topic, partitions, program)
 
     def has_written(self, since, count=1):
         """Whether each partition has acknowledged `count` records that were sent after this time."""
