@@ -25,11 +25,12 @@ jobs:
       CAIRN_TEST_CACHE: /var/cache/cairn/tests
     steps:
       - name: Install what the checkout and the cache need
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
-      - uses: actions/checkout@v4
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git zstd
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # the lint and the tests of earlier releases need the history
-      - uses: actions/cache@v4
+      - uses: mamba-org/setup-micromamba@v2  # for Helm, Kubernetes and the newest libraries
+      - uses: actions/cache@v5
         with:
           path: /var/cache/cairn
           key: cairn-${{ github.sha }}
@@ -51,11 +52,12 @@ jobs:
       CAIRN_TEST_CACHE: /var/cache/cairn/tests
     steps:
       - name: Install what the checkout and the cache need
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git zstd
-      - uses: actions/checkout@v4
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git zstd
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # the lint and the tests of earlier releases need the history
-      - uses: actions/cache@v4
+      - uses: mamba-org/setup-micromamba@v2  # for Helm, Kubernetes and the newest libraries
+      - uses: actions/cache@v5
         with:
           path: /var/cache/cairn
           key: nightly-${{ github.sha }}
