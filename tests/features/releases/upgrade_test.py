@@ -98,6 +98,25 @@ def test_three_nodes_are_replaced_under_load(cluster, cli, commit):
     assert set(consumed.read_text().splitlines()) <= {line.split("\t")[1] for line in stored}
 
 
+@pytest.mark.cluster(size=3)
+def test_the_last_release_returns_node_by_node(cluster, cli):
+    """The procedure of docs/PRODUCTION.md."""
+    cairnd, _ = programs_of(RELEASES[-1])
+    old = start_release(cluster, RELEASES[-1])
+    old("topic", "create", "t", "--partitions", 6, "--replicas", 3)
+    written = 0
+    for program in (CAIRND, cairnd):
+        for node in cluster.nodes:
+            node.stop()
+            node.program = program
+            node.start(seconds=60)
+            cli("cluster", "health", "--wait", 60)
+            cli("produce", "t", "-K", "\t", stdin=lines(100))
+            written += 100
+            assert len(cli("consume", "t", "--group", "g", "--exit").splitlines()) == 100
+    assert len(old("consume", "t", "--exit").splitlines()) == written
+
+
 def running_nodes(folder):
     return [file for file in folder.glob("*/pid") if pathlib.Path(f"/proc/{int(file.read_text())}/exe").exists()]
 
