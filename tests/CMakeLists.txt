@@ -20,6 +20,10 @@ target_precompile_headers(cairn_pch_tests PRIVATE ${PROJECT_SOURCE_DIR}/cmake/pc
 set(CAIRN_OPTIMISED_TESTS cairn_raft_tests)
 
 add_custom_target(cairn_unit_tests)
+set(CAIRN_UNIT_TIMEOUT 600)
+if(CMAKE_CROSSCOMPILING)  # QEMU is about twenty times slower
+  set(CAIRN_UNIT_TIMEOUT 3600)
+endif()
 
 function(cairn_test_program name)
   cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
@@ -35,7 +39,7 @@ function(cairn_test_program name)
   cairn_unite(${name} 0)
   add_dependencies(cairn_unit_tests ${name})
   add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS unit)
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${CAIRN_UNIT_TIMEOUT} LABELS unit)
 endfunction()
 
 get_property(modules GLOBAL PROPERTY CAIRN_MODULES)

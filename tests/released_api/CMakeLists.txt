@@ -7,6 +7,7 @@ foreach(release ac03813 5b542d8 e091ead)
   target_compile_options(${name} PRIVATE -O0)
   # A precompiled header would hide an include that a public header has dropped.
   set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  add_dependencies(cairn_unit_tests ${name})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 60 LABELS unit)
 endforeach()
