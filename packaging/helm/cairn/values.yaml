@@ -60,6 +60,7 @@ monitoring:
 
 # From Kubernetes 1.35, a broker's rack is its zone. Before, name the node label; that needs a ClusterRole.
 rackFromNodeLabel: ""
+requireSpread: true      # false lets pods share a machine while another is empty, as pinned volumes may require
 networkPolicy: true      # only the release's pods reach the replication and controller ports
 restartDelaySeconds: 35  # a restarted pod is not ready, and gets no leaders, until clients' connection attempts have timed out
 drainTimeoutSeconds: 3600  # limits the decommissioning of a pod that was removed without Helm

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from kubernetes_cluster import Nodes, Release, await_state
+from protection import tls_secret
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(600)]
 QUICK = {"restartDelaySeconds": 2}
@@ -93,7 +94,6 @@ def test_volumes_outlast_the_release_and_one_of_them_restores_the_cluster(namesp
     release = Release(namespace, image, **QUICK).upgrade()
     release.await_ready()
     fill(release, "t")
-    assert "uninstall the release" in release.refusal_of(tls={"enabled": True, "existingSecret": "tls"})
     namespace("delete", "statefulset", "cairn", "--cascade=orphan")
     before = release.incarnations()
     release.upgrade(storage={"size": "30Gi"}).await_ready()
@@ -110,3 +110,18 @@ def test_volumes_outlast_the_release_and_one_of_them_restores_the_cluster(namesp
     release.await_ready()
     assert release.voters() == [0, 1, 2]
     assert_whole(release, "t")
+
+
+def test_security_is_enabled_by_installing_again(namespace, image, folder):
+    release = Release(namespace, image, **QUICK).upgrade()
+    release.await_ready()
+    fill(release, "t")
+    namespace.set_secret("tls", tls_secret(folder, f"*.{namespace.name}.svc.cluster.local"))
+    namespace.set_secret("passwords", {"admin-password": '"\\ &', "node-password": "of nodes"})
+    for change in ({"tls": {"enabled": True, "existingSecret": "tls"}}, {"auth": {"enabled": True, "existingSecret": "passwords"}}):
+        assert "uninstall the release" in release.refusal_of(**change)
+        release.must("uninstall", release.name)
+        await_state(lambda: not release.pods(), "the end of the pods")
+        release.upgrade(**change).await_ready()
+        assert_whole(release, "t")
+        assert namespace.attempt("exec", "cairn-0", "--", "env", "CAIRN_COMMAND_CONFIG=", "cairn", "topic", "list").returncode != 0

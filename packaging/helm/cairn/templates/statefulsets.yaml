@@ -35,7 +35,7 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
+          whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" $.Values.requireSpread }}
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {{ toJson $selector }}}
         - topologyKey: topology.kubernetes.io/zone
