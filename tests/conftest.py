@@ -3,6 +3,8 @@
 import contextlib
 import os
 import pathlib
+import shutil
+import tempfile
 
 import pytest
 
@@ -22,7 +24,12 @@ def pytest_addoption(parser):
     parser.addoption("--write-ctest", type=pathlib.Path, help="write the collected files to this file as CTest tests")
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_configure(config):
+    # Sessions run at the same time, and in pytest's shared folder one that ends deletes the files of the others.
+    if not config.option.basetemp:
+        config.option.basetemp = tempfile.mkdtemp(prefix="cairn-pytest-")
+        config.add_cleanup(lambda: shutil.rmtree(config.option.basetemp, ignore_errors=True))
     config.stash[WATCH] = ProcessWatch()
     if path := config.getoption("--results"):
         config.pluginmanager.register(ctest_bridge.Results(path), "results")
