@@ -14,6 +14,10 @@ from needs import skip
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(1500)]
 ARM = ROOT / "build/arm64"
 QEMU = ["qemu-aarch64", "-L", str(CACHE / "arm64")]
+# These check the kernel, whose part QEMU plays differently.
+NOT_EMULATED = ("SystemFile.reads_on_the_pool_where_the_file_system_cannot_read_without_waiting",  # /proc/self/stat is in memory
+                "Processes.that_cannot_be_started_or_do_not_exist",  # posix_spawn cannot report a failed exec
+                "SocketOptions.hold_for_a_listener_and_what_it_accepts")  # TCP_INFO is cut to four bytes
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 LINES = "".join(f"line {number} \xe9\xff\n" for number in range(2000))
 
@@ -51,7 +55,7 @@ def assert_whole(cli, topic):
 @pytest.mark.usefixtures("arm_programs")
 def test_the_unit_tests_pass_on_arm64():
     run("ctest", "--test-dir", ARM, "--label-regex", "^unit$", "--parallel", os.cpu_count(), "--output-on-failure", "--no-tests=error",
-        seconds=5400)
+        seconds=7200, env=os.environ | {"GTEST_FILTER": "-" + ":".join(NOT_EMULATED)})
 
 
 def test_three_nodes_on_arm64_survive_a_kill_and_share_their_files_with_this_machine(arm_programs):
