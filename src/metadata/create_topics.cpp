@@ -119,10 +119,9 @@ ApiError plan_manual(const Image& image, const Creatable& topic, TopicPlan& plan
 }
 
 std::int16_t default_replication_factor(const Image& image, const config::ServerConfig& server) {
-  std::int64_t factor = server.controller.default_replication_factor;
-  if (server.controller.fits_default_replication_factor)
-    factor = std::clamp<std::int64_t>(static_cast<std::int64_t>(image.brokers.size()), 1, factor);
-  return static_cast<std::int16_t>(factor);
+  const auto factor = static_cast<std::int16_t>(server.controller.default_replication_factor);
+  if (!server.controller.fits_default_replication_factor) return factor;
+  return fitted_replication_factor(factor, image.brokers.size());
 }
 
 ApiError plan_placed(const Image& image, const config::ServerConfig& server, const Creatable& topic,

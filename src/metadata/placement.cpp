@@ -33,9 +33,10 @@ std::vector<balance::Broker> brokers_to_place_on(std::vector<UsableBroker> usabl
 void limit_catching_up(std::vector<balance::Broker>& brokers, std::int64_t balance::Broker::* count,
                        double share, Random& random) {
   constexpr std::int64_t far_behind = 8;
-  std::ranges::sort(brokers, {},
-                    [count](const auto& one) { return std::pair(one.*count, one.id); });
-  const std::int64_t median = brokers[brokers.size() / 2].*count;
+  std::vector<std::int64_t> counts(brokers.size());
+  std::ranges::transform(brokers, counts.begin(), count);
+  std::ranges::nth_element(counts, counts.begin() + std::ssize(counts) / 2);
+  const std::int64_t median = counts[counts.size() / 2];
   for (balance::Broker& broker : brokers) {
     if (broker.*count + far_behind < median && !random.chance(2 * share)) broker.*count = median;
   }

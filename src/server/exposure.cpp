@@ -325,8 +325,10 @@ Task<std::string> Exposure::why_not_in_sync(std::chrono::seconds min_uptime) {
   std::string why = why_metadata_is_behind(controller_->quorum_status(), exposed_.config);
   if (why.empty() && exposed_.config.broker_role) {
     // In a large cluster, the search would delay the controller's heartbeats.
-    auto search = [image = controller_->image(), self = exposed_.config.node_id] {
-      return why_replicas_are_behind(*image, self);
+    auto search = [this, image = controller_->image()] {
+      if (replicas_.at != image->offset)
+        replicas_ = {image->offset, why_replicas_are_behind(*image, exposed_.config.node_id)};
+      return replicas_.why_behind;
     };
     why = co_await runtime::call_on(exposed_.control, exposed_.data, search);
   }
@@ -337,11 +339,11 @@ Task<std::string> Exposure::why_not_in_sync(std::chrono::seconds min_uptime) {
 }
 
 Task<http::Response> Exposure::in_sync(http::Request request) {
-  constexpr std::string_view parameter = "min_uptime_seconds=";
+  const Result<http::Fields> query = http::parse_query(request.query);
   std::optional<std::uint16_t> seconds;
-  if (request.query.empty()) seconds = 0;
-  if (request.query.starts_with(parameter))
-    seconds = text::number<std::uint16_t>(std::string_view(request.query).substr(parameter.size()));
+  if (query && query->empty()) seconds = 0;
+  if (query && query->size() == 1 && query->front().first == "min_uptime_seconds")
+    seconds = text::number<std::uint16_t>(query->front().second);
   if (!seconds) {
     co_return http::Response{.status = 400,
                              .body = "the only parameter is min_uptime_seconds, from 0 to 65535\n"};

@@ -53,6 +53,10 @@ class Exposure {
 
   Exposed exposed_;
   http::MetricsSource all_metrics_;  // used on the first data shard
+  struct {
+    std::optional<Offset> at;  // the offset of the image that was searched
+    std::string why_behind;
+  } replicas_;  // used on the first data shard
   ShardProbe data_shards_;
   /// Copies of the pointers that belong to the first data shard; null until the node runs.
   const controller::Controller* controller_ = nullptr;

@@ -187,8 +187,7 @@ runtime::Task<> return_memory_after_bursts(runtime::Clock& clock) {
 void tell_harnesses(BrokerId id) {
   logging::info(
       "startup message for Kafka tools: [KafkaServer id={}] started, Kafka Server started, "
-      "Transitioning from "
-      "RECOVERY to RUNNING",
+      "Transitioning from RECOVERY to RUNNING",
       id);
 }
 

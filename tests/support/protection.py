@@ -12,6 +12,10 @@ ADMIN, PASSWORD = "admin", "admin-secret"
 MODULES = {"PLAIN": "org.apache.kafka.common.security.plain.PlainLoginModule",
            "SCRAM-SHA-256": "org.apache.kafka.common.security.scram.ScramLoginModule",
            "SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule"}
+# Each value is a format string that takes the folder of a `tls_secret`.
+PEM_FROM_DIRECTORY = {"config.providers": "dir",
+                      "config.providers.dir.class": "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
+                      "ssl.keystore.certificate.chain": "${{dir:{}:tls.crt}}", "ssl.keystore.key": "${{dir:{}:tls.key}}"}
 
 
 def issue(folder, name, *hosts):

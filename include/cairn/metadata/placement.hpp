@@ -4,6 +4,7 @@
 // Fenced brokers never lead. Pure; it is a choice, not a contract, because peers replay the result.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -35,6 +36,12 @@ struct BrokerLoads {
   /// Follows a change of the topics, at the cost of what has changed.
   void update(const Image& before, const Image& after);
 };
+
+/// A replication factor that the operator has not set is lowered to the number of brokers.
+inline std::int16_t fitted_replication_factor(std::int64_t usual, std::size_t brokers) {
+  return static_cast<std::int16_t>(
+      std::clamp<std::int64_t>(static_cast<std::int64_t>(brokers), 1, usual));
+}
 
 /// `count` assignments of `replication_factor` distinct brokers, for a new topic or for one that
 /// grows. Errors: invalid_replication_factor when there are too few brokers, or all are fenced.

@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/config/group_settings.hpp>
+#include <cairn/metadata/placement.hpp>
 #include <cairn/metadata/topics.hpp>
 
 #include "forward.hpp"
@@ -23,10 +24,10 @@ void set(Topic& topic, const char* key, std::string value) {
 /// Of an internal topic: what was set, else Kafka's three as far as there are brokers.
 std::int16_t internal_replicas(const config::ServerConfig& config, std::string_view key,
                                std::int16_t configured, std::size_t brokers) {
-  constexpr std::size_t usual = 3;
+  constexpr std::int64_t usual = 3;
   const config::Setting* setting = config.settings.find(key);
   if (setting == nullptr || setting->origin != config::Origin::derived) return configured;
-  return static_cast<std::int16_t>(std::clamp<std::size_t>(brokers, 1, usual));
+  return metadata::fitted_replication_factor(usual, brokers);
 }
 
 runtime::Task<> create_within(Broker& broker, std::vector<Topic> topics, Duration patience) {

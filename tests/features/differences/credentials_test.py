@@ -6,8 +6,8 @@ import time
 import pytest
 
 from both_servers import SERVERS, NumberProducer, assert_stored, cluster_of, create
-from cairn_process import CAIRN, run
-from protection import add_all_kinds
+from cairn_process import CAIRN, free_port, run
+from protection import PEM_FROM_DIRECTORY, add_all_kinds, tls_secret
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(100)]
 PROTOCOLS = {"listener_security_protocol_map": ",".join(
@@ -48,4 +48,27 @@ def test_clients_connect_while_the_keystore_is_half_written_or_missing(server):
             time.sleep(7)
             producer = NumberProducer(cluster, "t", bootstrap_servers=addresses["SSL"], security_protocol="SSL",
                                       ssl_ca_location=trust["ssl.truststore.location"])
+            assert producer.send(1).flush(20) == [0]
+
+
+@SERVERS
+def test_clients_connect_while_mounted_pem_values_are_replaced(server):
+    with cluster_of(server, 1, start=False, **PROTOCOLS) as cluster:
+        address, mounted = f"127.0.0.1:{free_port()}", cluster.directory / "mounted"
+        mounted.mkdir()
+        first, second = (tls_secret(cluster.directory / name, "127.0.0.1") for name in ("first", "second"))
+        for name, text in first.items():
+            (mounted / name).write_text(text)
+        node = cluster.nodes[0]
+        node.settings |= {key: value.format(mounted) for key, value in PEM_FROM_DIRECTORY.items()} | {"ssl.keystore.type": "PEM"}
+        node.settings["listeners"] += f",SSL://{address}"
+        if "advertised.listeners" in node.settings:
+            node.settings["advertised.listeners"] += f",SSL://{address}"
+        create(cluster.start(), "t", "1")
+        certificate = mounted / "tls.crt"
+        for text in (first["tls.crt"][:300], second["tls.crt"], first["tls.key"]):
+            certificate.write_text(text)
+            time.sleep(7)
+            producer = NumberProducer(cluster, "t", bootstrap_servers=address, security_protocol="SSL",
+                                      ssl_ca_location=str(mounted / "ca.crt"))
             assert producer.send(1).flush(20) == [0]

@@ -4,16 +4,14 @@ import pytest
 
 from cairn_process import free_port
 from command_line import Cli
-from protection import client_settings, tls_secret, write_properties
+from protection import PEM_FROM_DIRECTORY, client_settings, tls_secret, write_properties
 from waiting import wait_until
 
 BY_LOCATION = {"ssl.keystore.location": "{}/tls.crt", "cairn.ssl.keystore.key.location": "{}/tls.key"}
-BY_PROVIDER = {"config.providers": "dir", "config.providers.dir.class": "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
-               "ssl.keystore.certificate.chain": "${{dir:{}:tls.crt}}", "ssl.keystore.key": "${{dir:{}:tls.key}}"}
 
 
 @pytest.mark.cluster(start=False)
-@pytest.mark.parametrize("settings", [BY_LOCATION, BY_PROVIDER], ids=["location", "provider"])
+@pytest.mark.parametrize("settings", [BY_LOCATION, PEM_FROM_DIRECTORY], ids=["location", "provider"])
 def test_a_renewed_pair_is_loaded_and_half_a_pair_is_not(cluster, node, folder, settings):
     address, mounted = f"127.0.0.1:{free_port()}", folder / "mounted"
     mounted.mkdir()
