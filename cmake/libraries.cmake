@@ -21,4 +21,5 @@ find_path(CAIRN_GSSAPI_HEADERS gssapi/gssapi_ext.h REQUIRED)  # the library itse
 find_path(CAIRN_CURL_HEADERS curl/curl.h REQUIRED)  # likewise
 if(PROJECT_IS_TOP_LEVEL)  # the programs' own
   find_package(CLI11 REQUIRED)
+  find_package(pugixml 1.11 REQUIRED)
 endif()

@@ -14,14 +14,14 @@ target_link_libraries(cairn_pch_asio PRIVATE fmt::fmt Boost::headers Threads::Th
 target_precompile_headers(cairn_pch_asio PRIVATE ${PROJECT_SOURCE_DIR}/cmake/pch_asio.hpp)
 
 # Modules that read what strangers send: built so that libFuzzer sees which branches it reached.
-set(CAIRN_FUZZED protocol record log config security)
+set(CAIRN_FUZZED protocol record log config security tiering)
 if(CAIRN_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(CAIRN_FUZZERS ON)
 endif()
 
 # A clean build shall not take long. Modules that each record passes through are compiled as well as can be. The
 # others hardly inline: coroutines and codecs are thousands of functions. Those at the edge are optimised less, too.
-set(CAIRN_HOT base protocol record log runtime runtime/asio storage transport partition broker)
+set(CAIRN_HOT base protocol record log runtime runtime/asio storage transport remote partition broker)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # what each transaction passes through
   list(APPEND CAIRN_HOT machine transaction coordinator replication client)
 endif()

@@ -20,8 +20,8 @@ FROM debian:12-slim
 # netcat and BusyBox's wget and ps: what health checks and start scripts of others call.
 # curl, jq and openssl: what the scripts of the Helm chart call.
 RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    busybox ca-certificates curl jq libcurl4 libfmt9 libgssapi-krb5-2 libisal2 liblz4-1 libpcre2-8-0 libre2-9 libsnappy1v5 \
-    libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzstd1 netcat-openbsd openssl zlib1g \
+    busybox ca-certificates curl jq libcurl4 libfmt9 libgssapi-krb5-2 libisal2 liblz4-1 libpcre2-8-0 libpugixml1v5 libre2-9 \
+    libsnappy1v5 libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzstd1 netcat-openbsd openssl zlib1g \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY --from=build /source/build/release/bin/cairnd /source/build/release/bin/cairn /usr/local/bin/
 COPY docker/single.properties /etc/cairn/

@@ -38,6 +38,7 @@ LIBRARIES = [
     Library("Abseil", "Apache-2.0", Use.BUNDLED, ("libabsl_*",)),
     Library("fmt", "MIT", Use.BUNDLED, ("libfmt.*",)),
     Library("ISA-L", "BSD-3-Clause", Use.BUNDLED, ("libisal.*",)),
+    Library("pugixml", "MIT", Use.BUNDLED, ("libpugixml.*",)),
     Library("RE2", "BSD-3-Clause", Use.BUNDLED, ("libre2.*",)),
     Library("Snappy", "BSD-3-Clause", Use.BUNDLED, ("libsnappy.*",)),
     Library("spdlog", "MIT", Use.BUNDLED, ("libspdlog.*",)),

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "digests.hpp"
-
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/security/digests.hpp>
 
 namespace cairn::security {
 namespace {

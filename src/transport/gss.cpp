@@ -6,21 +6,21 @@
 #include <krb5.h>
 #include <sys/mman.h>
 
-#include "symbols.hpp"
+#include <cairn/runtime/symbols.hpp>
 
 namespace cairn::transport::gss {
 namespace {
 
 constexpr const char* library_file = "libgssapi_krb5.so.2";
 
-gss_OID identifier(Symbols& symbols, const char* name) {
+gss_OID identifier(runtime::Symbols& symbols, const char* name) {
   const gss_OID* variable = nullptr;
   symbols.find(name, variable);
   return variable == nullptr ? nullptr : *variable;
 }
 
 /// GSS-API does not expose the default realm, so this calls the underlying krb5 library.
-std::string default_realm(Symbols& symbols) {
+std::string default_realm(runtime::Symbols& symbols) {
   decltype(&krb5_init_context) init_context = nullptr;
   decltype(&krb5_get_default_realm) get_realm = nullptr;
   decltype(&krb5_free_default_realm) free_realm = nullptr;
@@ -48,7 +48,7 @@ Result<Library> open_library() {
     return invalid(fmt::format(
         "GSSAPI needs {} of MIT Kerberos; install libgssapi-krb5-2 or krb5-libs", library_file));
   }
-  Symbols symbols(handle);
+  runtime::Symbols symbols(handle);
   Library found{};
   symbols.find("gss_accept_sec_context", found.accept_sec_context);
   symbols.find("gss_acquire_cred_from", found.acquire_cred_from);

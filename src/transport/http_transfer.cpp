@@ -4,64 +4,17 @@
 #include <fmt/format.h>
 
 #include <cairn/config/server_config.hpp>
-
-#include "symbols.hpp"
+#include <cairn/runtime/curl_library.hpp>
 
 namespace cairn::transport {
 namespace {
 
-constexpr const char* curl_file = "libcurl.so.4";
+using runtime::curl;
+using runtime::curl_file;
+using runtime::loaded_curl;
+
 constexpr std::size_t max_provider_response_bytes = 1 << 20;
 constexpr long most_redirects = 5;
-
-struct Curl {
-  decltype(&curl_global_init) global_init;
-  decltype(&curl_easy_init) easy_init;
-  decltype(&curl_easy_setopt) easy_setopt;
-  decltype(&curl_easy_getinfo) easy_getinfo;
-  decltype(&curl_easy_strerror) easy_strerror;
-  decltype(&curl_easy_cleanup) easy_cleanup;
-  decltype(&curl_multi_init) multi_init;
-  decltype(&curl_multi_add_handle) multi_add_handle;
-  decltype(&curl_multi_perform) multi_perform;
-  decltype(&curl_multi_info_read) multi_info_read;
-  decltype(&curl_multi_remove_handle) multi_remove_handle;
-  decltype(&curl_multi_cleanup) multi_cleanup;
-  decltype(&curl_slist_append) slist_append;
-  decltype(&curl_slist_free_all) slist_free_all;
-};
-
-Result<Curl> open_curl() {
-  void* const handle = ::dlopen(curl_file, RTLD_NOW | RTLD_LOCAL);
-  if (handle == nullptr) {
-    return invalid(fmt::format("HTTP needs {}; install libcurl4 or libcurl", curl_file));
-  }
-  Symbols symbols(handle);
-  Curl found{};
-  symbols.find("curl_global_init", found.global_init);
-  symbols.find("curl_easy_init", found.easy_init);
-  symbols.find("curl_easy_setopt", found.easy_setopt);
-  symbols.find("curl_easy_getinfo", found.easy_getinfo);
-  symbols.find("curl_easy_strerror", found.easy_strerror);
-  symbols.find("curl_easy_cleanup", found.easy_cleanup);
-  symbols.find("curl_multi_init", found.multi_init);
-  symbols.find("curl_multi_add_handle", found.multi_add_handle);
-  symbols.find("curl_multi_perform", found.multi_perform);
-  symbols.find("curl_multi_info_read", found.multi_info_read);
-  symbols.find("curl_multi_remove_handle", found.multi_remove_handle);
-  symbols.find("curl_multi_cleanup", found.multi_cleanup);
-  symbols.find("curl_slist_append", found.slist_append);
-  symbols.find("curl_slist_free_all", found.slist_free_all);
-  if (symbols.missing() == nullptr && found.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK)
-    return found;
-  return invalid(fmt::format("{} cannot be initialized", curl_file));
-}
-
-const Result<Curl>& loaded_curl() {
-  static const auto loaded = open_curl();
-  return loaded;
-}
-const Curl& curl() { return *loaded_curl(); }
 
 std::size_t take_body(char* bytes, std::size_t, std::size_t size, void* to) {
   std::string& body = *static_cast<std::string*>(to);

@@ -4,7 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "digests.hpp"
+#include <cairn/security/digests.hpp>
+
 #include "json.hpp"
 #include "signing_key.hpp"
 

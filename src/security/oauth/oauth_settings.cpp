@@ -5,9 +5,9 @@
 
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/config/option.hpp>
+#include <cairn/security/digests.hpp>
 #include <cairn/security/oauth.hpp>
 
-#include "digests.hpp"
 #include "json.hpp"
 #include "sasl/key_values.hpp"
 

@@ -9,7 +9,8 @@
 #include <openssl/param_build.h>
 #include <openssl/rsa.h>
 
-#include "digests.hpp"
+#include <cairn/security/digests.hpp>
+
 #include "json.hpp"
 
 namespace cairn::security {

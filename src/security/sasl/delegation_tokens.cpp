@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/security/delegation_tokens.hpp>
-
-#include "digests.hpp"
+#include <cairn/security/digests.hpp>
 
 namespace cairn::security {
 namespace {

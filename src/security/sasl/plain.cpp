@@ -2,7 +2,8 @@
 // PLAIN: "authzid NUL user NUL password" in one message.
 #include <algorithm>
 
-#include "digests.hpp"
+#include <cairn/security/digests.hpp>
+
 #include "exchanges.hpp"
 
 namespace cairn::security {

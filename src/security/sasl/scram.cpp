@@ -14,8 +14,8 @@
 
 #include <cairn/base/assert.hpp>
 #include <cairn/base/text.hpp>
+#include <cairn/security/digests.hpp>
 
-#include "digests.hpp"
 #include "exchanges.hpp"
 
 namespace cairn::security {

@@ -7,9 +7,9 @@
 #include <openssl/ec.h>
 #include <openssl/rsa.h>
 
+#include <cairn/security/digests.hpp>
 #include <cairn/security/own_login.hpp>
 
-#include "src/security/digests.hpp"
 #include "src/security/openssl.hpp"
 
 namespace cairn::security {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Looks up functions in a library that was loaded at run time. Kerberos and libcurl are loaded that
-// way, so that a node without GSSAPI or an identity provider neither needs nor maps them.
+// way, so that a node that uses neither does not need or map them.
 #pragma once
 
 #include <dlfcn.h>
 
-namespace cairn::transport {
+namespace cairn::runtime {
 
 class Symbols {
  public:
@@ -24,4 +24,4 @@ class Symbols {
   const char* missing_ = nullptr;
 };
 
-}  // namespace cairn::transport
+}  // namespace cairn::runtime

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Wrappers for OpenSSL's hashes, base64 and constant-time comparison. They are stateless and cannot
-// fail for any Digest. Private to this module.
+// fail for any Digest.
 #pragma once
 
 #include <optional>

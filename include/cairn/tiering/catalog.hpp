@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// The remote segments of one partition, as replayed from __remote_log_metadata. Segments overlap,
+// because replicas roll at different offsets, and some belong to a branch that an unclean election
+// discarded. So every lookup takes the leader epochs of the replica that asks. Pure. Owner: the
+// node's remote::MetadataFeeds.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+
+#include <cairn/tiering/segment.hpp>
+
+namespace cairn::tiering {
+
+/// A replica's log at one moment.
+struct ReplicaView {
+  PartitionKey partition;
+  log::EpochCache epochs = {};
+  Offset log_start{0}, local_start{0}, log_end{0};
+};
+
+/// A segment, and the offset up to which it holds the replica's records.
+struct SegmentPart {
+  RemoteSegment segment;
+  Offset next;
+};
+
+class Catalog {
+ public:
+  using Segments = std::deque<RemoteSegment>;
+
+  /// Ignores an event that the segment's state does not allow, as Kafka does.
+  void apply(const SegmentEvent& event);
+
+  const std::string& topic() const { return topic_; }
+  /// By start offset, in any state but delete_finished.
+  const Segments& segments() const { return segments_; }
+  const RemoteSegment* find(const Uuid& id) const;
+  /// No segment before this one contains `offset` or a later one.
+  Segments::const_iterator first_reaching(Offset offset) const;
+  /// The end of the readable segments whose deletion has begun.
+  Offset deleted_end() const { return deleted_end_; }
+
+  /// The part to read at `offset`.
+  std::optional<SegmentPart> part_at(Offset offset, const ReplicaView& replica) const;
+  /// The first offset at or after `from` that has a part; no_offset if there is none.
+  Offset first_readable(Offset from, const ReplicaView& replica) const;
+  /// The segment at `offset` that reaches furthest, or null. Only those that agree with the replica
+  /// up to their end count, because a follower restores its state from such an end.
+  const RemoteSegment* covering(Offset offset, const ReplicaView& replica) const;
+  /// Such segments hold the records from `from` up to the result, without a gap.
+  Offset covered_end(Offset from, const ReplicaView& replica) const;
+  /// The segment from whose end a follower restarts, if its leader has `last` in `epoch`.
+  const RemoteSegment* for_restart(Offset last, Epoch epoch) const;
+
+ private:
+  template <class Visit>
+  void for_each_containing(Offset offset, Visit visit) const;
+  std::optional<std::size_t> index_of(const Uuid& id) const;
+
+  std::string topic_;
+  Segments segments_;
+  std::int64_t longest_ = 0;  // in offsets; it bounds the search for overlapping segments
+  Offset deleted_end_{0};
+};
+
+/// The offset up to which the segment agrees with the replica; its start if it does not at all.
+Offset agreed_end(const RemoteSegment& segment, const ReplicaView& replica);
+
+}  // namespace cairn::tiering

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// What S3 and the services that issue its credentials respond, and what each failure means for the
+// operator. The parsers accept any bytes. No message repeats a response's text, because S3 echoes
+// parts of the request, which may be secret. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <cairn/base/result.hpp>
+#include <cairn/security/aws_signature.hpp>
+
+namespace cairn::tiering {
+
+struct S3Failure {
+  int status = 0;
+  std::string code = {};    // such as NoSuchBucket; empty if the body has none
+  std::string region = {};  // of the bucket, if the response names it
+  std::optional<WallTime> server_time = {};
+
+  bool is_transient() const;
+  /// New credentials may help.
+  bool concerns_credentials() const;
+};
+/// Nothing if the request succeeded. A POST can fail with status 200.
+std::optional<S3Failure> s3_failure(int status, BytesView xml);
+/// "Tue, 29 Dec 2026 12:00:00 GMT".
+std::optional<WallTime> parse_http_date(std::string_view text);
+
+struct S3Request {
+  std::string_view method, bucket, region;
+  std::string_view credential_source;  // such as "the environment"
+  WallTime time;
+};
+/// The cause and the remedy. It is the same for each repetition of a failure.
+std::string explain(const S3Failure& failure, const S3Request& request);
+
+/// The UploadId elements of CreateMultipartUpload, or of ListMultipartUploads for exactly `key`.
+std::vector<std::string> upload_ids(BytesView xml, std::string_view key);
+/// The body of CompleteMultipartUpload.
+std::string completion_xml(const std::vector<std::string>& etags);
+
+/// Of AssumeRoleWithWebIdentity.
+Result<security::AwsCredentials> parse_sts_credentials(BytesView xml);
+/// Of the container endpoint and of the instance metadata service.
+Result<security::AwsCredentials> parse_json_credentials(BytesView json);
+/// A profile of ~/.aws/credentials or ~/.aws/config. Nothing if the file lacks it or its keys.
+Result<std::optional<security::AwsCredentials>> parse_profile(BytesView file,
+                                                              std::string_view profile);
+/// Whether the text can be sent in an HTTP header.
+bool is_header_value(std::string_view text);
+
+}  // namespace cairn::tiering

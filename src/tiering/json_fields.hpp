@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads JSON from a store without exceptions: whatever is missing or has another type is null or
+// empty. Private to this module.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+namespace cairn::tiering {
+
+inline nlohmann::json parse_json(std::string_view text) {
+  return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+}
+
+inline const nlohmann::json& json_field(const nlohmann::json& object, const char* name) {
+  static const nlohmann::json missing;
+  const auto found = object.find(name);
+  return found == object.end() ? missing : *found;
+}
+
+inline std::string json_text(const nlohmann::json& object, const char* name) {
+  const nlohmann::json& value = json_field(object, name);
+  return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+}  // namespace cairn::tiering

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+#include <pugixml.hpp>
+
+#include <cairn/base/text.hpp>
+#include <cairn/base/text_encoding.hpp>
+#include <cairn/config/remote_storage.hpp>
+#include <cairn/tiering/s3_responses.hpp>
+
+#include "json_fields.hpp"
+
+namespace cairn::tiering {
+namespace {
+
+/// A word of a response that is safe to show; empty if it is anything else.
+std::string plain_word(std::string_view text) {
+  constexpr std::size_t longest = 64;
+  const bool is_plain = std::ranges::all_of(text, [](char c) {
+    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+  });
+  return is_plain && text.size() <= longest ? std::string(text) : std::string();
+}
+
+/// `time` begins with "12:00:00".
+std::optional<WallTime> utc_time(std::optional<int> year, std::optional<unsigned> month,
+                                 std::optional<unsigned> day, std::string_view time) {
+  using namespace std::chrono;
+  if (!year || !month || !day || time.size() < 8) return std::nullopt;
+  const year_month_day date{std::chrono::year(*year), std::chrono::month(*month),
+                            std::chrono::day(*day)};
+  WallTime moment = sys_days(date);
+  seconds unit = hours(1);
+  for (std::size_t at = 0; at < 8; at += 3, unit /= 60) {
+    const auto count = text::number<int>(time.substr(at, 2));
+    if (!count) return std::nullopt;
+    moment += *count * unit;
+  }
+  return date.ok() ? std::optional(moment) : std::nullopt;
+}
+
+/// "2026-12-29T12:00:00Z".
+std::optional<WallTime> parse_iso_time(std::string_view text) {
+  constexpr std::size_t time_at = 11;
+  if (text.size() < time_at) return std::nullopt;
+  return utc_time(text::number<int>(text.substr(0, 4)), text::number<unsigned>(text.substr(5, 2)),
+                  text::number<unsigned>(text.substr(8, 2)), text.substr(time_at));
+}
+
+Result<security::AwsCredentials> checked(security::AwsCredentials credentials) {
+  if (credentials.access_key_id.empty() || credentials.secret_access_key.empty() ||
+      !is_header_value(credentials.access_key_id) ||
+      !is_header_value(credentials.session_token.value))
+    return invalid("it has no valid credentials");
+  return credentials;
+}
+
+bool has_skewed_clock(const S3Failure& failure, WallTime now) {
+  constexpr std::chrono::minutes tolerance(14);
+  return failure.code == "RequestTimeTooSkewed" ||
+         (failure.status == 403 && failure.server_time &&
+          std::chrono::abs(*failure.server_time - now) > tolerance);
+}
+
+}  // namespace
+
+bool S3Failure::is_transient() const {
+  constexpr std::array statuses{200, 408, 429, 500, 502, 503, 504};
+  return std::ranges::count(statuses, status) > 0 || code == "RequestTimeout" ||
+         code == "BadDigest" || code == "XAmzContentSHA256Mismatch" || code == "IncompleteBody";
+}
+
+bool S3Failure::concerns_credentials() const {
+  return code == "ExpiredToken" || code == "InvalidToken" || code == "TokenRefreshRequired" ||
+         code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
+}
+
+std::optional<S3Failure> s3_failure(int status, BytesView xml) {
+  pugi::xml_document document;
+  document.load_buffer(xml.data(), xml.size());
+  pugi::xml_node error = document.child("Error");
+  if (error.empty()) error = document.child("ErrorResponse").child("Error");
+  if (status / 100 == 2 && error.empty()) return std::nullopt;
+  return S3Failure{.status = status,
+                   .code = plain_word(error.child_value("Code")),
+                   .region = plain_word(error.child_value("Region"))};
+}
+
+std::optional<WallTime> parse_http_date(std::string_view text) {
+  const auto words = text::split(text, ' ');
+  if (words.size() != 6 || words[2].size() != 3) return std::nullopt;
+  const std::size_t month = std::string_view("JanFebMarAprMayJunJulAugSepOctNovDec").find(words[2]);
+  if (month == std::string_view::npos) return std::nullopt;
+  return utc_time(text::number<std::int16_t>(words[3]), static_cast<unsigned>(month / 3 + 1),
+                  text::number<std::uint8_t>(words[1]), words[4]);
+}
+
+std::string explain(const S3Failure& failure, const S3Request& request) {
+  const std::string& code = failure.code;
+  const std::string region = plain_word(failure.region);
+  if (has_skewed_clock(failure, request.time)) {
+    return "this machine's clock differs from the store's by 15 minutes or more; synchronize the "
+           "clock";
+  }
+  if (!region.empty() && region != request.region) {
+    return fmt::format("the bucket {} is in the region {}, not {}; add ?region={} to {}",
+                       request.bucket, region, request.region, region, config::remote_url_key);
+  }
+  if (code == "NoSuchBucket") {
+    return fmt::format("the bucket {} does not exist; create it, or correct {}", request.bucket,
+                       config::remote_url_key);
+  }
+  if (code == "PermanentRedirect" || code == "AuthorizationHeaderMalformed" ||
+      failure.status / 100 == 3) {
+    return fmt::format("the bucket {} is not in the region {}; correct ?region= in {}",
+                       request.bucket, request.region, config::remote_url_key);
+  }
+  const std::string_view source = request.credential_source;
+  if (code == "InvalidAccessKeyId")
+    return fmt::format("the store does not know the access key ID from {}; correct it", source);
+  if (code == "SignatureDoesNotMatch")
+    return fmt::format("the secret access key from {} is wrong; correct it", source);
+  if (failure.concerns_credentials())
+    return fmt::format("the session token from {} is expired or invalid; renew it", source);
+  if (failure.status == 403) {
+    return fmt::format(
+        "the credentials from {} may not {} objects in the bucket {}; grant s3:GetObject, "
+        "s3:PutObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucketMultipartUploads",
+        source, request.method, request.bucket);
+  }
+  return fmt::format("the store responds with status {}{}{}; check the store and the endpoint",
+                     failure.status, code.empty() ? "" : " ", code);
+}
+
+std::vector<std::string> upload_ids(BytesView xml, std::string_view key) {
+  pugi::xml_document document;
+  document.load_buffer(xml.data(), xml.size());
+  const pugi::xml_node root = document.document_element();
+  std::vector<std::string> ids;
+  if (const std::string_view id = root.child_value("UploadId"); !id.empty()) ids.emplace_back(id);
+  for (const pugi::xml_node upload : root.children("Upload")) {
+    if (upload.child_value("Key") == key) ids.emplace_back(upload.child_value("UploadId"));
+  }
+  return ids;
+}
+
+std::string completion_xml(const std::vector<std::string>& etags) {
+  struct Text : pugi::xml_writer {
+    void write(const void* data, std::size_t size) override {
+      text.append(static_cast<const char*>(data), size);
+    }
+    std::string text;
+  };
+  pugi::xml_document document;
+  pugi::xml_node root = document.append_child("CompleteMultipartUpload");
+  root.append_attribute("xmlns") = "http://s3.amazonaws.com/doc/2006-03-01/";
+  for (std::size_t i = 0; i < etags.size(); ++i) {
+    pugi::xml_node part = root.append_child("Part");
+    part.append_child("PartNumber").text() = i + 1;
+    part.append_child("ETag").text() = etags[i].c_str();
+  }
+  Text written;
+  document.save(written, "", pugi::format_raw);
+  return written.text;
+}
+
+Result<security::AwsCredentials> parse_sts_credentials(BytesView xml) {
+  pugi::xml_document document;
+  document.load_buffer(xml.data(), xml.size());
+  const pugi::xml_node found =
+      document.document_element().child("AssumeRoleWithWebIdentityResult").child("Credentials");
+  return checked({.access_key_id = found.child_value("AccessKeyId"),
+                  .secret_access_key = {found.child_value("SecretAccessKey")},
+                  .session_token = {found.child_value("SessionToken")},
+                  .expiry = parse_iso_time(found.child_value("Expiration"))});
+}
+
+Result<security::AwsCredentials> parse_json_credentials(BytesView json) {
+  const nlohmann::json root = parse_json(as_text(json));
+  return checked({.access_key_id = json_text(root, "AccessKeyId"),
+                  .secret_access_key = {json_text(root, "SecretAccessKey")},
+                  .session_token = {json_text(root, "Token")},
+                  .expiry = parse_iso_time(json_text(root, "Expiration"))});
+}
+
+Result<std::optional<security::AwsCredentials>> parse_profile(BytesView file,
+                                                              std::string_view profile) {
+  TRY(const std::string content, decode_text(as_text(file)));
+  std::map<std::string, std::string> keys;
+  bool is_wanted = false;
+  for (std::string_view line : text::split(content, '\n')) {
+    line = text::trim(line);
+    if (line.starts_with('[')) {
+      const std::string_view name = text::trim(line.substr(1, line.find(']') - 1));
+      is_wanted = name == profile || name == fmt::format("profile {}", profile);
+    } else if (const std::size_t equals = line.find('='); is_wanted && equals != line.npos) {
+      keys[text::lower(text::trim(line.substr(0, equals)))] = text::trim(line.substr(equals + 1));
+    }
+  }
+  for (const char* key : {"role_arn", "credential_process", "sso_session", "sso_start_url"}) {
+    if (keys.contains(key))
+      return invalid(fmt::format("it uses {}, and Cairn reads only access keys from it", key));
+  }
+  if (!keys.contains("aws_access_key_id")) return std::nullopt;
+  return checked({.access_key_id = keys["aws_access_key_id"],
+                  .secret_access_key = {keys["aws_secret_access_key"]},
+                  .session_token = {keys["aws_session_token"]}});
+}
+
+bool is_header_value(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+}  // namespace cairn::tiering

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cairn/record/builder.hpp>
+#include <cairn/tiering/batches.hpp>
+#include <cairn/tiering/policy.hpp>
+#include <cairn/tiering/s3_responses.hpp>
+
+namespace cairn::tiering {
+namespace {
+
+using enum SegmentState;
+
+log::EpochCache history(std::initializer_list<std::pair<int, int>> starts) {
+  log::EpochCache epochs;
+  for (const auto& [epoch, start] : starts) epochs.assign(Epoch(epoch), Offset(start));
+  return epochs;
+}
+
+/// A segment has one byte for each offset, and its end as its timestamp.
+class RemoteSegments : public ::testing::Test {
+ protected:
+  RemoteSegment add(int start, int next, SegmentState state = copy_finished,
+                    const log::EpochCache& epochs = history({{0, 0}})) {
+    RemoteSegment segment{.id = {1, ++ids},
+                          .start = Offset(start),
+                          .next = Offset(next),
+                          .max_timestamp = next,
+                          .size = next - start};
+    segment.set_epochs(epochs);
+    replay({.partition = {}, .topic = "t", .segment = segment});
+    update(segment, state);
+    return segment;
+  }
+  void update(RemoteSegment segment, SegmentState state) {
+    segment.state = state;
+    replay({.partition = {}, .topic = "t", .segment = segment, .is_update = true});
+  }
+  void replay(const SegmentEvent& event) {
+    catalog.apply(decode_event(encode_event(event)).value().value_or(SegmentEvent()));
+  }
+
+  std::uint64_t ids = 0;
+  Catalog catalog;
+  ReplicaView replica{.partition = {},
+                      .epochs = history({{0, 0}}),
+                      .local_start = Offset(30),
+                      .log_end = Offset(40)};
+};
+
+TEST_F(RemoteSegments, are_readable_only_between_the_upload_and_the_deletion) {
+  const RemoteSegment segment = add(0, 10, copy_started);
+  EXPECT_FALSE(catalog.part_at(Offset(5), replica));
+  update(segment, delete_finished);  // not allowed
+  update(segment, copy_finished);
+  EXPECT_TRUE(catalog.part_at(Offset(5), replica));
+  update(segment, delete_started);
+  update(segment, copy_finished);  // not allowed
+  EXPECT_FALSE(catalog.part_at(Offset(5), replica));
+  update(segment, delete_finished);
+  EXPECT_TRUE(catalog.segments().empty());
+}
+
+TEST_F(RemoteSegments, count_once_where_they_overlap) {
+  add(0, 10);
+  add(5, 20);
+  add(10, 30);
+  EXPECT_EQ(catalog.covered_end(Offset(0), replica), Offset(30));
+  EXPECT_EQ(remote_usage(catalog, replica).bytes, 30);
+  EXPECT_EQ(retained_start(catalog, replica, 40, {.retention_ms = -1, .retention_bytes = 25}, 0),
+            Offset(10));
+  EXPECT_EQ(retained_start(catalog, replica, 40, {.retention_ms = 5, .retention_bytes = -1}, 16),
+            Offset(10));
+  replica.log_start = Offset(10);
+  EXPECT_EQ(obsolete_segments(catalog, replica).size(), 1U);
+}
+
+TEST_F(RemoteSegments, of_a_discarded_branch_are_neither_read_nor_counted_as_uploaded) {
+  replica.epochs = history({{0, 0}, {1, 12}});
+  add(0, 10);
+  add(10, 25);
+  EXPECT_EQ(catalog.covered_end(Offset(0), replica), Offset(10));
+  const RemoteSegment kept = add(10, 20, copy_finished, replica.epochs);
+  EXPECT_EQ(catalog.part_at(Offset(15), replica).value_or(SegmentPart()).segment.id, kept.id);
+  EXPECT_EQ(catalog.covered_end(Offset(0), replica), Offset(20));
+}
+
+TEST_F(RemoteSegments, keep_an_unfinished_upload_until_another_has_replaced_it) {
+  const RemoteSegment unfinished = add(0, 10, copy_started);
+  EXPECT_TRUE(obsolete_segments(catalog, replica).empty());
+  add(0, 12);
+  EXPECT_THAT(obsolete_segments(catalog, replica),
+              ::testing::ElementsAre(::testing::Field(&RemoteSegment::id, unfinished.id)));
+}
+
+TEST_F(RemoteSegments, prove_the_log_start_of_a_replica_that_has_missed_a_deletion) {
+  const RemoteSegment first = add(0, 10);
+  add(10, 30);
+  EXPECT_EQ(proven_start(catalog, replica), Offset(0));
+  update(first, delete_started);
+  EXPECT_EQ(proven_start(catalog, replica), Offset(10));
+}
+
+TEST(RemoteMetadata, uses_kafkas_partitions) {
+  const TopicId topic = Uuid::parse("lZ6vvmajTWKDBUTV6SQAtQ").value_or(Uuid());
+  for (const auto& [partition, expected] : {std::pair(0, 9), {1, 49}, {42, 33}})
+    EXPECT_EQ(metadata_partition({topic, PartitionIndex(partition)}, 50), PartitionIndex(expected));
+}
+
+TEST(RemoteBatches, are_never_selected_with_a_flipped_bit) {
+  Bytes bytes;
+  for (int base = 0; base < 3; ++base) {
+    record::BatchBuilder builder;
+    builder.append(1, std::nullopt, as_bytes("value"));
+    Bytes batch = builder.build();
+    store_big_endian(batch.data(), std::int64_t{base});
+    store_big_endian(batch.data() + 12, std::int32_t{0});
+    append(bytes, batch);
+  }
+  const RemoteSegment segment{.next = Offset(3)};
+  const Manifest manifest{.segment_bytes = bytes.size(), .is_contiguous = true};
+  const auto selected = [&] {
+    const auto selection =
+        select_batches(bytes, {}, segment, manifest, {Offset(0), Offset(3), 999});
+    return selection ? selection->size : 0;
+  };
+  ASSERT_EQ(selected(), bytes.size());
+  for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    bytes[bit / 8] ^= static_cast<std::byte>(1U << (bit % 8));
+    EXPECT_LE(selected(), bit / 8) << bit;
+    bytes[bit / 8] ^= static_cast<std::byte>(1U << (bit % 8));
+  }
+}
+
+TEST(S3, signs_as_botocore_does) {
+  security::AwsRequest request{
+      .method = "GET",
+      .path = "/b/x y+z",
+      .query = {{"prefix", "a/+="}, {"uploads", ""}},
+      .headers = {{"host", "127.0.0.1:9000"}, {"x-amz-content-sha256", security::sha256_hex({})}}};
+  security::sign_for_s3(request, {"testkey", {"testsecret"}}, "us-east-1",
+                        from_timestamp(1'767'225'600'000));
+  EXPECT_EQ(request.target(), "/b/x%20y%2Bz?prefix=a%2F%2B%3D&uploads=");
+  EXPECT_THAT(
+      request.headers["authorization"],
+      ::testing::EndsWith("dcaa151e17c8eb69fc223581dc86ce5ab027e7caa77be4d2725987911e6e3dda"));
+}
+
+TEST(S3, finds_an_error_in_a_response_with_status_200) {
+  EXPECT_FALSE(s3_failure(200, as_bytes("<CompleteMultipartUploadResult/>")));
+  const auto failure = s3_failure(200, as_bytes("<Error><Code>InternalError</Code></Error>"));
+  EXPECT_TRUE(failure && failure->is_transient());
+}
+
+}  // namespace
+}  // namespace cairn::tiering
