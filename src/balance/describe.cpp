@@ -42,7 +42,8 @@ std::string describe_cause(const Obstacle& obstacle) {
     case Cause::no_leader:
       return "there is no leader to copy from; start a broker that has an in-sync replica";
     case Cause::tiered:
-      return "the topic uses tiered storage; move it with `cairn cluster reassign`";
+      return "the topic uses tiered storage, which not every broker has declared; move it with "
+             "`cairn cluster reassign`";
     case Cause::excluded:
       return "the topic is in cairn.balancer.excluded.topics";
     case Cause::half_down:

@@ -8,6 +8,7 @@
 
 #include <cairn/base/text.hpp>
 #include <cairn/config/describe.hpp>
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/config/unsupported.hpp>
 
 #include "values.hpp"
@@ -40,6 +41,7 @@ class CrossCheck {
     logs();
     connections();
     replication();
+    remote_storage();
     for (const std::string kind : {"consumer", "share", "streams"}) {
       group_bounds(kind, "session.timeout.ms");
       group_bounds(kind, "heartbeat.interval.ms");
@@ -282,6 +284,16 @@ class CrossCheck {
     }
     if (server_.group.min_session_timeout > server_.group.max_session_timeout) {
       problem("group.max.session.timeout.ms", "must be at least group.min.session.timeout.ms");
+    }
+  }
+
+  /// An unusable plug-in is only a notice, because the node can still serve all other topics. The
+  /// URL is not repeated, because a wrong one may contain credentials.
+  void remote_storage() {
+    if (values_.text(remote_url_key).empty()) return;
+    if (const auto remote = remote_storage_config(server_); !remote) {
+      problems_.push_back(fmt::format("{}: {}: {}", server_.settings.find(remote_url_key)->where,
+                                      remote_url_key, remote.error().message()));
     }
   }
 

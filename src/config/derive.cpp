@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/text.hpp>
+#include <cairn/config/remote_storage.hpp>
 
 #include "values.hpp"
 
@@ -118,6 +119,8 @@ void derive(StaticConfig& settings, std::string default_data_dir) {
   if (derivation.is_set("node.id")) {
     derivation.set("broker.id", derivation.value("node.id"), "node.id");
   }
+  if (!text::trim(derivation.value(remote_url_key)).empty())
+    derivation.set(remote_enable_key, "true", remote_url_key);
   derivation.set("controller.listener.names", "CONTROLLER", "Cairn's default");
   if (text::parse_boolean(text::trim(derivation.value("cairn.roles.from.voters.enable"))) == true)
     drop_controller_role_unless_voter(derivation);

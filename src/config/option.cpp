@@ -9,6 +9,7 @@
 #include <cairn/config/option.hpp>
 
 #include "option_tables.hpp"
+#include "values.hpp"
 
 namespace cairn::config {
 
@@ -90,9 +91,24 @@ std::span<const Option> options(Scope scope) {
   return {};
 }
 
+bool is_plugin_key(std::string_view key) {
+  return key.starts_with("rsm.config.") || key.starts_with("rlmm.config.");
+}
+
 const Option* find(Scope scope, std::string_view name) {
+  // As in Kafka, all values are hidden, because any key of a plug-in may hold a secret.
+  static constexpr Option plugin_key{"rsm.config.",
+                                     Type::password,
+                                     nullptr,
+                                     tables::any,
+                                     UpdateMode::read_only,
+                                     Visibility::listed,
+                                     Effect::honoured,
+                                     "",
+                                     "A setting of a plug-in for tiered storage."};
   if (const auto* option = find_exactly(scope, name)) return option;
-  return scope == Scope::broker ? find_behind_prefix(name) : nullptr;
+  if (scope != Scope::broker) return nullptr;
+  return is_plugin_key(name) ? &plugin_key : find_behind_prefix(name);
 }
 
 std::string_view nearest(Scope scope, std::string_view name) {

@@ -7,6 +7,7 @@
 
 #include <cairn/base/ip_address.hpp>
 #include <cairn/base/text.hpp>
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/config/server_config.hpp>
 #include <cairn/config/unsupported.hpp>
 
@@ -46,6 +47,7 @@ void keys_without_effect(const ServerConfig& server, std::vector<std::string>& l
     if (is_restricted(*option)) continue;  // its value names what Cairn does anyway
     if (option->effect == Effect::none && setting.origin != Origin::derived) keys.push_back(key);
   }
+  std::ranges::move(idle_plugin_keys(server), std::back_inserter(keys));
   if (!keys.empty()) {
     lines.push_back("these keys are accepted and have no effect: " + join(keys));
   }
@@ -115,6 +117,10 @@ std::vector<std::string> ServerConfig::notices() const {
   open_listeners(*this, lines);
   keys_without_effect(*this, lines);
   absent_listeners(*this, lines);
+  if (const auto remote = remote_storage_config(*this);
+      !remote && broker_role && enables_remote_storage(*this)) {
+    lines.push_back(fmt::format("tiered storage is unavailable: {}", remote.error().message()));
+  }
   idle_super_users(*this, lines);
   idle_client_auth(*this, lines);
   if (!group.consumer.ignored_assignors.empty()) {

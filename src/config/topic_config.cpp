@@ -3,6 +3,7 @@
 #include <array>
 
 #include <cairn/base/text.hpp>
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/config/topic_config.hpp>
 
 #include "values.hpp"
@@ -71,7 +72,70 @@ ThrottledReplicas throttled_of(std::string_view value) {
   return replicas;
 }
 
+/// Checks the limits of a tiered topic in one unit: "ms" or "bytes". The messages are Kafka's.
+std::expected<void, ConfigError> check_tiered_limits(const TopicValues& values,
+                                                     std::string_view unit) {
+  const std::string total_key = fmt::format("retention.{}", unit);
+  const std::string local_key = "local." + total_key;
+  const std::string lag_key = fmt::format("remote.copy.lag.{}", unit);
+  const std::int64_t total = values.int64(total_key), local = values.int64(local_key);
+  const auto reject = [&](const std::string& key, const std::string& why) {
+    return std::unexpected(
+        ConfigError{.message = fmt::format("Invalid value {} for configuration {}: {}",
+                                           values.text(key), key, why)});
+  };
+  if (total >= 0 && local == -1)
+    return reject(local_key,
+                  fmt::format("Value must not be -1 as {} value is set as {}.", total_key, total));
+  if (total >= 0 && local > total)
+    return reject(local_key, fmt::format("Value must not be more than {} property value: {}",
+                                         total_key, total));
+  const std::int64_t effective = local == -2 ? total : local;
+  if (effective >= 0 && values.int64(lag_key) > effective)
+    return reject(lag_key, fmt::format("Value must not exceed {} (effective value: {})", local_key,
+                                       effective));
+  if (values.flag("remote.log.copy.disable") && effective != total) {
+    return std::unexpected(ConfigError{
+        .message = fmt::format("When `remote.log.copy.disable` is set to true, the `{}` and `{}` "
+                               "must be set to the identical value because there will be no more "
+                               "logs copied to the remote storage.",
+                               local_key, total_key)});
+  }
+  return {};
+}
+
 }  // namespace
+
+TopicTiering topic_tiering(const ServerConfig& server, const Overrides& overrides) {
+  const TopicValues values(server, overrides);
+  const auto local = [&](const std::string& total_key) {
+    const std::int64_t own = values.int64("local." + total_key);
+    return own == -2 ? std::max<std::int64_t>(values.int64(total_key), -1) : own;
+  };
+  TopicTiering tiering{.is_enabled = values.flag("remote.storage.enable"),
+                       .is_copy_disabled = values.flag("remote.log.copy.disable"),
+                       .deletes_on_disable = values.flag("remote.log.delete.on.disable"),
+                       .local_retention_ms = local("retention.ms"),
+                       .local_retention_bytes = local("retention.bytes"),
+                       .copy_lag_ms = values.int64("remote.copy.lag.ms"),
+                       .copy_lag_bytes = values.int64("remote.copy.lag.bytes")};
+  if (tiering.copy_lag_ms == -1) tiering.copy_lag_ms = tiering.local_retention_ms;
+  if (tiering.copy_lag_bytes == -1) tiering.copy_lag_bytes = tiering.local_retention_bytes;
+  return tiering;
+}
+
+std::expected<void, ConfigError> check_tiered_topic(const ServerConfig& server,
+                                                    const Overrides& overrides) {
+  const TopicValues values(server, overrides);
+  if (!values.flag("remote.storage.enable")) return {};
+  if (std::ranges::count(split_list(values.text("cleanup.policy")), "compact") > 0) {
+    return std::unexpected(
+        ConfigError{.message = "Remote log storage only supports topics with cleanup.policy=delete "
+                               "or cleanup.policy being an empty list."});
+  }
+  if (auto valid = check_tiered_limits(values, "bytes"); !valid) return valid;
+  return check_tiered_limits(values, "ms");
+}
 
 bool ThrottledReplicas::contains(std::int32_t partition, std::int32_t broker) const {
   return all || std::ranges::find(pairs, std::pair(partition, broker)) != pairs.end();

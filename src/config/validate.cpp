@@ -258,13 +258,7 @@ Validation validate_topic(const ServerConfig& server, const Overrides& overrides
                               "max.compaction.lag.ms ({})",
                               topic.min_compaction_lag.count(), topic.max_compaction_lag.count()));
   }
-  const auto remote = overrides.find("remote.storage.enable");
-  if (remote != overrides.end() && text::parse_boolean(text::trim(remote->second)) == true) {
-    return refuse(ErrorCode::invalid_config,
-                  "Tiered Storage functionality is disabled in the broker. Topic cannot be "
-                  "configured with remote log storage.");
-  }
-  return {};
+  return check_tiered_topic(server, overrides);
 }
 
 Validation validate_group(const ServerConfig& server, const Overrides& overrides) {

@@ -49,6 +49,12 @@ class Values {
 };
 
 ConsumerGroupConfig consumer_group_config(const Values& values);
+/// Whether the key begins with rsm.config. or rlmm.config., as those of Kafka's plug-ins for tiered
+/// storage do.
+bool is_plugin_key(std::string_view key);
+/// Kafka's rules for the settings of a tiered topic.
+std::expected<void, ConfigError> check_tiered_topic(const ServerConfig& server,
+                                                    const Overrides& overrides);
 /// Fills every typed field but the listeners from the values in force.
 void fill(ServerConfig& server);
 /// Keys whose values could not be read: what would follow from them is no problem of its own.

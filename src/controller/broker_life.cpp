@@ -3,7 +3,9 @@
 #include "broker_life.hpp"
 
 #include <cairn/base/log.hpp>
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/metadata/flushing.hpp>
+#include <cairn/metadata/tiering.hpp>
 
 #include "core.hpp"
 #include "self_description.hpp"
@@ -56,6 +58,8 @@ protocol::BrokerRegistrationRequest BrokerLife::registration() const {
   add_features(request, metadata::flush_declaration(core_.config));
   add_features(request, {&metadata::disk_reports_feature, 1});
   add_features(request, {&metadata::balancer_feature, 1});
+  if (config::remote_storage_config(core_.config))
+    add_features(request, {&metadata::remote_storage_feature, 1});
   request.rack = core_.config.rack;
   request.log_dirs = self_.log_dirs;
   request.previous_broker_epoch = self_.previous_epoch.value();

@@ -257,11 +257,8 @@ Decision<Response> alter(const Image& image, const Request& request,
       wrong = validate(server, resource, after, changed);
       if (wrong.ok()) wrong = check_cordoning(image, resource, changed);
     }
-    if (wrong.ok() && resource.type == ResourceType::topic && abandons_remote_log(*before, after)) {
-      wrong = error(ErrorCode::invalid_config,
-                    "Disabling remote storage makes the remote records unreachable. Set "
-                    "remote.log.delete.on.disable=true in the same request to discard them.");
-    }
+    if (wrong.ok() && resource.type == ResourceType::topic)
+      wrong = check_tiering_change(image, server, resource.name, after);
     const bool elr_concerned = supports_elr(image) && changes_min_isr(*before, after);
     if (wrong.ok() && elr_concerned) wrong = check_min_isr(resource, after);
     result.error_code = wrong.code;

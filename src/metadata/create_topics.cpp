@@ -8,6 +8,7 @@
 #include <cairn/config/describe.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/snapshot.hpp>
+#include <cairn/metadata/tiering.hpp>
 #include <cairn/metadata/topics.hpp>
 
 #include "assignments.hpp"
@@ -213,6 +214,8 @@ ApiError plan_topic(const Image& image, const config::ServerConfig& server, cons
                  fmt::format("Topic '{}' collides with existing topic: {}", topic.name, other));
   }
   if (ApiError wrong = plan_configs(server, topic, plan); !wrong.ok()) return wrong;
+  if (ApiError wrong = check_tiering_change(image, server, topic.name, plan.overrides); !wrong.ok())
+    return wrong;
   if (!topic.assignments.empty()) return plan_manual(image, topic, plan);
   return plan_placed(image, server, topic, placing, plan);
 }

@@ -67,9 +67,10 @@ LoadReport to_load_report(const protocol::AssignReplicasToDirsRequest& request) 
 
 std::vector<balance::Topic> topics_to_balance(const Image& image, BrokerId only) {
   std::vector<balance::Topic> topics;
+  const bool moves_tiered = all_brokers_have_remote_storage(image);
   for (const auto& [name, id] : image.topic_ids) {
     balance::Topic topic{.name = name, .id = id};
-    const bool tiered = is_tiered(image, name);
+    const bool tiered = !moves_tiered && is_tiered(image, name);
     for (const auto& [index, partition] : image.topic(id)->partitions) {
       balance::Partition one = partition_to_balance(image, index, partition, only);
       if (tiered) one.hold = balance::Hold::tiered;

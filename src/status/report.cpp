@@ -86,6 +86,19 @@ void fields(Is<AwaitedMember> auto& one, auto& field) {
   field("group", one.group)("member", one.member)("client_id", one.client_id);
   field("host", one.host)("step", one.step)("since", one.since);
 }
+void fields(Is<RemoteStore> auto& store, auto& field) {
+  field("url", store.url)("error", store.error)("failing_since", store.failing_since);
+  field("remote_bytes", store.remote_bytes)("backlog_segments", store.backlog_segments);
+  field("backlog_bytes", store.backlog_bytes);
+}
+void fields(Is<TieredPartition> auto& one, auto& field) {
+  fields(one.partition, field);
+  field("log_start", one.log_start)("local_start", one.local_start);
+  field("uploaded_end", one.uploaded_end)("local_bytes", one.local_bytes);
+  field("remote_segments", one.remote_segments)("remote_bytes", one.remote_bytes);
+  field("backlog_segments", one.backlog_segments)("backlog_bytes", one.backlog_bytes);
+  field("error", one.error)("failing_since", one.failing_since);
+}
 
 void lists(Is<Report> auto& report, auto list) {
   list("node", report.nodes);
@@ -104,6 +117,8 @@ void lists(Is<Report> auto& report, auto list) {
   list("reader", report.readers);
   list("progress", report.progress);
   list("awaited_member", report.awaited);
+  list("remote_store", report.remote_stores);
+  list("tiered_partition", report.tiered_partitions);
 }
 
 struct FieldWriter {

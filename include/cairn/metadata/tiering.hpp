@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// Topics with tiered storage (KIP-405), which Cairn does not have. Their log starts in remote
-// storage, below the first local segment. A replica that takes that segment for the log start makes
-// Kafka delete the remote segments, so Cairn neither leads nor follows such a partition. Pure.
+// Which topics use tiered storage (KIP-405), and which brokers can serve them. The log of such a
+// topic starts in remote storage. A replica that takes its first local segment for the log start
+// would delete the remote segments, so a broker without a store neither leads nor follows it. Pure.
 #pragma once
 
 #include <string_view>
 
+#include <cairn/metadata/features.hpp>
 #include <cairn/metadata/image.hpp>
+#include <cairn/metadata/topics.hpp>
 
 namespace cairn::metadata {
+
+/// A broker with a store adds this to its registration.
+inline constexpr SupportedFeature remote_storage_feature{"cairn.remote.storage", {0, 0}};
 
 /// Whether a topic with these overrides has remote.storage.enable=true.
 bool is_tiered(const Overrides& topic);
@@ -16,8 +21,11 @@ inline bool is_tiered(const Image& image, std::string_view topic) {
   return is_tiered(*image.overrides(ResourceType::topic, topic));
 }
 
-/// Whether the change turns tiered storage off without remote.log.delete.on.disable=true, by which
-/// the operator agrees to lose the remote records.
-bool abandons_remote_log(const Overrides& before, const Overrides& after);
+/// Whether every registered broker has declared a store. Kafka brokers never do.
+bool all_brokers_have_remote_storage(const Image& image);
+
+/// Checks a change that enables or disables tiered storage for a topic.
+ApiError check_tiering_change(const Image& image, const config::ServerConfig& server,
+                              std::string_view topic, const Overrides& after);
 
 }  // namespace cairn::metadata

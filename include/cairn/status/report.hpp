@@ -143,6 +143,26 @@ struct AwaitedMember {
   std::int64_t since = no_timestamp;
 };
 
+/// The store of a broker with tiered storage. The sums are over the partitions that one of its
+/// shards leads.
+struct RemoteStore {
+  std::string url = {};
+  std::string error = {};  // the cause and the remedy; empty while the store works
+  std::int64_t failing_since = no_timestamp;
+  std::int64_t remote_bytes = 0, backlog_segments = 0, backlog_bytes = 0;
+};
+
+/// A tiered replica that leads or fails. Only a leader knows the remote sizes and the backlog,
+/// which is its closed segments without a copy.
+struct TieredPartition {
+  TopicPartition partition = {};
+  Offset log_start = no_offset, local_start = no_offset, uploaded_end = no_offset;
+  std::int64_t local_bytes = 0, remote_segments = 0, remote_bytes = 0;
+  std::int64_t backlog_segments = 0, backlog_bytes = 0;
+  std::string error = {};  // of its uploads, deletions or reads, unless the whole store fails
+  std::int64_t failing_since = no_timestamp;
+};
+
 struct Report {
   std::vector<Node> nodes;  // at most one
   std::vector<FullDirectory> full_directories;
@@ -160,6 +180,8 @@ struct Report {
   std::vector<Reader> readers;
   std::vector<Progress> progress;
   std::vector<AwaitedMember> awaited;
+  std::vector<RemoteStore> remote_stores;  // one for each shard
+  std::vector<TieredPartition> tiered_partitions;
 
   /// Null if the broker is not Cairn, or is an earlier release.
   const Node* node() const { return nodes.empty() ? nullptr : &nodes.front(); }

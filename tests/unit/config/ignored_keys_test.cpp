@@ -15,26 +15,17 @@ constexpr const char* harmless_keys = R"(
 # Assignments are always computed on the coordinator's shard.
 consumer.assignor.offload.enable group.consumer.assignor.offload.enable
 
-# Tiered storage: a tiered topic is never led or followed, and its directory is refused.
-follower.fetch.last.tiered.offset.enable local.retention.bytes local.retention.ms
-log.local.retention.bytes log.local.retention.ms log.remote.copy.lag.bytes log.remote.copy.lag.ms
-remote.copy.lag.bytes remote.copy.lag.ms remote.fetch.max.wait.ms
-remote.list.offsets.request.timeout.ms remote.log.copy.disable remote.log.delete.on.disable
+# Threads, index files and Java loading of Kafka's tiered storage. Cairn has no custom metadata.
 remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms
-remote.log.manager.copier.thread.pool.size remote.log.manager.copy.max.bytes.per.second
 remote.log.manager.copy.quota.window.num remote.log.manager.copy.quota.window.size.seconds
-remote.log.manager.expiration.thread.pool.size remote.log.manager.fetch.max.bytes.per.second
-remote.log.manager.fetch.quota.window.num remote.log.manager.fetch.quota.window.size.seconds
-remote.log.manager.follower.thread.pool.size remote.log.manager.task.interval.ms
+remote.log.manager.expiration.thread.pool.size remote.log.manager.fetch.quota.window.num
+remote.log.manager.fetch.quota.window.size.seconds remote.log.manager.follower.thread.pool.size
 remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
 remote.log.manager.task.retry.jitter remote.log.manager.thread.pool.size
-remote.log.metadata.custom.metadata.max.bytes remote.log.metadata.manager.class.name
-remote.log.metadata.manager.class.path remote.log.metadata.manager.impl.prefix
-remote.log.metadata.manager.listener.name remote.log.reader.max.pending.tasks
-remote.log.reader.threads remote.log.storage.manager.class.name
-remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix
-remote.log.storage.system.enable remote.storage.enable
-
+remote.log.metadata.custom.metadata.max.bytes remote.log.metadata.manager.class.path
+remote.log.metadata.manager.impl.prefix remote.log.metadata.manager.listener.name
+remote.log.reader.max.pending.tasks remote.log.reader.threads remote.log.storage.manager.class.path
+remote.log.storage.manager.impl.prefix
 # Java plug-ins and threads of share and streams groups. Each type has one built-in assignor, and
 # Kafka 4.4.0 assigns no warm-up tasks either.
 group.share.assignor.offload.enable group.share.assignors group.share.dlq.manager.class.name

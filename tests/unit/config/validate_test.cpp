@@ -110,11 +110,11 @@ TEST(ValidateTopic, refuses_what_contradicts_itself) {
             "max.compaction.lag.ms (5)");
 }
 
-TEST(ValidateTopic, refuses_remote_storage_without_one) {
-  EXPECT_EQ(
-      topic({{"remote.storage.enable", "true"}}),
-      "INVALID_CONFIG: Tiered Storage functionality is disabled in the broker. Topic cannot be "
-      "configured with remote log storage.");
+TEST(ValidateTopic, refuses_remote_storage_with_compaction_or_a_longer_local_retention) {
+  const Overrides::value_type tiered{"remote.storage.enable", "true"};
+  EXPECT_EQ(topic({tiered}), "OK");
+  EXPECT_NE(topic({tiered, {"cleanup.policy", "compact"}}), "OK");
+  EXPECT_NE(topic({tiered, {"retention.ms", "5"}, {"local.retention.ms", "6"}}), "OK");
 }
 
 TEST(ValidateTopic, accepts_what_kafka_accepts) {

@@ -177,12 +177,10 @@ TEST_F(Configs, without_effect_are_named_once_where_they_hold) {
   alter(ResourceType::broker, "", {{"num.io.threads", Op::set, "12"}});
   alter(ResourceType::topic, "t",
         {{"local.retention.ms", Op::set, "5"}, {"retention.ms", Op::set, "9"}});
-  const std::string all =
-      "local.retention.ms (topic t), num.io.threads (all brokers), sasl.kerberos.kinit.cmd (broker "
-      "1)";
+  const std::string all = "num.io.threads (all brokers), sasl.kerberos.kinit.cmd (broker 1)";
   EXPECT_EQ(news(&before), all);
   EXPECT_EQ(settings_without_effect(&before, cluster.image, BrokerId(2)),
-            "local.retention.ms (topic t), num.io.threads (all brokers)");
+            "num.io.threads (all brokers)");
   const Image known = cluster.image;
   alter(ResourceType::topic, "t", {{"retention.ms", Op::set, "10"}});
   EXPECT_EQ(news(&known), "");

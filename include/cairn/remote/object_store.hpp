@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// Where remote segments lie: an S3 bucket, or a folder that all brokers mount. Errors:
+// network_exception if the store fails, with the cause and the remedy; Cause::not_found for a
+// missing object; corrupt_message for one of the wrong size. Owner: RemoteTier; used on its shard.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <cairn/config/remote_storage.hpp>
+#include <cairn/runtime/disk.hpp>
+#include <cairn/runtime/http_client.hpp>
+#include <cairn/runtime/shard.hpp>
+#include <cairn/tiering/manifest.hpp>
+
+namespace cairn::remote {
+
+/// What tiered storage runs on. Its shard has a thread of its own, so that TLS, checksums and a
+/// mount that hangs delay no request.
+struct RemoteSeams {
+  runtime::Shard& shard;
+  runtime::Disk& disk;
+  runtime::HttpClient& http;
+  std::map<std::string, std::string> environment = {};
+  std::optional<std::size_t> part_bytes = {};  // of uploads; the simulator sets a small one
+};
+
+struct ObjectRange {
+  tiering::ByteRange range;
+  std::uint64_t object_bytes = 0;  // the size that the whole object must have
+};
+
+class ObjectStore {
+ public:
+  /// Returns exactly the next `bytes` bytes of an object. It is not called concurrently.
+  using Source = std::function<runtime::Task<Result<Bytes>>(std::size_t bytes)>;
+
+  virtual ~ObjectStore() = default;
+
+  /// Without a range, the whole object, which must be small.
+  virtual runtime::Task<Result<Bytes>> get(std::string key, std::optional<ObjectRange> range) = 0;
+  /// The object becomes visible whole, and is durable then. An error of `source` is passed on.
+  virtual runtime::Task<Result<>> put(std::string key, std::uint64_t size, Source source) = 0;
+  /// Also removes what an interrupted put() of that size has left. A missing object is no error.
+  virtual runtime::Task<Result<>> remove(std::string key, std::uint64_t size) = 0;
+
+  runtime::Task<Result<>> put_bytes(std::string key, Bytes content);
+};
+
+std::unique_ptr<ObjectStore> open_store(const config::RemoteStorageConfig& config,
+                                        const RemoteSeams& seams);
+
+}  // namespace cairn::remote

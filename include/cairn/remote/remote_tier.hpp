@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// A broker's access to remote storage: the store, the metadata of the segments, the cache and the
+// node's limits. It decides nothing about local logs. It also deletes the segments of deleted
+// topics whose metadata partition this broker leads, so they go even if all their replicas were
+// down. Owner: the node. Except where noted, call it on its shard, and stop() it before it is
+// destroyed.
+#pragma once
+
+#include <memory>
+
+#include <cairn/metadata/image.hpp>
+#include <cairn/remote/metadata_topic.hpp>
+#include <cairn/remote/object_store.hpp>
+#include <cairn/remote/operations.hpp>
+#include <cairn/runtime/permits.hpp>
+#include <cairn/status/report.hpp>
+
+namespace cairn::remote {
+
+/// Errors: network_exception if the store fails, replica_not_available if the metadata is
+/// unavailable, corrupt_message if a segment cannot be read.
+class RemoteTier {
+ public:
+  using StatusListener = std::function<void(const status::RemoteStore&)>;
+
+  /// `listener` is told when the store begins or ceases to fail.
+  RemoteTier(const RemoteSeams& seams, const config::RemoteStorageConfig& config, BrokerId self,
+             MetadataTopic& topic, StatusListener listener);
+  ~RemoteTier();
+
+  /// These two may be used on any shard.
+  runtime::Shard& shard() const;
+  runtime::Permits& uploads();
+
+  /// The first call starts the background tasks.
+  void adopt(std::shared_ptr<const metadata::Image> image, const config::RemoteLimits& limits);
+  runtime::Task<> stop();
+
+  /// Bounds the records that wait on the data shards for their readers. False: cancelled.
+  runtime::Task<bool> reserve(std::size_t bytes);
+  void release(std::size_t bytes);
+
+  runtime::Task<Result<RemoteBatches>> read(RemoteRead request);
+  /// The first record below the local start whose timestamp is at least `timestamp`.
+  runtime::Task<Result<std::optional<RemoteRecord>>> find_time(tiering::ReplicaView replica,
+                                                               std::int64_t timestamp);
+  /// For a follower whose leader has the record `last` in `epoch`, and no earlier one on its disk.
+  runtime::Task<Result<RestartPoint>> restart_point(tiering::PartitionKey partition, Offset last,
+                                                    Epoch epoch);
+
+  runtime::Task<Result<Inventory>> inventory(InventoryQuery query);
+  runtime::Task<Result<>> upload(Upload upload);
+  /// Returns the number of deleted segments.
+  runtime::Task<Result<std::size_t>> delete_segments(tiering::ReplicaView replica, Deletion which);
+
+ private:
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace cairn::remote

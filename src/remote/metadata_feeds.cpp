@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "metadata_feeds.hpp"
+
+#include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
+#include <cairn/base/text.hpp>
+#include <cairn/config/remote_storage.hpp>
+#include <cairn/record/builder.hpp>
+
+namespace cairn::remote {
+namespace {
+
+/// The offset of an image that has the event's topic. Kafka ignores the header.
+constexpr std::string_view image_header = "cairn.metadata.offset";
+/// How long a call is repeated without progress, and how often.
+constexpr Duration metadata_timeout = std::chrono::seconds(10);
+constexpr Duration metadata_retry_pause = std::chrono::milliseconds(100);
+
+std::unexpected<Error> metadata_unavailable(std::string_view why) {
+  return fail(ErrorCode::replica_not_available, "the remote log metadata is unavailable",
+              fmt::format("the topic {} is unavailable: {}", config::remote_metadata_topic, why));
+}
+
+}  // namespace
+
+runtime::Task<Result<SharedCatalog>> MetadataFeeds::current(tiering::PartitionKey key) {
+  CO_TRY(const std::shared_ptr<Feed> feed, co_await feed_for(key));
+  for (;;) {
+    feed->requested.insert(key);
+    CO_TRY(co_await synchronize(*feed));
+    const auto found = feed->entries.find(key);
+    if (found != feed->entries.end() && found->second.is_loaded) co_return found->second.catalog;
+  }
+}
+
+runtime::Task<Result<SharedCatalog>> MetadataFeeds::loaded(tiering::PartitionKey key) {
+  CO_TRY(const std::shared_ptr<Feed> feed, co_await feed_for(key));
+  const auto found = feed->entries.find(key);
+  if (found != feed->entries.end() && found->second.is_loaded) co_return found->second.catalog;
+  co_return co_await current(key);
+}
+
+runtime::Task<Result<>> MetadataFeeds::append(std::vector<tiering::SegmentEvent> events) {
+  CO_TRY(const std::shared_ptr<Feed> feed, co_await feed_for(events.front().partition));
+  const std::string image = fmt::to_string(image_->offset.value());
+  const std::array headers{record::Header{image_header, as_bytes(image)}};
+  record::BatchBuilder batch;
+  for (const tiering::SegmentEvent& event : events) {
+    const Bytes value = tiering::encode_event(event);
+    batch.append(event.timestamp, std::nullopt, value,
+                 std::span(headers).first(event.is_update ? 0 : 1));
+  }
+  for (const Instant deadline = clock_.now() + metadata_timeout;;) {
+    const Result<Offset> base = co_await topic_.append(feed->topic, feed->index, batch.build());
+    if (base) {
+      feed->own_end = std::max(feed->own_end, *base + batch.record_count());
+      co_return Result<>();
+    }
+    const bool may_pass = is_retriable(base.error().code) && clock_.now() < deadline;
+    if (!may_pass) co_return metadata_unavailable(to_string(base.error().code));
+    if (!co_await clock_.sleep_for(metadata_retry_pause))
+      co_return metadata_unavailable("stopping");
+  }
+}
+
+runtime::Task<std::map<tiering::PartitionKey, SharedCatalog>> MetadataFeeds::orphans() {
+  std::map<tiering::PartitionKey, SharedCatalog> found;
+  for (const auto& [index, feed] : feeds_) drop_unused(*feed);
+  const std::shared_ptr<const metadata::Image> image = image_;
+  const metadata::Topic* topic = image->topic(config::remote_metadata_topic);
+  for (std::int32_t i = 0; topic != nullptr && i < topic->partition_count(); ++i) {
+    if (topic->partition(PartitionIndex(i))->leader != self_) continue;
+    const std::shared_ptr<Feed> feed = feed_at(*topic, PartitionIndex(i));
+    if (!co_await synchronize(*feed)) continue;
+    for (const auto& [key, entry] : feed->entries) {
+      if (is_orphan(key, entry)) found[key] = entry.catalog;
+    }
+  }
+  co_return found;
+}
+
+runtime::Task<Result<std::shared_ptr<MetadataFeeds::Feed>>> MetadataFeeds::feed_for(
+    tiering::PartitionKey key) {
+  for (const Instant deadline = clock_.now() + metadata_timeout; clock_.now() < deadline;) {
+    const metadata::Topic* topic = image_->topic(config::remote_metadata_topic);
+    if (topic != nullptr && topic->partition_count() > 0)
+      co_return feed_at(*topic, tiering::metadata_partition(key, topic->partition_count()));
+    if (clock_.now() >= next_creation_) {
+      next_creation_ = clock_.now() + std::chrono::seconds(3);
+      co_await topic_.create();
+    }
+    if (!co_await clock_.sleep_for(metadata_retry_pause)) break;
+  }
+  co_return metadata_unavailable("it could not be created");
+}
+
+std::shared_ptr<MetadataFeeds::Feed> MetadataFeeds::feed_at(const metadata::Topic& topic,
+                                                            PartitionIndex index) {
+  std::shared_ptr<Feed>& feed = feeds_[index];
+  if (feed == nullptr || feed->topic != topic.id) feed = std::make_shared<Feed>(topic.id, index);
+  return feed;
+}
+
+/// All callers that arrive during one round share the next.
+runtime::Task<Result<>> MetadataFeeds::synchronize(Feed& feed) {
+  const std::uint64_t rounds_before = feed.rounds;
+  const auto turn = co_await feed.turn.begin();
+  if (feed.rounds > rounds_before) co_return feed.outcome;
+  ++feed.rounds;
+  admit(feed);
+  feed.outcome = co_await catch_up(feed);
+  if (!feed.outcome) co_return feed.outcome;
+  for (auto& [key, entry] : feed.entries) entry.is_loaded = true;
+  co_return Result<>();
+}
+
+void MetadataFeeds::admit(Feed& feed) {
+  std::set<tiering::PartitionKey> wanted = std::exchange(feed.requested, {});
+  for (const tiering::PartitionKey& key : feed.skipped) {
+    if (keeps(feed, key)) wanted.insert(key);
+  }
+  for (const tiering::PartitionKey& key : wanted) {
+    feed.entries.try_emplace(key);
+    if (feed.skipped.erase(key) > 0 && !MUTANT("U11")) feed.position = Offset(0);
+  }
+}
+
+runtime::Task<Result<>> MetadataFeeds::catch_up(Feed& feed) {
+  Instant deadline = clock_.now() + metadata_timeout;
+  for (;;) {
+    const Offset before = feed.position;
+    const Result<Offset> end = co_await read_some(feed);
+    if (end && feed.position >= std::max(*end, feed.own_end)) co_return Result<>();
+    if (feed.position > before) {
+      deadline = clock_.now() + metadata_timeout;
+      continue;
+    }
+    const bool may_pass = clock_.now() < deadline && (end || is_retriable(end.error().code));
+    if (may_pass) {
+      if (co_await clock_.sleep_for(metadata_retry_pause)) continue;
+    } else if (end) {
+      feed.own_end = Offset(0);  // an unclean election may have discarded those events
+    }
+    co_return metadata_unavailable(end ? "its leader is behind" : to_string(end.error().code));
+  }
+}
+
+/// Returns the high watermark.
+runtime::Task<Result<Offset>> MetadataFeeds::read_some(Feed& feed) {
+  const Result<MetadataSlice> slice = co_await topic_.read(feed.topic, feed.index, feed.position);
+  if (code_of(slice) == ErrorCode::offset_out_of_range) {
+    CO_TRY(const Offset start, co_await topic_.log_start(feed.index));
+    if (start <= feed.position) {  // the partition has lost records
+      for (auto& [key, entry] : feed.entries) entry = Entry();
+    }
+    feed.position = start;
+    co_return fail(ErrorCode::offset_not_available);
+  }
+  if (!slice) co_return std::unexpected(slice.error());
+  record::BatchIterator batches(slice->records.view(), record::BatchIterator::Check::crc);
+  while (const auto batch = batches.next()) {
+    if (!batch->is_control()) {
+      CO_TRY(record::for_each_record(*batch, {}, [&](const auto& one) { apply(feed, one); }));
+    }
+    feed.position = std::max(feed.position, batch->next_offset());
+  }
+  if (batches.position() == 0) {
+    CO_TRY(batches.status());
+  }
+  co_return slice->high_watermark;
+}
+
+void MetadataFeeds::apply(Feed& feed, const record::RecordView& record) {
+  if (!record.value) return;
+  const auto event = tiering::decode_event(*record.value);
+  if (!event) {
+    logging::warn("ignoring a record: partition={}-{} offset={}: {}", config::remote_metadata_topic,
+                  feed.index, record.offset, event.error().message());
+  }
+  if (!event || !*event) return;
+  const tiering::PartitionKey& key = (*event)->partition;
+  if (!feed.entries.contains(key) && (feed.skipped.contains(key) || !keeps(feed, key))) {
+    feed.skipped.insert(key);
+    return;
+  }
+  Entry& entry = feed.entries[key];
+  if (record.offset < entry.applied) return;
+  entry.applied = record.offset + 1;
+  entry.catalog->apply(**event);
+  entry.first_event_ms = std::min(entry.first_event_ms, (*event)->timestamp);
+  for (const record::Header header : record.headers) {
+    if (header.key != image_header || !header.value) continue;
+    const auto offset = text::number<std::int64_t>(as_text(*header.value));
+    entry.created_by = std::min(entry.created_by, Offset(offset.value_or(INT64_MAX)));
+  }
+}
+
+bool MetadataFeeds::leads(const Feed& feed) const {
+  const metadata::Partition* state = image_->partition(feed.topic, feed.index);
+  return state != nullptr && state->leader == self_;
+}
+
+bool MetadataFeeds::keeps(const Feed& feed, const tiering::PartitionKey& key) const {
+  if (!knows_topic(key.topic)) return leads(feed);
+  const metadata::Partition* state = image_->partition(key.topic, key.partition);
+  return state != nullptr && state->has_replica(self_);
+}
+
+/// This broker's image may lack a topic because the image is older than the topic. Kafka's events
+/// do not name an image, so they count once they are older than any delay of the metadata.
+bool MetadataFeeds::is_orphan(const tiering::PartitionKey& key, const Entry& entry) const {
+  constexpr std::chrono::minutes longest_delay(15);
+  if (knows_topic(key.topic) || entry.catalog->segments().empty()) return false;
+  if (MUTANT("U12")) return true;
+  if (entry.created_by != Offset(INT64_MAX)) return entry.created_by <= image_->offset;
+  return entry.first_event_ms < to_timestamp(clock_.wall() - longest_delay);
+}
+
+void MetadataFeeds::drop_unused(Feed& feed) {
+  if (feed.turn.is_taken()) return;
+  std::erase_if(feed.entries, [&](const auto& one) {
+    const auto& [key, entry] = one;
+    const bool is_gone = entry.is_loaded && feed.outcome && entry.catalog->segments().empty() &&
+                         !knows_topic(key.topic);
+    if (!is_gone && keeps(feed, key)) return false;
+    if (!is_gone) feed.skipped.insert(key);
+    return true;
+  });
+}
+
+}  // namespace cairn::remote
