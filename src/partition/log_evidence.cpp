@@ -22,7 +22,7 @@ metadata::LogEvidence evidence_of(const Partition& partition) {
 
 metadata::LogReport log_report(const Partition& partition) {
   const storage::PartitionLog& log = partition.log();
-  const bool knows_epoch = log.log_start() < log.log_end() && !partition.is_ahead_of_metadata();
+  const bool knows_epoch = log.earliest() < log.log_end() && !partition.is_ahead_of_metadata();
   const std::optional<Epoch> last = log.epochs().epoch_of(log.log_end() - 1);
   const Offset lost_up_to = MUTANT("D3") ? Offset(0) : log.damage().loss().value_or(Offset(0));
   return {.topic = partition.topic_id(),

@@ -6,6 +6,8 @@
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/replication.hpp>
 
+#include "remote_log.hpp"
+
 namespace cairn::partition {
 
 using replication::Moved;
@@ -24,10 +26,10 @@ struct Partition::CommitWait : runtime::Hook<InCommitWaits> {
 
 /// Counts a leader's append while it is under way: a follower's begins only when none is.
 struct Partition::LeaderAppend {
-  explicit LeaderAppend(Partition& partition) : of(partition) { ++of.appends_; }
+  explicit LeaderAppend(Partition& partition) : of(partition) { ++of.under_way_.appends; }
   LeaderAppend(const LeaderAppend&) = delete;
   LeaderAppend& operator=(const LeaderAppend&) = delete;
-  ~LeaderAppend() { --of.appends_; }
+  ~LeaderAppend() { --of.under_way_.appends; }
 
   Partition& of;
 };
@@ -43,6 +45,8 @@ Partition::Partition(runtime::Shard& shard, TopicId topic_id,
       tasks_(shard.context()) {}
 
 Partition::~Partition() = default;
+
+void Partition::attach(std::unique_ptr<RemoteLog> remote) { remote_ = std::move(remote); }
 
 // ---- leadership ----
 
@@ -136,7 +140,9 @@ Task<> Partition::stop() {
 
 void Partition::configure(storage::SharedLogOptions options, std::int32_t min_isr,
                           ThrottledAs throttled) {
+  const Offset start = log_->earliest();
   log_->configure(std::move(options));
+  if (log_->earliest() != start) watchers_.on_move(Moved::state);  // tiered storage was disabled
   min_isr_ = min_isr;
   if (std::exchange(throttled_, throttled) != throttled && replication_ != nullptr) {
     replication_->fetchers().look_again();
@@ -372,14 +378,14 @@ Task<Result<Offset>> Partition::delete_records(Offset before) {
   }
   CO_TRY(co_await log_->advance_log_start(target));
   watchers_.on_move(Moved::state);
-  co_return log_->log_start();
+  co_return log_->earliest();
 }
 
 Task<Result<Offset>> Partition::wait_deleted(Offset before, Instant deadline) {
   const auto self = shared_from_this();
   for (;;) {
     CO_TRY(check_leader());
-    Offset lowest = log_->log_start();
+    Offset lowest = log_->earliest();
     if (replication_ != nullptr) {
       lowest = leader_->low_watermark(lowest, min_isr_, replication_->eligible());
     }

@@ -25,7 +25,7 @@ IsrRules Partition::isr_rules() const {
   return {.now = shard_.clock().now(),
           .max_lag = replication_->isr_changes().lag_time_max(),
           .leader_end = log_->log_end(),
-          .leader_start = log_->log_start(),
+          .leader_start = log_->earliest(),
           .eligible = replication_->eligible(),
           .is_excluded = [this](BrokerId id) { return replication_->excludes(*this, id); }};
 }
@@ -125,27 +125,29 @@ IsrOutcome Partition::on_isr_answer(const IsrProposal& proposal, const IsrAnswer
 
 /// Counts what a fetcher does to the log, so that a new leader's epoch begins behind it.
 struct Partition::FollowerWork {
-  explicit FollowerWork(Partition& partition) : of(partition) { ++of.follower_works_; }
+  explicit FollowerWork(Partition& partition) : of(partition) { ++of.under_way_.follower_works; }
   FollowerWork(const FollowerWork&) = delete;
   FollowerWork& operator=(const FollowerWork&) = delete;
   ~FollowerWork() {
-    if (--of.follower_works_ == 0) of.follower_work_ended_.set();
+    if (--of.under_way_.follower_works == 0) of.follower_work_ended_.set();
   }
 
   Partition& of;
 };
 
-bool Partition::at_rest() const { return follower_works_ == 0 || MUTANT("L32-following"); }
+bool Partition::at_rest() const {
+  return under_way_.follower_works == 0 || MUTANT("L32-following");
+}
 
 Task<> Partition::end_following() {
   if (replication_ != nullptr) replication_->fetchers().forget(key());
-  while (follower_works_ > 0) {
+  while (under_way_.follower_works > 0) {
     if (!co_await follower_work_ended_.wait()) break;
   }
 }
 
 replication::FollowerLog Partition::follower_log() const {
-  return {.log_start = log_->log_start(),
+  return {.log_start = log_->earliest(),
           .log_end = log_->log_end(),
           .flushed = log_->durable(),
           .high_watermark = log_->high_watermark(),
@@ -167,7 +169,7 @@ Result<> Partition::check_follower(Epoch epoch) const {
 /// One change at a time: what is to be done was decided by where the log ended.
 Result<> Partition::check_may_change(Epoch epoch) const {
   TRY(check_follower(epoch));
-  if (appends_ == 0 && at_rest()) return {};
+  if (under_way_.appends == 0 && at_rest()) return {};
   return fail(ErrorCode::offset_not_available, "the log is being modified");
 }
 
@@ -216,7 +218,7 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
     log_->set_high_watermark(high_watermark);
     watchers_.on_move(Moved::high_watermark);  // consumers read here, too (KIP-392)
   }
-  if (fetched.leader_log_start > log_->log_start()) {
+  if (fetched.leader_log_start > log_->earliest()) {
     const Offset start = std::min(fetched.leader_log_start, log_->high_watermark());
     CO_TRY(co_await log_->advance_log_start(start));
     watchers_.on_move(Moved::told_later);
@@ -227,7 +229,7 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
 /// A log that begins inside a batch of the leader's takes that batch whole.
 Task<Result<>> Partition::append_fetched(BytesView records) {
   const auto first = record::BatchView::parse(records);
-  const bool empty = log_->log_start() == log_->log_end();
+  const bool empty = log_->earliest() == log_->log_end();
   if (first && empty && first->base_offset() < log_->log_end() &&
       first->next_offset() > log_->log_end()) {
     CO_TRY(co_await log_->truncate_fully_and_start_at(first->base_offset()));
@@ -257,11 +259,13 @@ Task<Result<>> Partition::cut_as_follower(Epoch epoch, Offset to, Offset leader_
   co_return cut;
 }
 
-Task<Result<>> Partition::restart_as_follower(Epoch epoch, Offset at) {
+Task<Result<>> Partition::restart_as_follower(Epoch epoch, Offset at,
+                                              storage::EarlierRecords earlier) {
   CO_TRY(check_may_change(epoch));
   const auto self = shared_from_this();
   const FollowerWork work(*this);
-  const Result<> restarted = co_await log_->truncate_fully_and_start_at(at);
+  storage::PartitionLog::Tiers tiers(*log_);
+  const Result<> restarted = co_await tiers.restart_at(at, std::move(earlier));
   watchers_.on_move(Moved::state);
   co_return restarted;
 }

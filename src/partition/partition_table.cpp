@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
-#include <cairn/metadata/tiering.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/replication.hpp>
+#include <cairn/partition/tiered_logs.hpp>
 
 namespace cairn::partition {
 
@@ -138,6 +138,7 @@ void PartitionTable::adopt_broker_configs(const metadata::Image& image) {
   plain_.reset();
   directories_.configure(*config_);
   if (replication_) replication_->configure(config_->replica);
+  if (tiered_ != nullptr) tiered_->configure(config::remote_limits(*config_));
 }
 
 PartitionTable::Effective PartitionTable::effective(const metadata::Image& image,
@@ -145,11 +146,15 @@ PartitionTable::Effective PartitionTable::effective(const metadata::Image& image
   const auto overrides = image.overrides(ResourceType::topic, topic);
   if (overrides->empty() && plain_) return *plain_;
   const config::TopicConfig config = config::topic_config(*config_, *overrides);
-  Effective effective{.options = storage::log_options(config, config_->log.producer_id_expiration),
+  storage::LogOptions options = storage::log_options(config, config_->log.producer_id_expiration);
+  options.tiering = config::topic_tiering(*config_, *overrides);
+  // A broker's default can become "compact" later, but uploaded segments must not change.
+  if (options.tiering.is_enabled) options.cleaning.compact = false;
+  Effective effective{.options = options,
                       .min_isr = config.min_insync_replicas,
                       .throttled_leaders = config.throttled_leaders,
                       .throttled_followers = config.throttled_followers,
-                      .tiered = metadata::is_tiered(*overrides)};
+                      .is_withheld = options.tiering.is_enabled && tiered_ == nullptr};
   if (overrides->empty()) plain_ = effective;
   return effective;
 }
@@ -160,6 +165,7 @@ void PartitionTable::configure(Partition& partition, const Effective& wanted) co
   partition.configure(wanted.options, wanted.min_isr,
                       {.leader = wanted.throttled_leaders.contains(index, self),
                        .follower = wanted.throttled_followers.contains(index, self)});
+  if (tiered_ != nullptr) tiered_->track(partition.shared_from_this());
 }
 
 Task<> PartitionTable::remove_topic(const metadata::Topic& topic) {
@@ -192,7 +198,7 @@ Task<> PartitionTable::apply_topic(const metadata::Image& image,
     if (!directories_.share().owns(topic.name, index)) continue;
     const metadata::Partition* now = topic.partition(index);
     const metadata::Partition* before = change.before ? change.before->partition(index) : nullptr;
-    const bool is_settled = !local.broken[i] && !wanted.tiered;
+    const bool is_settled = !local.broken[i] && !wanted.is_withheld;
     if (now == nullptr || (before != nullptr && *before == *now && is_settled)) continue;
     co_await apply_partition(topic, index, *now, wanted);
   }
@@ -209,7 +215,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
     co_await directories_.forget_removed();
     co_return;
   }
-  if (wanted.tiered) co_return co_await withhold_partition(local, i);
+  if (wanted.is_withheld) co_return co_await withhold_partition(local, i);
   if (local.partitions[i] == nullptr) {
     // adopt_recovered() comes back to it.
     if (directories_.recovering({topic.id, index})) co_return;
@@ -262,6 +268,7 @@ Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
     co_return;
   }
   if (!new_epoch) co_return;
+  if (tiered_ != nullptr) tiered_->track(partition);
   for (PartitionListener* listener : listeners_)
     listener->on_leading(partition, state.leader_epoch);
 }
@@ -286,13 +293,14 @@ Task<> PartitionTable::remove_partition(Topic& topic, const TopicId& id, std::si
   }
 }
 
-/// The log stays on disk as it is, and the replica is offline until tiered storage is disabled.
+/// The log stays on disk as it is, and the replica is offline until the broker has a store, or
+/// the topic needs none.
 Task<> PartitionTable::withhold_partition(Topic& topic, std::size_t index) {
   if (!topic.broken[index]) {
     logging::error(
-        "partition {}-{} has remote.storage.enable=true, and Cairn has no tiered storage: this "
-        "broker neither leads nor follows it. Keep the replicas of tiered topics on Kafka brokers "
-        "only (`cairn cluster reassign`)",
+        "partition {}-{} has remote.storage.enable=true, and this broker has no remote storage: it "
+        "neither leads nor follows the partition. Set cairn.remote.storage.url and restart it, or "
+        "move the replica (`cairn cluster reassign`)",
         topic.name, index);
   }
   topic.broken[index] = true;

@@ -7,6 +7,8 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 
+#include "remote_log.hpp"
+
 namespace cairn::partition {
 
 using namespace replication;
@@ -23,7 +25,6 @@ constexpr std::int32_t joining_bytes = 2 << 20;
 constexpr Duration pause_of_changes = std::chrono::milliseconds(10);
 /// How long a fetcher without partitions keeps its connection.
 constexpr Duration idle_connection_limit = std::chrono::seconds(5);
-constexpr std::int64_t latest_mark = -1, earliest_mark = -2;
 
 }  // namespace
 
@@ -311,6 +312,8 @@ Task<> ReplicaFetcher::take_one(std::shared_ptr<Followed> one, FetchWish asked,
     co_await cut(one, cut_to->to, answered.high_watermark);
   } else if (std::holds_alternative<AskRange>(step)) {
     co_await settle_range(one);
+  } else if (std::holds_alternative<RestartBehindRemote>(step)) {
+    co_await restart_behind_remote(one);
   } else if (std::holds_alternative<Wait>(step)) {
     logging::debug("the leader rejected a replica fetch partition={} error={}",
                    one->partition->id(), to_string(answered.error));
@@ -342,7 +345,7 @@ Task<> ReplicaFetcher::take_records(std::shared_ptr<Followed> one, FetchWish ask
   const BytesView records = data.records ? data.records->view() : BytesView{};
   const Offset high_watermark(data.high_watermark);
   const storage::PartitionLog& log = one->partition->log();
-  const Offset start = log.log_start();
+  const Offset start = log.earliest();
   const std::uint64_t generation = log.generation();
   const auto taken =
       co_await one->partition->take_fetched({.epoch = one->state.leader_epoch(),
@@ -352,7 +355,7 @@ Task<> ReplicaFetcher::take_records(std::shared_ptr<Followed> one, FetchWish ask
                                              .leader_log_start = Offset(data.log_start_offset)});
   // Where a segment begins its file tells it; a start behind that stands in the checkpoint alone,
   // which a log that began anew has overwritten.
-  const bool moved = log.log_start() > start || log.generation() != generation;
+  const bool moved = log.earliest() > start || log.generation() != generation;
   if (moved && !log.start_is_named()) log_starts_moved_.push_back(one);
   if (one->dropped) co_return;
   if (!taken) co_return failed(one, taken.error());
@@ -375,13 +378,15 @@ Task<> ReplicaFetcher::cut(std::shared_ptr<Followed> one, Offset to, Offset lead
 
 /// The leader's log does not hold the offset: it ends before, or begins behind it.
 Task<> ReplicaFetcher::settle_range(std::shared_ptr<Followed> one) {
-  const auto end = co_await ask_offset(one, latest_mark);
+  LeaderOffsets leader = offsets_of(*one);
+  const auto end = co_await leader.offset_of(LeaderOffsets::Mark::latest);
   if (one->dropped) co_return;
   if (!end) co_return failed(one, end.error());
-  const auto start = co_await ask_offset(one, earliest_mark);
+  const auto start = co_await leader.offset_of(LeaderOffsets::Mark::earliest);
   if (one->dropped) co_return;
   if (!start) co_return failed(one, start.error());
-  const RangeStep step = one->state.on_range(*start, *end, one->partition->follower_log());
+  const RangeStep step =
+      one->state.on_range(start->start_offset, end->start_offset, one->partition->follower_log());
   if (const Cut* cut_to = std::get_if<Cut>(&step)) {
     logging::warn("the leader's log is shorter than this replica's, truncating partition={} at={}",
                   one->partition->id(), cut_to->to);
@@ -389,31 +394,29 @@ Task<> ReplicaFetcher::settle_range(std::shared_ptr<Followed> one) {
   } else if (const RestartAt* restart = std::get_if<RestartAt>(&step)) {
     const Offset at = restart->offset;
     const auto done = co_await one->partition->restart_as_follower(one->state.leader_epoch(), at);
+    if (done && one->partition->options().tiering.is_enabled) log_starts_moved_.push_back(one);
     if (!one->dropped && !done) failed(one, done.error());
   } else {
     one->state.on_failure(group_.shard_.clock().now());
   }
 }
 
-Task<Result<Offset>> ReplicaFetcher::ask_offset(std::shared_ptr<Followed> one,
-                                                std::int64_t timestamp) {
-  protocol::ListOffsetsRequest request;
-  request.replica_id = group_.config_.node_id.value();
-  request.isolation_level = 1;
-  auto& topic = request.topics.emplace_back();
-  topic.name = one->partition->id().topic;
-  topic.partitions.push_back({.partition_index = one->key.partition.value(),
-                              .current_leader_epoch = one->state.leader_epoch().value(),
-                              .timestamp = timestamp});
-  const std::int16_t version = list_offsets_version(group_.image_->metadata_version());
-  CO_TRY(const auto response, co_await peer_->call(std::move(request), version));
-  if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) {
-    co_return fail(ErrorCode::unknown_server_error,
-                   "the response does not match the requested partition");
+Task<> ReplicaFetcher::restart_behind_remote(std::shared_ptr<Followed> one) {
+  Result<bool> restarted = false;  // also while this broker's metadata lacks the topic's setting
+  if (one->partition->records().is_tiered()) {
+    LeaderOffsets leader = offsets_of(*one);
+    restarted = co_await one->partition->remote()->restart.advance(leader);
   }
-  const auto& answer = response.topics[0].partitions[0];
-  if (answer.error_code != ErrorCode::none) co_return fail(answer.error_code, "refused");
-  co_return Offset(answer.offset);
+  if (restarted == true) log_starts_moved_.push_back(one);
+  if (one->dropped || restarted == true) co_return;
+  if (!restarted) co_return failed(one, restarted.error());
+  one->state.on_failure(group_.shard_.clock().now());
+  group_.move_to_joining(one);
+}
+
+LeaderOffsets ReplicaFetcher::offsets_of(const Followed& one) const {
+  return {*peer_, group_.config_.node_id, one.partition->id(), one.state.leader_epoch(),
+          list_offsets_version(group_.image_->metadata_version())};
 }
 
 // ---- failures ----

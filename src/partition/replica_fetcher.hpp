@@ -11,9 +11,10 @@
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/replica_fetchers.hpp>
 #include <cairn/protocol/messages/fetch.hpp>
-#include <cairn/protocol/messages/list_offsets.hpp>
 #include <cairn/replication/follower_state.hpp>
 #include <cairn/transport/peer.hpp>
+
+#include "leader_offsets.hpp"
 
 namespace cairn::partition {
 
@@ -75,7 +76,8 @@ class ReplicaFetcher {
                                const FetchedData& data);
   runtime::Task<> cut(std::shared_ptr<Followed> one, Offset to, Offset leader_high_watermark);
   runtime::Task<> settle_range(std::shared_ptr<Followed> one);
-  runtime::Task<Result<Offset>> ask_offset(std::shared_ptr<Followed> one, std::int64_t timestamp);
+  runtime::Task<> restart_behind_remote(std::shared_ptr<Followed> one);
+  LeaderOffsets offsets_of(const Followed& one) const;
   void failed(const std::shared_ptr<Followed>& one, const Error& error);
   void record_failure(std::string topic, std::string reason);
   void back_off();

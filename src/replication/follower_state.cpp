@@ -49,6 +49,10 @@ FollowerStep FollowerState::on_answer(const FetchWish& asked, const FetchedParti
   const bool first = leader_high_watermark_ == no_offset;
   if (MUTANT("L1") && first && log.high_watermark < log.log_end) return Cut{log.high_watermark};
   if (answer.error == ErrorCode::offset_out_of_range) return AskRange{};
+  if (answer.error == ErrorCode::offset_moved_to_tiered_storage) {
+    caught_up_ = false;
+    return RestartBehindRemote{};
+  }
   if (answer.error != ErrorCode::none) {
     on_failure(now);
     return Wait{};

@@ -9,55 +9,19 @@
 #include <memory>
 #include <optional>
 
+#include <cairn/partition/partition_operations.hpp>
+#include <cairn/partition/partition_records.hpp>
 #include <cairn/partition/recent_readers.hpp>
 #include <cairn/partition/topic_traffic.hpp>
 #include <cairn/replication/fetch_session.hpp>
 #include <cairn/replication/follower_state.hpp>
 #include <cairn/replication/leader_state.hpp>
 #include <cairn/runtime/shard.hpp>
-#include <cairn/storage/partition_log.hpp>
+#include <cairn/storage/log_tiers.hpp>
 
 namespace cairn::partition {
 
-enum class RequiredAcks : std::int16_t { all = -1, none = 0, leader = 1 };
-
-struct PartitionAppend {
-  MutableBytes batches;  // stamped in place; stays until append() returns
-  RequiredAcks acks = RequiredAcks::all;
-  log::Admission admission{};
-  std::int16_t produce_version = 12;
-  /// Refuse unless the partition still leads in this epoch; none: whatever it is now.
-  std::optional<Epoch> expected_epoch = std::nullopt;
-  std::vector<record::RecordError>* errors = nullptr;
-};
-
-struct PartitionAppended : storage::Appended {
-  Epoch leader_epoch = no_epoch;  // to be given to wait_committed
-};
-
-struct AppendedMarkers {
-  Epoch leader_epoch;
-  std::vector<Result<storage::Appended>> each;
-};
-
-/// What a leader sent to its follower.
-struct FetchedRecords {
-  Epoch epoch;        // of the leader that was asked
-  Offset at;          // where the log ended when it was asked
-  BytesView records;  // the last batch may be cut short
-  Offset leader_high_watermark;
-  Offset leader_log_start;
-};
-
-/// Whether the broker's throttled rates hold for its replica while it or its follower catches up.
-struct ThrottledAs {
-  bool leader = false, follower = false;
-  bool operator==(const ThrottledAs&) const = default;
-};
-
-/// The topic was deleted, or its replicas were moved to other brokers.
-enum class Gone { deleted, elsewhere };
-
+class RemoteLog;
 class Replication;
 struct InCommitWaits;
 
@@ -74,8 +38,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   replication::ReplicaKey key() const { return {topic_id_, id().partition}; }
   /// Of a topic that belongs to coordinators (metadata::is_internal_topic).
   bool is_internal() const { return is_internal_; }
+  /// Only the local tier. Requests read through records().
   storage::PartitionLog& log() { return *log_; }
   const storage::PartitionLog& log() const { return *log_; }
+  const storage::LogOptions& options() const { return log_->options(); }
+  const log::ProducerState& producers() const { return log_->producers(); }
+  /// Null unless the topic uses tiered storage, or has used it.
+  RemoteLog* remote() const { return remote_.get(); }
+  void attach(std::unique_ptr<RemoteLog> remote);
   /// The topic's, shared by its partitions.
   TopicTraffic& traffic() { return *traffic_; }
 
@@ -124,6 +94,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
   /// the log's, not_enough_replicas. A gap in a producer's sequence, which ends the producer, is
   /// told only by a leader that its followers confirm, and not at once by a new one.
   runtime::Task<Result<PartitionAppended>> append(PartitionAppend append);
+  Result<std::optional<log::TransactionGuard>> begin_transaction(
+      const log::FirstOfTransaction& batch) {
+    return log_->begin_transaction(batch);
+  }
   /// Markers of transactions in one write, as by acks=all; their leader epoch is set here.
   runtime::Task<Result<AppendedMarkers>> append_markers(std::vector<storage::LeaderAppend> markers);
   /// Waits until `last` is below the high watermark. request_timed_out, not_leader_or_follower if
@@ -138,6 +112,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // --- reading ---
 
+  PartitionRecords records() const { return {*log_, remote_.get()}; }
   Offset high_watermark() const { return log_->high_watermark(); }
   Offset last_stable() const { return log_->last_stable(); }
   /// Latest offset to tell clients of; offset_not_available while the high watermark has not
@@ -184,7 +159,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // before this broker leads.
   runtime::Task<Result<>> take_fetched(FetchedRecords fetched);
   runtime::Task<Result<>> cut_as_follower(Epoch epoch, Offset to, Offset leader_high_watermark);
-  runtime::Task<Result<>> restart_as_follower(Epoch epoch, Offset at);
+  runtime::Task<Result<>> restart_as_follower(Epoch epoch, Offset at,
+                                              storage::EarlierRecords earlier = {});
   runtime::Task<Result<>> flush_as_follower(Epoch epoch);
   runtime::Task<Result<>> discard_as_follower(Epoch epoch, Offset from);  // to replicate it again
 
@@ -222,6 +198,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   runtime::Shard& shard_;
   TopicId topic_id_;
   std::shared_ptr<storage::PartitionLog> log_;
+  std::unique_ptr<RemoteLog> remote_;
   std::shared_ptr<TopicTraffic> traffic_;
   bool is_internal_;
   std::optional<replication::LeaderState> leader_;
@@ -233,8 +210,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::int32_t min_isr_ = 1;
   ThrottledAs throttled_;
   Replication* replication_ = nullptr;
-  int appends_ = 0;         // as a leader, under way
-  int follower_works_ = 0;  // under way
+  struct {
+    int appends = 0, follower_works = 0;
+  } under_way_;
   runtime::Event follower_work_ended_;
   runtime::Event low_watermark_moved_;
   std::optional<Gone> retired_;

@@ -25,6 +25,7 @@ namespace cairn::partition {
 
 class ControllerChannel;
 class Replication;
+class TieredLogs;
 struct ReplicationThrottles;
 
 /// Told, in order, of what happens to partitions: the group coordinator loads and unloads by it.
@@ -51,6 +52,9 @@ class PartitionTable {
   /// node get the same `throttles`; null: the table has its own.
   void connect(runtime::Network& network, ControllerChannel& controller,
                std::shared_ptr<ReplicationThrottles> throttles = nullptr);
+  /// Before load. Without it, the replicas of tiered topics are withheld (metadata/tiering.hpp).
+  void use_remote_storage(TieredLogs& tiered) { tiered_ = &tiered; }
+  TieredLogs* tiered_logs() const { return tiered_; }
   /// Opens the logs the image knows (LogDirectories::load). Once, before the first apply. After an
   /// unclean stop those still recover afterwards; each partition is there once its log is ready.
   runtime::Task<storage::StartResult<>> load(std::shared_ptr<const metadata::Image> image);
@@ -119,7 +123,7 @@ class PartitionTable {
     storage::SharedLogOptions options;
     std::int32_t min_isr = 1;
     config::ThrottledReplicas throttled_leaders, throttled_followers;
-    bool tiered = false;  // its replicas are withheld (metadata/tiering.hpp)
+    bool is_withheld = false;
   };
 
   Effective effective(const metadata::Image& image, std::string_view topic);
@@ -160,6 +164,7 @@ class PartitionTable {
   std::size_t count_ = 0;
   std::vector<PartitionListener*> listeners_;
   std::unique_ptr<Replication> replication_;
+  TieredLogs* tiered_ = nullptr;
   ProduceGate produce_gate_;
   bool changing_ = false;  // an image is applied, or a recovered log taken in
   bool stopping_ = false;

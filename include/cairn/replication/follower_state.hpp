@@ -6,6 +6,7 @@
 //
 //   fetching --diverging epoch--> cut --> fetching
 //   fetching --out of range--> asking the leader's end and start --> cut or restarted --> fetching
+//   fetching --moved to tiered storage--> restarted behind the remote records --> fetching
 //   fetching --error--> waiting (longer each time) --> fetching
 //
 // Owner: a fetcher, one a partition; a new leader epoch makes a new one.
@@ -47,13 +48,14 @@ struct Take {};  // append what there is, then take high watermark and log start
 struct Cut {
   Offset to;
 };
-struct AskRange {};  // the offset lies outside the leader's log
-struct Wait {};      // ask again at retry_at()
-struct AskAnew {};   // the log is not where it was when this was asked
+struct AskRange {};             // the offset lies outside the leader's log
+struct Wait {};                 // ask again at retry_at()
+struct AskAnew {};              // the log is not where it was when this was asked
+struct RestartBehindRemote {};  // the leader has the offset only in remote storage
 struct RestartAt {
   Offset offset;
 };
-using FollowerStep = std::variant<Take, Cut, AskRange, Wait, AskAnew>;
+using FollowerStep = std::variant<Take, Cut, AskRange, RestartBehindRemote, Wait, AskAnew>;
 using RangeStep = std::variant<Cut, RestartAt, AskAnew>;
 
 struct Backoff {

@@ -19,6 +19,19 @@
 
 namespace cairn::storage {
 
+/// What remote storage holds of a tiered log.
+struct RemoteExtent {
+  Offset start = no_offset;  // the partition's log start, if it lies below the local one
+  Offset uploaded_end{0};    // local retention deletes nothing at or above it
+
+  Offset start_or(Offset local_start) const { return start == no_offset ? local_start : start; }
+  /// Moves the partition's log start, and returns the new local one.
+  Offset move_start(Offset to, Offset local_start) {
+    start = to < local_start ? to : no_offset;
+    return std::max(local_start, to);
+  }
+};
+
 class LogFiles {
  public:
   using Segments = std::vector<std::shared_ptr<Segment>>;
@@ -58,6 +71,8 @@ class LogFiles {
   }
   LogDamage& damage() { return damage_; }
   const LogDamage& damage() const { return damage_; }
+  RemoteExtent& remote() { return remote_; }
+  const RemoteExtent& remote() const { return remote_; }
   /// The files are being copied to another log directory.
   bool moving() const { return moving_; }
   void set_moving(bool moving) { moving_ = moving; }
@@ -76,8 +91,10 @@ class LogFiles {
   runtime::Task<Result<>> discard(std::shared_ptr<Segment> segment);
   /// The same for the oldest segments: they are renamed now, and removed after a while.
   runtime::Task<Result<>> retire(Segments oldest);
-  /// Removes `gone` and all other files, and creates the file of the segment given to begin_with().
+  /// Removes `gone` and all other files. create_first() must follow.
   runtime::Task<Result<>> clear(Segments gone);
+  /// Creates the file of the segment given to begin_with().
+  runtime::Task<Result<>> create_first();
   /// `cleaned` takes the place of `group`, whose files it has replaced.
   runtime::Task<> replace(Segments group, std::shared_ptr<Segment> cleaned);
   /// Continues with the files of `copy`, which are now in `directory`.
@@ -116,6 +133,7 @@ class LogFiles {
   mutable PositionCache positions_;  // where recent reads ended
   std::optional<Offset> clean_point_;
   LogDamage damage_;
+  RemoteExtent remote_;
   bool moving_ = false;
 };
 

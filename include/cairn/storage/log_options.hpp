@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/config/topic_config.hpp>
 #include <cairn/log/cleaning.hpp>
 #include <cairn/log/producer_state.hpp>
@@ -18,6 +19,7 @@ namespace cairn::storage {
 struct LogOptions {
   log::RollLimits roll;
   log::RetentionLimits retention;
+  config::TopicTiering tiering;  // if it is enabled, `retention` covers both tiers
   log::FlushLimits flush;
   log::CleaningPolicy cleaning;
   log::ProducerStateOptions producers;

@@ -36,6 +36,7 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   PartitionLog& operator=(const PartitionLog&) = delete;
   ~PartitionLog();
   class Patch;  // log_patch.hpp
+  class Tiers;  // log_tiers.hpp
 
   // --- the one writer ---
 
@@ -154,8 +155,9 @@ class PartitionLog : public std::enable_shared_from_this<PartitionLog> {
   Result<> usable() const;  // neither broken nor closed
   bool healthy() const { return !poisoned_ && health_->online(); }
 
-  Offset log_start() const { return log_start_; }
-  bool start_is_named() const;  // by the first segment's file, also after a power loss
+  Offset log_start() const { return log_start_; }                           // of the local records
+  Offset earliest() const { return files_.remote().start_or(log_start_); }  // of both tiers
+  bool start_is_named() const;  // earliest(), by the first segment's file, also after a power loss
   Offset log_end() const { return log_end_; }
   Offset flushed() const { return recovery_point_.flushed(); }
   /// Below it every batch survives a crash, in its segment or in the journal.

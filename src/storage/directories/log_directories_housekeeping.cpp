@@ -196,7 +196,7 @@ runtime::Task<log::OffsetLines> LogDirectories::lines_of_share(std::size_t index
         lines.add(log.partition(), log.recovery_point());
         break;
       case Checkpoint::log_start:  // as in Kafka, omitted if the segments imply it
-        if (!log.start_is_named()) lines.add(log.partition(), log.log_start());
+        if (!log.start_is_named()) lines.add(log.partition(), log.earliest());
         break;
       case Checkpoint::high_watermark:
         lines.add(log.partition(), log.high_watermark());

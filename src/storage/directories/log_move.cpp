@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/record/legacy.hpp>
+#include <cairn/storage/log_tiers.hpp>
 
 #include "journal/shard_journal.hpp"
 #include "log/segment.hpp"
@@ -36,6 +37,17 @@ runtime::Task<> write_back_in_background(PartitionLog& copy) {
   co_await journal->in_background(step);
 }
 
+/// The copy of a tiered log needs the producers of the remote records. Without them, its
+/// transaction index would omit the remote part of an aborted transaction.
+runtime::Task<Result<>> restart_copy(PartitionLog& copy, PartitionLog& original, Offset at) {
+  if (original.earliest() >= at) co_return co_await copy.truncate_fully_and_start_at(at);
+  EarlierRecords earlier{.start = original.earliest(), .epochs = original.epochs()};
+  earlier.epochs.truncate_from_end(at);
+  PartitionLog::Tiers from(original), to(copy);
+  CO_TRY(earlier.producers, co_await from.producers_at(at));
+  co_return co_await to.restart_at(at, std::move(earlier));
+}
+
 }  // namespace
 
 // ---- the copy ----
@@ -44,7 +56,7 @@ runtime::Task<Result<bool>> LogMove::catch_up(IoThrottle& throttle) {
   CO_TRY(co_await copy_->make_names_durable());  // so that the next start finds it
   if (copy_->log_start() > log_->log_start()) {
     // A crash took back a deletion that the copy had followed.
-    CO_TRY(co_await copy_->truncate_fully_and_start_at(log_->log_start()));
+    CO_TRY(co_await restart_copy(*copy_, *log_, log_->log_start()));
   }
   auto lag = log_->log_end() - copy_->log_end();
   bool is_gaining = true;  // a copy that is not would never finish within the device's budget
@@ -87,7 +99,7 @@ runtime::Task<Result<>> LogMove::copy_some() {
       co_return fail(ErrorCode::corrupt_message, "a batch is missing from the log");
     }
     if (copy_->log_end() == from) co_return Result<>();
-    co_return co_await copy_->truncate_fully_and_start_at(from);  // all before it was deleted
+    co_return co_await restart_copy(*copy_, *log_, from);  // all before it was deleted
   }
   BytesView records = slice->records.view();
   Bytes converted;
@@ -101,7 +113,7 @@ runtime::Task<Result<>> LogMove::copy_some() {
   // The cleaner may have left nothing where the log starts: the start stays where it is (I27).
   const Offset start = std::min(first->base_offset(), from);
   if (copy_->log_end() < log_->log_start() && copy_->log_end() != start) {
-    CO_TRY(co_await copy_->truncate_fully_and_start_at(start));
+    CO_TRY(co_await restart_copy(*copy_, *log_, start));
   }
   const auto appended = co_await copy_->append_as_follower(records);
   if (!appended) co_return std::unexpected(appended.error());
@@ -144,7 +156,9 @@ runtime::Task<Result<>> LogMove::make_whole() {
   do {
     CO_TRY(co_await copy_some());  // at least once: it looks for what was cut off
   } while (!caught_up());
-  co_return co_await copy_->become_copy_of(*log_);
+  CO_TRY(co_await copy_->become_copy_of(*log_));
+  PartitionLog::Tiers(*copy_).set_extent(log_->files().remote());
+  co_return Result<>();
 }
 
 runtime::Task<Result<>> LogMove::swap(Names names,

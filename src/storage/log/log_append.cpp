@@ -141,7 +141,7 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
     pending.replicates_records |= !batch->is_control();
   }
   CO_TRY(all.status());
-  if (end == 0) co_return Appended{.log_start = log_start_};
+  if (end == 0) co_return Appended{.log_start = earliest()};
   if (metadata::is_internal_topic(partition_.topic) ||
       partition_.topic == log::metadata_topic_name) {
     pending.replicates_records = false;
@@ -358,7 +358,7 @@ Result<> PartitionLog::check_admission(PendingAppend& append, const Run& run) co
         .last_offset = duplicate->last_offset,
         .log_append_time = append.append_time == no_timestamp ? no_timestamp : duplicate->timestamp,
         .max_timestamp = duplicate->timestamp,
-        .log_start = log_start_,
+        .log_start = earliest(),
         .duplicate = true};
   }
   return {};
@@ -367,7 +367,7 @@ Result<> PartitionLog::check_admission(PendingAppend& append, const Run& run) co
 void PartitionLog::admit(PendingAppend& append, Run& run) {
   Appended appended{.log_append_time = append.append_time,
                     .max_timestamp = append.max_timestamp,
-                    .log_start = log_start_};
+                    .log_start = earliest()};
   const bool leading = append.kind == PendingAppend::Kind::leader;
   record::BatchIterator batches(append.view());
   std::size_t at = 0;

@@ -181,6 +181,10 @@ runtime::Task<Result<>> LogFiles::clear(Segments gone) {
   clean_point_.reset();  // not earlier: settle_names() reads it
   CO_TRY(co_await remove_retired_files());
   co_await drop_snapshots(Offset(0), Offset(INT64_MAX));
+  co_return Result<>();
+}
+
+runtime::Task<Result<>> LogFiles::create_first() {
   CO_TRY(auto file, co_await active().file(directory_, runtime::OpenMode::create));
   co_return co_await file->truncate(0);
 }

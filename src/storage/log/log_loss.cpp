@@ -72,7 +72,7 @@ runtime::Task<Result<>> save_unreplaced(PartitionLog& log, Offset loss) {
 /// Runs `restart` under a rebuild marker, so that a crash leaves all segments or none.
 runtime::Task<Result<>> restart_atomically(PartitionLog& log, runtime::Task<Result<>> restart) {
   runtime::Disk& disk = log.environment().disk;
-  const Offset start = log.log_start();
+  const Offset start = log.earliest();
   Result<> done = co_await write_rebuild_marker(disk, log.files().directory(), start);
   if (done) done = co_await std::move(restart);
   if (!log.healthy()) co_return done ? log.usable() : done;  // the next start completes it
@@ -143,7 +143,7 @@ runtime::Task<Result<>> PartitionLog::discard_from(Offset offset) {
     keep_segments_from(files_, restarts ? 0 : files_.index_of(offset) + 1, discarded_suffix);
     const std::uint64_t generation = generation_;
     Truncation truncation(*this);
-    runtime::Task<Result<>> cut = restarts ? truncation.fully(log_start_) : truncation.to(offset);
+    runtime::Task<Result<>> cut = restarts ? truncation.fully(earliest()) : truncation.to(offset);
     if (restarts) cut = restart_atomically(*this, std::move(cut));
     done = co_await std::move(cut);
     if (done) co_return done;

@@ -207,11 +207,11 @@ runtime::Task<Result<LogSlice>> LogReader::read(const LogRead& request) {
     examined_.reset();
     LogSlice slice;
     slice.next_offset = request.offset;
-    slice.log_start = log_.log_start();
+    slice.log_start = log_.earliest();
     slice.log_end = log_.log_end();
     slice.high_watermark = log_.high_watermark();
     slice.last_stable = log_.last_stable();
-    if (request.offset < slice.log_start || request.offset > slice.log_end) {
+    if (request.offset < log_.log_start() || request.offset > slice.log_end) {
       co_return fail(ErrorCode::offset_out_of_range, "the offset is outside the log's range");
     }
     const Offset bound = log_.bound_of(request.bound);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
 #include <cairn/storage/partition_log.hpp>
 
 #include "segment.hpp"
@@ -14,21 +15,29 @@ namespace cairn::storage {
 /// them. REQUIRES: the writer's turn.
 class PartitionLog::Retention {
  public:
-  explicit Retention(PartitionLog& log) : log_(log) {}
+  explicit Retention(PartitionLog& log) : log_(log), is_local_(log.options().tiering.copies()) {}
 
   /// Returns the number of deleted segments.
   runtime::Task<Result<std::size_t>> retire_segments();
 
  private:
+  std::size_t deletable(std::size_t expired) const;
   runtime::Task<Result<>> delete_oldest(std::size_t count, log::RetentionReason reason);
+  void move_start(Offset start);
 
   PartitionLog& log_;
+  const bool is_local_;  // the limits are local.retention.*; the options may change during a pass
 };
 
 namespace {
 
 runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log) {
   constexpr std::int64_t unread = INT64_MAX;
+  const config::TopicTiering tiering = log.options().tiering;
+  const log::RetentionLimits limits =
+      tiering.copies()
+          ? log::RetentionLimits{tiering.local_retention_ms, tiering.local_retention_bytes}
+          : log.options().retention;
   std::vector<log::SegmentAge> ages;
   for (const auto& segment : log.files().segments()) {
     ages.push_back({.base_offset = segment->base_offset,
@@ -37,21 +46,25 @@ runtime::Task<Result<log::Retention>> due_for_retention(const PartitionLog& log)
   }
   const auto judge = [&] {
     return log::segments_to_delete(ages, log.log_start(), log.log_end(), log.high_watermark(),
-                                   log.options().retention, log.environment().now_ms(),
+                                   limits, log.environment().now_ms(),
                                    log.options().deletes_by_policy);
   };
   log::Retention retention = judge();
   // After startup the segments' ages must be read from disk, which delays appends. So, as in Kafka,
   // none is read beyond the first segment that is retained.
-  const bool by_age = log.options().retention.retention_ms >= 0 && log.options().deletes_by_policy;
+  const bool by_age = limits.retention_ms >= 0 && log.options().deletes_by_policy;
   for (std::size_t next = retention.segments;
        by_age && next < ages.size() && ages[next].largest_timestamp == unread;
        next = retention.segments) {
-    const std::int64_t kept_from =
-        log.environment().now_ms() - log.options().retention.retention_ms;
+    const std::int64_t kept_from = log.environment().now_ms() - limits.retention_ms;
     CO_TRY(const std::int64_t timestamp, co_await log.files().segments()[next]->age_timestamp(
                                              log.files().directory(), kept_from));
     ages[next].largest_timestamp = std::min(timestamp, unread - 1);
+    if (tiering.copies() && timestamp > log.environment().now_ms()) {
+      // A future timestamp would keep an uploaded segment on the disk. It ages from its roll.
+      ages[next].largest_timestamp =
+          log.files().segments()[std::min(next + 1, ages.size() - 1)]->created_ms;
+    }
     retention = judge();
   }
   co_return retention;
@@ -65,7 +78,7 @@ runtime::Task<Result<>> PartitionLog::advance_log_start(Offset offset) {
   if (offset > high_watermark_) {
     co_return fail(ErrorCode::offset_out_of_range, "the offset is above the high watermark");
   }
-  if (offset <= log_start_) co_return Result<>();
+  if (offset <= earliest()) co_return Result<>();
   set_log_start(offset);
   if (!on_disk_) co_return Result<>();
   // The log start checkpoint has no checksum, so recovery lets the leader epochs confirm it.
@@ -92,8 +105,26 @@ runtime::Task<Result<std::size_t>> PartitionLog::Retention::retire_segments() {
       --retention.segments;  // deleting the older ones frees space for the roll
     }
   }
-  CO_TRY(co_await delete_oldest(retention.segments, retention.reason));
-  co_return retention.segments;
+  const std::size_t count = deletable(retention.segments);
+  CO_TRY(co_await delete_oldest(count, retention.reason));
+  co_return count;
+}
+
+/// A tiered log keeps what remote storage lacks, unless it lies below the log start.
+std::size_t PartitionLog::Retention::deletable(std::size_t expired) const {
+  if (!is_local_ || MUTANT("U1")) return expired;
+  const Offset kept_from = std::max(log_.files_.remote().uploaded_end, log_.log_start_);
+  return std::min(expired, log_.files_.index_of(kept_from));
+}
+
+/// Local retention of a tiered log keeps the partition's log start and its leader epochs.
+void PartitionLog::Retention::move_start(Offset start) {
+  if (start <= log_.log_start_) return;
+  if (!is_local_ || !log_.options().tiering.is_enabled || MUTANT("U2"))
+    return log_.set_log_start(start);
+  log_.files_.remote().start = log_.earliest();
+  log_.log_start_ = start;
+  log_.damage().forget(no_offset, start);
 }
 
 runtime::Task<Result<>> PartitionLog::Retention::delete_oldest(std::size_t count,
@@ -109,10 +140,15 @@ runtime::Task<Result<>> PartitionLog::Retention::delete_oldest(std::size_t count
   CO_TRY(auto producers, co_await log_.files_.producers_at(start));
   const Result<> settled = co_await log_.files_.settle_producers(std::move(producers), start);
   if (!settled && !runtime::is_no_space(settled.error())) co_return settled;
+  // Recovery cannot rebuild the leader epochs of records that only remote storage has.
+  if (is_local_ && log_.epochs_.is_due()) {
+    const Result<> saved = co_await log_.make_durable(false);
+    if (!saved && !runtime::is_no_space(saved.error())) co_return saved;
+  }
   // The segments are removed and the log start advances without a suspension in between, so readers
   // get an out-of-range error. The files are removed afterwards.
   LogFiles::Segments gone = log_.files_.take_first(count);
-  if (start > log_.log_start_) log_.set_log_start(start);
+  move_start(start);
   static constexpr const char* names[] = {"none", "time", "size", "log start"};
   logging::info("retention deleted segments: partition={} segments={} reason={} log_start={}",
                 log_.partition_, count, names[static_cast<std::size_t>(reason)], log_.log_start_);

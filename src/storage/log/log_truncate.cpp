@@ -54,6 +54,8 @@ runtime::Task<Result<>> PartitionLog::Truncation::to(Offset offset) {
     if (log_.epochs_.drop_unused(log_.log_end_)) log_.settlement_ = Settlement::behind;
     co_return Result<>();
   }
+  // Without the producer state at that offset, a tiered log restores it from remote storage.
+  if (offset < log_.files_.first_base()) offset = std::min(offset, log_.earliest());
   if (!MUTANT("J9")) {
     CO_TRY(co_await log_.journal_.release());
   }
@@ -63,7 +65,7 @@ runtime::Task<Result<>> PartitionLog::Truncation::to(Offset offset) {
   if (!detached && runtime::is_no_space(detached.error())) co_return detached;
   if (!detached) co_return log_.poison(detached.error(), "truncate");
   ++log_.generation_;
-  const Offset start = log_.log_start_;
+  const Offset start = log_.earliest();
   const std::optional<Offset> clean_point = log_.files_.clean_point();
   const Offset base = truncating.segment->base_offset;
   RecoveryPoint::Cut while_cut(log_.recovery_point_, std::min(base, offset));
@@ -82,7 +84,7 @@ runtime::Task<Result<>> PartitionLog::Truncation::fully(Offset offset) {
     CO_TRY(co_await log_.journal_.release());
   }
   ++log_.generation_;
-  const Offset start = log_.log_start_;
+  const Offset start = log_.earliest();
   const std::optional<Offset> clean_point = log_.files_.clean_point();
   const Offset base = log_.files_.first_base();
   RecoveryPoint::Cut while_cut(log_.recovery_point_, std::min(base, offset));
@@ -118,7 +120,7 @@ runtime::Task<Result<>> PartitionLog::Truncation::lower_recovery_point(
 runtime::Task<Result<>> PartitionLog::Truncation::save_lowered(Offset start,
                                                                std::optional<Offset> clean_point) {
   Result<> saved;
-  if (log_.log_start_ < start && log_.health_->save_log_starts)
+  if (log_.earliest() < start && log_.health_->save_log_starts)
     saved = co_await log_.health_->save_log_starts();
   if (saved && log_.files_.clean_point() != clean_point && log_.health_->save_clean_points) {
     saved = co_await log_.health_->save_clean_points();
@@ -137,6 +139,8 @@ runtime::Task<Result<>> PartitionLog::Truncation::truncate_segments(Offset offse
   log_.journal_.cut_to(end);
   log_.high_watermark_ = std::min(log_.high_watermark_, end);
   if (log_.log_start_ > end) log_.log_start_ = end;
+  RemoteExtent& remote = log_.files_.remote();
+  remote.uploaded_end = std::min(remote.uploaded_end, end);
   log_.epochs_.cut_from(end);
   co_await log_.files_.drop_snapshots(end + 1, Offset(INT64_MAX));
   CO_TRY(co_await log_.rebuild_producers(end));
@@ -158,23 +162,36 @@ runtime::Task<Result<>> PartitionLog::Truncation::restart_at(Offset offset) {
   // Readers that run while the files are removed see the new log, which always has a segment.
   const std::shared_ptr<Segment> fresh = log_.files_.fresh_segment(offset);
   const LogFiles::Segments gone = log_.files_.begin_with(fresh);
-  log_.epochs_.replace({});
+  log_.epochs_.replace(earlier_.epochs);
+  log_.files_.remote() = {.start = earlier_.start < offset ? earlier_.start : no_offset};
   log_.producers_.clear(offset);
+  if (!earlier_.producers.empty())
+    log_.producers_.load(earlier_.producers, offset, log_.environment_.now_ms());
   log_.producers_.on_log_start(offset);
   log_.log_start_ = log_.log_end_ = log_.high_watermark_ = offset;
   log_.recovery_point_.set_flushed(offset);
   log_.journal_.restart();
   if (!MUTANT("L10")) ++log_.generation_;
-  Result<> cleared = co_await log_.files_.clear(gone);
+  Result<> cleared = co_await replace_files(gone);
   // The new segment needs a file, which a full XFS refuses.
   if (!cleared && has_cause(cleared.error(), Cause::no_space)) {
     const bool released = co_await release_ballast(log_.environment_, *log_.health_);
-    if (released) cleared = co_await log_.files_.clear(gone);
+    if (released) cleared = co_await replace_files(gone);
   }
   CO_TRY(std::move(cleared));
   CO_TRY(co_await make_cut_durable());
   fresh->entry_synced = true;
   co_return Result<>();
+}
+
+/// The first segment comes last: once it exists, recovery trusts the state beside it.
+runtime::Task<Result<>> PartitionLog::Truncation::replace_files(LogFiles::Segments gone) {
+  CO_TRY(co_await log_.files_.clear(std::move(gone)));
+  if (earlier_.start != no_offset && !MUTANT("U3")) {
+    CO_TRY(co_await log_.files_.settle_producers(earlier_.producers, log_.log_start_));
+    CO_TRY(co_await log_.make_durable(true));
+  }
+  co_return co_await log_.files_.create_first();
 }
 
 }  // namespace cairn::storage

@@ -4,13 +4,17 @@
 // holds the writer's turn, in its frame.
 #pragma once
 
-#include <cairn/storage/partition_log.hpp>
+#include <cairn/storage/log_tiers.hpp>
 
 namespace cairn::storage {
 
 class PartitionLog::Truncation {
  public:
-  explicit Truncation(PartitionLog& log) : log_(log) { log_.damage().pause(); }
+  /// `earlier` is for a restart.
+  explicit Truncation(PartitionLog& log, EarlierRecords earlier = {})
+      : log_(log), earlier_(std::move(earlier)) {
+    log_.damage().pause();
+  }
   Truncation(const Truncation&) = delete;
   Truncation& operator=(const Truncation&) = delete;
   ~Truncation() { log_.damage().resume(); }
@@ -25,9 +29,11 @@ class PartitionLog::Truncation {
   runtime::Task<Result<>> lower_recovery_point(Offset cut, RecoveryPoint::Cut& while_cut);
   runtime::Task<Result<>> save_lowered(Offset start, std::optional<Offset> clean_point);
   runtime::Task<Result<>> truncate_segments(Offset offset);
+  runtime::Task<Result<>> replace_files(LogFiles::Segments gone);
   runtime::Task<Result<>> make_cut_durable();
 
   PartitionLog& log_;
+  const EarlierRecords earlier_;
 };
 
 }  // namespace cairn::storage

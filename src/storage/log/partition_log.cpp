@@ -7,6 +7,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
+#include <cairn/storage/log_tiers.hpp>
 #include <cairn/storage/partition_log.hpp>
 
 #include "pending_append.hpp"
@@ -46,6 +47,7 @@ PartitionLog::~PartitionLog() = default;
 
 void PartitionLog::configure(SharedLogOptions options) {
   producers_.configure(options->producers);
+  if (!options->tiering.is_enabled) Tiers(*this).forget_remote();
   files_.configure(std::move(options));
 }
 
@@ -77,7 +79,7 @@ void PartitionLog::prefetch() const {
 
 Offset PartitionLog::last_stable() const {
   const auto unstable = producers_.first_unstable_offset();
-  return unstable ? std::clamp(*unstable, log_start_, high_watermark_) : high_watermark_;
+  return unstable ? std::clamp(*unstable, earliest(), high_watermark_) : high_watermark_;
 }
 
 Offset PartitionLog::bound_of(ReadBound bound) const {
@@ -106,7 +108,7 @@ void PartitionLog::set_high_watermark(Offset offset) {
 }
 
 void PartitionLog::set_log_start(Offset offset) {
-  log_start_ = offset;
+  log_start_ = files_.remote().move_start(offset, log_start_);
   if (high_watermark_ < offset) high_watermark_ = offset;
   epochs_.cut_below(offset);
   damage().forget(no_offset, offset);
@@ -116,8 +118,8 @@ void PartitionLog::set_log_start(Offset offset) {
 
 bool PartitionLog::start_is_named() const {
   if (log_start_ == Offset(0)) return true;
-  // Retention drops segments before their files.
-  return !writer_.is_taken() && log_start_ <= files_.first_base();
+  // Retention drops segments before their files, and that of a tiered log keeps its start.
+  return !options().tiering.is_enabled && !writer_.is_taken() && log_start_ <= files_.first_base();
 }
 
 bool PartitionLog::flush_of_old_segments_due() const { return flushed() < active().base_offset; }

@@ -184,6 +184,7 @@ runtime::Task<Result<>> Repairer::recover(const PartitionFindings& found, Offset
   // Whether it is compacted is not known here: then its holes are no sign of a loss.
   LogOptions compacted;
   compacted.rules.compacted = compacted.cleaning.compact = true;
+  compacted.tiering.is_enabled = true;  // nor whether it needs the epochs of remote records
   request.options = std::move(compacted);
   DirectoryHealth health(found.directory, environment.limits);
   CO_TRY(const auto log, co_await PartitionLog::open(environment, health, std::move(request)));

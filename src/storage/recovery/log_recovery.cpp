@@ -24,7 +24,9 @@ namespace {
 Offset confirmed_start(const OpenLog& request, const log::EpochCache& epochs, Offset first_base) {
   const std::optional<log::EpochEntry> first = epochs.earliest();
   if (!first || request.only_copy || MUTANT("D13")) return request.log_start;
-  const Offset confirmed = std::max(first->start_offset, first_base);
+  // Below the first segment of a tiered log, a start that is too high deletes remote records.
+  const bool is_remote = request.options->tiering.is_enabled && request.log_start != first_base;
+  const Offset confirmed = std::max(first->start_offset, is_remote ? Offset(0) : first_base);
   if (request.log_start <= confirmed) return request.log_start;
   logging::warn(
       "ignoring a log start offset that the leader epochs do not confirm: partition={} start={} "
@@ -93,7 +95,10 @@ runtime::Task<Result<LogState>> LogRecovery::run() {
   }
   if (found_.start > found_.end) co_return std::move(found_);
   epochs_.truncate_from_end(found_.end + 1);
-  epochs_.truncate_from_start(found_.start);
+  const bool starts_remotely =
+      request_.options->tiering.is_enabled && request_.log_start < found_.start && !MUTANT("U4");
+  if (starts_remotely) files_.remote().start = request_.log_start;
+  epochs_.truncate_from_start(starts_remotely ? request_.log_start : found_.start);
   found_.epochs = EpochCheckpoint(std::move(epochs_), saved_epochs_);
   CO_TRY(co_await drop_snapshots_beside_the_log());
   runtime::Task<Result<>> finish = clean ? finish_trusted() : finish_scanned();

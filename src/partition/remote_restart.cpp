@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "remote_restart.hpp"
+
+#include <cairn/base/log.hpp>
+#include <cairn/base/mutant.hpp>
+
+namespace cairn::partition {
+
+runtime::Task<Result<bool>> RemoteRestart::advance(LeaderOffsets& leader) {
+  if (lookup_ == nullptr || lookup_->leader_epoch != leader.leader_epoch()) {
+    CO_TRY(co_await begin(leader));
+    co_return false;
+  }
+  if (!lookup_->point) co_return false;
+  const std::shared_ptr<Lookup> lookup = std::exchange(lookup_, nullptr);
+  if (!*lookup->point) co_return false;  // download() has reported it
+  CO_TRY(co_await install(leader, lookup->first_needed, **std::move(lookup->point)));
+  co_return true;
+}
+
+runtime::Task<Result<>> RemoteRestart::begin(LeaderOffsets& leader) {
+  using enum LeaderOffsets::Mark;
+  CO_TRY(log::EpochEntry first, co_await leader.offset_of(local_start));
+  const bool is_empty = partition_.log().size() == 0;
+  if (is_empty && logs_.limits().follower_starts_at_last_tiered && leader.knows(uploaded_end)) {
+    CO_TRY(const log::EpochEntry pending, co_await leader.offset_of(uploaded_end));  // KIP-1023
+    if (pending.start_offset > first.start_offset) first = pending;
+  }
+  Epoch epoch = std::max(first.epoch, Epoch(0));  // of the record before the first
+  if (epoch > Epoch(0)) {
+    CO_TRY(const log::EpochEnd previous, co_await leader.end_of(epoch - 1));
+    if (previous.end_offset >= first.start_offset) epoch = previous.epoch;
+  }
+  if (logs_.tasks().stopping()) co_return Result<>();
+  lookup_ = std::make_shared<Lookup>(leader.leader_epoch(), first.start_offset);
+  logs_.tasks().spawn(download(partition_.shared_from_this(), lookup_, epoch));
+  co_return Result<>();
+}
+
+runtime::Task<> RemoteRestart::download(std::shared_ptr<Partition> held,
+                                        std::shared_ptr<Lookup> lookup, Epoch epoch) {
+  const tiering::PartitionKey key{held->topic_id(), held->id().partition};
+  auto find = [key, last = lookup->first_needed - 1, epoch](remote::RemoteTier& tier) {
+    return tier.restart_point(key, last, epoch);
+  };
+  Result<remote::RestartPoint> point = co_await logs_.call(find);
+  logs_.restarts.count(point);
+  if (point) failure_.clear();
+  if (!point)
+    failure_.note(*held, "the start of this follower", point.error(), logs_.shard().clock().wall());
+  lookup->point = std::move(point);
+}
+
+runtime::Task<Result<>> RemoteRestart::install(LeaderOffsets& leader, Offset first_needed,
+                                               remote::RestartPoint point) {
+  CO_TRY(const log::EpochEntry start, co_await leader.offset_of(LeaderOffsets::Mark::earliest));
+  if (const auto last = point.epochs.latest(); last && point.offset > first_needed) {
+    CO_TRY(const log::EpochEnd end, co_await leader.end_of(last->epoch));
+    if (end.epoch != last->epoch || end.end_offset < point.offset) {
+      // The segment ends in a branch that an unclean election has discarded.
+      point.offset = first_needed;
+      point.epochs.truncate_from_end(first_needed);
+      std::erase_if(point.producers, [first_needed](const log::ProducerEntry& producer) {
+        return producer.last_offset() >= first_needed;
+      });
+    }
+  }
+  const storage::PartitionLog& log = partition_.log();
+  // The leader has deleted that far meanwhile, or this replica has caught up by other means.
+  if (point.offset < start.start_offset || point.offset <= log.log_end()) co_return Result<>();
+  storage::EarlierRecords earlier{.start = std::max(start.start_offset, log.earliest()),
+                                  .epochs = std::move(point.epochs),
+                                  .producers = std::move(point.producers)};
+  earlier.epochs.truncate_from_start(earlier.start);
+  if (MUTANT("U16")) earlier.producers.clear();
+  logging::info("starting behind the remote records: partition={} log_start={} local_start={}",
+                partition_.id(), earlier.start, point.offset);
+  co_return co_await partition_.restart_as_follower(leader.leader_epoch(), point.offset,
+                                                    std::move(earlier));
+}
+
+}  // namespace cairn::partition

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// A tiered log's local retention, its recovery, and its restart behind the remote records.
+#include <cairn/storage/log_tiers.hpp>
+
+#include "stage.hpp"
+
+namespace cairn::storage::testing::tiers {
+namespace {
+
+void open_tiered(Stage& stage) {
+  stage.options.roll.segment_bytes = 4'000;
+  stage.options.tiering = {.is_enabled = true, .local_retention_bytes = 1};
+  ASSERT_TRUE(stage.open());
+}
+
+TEST(TieredLog, deletes_only_uploaded_segments_and_keeps_its_log_start) {
+  Stage stage;
+  open_tiered(stage);
+  for (int i = 0; i < 14; ++i)
+    ASSERT_TRUE(stage.append(make_batch({.records = 1, .value_size = 900})));
+  stage.log()->set_high_watermark(Offset(14));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()), 0U);
+  PartitionLog::Tiers(*stage.log()).set_uploaded_end(Offset(9));
+  EXPECT_EQ(stage.run(stage.log()->delete_old_segments()), 2U);
+  EXPECT_EQ(stage.log()->log_start(), Offset(8));
+  EXPECT_EQ(stage.log()->earliest(), Offset(0));
+  stage.kill();
+  stage.boot();
+  open_tiered(stage);
+  EXPECT_EQ(stage.log()->log_start(), Offset(8));
+  EXPECT_EQ(stage.log()->earliest(), Offset(0));
+  EXPECT_EQ(stage.log()->epochs().epoch_of(Offset(0)), Epoch(0));
+}
+
+/// Returns whether the restart finished within that many disk operations.
+bool restart_and_crash(Stage& stage, int operations) {
+  EarlierRecords earlier{.start = Offset(0)};
+  earlier.epochs.assign(Epoch(3), Offset(0));
+  earlier.producers.push_back({.id = ProducerId(7),
+                               .epoch = ProducerEpoch(0),
+                               .last_timestamp = stage.environment().now_ms(),
+                               .transaction_first_offset = Offset(40),
+                               .batch_count = 0,
+                               .batches = {}});
+  stage.machine().faults().fails = [&operations](std::string_view, const std::string&) {
+    return --operations < 0;
+  };
+  PartitionLog::Tiers tiers(*stage.log());
+  (void)stage.run(tiers.restart_at(Offset(50), earlier));
+  stage.machine().faults().fails = nullptr;
+  stage.crash();
+  stage.boot();
+  return operations >= 0;
+}
+
+TEST(TieredLog, never_restarts_without_the_state_of_the_remote_records) {
+  bool has_finished = false;
+  for (int operations = 0; !has_finished; ++operations) {
+    Stage stage;
+    open_tiered(stage);
+    has_finished = restart_and_crash(stage, operations);
+    open_tiered(stage);
+    if (!has_finished && stage.log()->log_end() != Offset(50)) continue;
+    EXPECT_EQ(stage.log()->log_end(), Offset(50));
+    EXPECT_EQ(stage.log()->producers().entries().size(), 1U) << operations;
+    EXPECT_EQ(stage.log()->epochs().epoch_of(Offset(10)), Epoch(3)) << operations;
+  }
+}
+
+}  // namespace
+}  // namespace cairn::storage::testing::tiers
