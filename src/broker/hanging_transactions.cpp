@@ -112,7 +112,7 @@ std::vector<HangingTransactions::Late> HangingTransactions::look(Broker& broker)
   std::map<Open, Seen> open;
   std::vector<Late> late;
   broker.partitions.for_each([&](const std::shared_ptr<partition::Partition>& partition) {
-    const log::ProducerState& producers = partition->log().producers();
+    const log::ProducerState& producers = partition->producers();
     if (!partition->leads() || !producers.first_unstable_offset()) return;
     for (const log::ProducerEntry& entry : producers.entries()) {
       if (!entry.transaction_first_offset) continue;

@@ -56,6 +56,27 @@ struct Thread {
   runtime::asio::Network network;
 };
 
+/// The shard of tiered storage. It has disk threads of its own, which a mount may block.
+struct RemoteThread {
+  explicit RemoteThread(int index) : thread(index, pool) {}
+  runtime::asio::Pool pool{2, 4};
+  Thread thread;
+  std::unique_ptr<runtime::HttpClient> http =
+      runtime::asio::make_http_client(thread.shard.context());
+
+  remote::RemoteSeams seams() {
+    const setup::Environment variables = process_environment();
+    return {thread.shard.shard(), thread.disk, *http, {variables.begin(), variables.end()}};
+  }
+};
+
+/// Linux applies a nice value to one thread, so this one yields the CPU to requests.
+void start_in_background(Thread& thread, std::string name, int nice) {
+  thread.shard.start(std::move(name));
+  runtime::post(thread.shard.shard(),
+                [nice] { ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), nice); });
+}
+
 /// What the process runs on.
 struct Machine {
   std::size_t descriptors = 0;
@@ -63,7 +84,8 @@ struct Machine {
   Thread data{0, pool};  // the main thread
   Thread control{1, pool};
   std::vector<std::unique_ptr<Thread>> more_data;
-  std::unique_ptr<Thread> web;  // of a broker
+  std::unique_ptr<Thread> web;           // of a broker
+  std::unique_ptr<RemoteThread> remote;  // of a broker with remote storage
 
   /// Starts `count` data shards in all; 0 means one per processor, up to a limit. Of two
   /// processors, one is left to the controller, the flushes and the kernel.
@@ -77,15 +99,18 @@ struct Machine {
       more_data.back()->shard.start(fmt::format("data-{}", i));
     }
   }
-  /// Linux applies a nice value to one thread, so the console yields the CPU to requests.
-  void start_web() {
-    constexpr int nice = 10;
-    web = std::make_unique<Thread>(static_cast<int>(more_data.size()) + 2, pool);
-    web->shard.start("console");
-    runtime::post(web->shard.shard(),
-                  [] { ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), nice); });
+  void start_broker_threads(const config::ServerConfig& config) {
+    constexpr int console_nice = 10, remote_nice = 5;
+    const int index = static_cast<int>(more_data.size()) + 2;
+    web = std::make_unique<Thread>(index, pool);
+    start_in_background(*web, "console", console_nice);
+    if (!config::remote_storage_config(config)) return;
+    remote = std::make_unique<RemoteThread>(index + 1);
+    start_in_background(remote->thread, "remote", remote_nice);
   }
   void stop_data() {
+    if (remote) remote->thread.shard.stop();
+    if (remote) remote->thread.shard.join();
     if (web) web->shard.stop();
     if (web) web->shard.join();
     for (const auto& thread : more_data) thread->shard.stop();
@@ -107,7 +132,8 @@ struct Machine {
             descriptors,
             runtime::asio::return_unused_memory,
             web ? std::optional<DataSeams>({web->shard.shard(), web->disk, web->network})
-                : std::nullopt};
+                : std::nullopt,
+            remote ? std::optional(remote->seams()) : std::nullopt};
   }
 };
 
@@ -202,7 +228,7 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
   machine.data.network.configure(socket_options(config));
   machine.start_data(config.data_shards);
   const bool broker = config.broker_role;
-  if (broker) machine.start_web();
+  if (broker) machine.start_broker_threads(config);
   const BrokerId id = config.node_id;
   Node node(machine.seams(), std::move(config));
   Course course;

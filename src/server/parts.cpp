@@ -250,6 +250,7 @@ void Node::Parts::give_up(std::string_view why) {
 
 Task<> Node::Parts::stop(Duration patience) {
   state = NodeState::stopping;
+  if (remote != nullptr) co_await remote->stop();
   if (broker_epoch != no_broker_epoch) {
     const Duration limit = std::min(patience, finish_limit);
     co_await on_each_shard([limit](DataSide& side) { return side.finish_appends(limit); });
@@ -277,6 +278,7 @@ Task<> Node::Parts::stop(Duration patience) {
   auto end = [this, left] { return stop_control(left); };
   co_await runtime::call_on(data.seams.shard, seams.control, end);
   co_await close_logs();
+  if (remote != nullptr) co_await remote->drain();
 }
 
 /// The broker epoch in the clean shutdown marker vouches for the logs at the next start. A log that
@@ -291,7 +293,7 @@ Task<> Node::Parts::close_logs() {
 
 /// On the controller's shard. The quorum hears of it before its questions go unanswered.
 Task<> Node::Parts::stop_control(Duration patience) {
-  if (controller_runs) co_await controller->hand_over();
+  if (startup.controller_runs) co_await controller->hand_over();
   if (control != nullptr) co_await control->stop(patience);
   bound.for_controllers.clear();
   if (disks != nullptr) disks->cancel();

@@ -15,6 +15,7 @@
 #include "disk_monitor.hpp"
 #include "exposure.hpp"
 #include "node_security.hpp"
+#include "remote_side.hpp"
 #include "watched_disks.hpp"
 #include "web_side.hpp"
 
@@ -40,6 +41,7 @@ struct Node::Parts {
   NodeSecurity protection;
   std::unique_ptr<controller::Controller> controller;
   std::unique_ptr<DiskMonitor> disks;
+  std::unique_ptr<RemoteSide> remote;    // of a broker with remote storage
   std::unique_ptr<ControlSide> control;  // of a node with the controller role
   std::unique_ptr<broker::InitialUsers> initial_users;
   metadata::Image
@@ -56,12 +58,12 @@ struct Node::Parts {
   NodeState state = NodeState::starting;
   BrokerEpoch broker_epoch = no_broker_epoch;
   std::vector<DirectoryId> registered_directories;
-  bool controller_runs = false;
   std::string cluster_id;
   bool lacks_metadata = false;  // it lay on a disk that is new, beside others that are not
   struct Startup {
     bool under_way = false;
     bool interrupted = false;
+    bool controller_runs = false;
     std::string given_up;  // why, if that was while it started
   };
   Startup startup;

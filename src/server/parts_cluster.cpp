@@ -123,6 +123,10 @@ Task<StartResult> Node::Parts::make_controller() {
   if (config.broker_role) {
     co_await on_each_shard([this](DataSide& side) { side.connect(*controller, cluster_id); });
     co_await on_each_shard([this](DataSide& side) { introduce(side); });
+    if (auto storage = config::remote_storage_config(config)) {
+      ASSERT(seams.remote, "a broker with remote storage has a shard for it");
+      remote = co_await RemoteSide::open(*seams.remote, *std::move(storage), shards);
+    }
     for (const auto& side : shards) {
       controller->subscribe(
           side->seams.shard,
@@ -199,7 +203,7 @@ Task<StartResult> Node::Parts::find_cluster() {
 }
 
 Task<StartResult> Node::Parts::start_controller() {
-  controller_runs = true;
+  startup.controller_runs = true;
   auto start = [this] { return start_in_cluster(); };
   const Result<> started = co_await runtime::call_on(data.seams.shard, seams.control, start);
   if (const std::string why = load_failure(); !why.empty()) co_return std::unexpected(why);
@@ -221,6 +225,7 @@ std::string Node::Parts::why_no_controller(const Error& error) const {
 Task<> Node::Parts::deliver(std::shared_ptr<const metadata::Image> image) {
   const auto before = data.broker->effective_config();
   co_await data.deliver(image);
+  if (remote != nullptr) remote->follow_metadata();
   if (acceptors != nullptr) {
     acceptors->limit_rates(*image);
     acceptors->reserve_for_brokers(*image);

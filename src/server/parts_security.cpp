@@ -7,7 +7,7 @@
 #include <cairn/storage/metadata_rescue.hpp>
 
 #include "parts.hpp"
-#include "tiered_logs.hpp"
+#include "tiered_refusal.hpp"
 
 namespace cairn::server {
 

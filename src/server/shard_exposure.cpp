@@ -155,7 +155,7 @@ Task<> add_partitions(const DataSide& side, ReplicaCounts& counts,
     count(*one, counts);
     const auto undecided = one->leads() ? one->high_watermark() - one->last_stable() : 0;
     all.push_back({.id = one->id(),
-                   .log_start = one->log().log_start(),
+                   .log_start = one->records().log_start(),
                    .log_end = one->log().log_end(),
                    .size = one->log().size(),
                    .segments = one->log().segment_count(),

@@ -39,7 +39,8 @@ Seams WatchedDisks::watch(const Seams& seams, const config::ServerConfig& config
           .process_usage = seams.process_usage,
           .descriptors = seams.descriptors,
           .return_memory = seams.return_memory,
-          .web = seams.web};
+          .web = seams.web,
+          .remote = seams.remote};
 }
 
 runtime::Task<std::unique_ptr<DiskMonitor>> WatchedDisks::start_monitor(

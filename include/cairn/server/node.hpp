@@ -17,6 +17,7 @@
 #include <vector>
 
 #include <cairn/config/server_config.hpp>
+#include <cairn/remote/object_store.hpp>
 #include <cairn/runtime/disk.hpp>
 #include <cairn/runtime/network.hpp>
 #include <cairn/runtime/processes.hpp>
@@ -54,6 +55,7 @@ struct Seams {
   std::function<void()> return_memory = {};  // gives freed pages to the system; may be empty
   std::optional<DataSeams> web =
       {};  // for the console and the lag metrics; nothing: there are none
+  std::optional<remote::RemoteSeams> remote = {};  // REQUIRED by a broker with remote storage
 };
 
 struct BoundListener {

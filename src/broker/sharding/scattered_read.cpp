@@ -23,6 +23,14 @@ runtime::Task<bool> Doorbell::wait_until(runtime::Clock& clock, Instant deadline
   co_return waiter.why() == runtime::Wake::woken;
 }
 
+void RemoteProgress::add(const RemoteProgress& other) {
+  ready_bytes += other.ready_bytes;
+  is_ready |= other.is_ready;
+  is_pending |= other.is_pending;
+  is_downloading |= other.is_downloading;
+  has_started |= other.has_started;
+}
+
 ScatteredRead::ScatteredRead(runtime::Shard& here, std::size_t sources, ReadWait wait)
     : here_(here), wait_(wait) {
   links_.reserve(sources);
@@ -43,7 +51,7 @@ runtime::Task<> ScatteredRead::serve(Link& link) {
   Doorbell doorbell;
   link.doorbell = &doorbell;
   std::unique_ptr<ReadSource> source = link.open();
-  if (wait_.max_wait > Duration::zero()) source->watch(doorbell);
+  if (wait_.max_wait + wait_.remote_wait > Duration::zero()) source->watch(doorbell);
   for (bool is_reply = true; !link.has_round; is_reply = false) {
     runtime::post(here_, [this, &link, is_reply, readable = source->offer()]() mutable {
       link.readable = std::move(readable);
@@ -72,7 +80,7 @@ runtime::Task<> ScatteredRead::wait_for_replies() {
 }
 
 runtime::Task<Duration> ScatteredRead::wait() {
-  const bool may_wait = wait_.max_wait > Duration::zero();
+  const bool may_wait = wait_.max_wait + wait_.remote_wait > Duration::zero();
   for (Link& link : links_) {
     if (link.there != &here_) continue;
     link.local = link.open();
@@ -80,8 +88,9 @@ runtime::Task<Duration> ScatteredRead::wait() {
   }
   if (replies_due_ > 0) co_await wait_for_replies();
   refresh_local();
-  if (!may_wait || partitions() == 0) co_return Duration::zero();
+  if (longest_wait() <= Duration::zero() || partitions() == 0) co_return Duration::zero();
   if (is_satisfied()) {
+    if (remote().has_started) co_await await_cached();
     co_await gather(Duration::zero());
     co_return Duration::zero();
   }
@@ -89,7 +98,7 @@ runtime::Task<Duration> ScatteredRead::wait() {
   const Instant began = clock.now();
   bool in_time = true;
   while (in_time && !is_satisfied()) {
-    in_time = co_await changed_.wait_until(clock, began + wait_.max_wait);
+    in_time = co_await changed_.wait_until(clock, began + longest_wait());
     refresh_local();
   }
   if (in_time) co_await gather(clock.now() - began);
@@ -120,15 +129,41 @@ std::optional<std::uint64_t> ScatteredRead::available() const {
   return sum;
 }
 
+RemoteProgress ScatteredRead::remote() const {
+  RemoteProgress all;
+  for (const Link& link : links_) all.add(link.readable.remote);
+  return all;
+}
+
+/// Local records never wait for remote ones. Remote ones wait for each other, so that a consumer
+/// takes all that was downloaded for it.
 bool ScatteredRead::is_satisfied() const {
   const auto bytes = available();
-  return !bytes || *bytes >= wait_.min_bytes;
+  if (!bytes) return true;
+  const RemoteProgress progress = remote();
+  if (!progress.is_ready && !progress.is_pending) return *bytes >= wait_.min_bytes;
+  return *bytes - progress.ready_bytes >= std::max<std::uint64_t>(wait_.min_bytes, 1) ||
+         (progress.is_ready && !progress.is_downloading);
+}
+
+Duration ScatteredRead::longest_wait() const {
+  const RemoteProgress progress = remote();
+  if (progress.is_ready) return wait_.remote_wait;
+  return progress.is_pending ? std::max(wait_.max_wait, wait_.remote_wait) : wait_.max_wait;
+}
+
+/// A slow consumer whose local partitions always have records would otherwise never find its remote
+/// ones ready. This wait suffices for records in the cache.
+runtime::Task<> ScatteredRead::await_cached() {
+  const Instant deadline = here_.clock().now() + std::chrono::milliseconds(5);
+  for (bool in_time = true; in_time && !remote().is_ready; refresh_local())
+    in_time = co_await changed_.wait_until(here_.clock(), deadline);
 }
 
 /// Waits briefly for more data, as long as such waits have been useful on this connection.
 runtime::Task<> ScatteredRead::gather(Duration waited) {
   const auto before = available();
-  if (wait_.gather == nullptr || before.value_or(0) == 0) co_return;
+  if (wait_.gather == nullptr || before.value_or(0) == 0 || remote().is_ready) co_return;
   if (!wait_.gather->should_wait(waited, before.value_or(0))) co_return;
   if (!co_await here_.clock().sleep_for(replication::FetchGather::moment)) co_return;
   refresh_local();

@@ -40,10 +40,21 @@ class Doorbell {
   runtime::Waiter* waiter_ = nullptr;
 };
 
+/// Of the partitions that are read from remote storage.
+struct RemoteProgress {
+  std::uint64_t ready_bytes = 0;  // of the offers, within their limits
+  bool is_ready = false, is_pending = false;
+  bool is_downloading = false;  // a pending one is expected soon
+  bool has_started = false;     // a download has just begun
+
+  void add(const RemoteProgress& other);
+};
+
 struct Readable {
   std::vector<replication::ReadOffer> offers;
   std::size_t partitions = 0;  // with or without data
   bool is_urgent = false;      // something is to be reported without waiting for min_bytes
+  RemoteProgress remote = {};
 };
 
 /// The partitions of a request that one shard owns. Created, used and destroyed on that shard.
@@ -64,6 +75,7 @@ struct ReadWait {
   std::uint64_t min_bytes = 0;
   Duration max_wait{};
   replication::FetchGather* gather = nullptr;  // null: returns as soon as there are min_bytes
+  Duration remote_wait{};                      // remote.fetch.max.wait.ms
 };
 
 struct ReadLimit {
@@ -110,7 +122,10 @@ class ScatteredRead {
   runtime::Task<> run_round(const replication::ReadRound& round);
   void refresh_local();
   std::optional<std::uint64_t> available() const;
+  RemoteProgress remote() const;
   bool is_satisfied() const;
+  Duration longest_wait() const;
+  runtime::Task<> await_cached();
   runtime::Task<> gather(Duration waited);
 
   runtime::Shard& here_;

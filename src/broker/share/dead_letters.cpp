@@ -66,18 +66,21 @@ class DeadLetterBatch {
     const bool may_pass = copied.error().code == ErrorCode::corrupt_message ||
                           copied.error().code == ErrorCode::kafka_storage_error;
     if (may_pass && unreadable == Unreadable::fails) co_return copied;
+    if (source_.records().is_remote(range_.first) && unreadable == Unreadable::fails)
+      co_return fail(ErrorCode::replica_not_available, copied.error());
     batch_.clear(Offset(0));
     for (Offset offset = range_.first; offset <= range_.last; ++offset) add(offset, {}, {});
     co_return Result<>{};
   }
 
   runtime::Task<Result<>> read() {
-    const Offset log_start = source_.log().log_start();
+    const partition::PartitionRecords records = source_.records();
+    const Offset log_start = records.log_start();
     if (range_.first < log_start) {
       range_.last = std::min(range_.last, log_start - 1);
       co_return fail(ErrorCode::offset_out_of_range, "retention has deleted the records");
     }
-    if (range_.first >= source_.log().log_end()) {
+    if (range_.first >= records.log_end()) {
       co_return fail(ErrorCode::offset_out_of_range, "the log was truncated below the records");
     }
     // The records were delivered, so they are committed. A new leader's high watermark can still be
@@ -86,7 +89,8 @@ class DeadLetterBatch {
         .offset = range_.first,
         .max_bytes = dead_letter_batch_bytes,
         .bound = MUTANT("Q6") ? storage::ReadBound::high_watermark : storage::ReadBound::log_end};
-    CO_TRY(const auto slice, co_await source_.log().read(request));
+    CO_TRY(const auto slice,
+           co_await records.read(request, partition::RemoteWait::until_downloaded));
     if (slice.next_offset > range_.first)
       range_.last = std::min(range_.last, slice.next_offset - 1);
     const Bytes batches = record::up_convert_all(slice.records.view());

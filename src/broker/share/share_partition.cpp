@@ -140,7 +140,7 @@ void SharePartition::expire() {
   const std::uint64_t before = window_->version();
   window_->configure(rules);
   broker_.shares->metrics().lock_timeouts.add(static_cast<double>(window_->expire_locks(now)));
-  window_->skip_to(partition_->log().log_start());
+  window_->skip_to(partition_->records().log_start());
   if (window_->version() != before) on_change();
 }
 
@@ -166,12 +166,16 @@ runtime::Task<> SharePartition::load() {
 runtime::Task<Result<Offset>> SharePartition::initial_offset() {
   constexpr auto committed = storage::ReadBound::high_watermark;
   const auto age = settings_.reset_age;
-  if (age == std::chrono::milliseconds::max()) co_return partition_->log().log_start();
+  if (age == std::chrono::milliseconds::max()) co_return partition_->records().log_start();
   const Result<Offset> latest = partition_->latest_offset(committed);
   if (!age || !latest) co_return latest;
   const std::int64_t since = to_timestamp(broker_.shard.clock().wall()) - age->count();
-  const auto found =
-      co_await partition_->log().offset_for_timestamp(std::max<std::int64_t>(since, 0), committed);
+  const partition::PartitionRecords records = partition_->records();
+  const auto found = co_await records.offset_for_timestamp(
+      std::max<std::int64_t>(since, 0), committed, broker_.now() + state_call_timeout);
+  const ErrorCode code = code_of(found);
+  if (code == ErrorCode::replica_not_available || code == ErrorCode::request_timed_out)
+    co_return fail(ErrorCode::offset_not_available, found.error());  // of remote storage
   if (!found)
     co_return std::unexpected(partition::read_error_for_client(*partition_, found.error()));
   co_return found->has_value() ? (*found)->offset : *latest;

@@ -79,8 +79,9 @@ class SharePartition final : private replication::FetchListener {
   storage::ReadBound bound() const;
   std::int64_t acquirable(std::string_view member = {}) const;
   std::size_t bytes_for(std::int64_t records) const;
-  runtime::Task<Result<std::vector<share::LogBatch>>> classify(BytesView batches, Offset from,
-                                                               Offset end);
+  Result<std::vector<share::LogBatch>> classify(
+      BytesView batches, std::span<const log::AbortedTransaction> transactions, Offset from,
+      Offset end);
 
   Broker& broker_;
   const share::ShareKey key_;

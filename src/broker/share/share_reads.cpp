@@ -29,7 +29,7 @@ storage::ReadBound SharePartition::bound() const {
 
 std::int64_t SharePartition::acquirable(std::string_view member) const {
   if (!is_active_) return 0;
-  return window_->acquirable(partition_->log().bound_of(bound()),
+  return window_->acquirable(partition_->records().bound_of(bound()),
                              settings_.is_fair ? members_.size() : 1, member);
 }
 
@@ -42,13 +42,16 @@ replication::ReadOffer SharePartition::offer(std::string_view member,
                                              std::int64_t max_records) const {
   const std::int64_t records = std::min(acquirable(member), max_records);
   if (records <= 0) return {};
-  const storage::PartitionLog& log = partition_->log();
+  const partition::PartitionRecords log = partition_->records();
   const Offset from = std::max(window_->next_offset(member), log.log_start());
-  // The estimate leaves out the segments between the reader's and the active one.
-  const std::uint64_t bytes =
-      log.in_older_segment(from, bound()) ? UINT32_MAX : log.bytes_available(from, bound());
+  // One download serves the next fetches of all members.
+  constexpr std::size_t download_bytes = std::size_t{1} << 20;
+  const std::uint64_t bytes = log.is_remote(from)
+                                  ? log.offer_remote(from, download_bytes, bound()).bytes
+                                  : std::max<std::uint64_t>(log.available(from, bound()), 1);
+  if (bytes == 0) return {};
   return {.rank = {},
-          .available = std::max<std::uint64_t>(bytes, 1),
+          .available = log.is_remote(from) ? UINT32_MAX : bytes,
           .limit = bytes_for(records),
           .records = records};
 }
@@ -70,10 +73,13 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
       .bound = bound(),
       .first_batch = read.is_first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
       .missing = partition::missing_offsets_for_client(*partition_)};
-  auto slice = co_await partition_->log().read(request);
+  const partition::PartitionRecords log = partition_->records();
+  auto slice = co_await log.read(request, partition::RemoteWait::never);
   CO_TRY(check());
   // Retention has passed the offset meanwhile; the next fetch starts behind it.
   if (code_of(slice) == ErrorCode::offset_out_of_range) co_return AcquiredBatches{};
+  if (slice ? slice->is_pending : slice.error().code == ErrorCode::replica_not_available)
+    co_return AcquiredBatches{};
   if (!slice)
     co_return std::unexpected(partition::read_error_for_client(*partition_, slice.error()));
   if (slice->records.empty() && (slice->first_batch_left_out || !read.is_first)) {
@@ -86,8 +92,7 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
   }
   const Offset end =
       request.bound == storage::ReadBound::last_stable ? slice->last_stable : slice->high_watermark;
-  CO_TRY(const auto batches, co_await classify(records.view(), from, end));
-  CO_TRY(check());
+  CO_TRY(const auto batches, classify(records.view(), slice->aborted, from, end));
   AcquiredBatches acquired{{}, window_->acquire(member, from, batches, limit, broker_.now())};
   if (window_->version() > stored_version_) on_change();
   if (acquired.ranges.empty()) co_return acquired;
@@ -98,18 +103,18 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
 }
 
 /// `batches` were read from `from`, and `end` is the bound of that read.
-runtime::Task<Result<std::vector<share::LogBatch>>> SharePartition::classify(BytesView batches,
-                                                                             Offset from,
-                                                                             Offset end) {
+Result<std::vector<share::LogBatch>> SharePartition::classify(
+    BytesView batches, std::span<const log::AbortedTransaction> transactions, Offset from,
+    Offset end) {
   std::vector<record::BatchView> views;
   record::BatchIterator iterator(batches);
   while (const auto batch = iterator.next()) views.push_back(*batch);
   std::vector<share::LogBatch> classified;
   if (views.empty()) {
-    CO_TRY(iterator.status());
+    TRY(iterator.status());
     // The cleaner has left nothing between the offset and the bound.
     if (from < end) classified.push_back({from, end - 1, true});
-    co_return classified;
+    return classified;
   }
   const Offset next = views.back().next_offset();
   bytes_per_record_ =
@@ -117,11 +122,7 @@ runtime::Task<Result<std::vector<share::LogBatch>>> SharePartition::classify(Byt
       static_cast<double>(std::max<std::int64_t>(next - views.front().base_offset(), 1));
   batch_bytes_ = std::ranges::max_element(views, {}, &record::BatchView::size)->size();
   std::multimap<ProducerId, log::AbortedTransaction> aborted;
-  if (settings_.reads_committed &&
-      std::ranges::any_of(views, &record::BatchView::is_transactional)) {
-    CO_TRY(const auto found, co_await partition_->log().aborted_transactions(from, next));
-    for (const auto& transaction : found) aborted.emplace(transaction.producer_id, transaction);
-  }
+  for (const auto& one : transactions) aborted.emplace(one.producer_id, one);
   for (const record::BatchView& batch : views) {
     const auto [first, last] = aborted.equal_range(batch.producer_id());
     const bool is_aborted = batch.is_transactional() && !batch.is_control() &&
@@ -133,7 +134,7 @@ runtime::Task<Result<std::vector<share::LogBatch>>> SharePartition::classify(Byt
     classified.push_back(
         {batch.base_offset(), batch.last_offset(), is_aborted || batch.record_count() == 0});
   }
-  co_return classified;
+  return classified;
 }
 
 }  // namespace cairn::broker

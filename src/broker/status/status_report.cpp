@@ -12,6 +12,7 @@
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/replication.hpp>
+#include <cairn/partition/tiered_logs.hpp>
 
 #include "authorization/access.hpp"
 
@@ -121,6 +122,8 @@ void add_replicas(Broker& broker, const metadata::Topic& topic, status::Report& 
     if (partition == nullptr) continue;
     if (report.replicas.size() >= most_items || report.readers.size() >= most_items) return;
     add_if_damaged(*partition, report);
+    if (partition->leads() && partition->records().is_tiered())
+      report.tiered_partitions.push_back(broker.partitions.tiered_logs()->describe(*partition));
     const storage::PartitionLog& log = partition->log();
     const partition::ThrottledAs throttled = partition->throttled();
     report.replicas.push_back(
@@ -215,6 +218,8 @@ status::Report report_of_shard(Broker& broker, const Wanted& wanted) {
   if (wanted.connections) add_connections(broker, report);
   const auto image = broker.image();
   if (wanted.node) add_damaged_replicas(broker, report);
+  if (wanted.node && broker.partitions.tiered_logs() != nullptr)
+    broker.partitions.tiered_logs()->describe_node(report);
   if (wanted.node && broker.share.is_first()) add_published_directories(*image, report);
   for (const std::string& name : wanted.topics) {
     const metadata::Topic* const topic = image->topic(name);
@@ -243,6 +248,7 @@ void omit_forbidden(const Access& access, status::Report& report) {
   std::erase_if(report.replicas, hides_partition);
   std::erase_if(report.damaged_replicas, hides_partition);
   std::erase_if(report.candidates, hides_partition);
+  std::erase_if(report.tiered_partitions, hides_partition);
   std::erase_if(report.readers, hides_partition);
   std::erase_if(report.progress, hides_partition);
   std::erase_if(report.progress, hides_group);

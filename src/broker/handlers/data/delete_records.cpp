@@ -24,7 +24,7 @@ runtime::Task<Answer> delete_one(Broker& broker, std::string topic, std::int32_t
     answer.error_code = broker.partitions.why_missing(topic, index);
   } else if (auto leads = partition->check_leader(); !leads) {
     answer.error_code = leads.error().code;
-  } else if (const auto& options = partition->log().options();
+  } else if (const auto& options = partition->options();
              options.cleaning.compact && !options.deletes_by_policy) {
     answer.error_code = ErrorCode::policy_violation;
   } else if (const auto start = co_await partition->delete_records(before); !start) {

@@ -10,7 +10,7 @@ namespace {
 using ProducersAnswer = protocol::DescribeProducersResponse::PartitionResponse;
 
 void describe(const partition::Partition& partition, ProducersAnswer& answer) {
-  for (const log::ProducerEntry& entry : partition.log().producers().entries()) {
+  for (const log::ProducerEntry& entry : partition.producers().entries()) {
     auto& producer = answer.active_producers.emplace_back();
     producer.producer_id = entry.id.value();
     producer.producer_epoch = entry.epoch.value();

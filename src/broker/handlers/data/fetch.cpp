@@ -9,6 +9,8 @@
 #include <unordered_map>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/partition/partition_table.hpp>
+#include <cairn/partition/tiered_logs.hpp>
 
 #include "apis.hpp"
 #include "authorization/access.hpp"
@@ -151,10 +153,14 @@ class Fetch {
     const int max_bytes = std::max(std::min(request_.max_bytes, broker_.config.fetch.max_bytes), 0);
     // min_bytes is capped, because a response cannot hold more than max_bytes.
     const int min_bytes = std::clamp(request_.min_bytes, 0, max_bytes);
-    ScatteredRead reads(broker_.shard, shards_.size(),
-                        {.min_bytes = static_cast<std::uint64_t>(min_bytes),
-                         .max_wait = std::chrono::milliseconds(request_.max_wait_ms),
-                         .gather = is_follower_ ? nullptr : context_.resources.gather});
+    const partition::TieredLogs* const tiered = broker_.partitions.tiered_logs();
+    ScatteredRead reads(
+        broker_.shard, shards_.size(),
+        {.min_bytes = static_cast<std::uint64_t>(min_bytes),
+         .max_wait = std::chrono::milliseconds(request_.max_wait_ms),
+         .gather = is_follower_ ? nullptr : context_.resources.gather,
+         .remote_wait =
+             is_follower_ || tiered == nullptr ? Duration() : tiered->limits().fetch_wait});
     for (ShardFetch& one : shards_) {
       reads.add(one.broker->shard,
                 [this, &one] { return std::make_unique<FetchPart>(call_, one); });

@@ -136,7 +136,7 @@ void FetchPart::note_follower() {
         reader_.replica(),
         {.fetch_offset = one.what.fetch_offset,
          .follower_log_start = one.what.follower_log_start,
-         .leader_end_before = one.partition->log().log_end(),
+         .leader_end_before = one.partition->records().log_end(),
          .at = broker_.now(),
          .answer_before = call_.context.answer_before,
          .broker_epoch = BrokerEpoch(call_.request.replica_state.replica_epoch)});
@@ -163,6 +163,7 @@ Readable FetchPart::offer() {
   if (is_overtaken()) return readable;
   add_changed_partitions();
   readable.is_urgent = prompted_;
+  offer_remote(readable.remote);
   for (std::size_t index = 0; index < wanted_.size(); ++index) {
     const FetchedPartition& one = wanted_[index];
     const bool has_error = one.error.code != ErrorCode::none;
@@ -174,6 +175,33 @@ Readable FetchPart::offer() {
                                .limit = static_cast<std::size_t>(std::max(one.what.max_bytes, 0))});
   }
   return readable;
+}
+
+/// Downloads only as much as the response can hold. The partitions take turns by their rank.
+void FetchPart::offer_remote(RemoteProgress& progress) {
+  using State = partition::RemoteOffer::State;
+  std::vector<FetchedPartition*> remote;
+  for (FetchedPartition& one : wanted_) {
+    if (one.is_remote && one.error.code == ErrorCode::none) remote.push_back(&one);
+  }
+  std::ranges::sort(remote, {}, [](const FetchedPartition* one) { return one->what.rank; });
+  std::int64_t room = call_.context.resources.over_quota ? 0 : std::max(call_.request.max_bytes, 1);
+  for (FetchedPartition* one : remote) {
+    const partition::PartitionRecords records = one->partition->records();
+    if (!records.is_remote(one->what.fetch_offset)) continue;  // its read reports the change
+    const auto max_bytes = static_cast<std::size_t>(std::max(one->what.max_bytes, 0));
+    const std::size_t limit = std::clamp<std::size_t>(max_bytes, 1, partition::largest_remote_read);
+    const partition::RemoteOffer offer =
+        records.offer_remote(one->what.fetch_offset, room > 0 ? limit : 0, reader_.bound());
+    room -= static_cast<std::int64_t>(limit);
+    one->available = offer.bytes;
+    progress.add(
+        {.ready_bytes = std::min<std::uint64_t>(offer.bytes, max_bytes),
+         .is_ready = offer.state == State::ready,
+         .is_pending = offer.state != State::ready,
+         .is_downloading = offer.state == State::downloading || offer.state == State::started,
+         .has_started = offer.state == State::started});
+  }
 }
 
 runtime::Task<> FetchPart::read(std::span<replication::PlannedRead> reads) {

@@ -66,6 +66,7 @@ class FetchPart final : public ReadSource, private replication::FetchListener {
   bool is_overtaken() const;
   void add_changed_partitions();
   void note_follower();
+  void offer_remote(RemoteProgress& progress);
   runtime::Task<std::size_t> read_one(FetchedPartition& one, std::size_t max_bytes, bool is_first);
   void fail_partition(FetchedPartition& one, PartitionReader::Data& data);
   void report(FetchedPartition& one, PartitionReader::Data data);

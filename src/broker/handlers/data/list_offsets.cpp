@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // ListOffsets (key 2), versions 1-11. A timestamp of a record, or one of Kafka's marks: -1 latest,
 // -2 earliest, -3 the largest timestamp (KIP-734), -4 earliest local (KIP-405), -5 latest tiered
-// (KIP-1005), -6 earliest pending upload (KIP-1023). There is no tiered storage: -5 and -6 find
-// nothing.
+// (KIP-1005), -6 earliest pending upload (KIP-1023). Searches in remote storage run side by side,
+// within the request's timeout (KIP-1075).
 #include <set>
 
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/repairs.hpp>
+#include <cairn/partition/tiered_logs.hpp>
 
 #include "apis.hpp"
 
@@ -54,7 +55,7 @@ bool is_debugging(const ListOffsetsRequest& request) {
 
 /// The end of the log is also known to a follower.
 Result<Offset> end_of(const Partition& partition, ReadBound bound) {
-  if (bound == ReadBound::log_end) return partition.log().log_end();
+  if (bound == ReadBound::log_end) return partition.records().log_end();
   return partition.latest_offset(bound);
 }
 
@@ -63,37 +64,58 @@ ReadBound bound_of(const ListOffsetsRequest& request) {
   return request.isolation_level == 1 ? ReadBound::last_stable : ReadBound::high_watermark;
 }
 
-TimestampHit log_start_of(const Partition& partition) {
-  const storage::PartitionLog& log = partition.log();
-  const Epoch epoch = log.epochs().epoch_of(log.log_start()).value_or(no_epoch);
-  return {.offset = log.log_start(), .leader_epoch = epoch};
+TimestampHit hit_at(const partition::PartitionRecords& records, Offset offset) {
+  if (offset == no_offset) return {};
+  return {.offset = offset, .leader_epoch = records.epoch_of(offset)};
+}
+
+/// `uploaded_end` is no_offset if no upload is known.
+Offset first_pending_upload(const partition::PartitionRecords& records, Offset uploaded_end) {
+  if (!records.is_tiered()) return no_offset;
+  if (uploaded_end != no_offset) return std::max(uploaded_end, records.log_start());
+  return records.log_start() == records.local_start() ? records.log_start() : no_offset;
+}
+
+Instant remote_deadline(const Broker& broker, const ListOffsetsRequest& request) {
+  if (request.timeout_ms > 0) return broker.now() + std::chrono::milliseconds(request.timeout_ms);
+  const partition::TieredLogs* const tiered = broker.partitions.tiered_logs();
+  return broker.now() + (tiered != nullptr ? tiered->limits().list_offsets_timeout : Duration());
 }
 
 /// Finds one offset; a hit without an offset means that there is none.
 runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition,
-                                            std::int64_t timestamp, ReadBound bound) {
+                                            std::int64_t timestamp, ReadBound bound,
+                                            Instant deadline) {
+  const partition::PartitionRecords records = partition->records();
   switch (timestamp) {
     case latest: {
       CO_TRY(const Offset offset, end_of(*partition, bound));
       co_return TimestampHit{.offset = offset, .leader_epoch = partition->leader_epoch()};
     }
     case earliest:
+      co_return hit_at(records, records.log_start());
     case earliest_local:
-      co_return log_start_of(*partition);
-    case latest_tiered:
-    case earliest_pending_upload:
-      co_return TimestampHit{};
+      co_return hit_at(records, records.local_start());
+    case latest_tiered: {
+      const Offset end = co_await records.uploaded_end(deadline);
+      co_return hit_at(records, end == no_offset ? no_offset : end - 1);
+    }
+    case earliest_pending_upload: {
+      const Offset end = co_await records.uploaded_end(deadline);
+      co_return hit_at(records, first_pending_upload(records, end));
+    }
     default:
       break;
   }
   const Result<Offset> latest_before = end_of(*partition, bound);
-  const auto found = timestamp == max_timestamp
-                         ? co_await partition->log().offset_of_max_timestamp()
-                         : co_await partition->log().offset_for_timestamp(timestamp, bound);
+  auto search = timestamp == max_timestamp
+                    ? records.offset_of_max_timestamp()
+                    : records.offset_for_timestamp(timestamp, bound, deadline);
+  const auto found = co_await std::move(search);
   if (!found)
     co_return std::unexpected(partition::read_error_for_client(*partition, found.error()));
   const std::optional<TimestampHit>& hit = *found;
-  if (hit && hit->offset < partition->log().bound_of(bound)) co_return *hit;
+  if (hit && hit->offset < records.bound_of(bound)) co_return *hit;
   // Nothing is certain while "latest" has no answer: a consumer could go back (L11).
   CO_TRY(latest_before);
   co_return TimestampHit{};
@@ -119,7 +141,8 @@ runtime::Task<OffsetAnswer> answer_one(Broker& broker, std::int16_t version, std
     answer.error_code = usable.error().code;
     co_return answer;
   }
-  const auto hit = co_await look_up(partition, asked.timestamp, bound_of(request));
+  const auto hit = co_await look_up(partition, asked.timestamp, bound_of(request),
+                                    remote_deadline(broker, request));
   if (!hit) {
     answer.error_code = hit.error().code;
     if (answer.error_code == ErrorCode::offset_not_available &&
@@ -134,6 +157,10 @@ runtime::Task<OffsetAnswer> answer_one(Broker& broker, std::int16_t version, std
   co_return answer;
 }
 
+runtime::Task<> store_answer(runtime::Task<OffsetAnswer> search, OffsetAnswer& answer) {
+  answer = co_await std::move(search);
+}
+
 }  // namespace
 
 runtime::Task<ListOffsetsResponse> handle(Broker& broker, const RequestContext& context,
@@ -146,19 +173,27 @@ runtime::Task<ListOffsetsResponse> handle(Broker& broker, const RequestContext& 
       if (!seen.insert(id).second) twice.insert(std::move(id));
     }
   }
+  std::vector<runtime::Task<>> remote_searches;
+  response.topics.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
     auto& answered = response.topics.emplace_back();
     answered.name = topic.name;
+    answered.partitions.reserve(topic.partitions.size());  // the searches refer to the elements
     for (const Asked& asked : topic.partitions) {
-      if (twice.contains({topic.name, PartitionIndex(asked.partition_index)})) {
-        answered.partitions.push_back(
-            {.partition_index = asked.partition_index, .error_code = ErrorCode::invalid_request});
-        continue;
+      const PartitionIndex index(asked.partition_index);
+      OffsetAnswer& answer = answered.partitions.emplace_back(OffsetAnswer{
+          .partition_index = asked.partition_index, .error_code = ErrorCode::invalid_request});
+      if (twice.contains({topic.name, index})) continue;
+      auto search = answer_one(broker, context.version, topic.name, asked, request);
+      const auto partition = broker.partitions.find(topic.name, index);
+      if (partition != nullptr && partition->records().is_tiered()) {
+        remote_searches.push_back(store_answer(std::move(search), answer));
+      } else {
+        answer = co_await std::move(search);
       }
-      answered.partitions.push_back(
-          co_await answer_one(broker, context.version, topic.name, asked, request));
     }
   }
+  if (!remote_searches.empty()) co_await do_all(broker.shard.context(), std::move(remote_searches));
   co_return response;
 }
 

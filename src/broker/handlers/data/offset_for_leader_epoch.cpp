@@ -30,7 +30,7 @@ runtime::Task<protocol::OffsetForLeaderEpochResponse> handle(
         answer.error_code = leads.error().code;
         continue;
       }
-      const log::EpochEnd end = partition->log().epoch_end(Epoch(asked.leader_epoch));
+      const log::EpochEnd end = partition->records().epoch_end(Epoch(asked.leader_epoch));
       if (end.epoch == no_epoch && asked.leader_epoch >= 0 && partition->leads()) {
         if (const auto leads = co_await leadership.confirm(*partition); !leads) {
           answer.error_code = leads.error().code;

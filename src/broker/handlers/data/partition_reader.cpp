@@ -26,7 +26,7 @@ ReadBound bound_of(std::int32_t replica, const protocol::FetchRequest& request) 
 void describe(const FetchedPartition& one, PartitionReader::Data& data) {
   data.high_watermark = one.partition->high_watermark().value();
   data.last_stable_offset = one.partition->last_stable().value();
-  data.log_start_offset = one.partition->log().log_start().value();
+  data.log_start_offset = one.partition->records().log_start().value();
 }
 
 }  // namespace
@@ -58,13 +58,13 @@ Result<> PartitionReader::check(const FetchedPartition& one) const {
 
 void PartitionReader::examine(FetchedPartition& one) const {
   one.available = 0;
-  one.far_behind = false;
+  one.far_behind = one.is_remote = false;
   if (!one.partition || one.error.code != ErrorCode::none) return;
   if (auto may_read = check(one); !may_read) {
     one.error = may_read.error();
     return;
   }
-  const storage::PartitionLog& log = one.partition->log();
+  const partition::PartitionRecords log = one.partition->records();
   const Offset offset = one.what.fetch_offset;
   if (may_redirect_) {
     one.nearer = near_replica(*one.partition, offset, request_.rack_id, *broker_.partitions.image(),
@@ -86,11 +86,15 @@ void PartitionReader::examine(FetchedPartition& one) const {
     one.error = {ErrorCode::offset_out_of_range, ""};
     return;
   }
+  if (log.is_remote(offset)) {
+    one.is_remote = !is_follower();
+    if (is_follower()) one.error = {ErrorCode::offset_moved_to_tiered_storage, ""};
+    return;
+  }
   if (is_follower() && one.partition->holds_back(BrokerId(replica_))) return;
   one.at_end = log.bound_of(bound_) == log.log_end();
-  one.far_behind = log.in_older_segment(offset, bound_);
-  // The estimate leaves out the segments between the reader's and the active one.
-  one.available = one.far_behind ? UINT32_MAX : log.bytes_available(offset, bound_);
+  one.far_behind = log.is_far_behind(offset, bound_);
+  one.available = log.available(offset, bound_);
 }
 
 runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one, std::int64_t left,
@@ -131,23 +135,30 @@ runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one
 /// OFFSET_OUT_OF_RANGE would reset a consumer to the beginning of the log.
 bool PartitionReader::is_unknown_here(const FetchedPartition& one) const {
   return one.error.code == ErrorCode::offset_out_of_range && !is_follower() &&
-         one.partition->leads() && one.what.fetch_offset >= one.partition->log().log_start();
+         one.partition->leads() && one.what.fetch_offset >= one.partition->records().log_start();
 }
 
 runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_t left, bool first,
                                               Data& data) {
   const std::int64_t most =
       std::max<std::int64_t>(std::min<std::int64_t>(left, one.what.max_bytes), 0);
-  auto slice = co_await one.partition->log().read(
-      {.offset = one.what.fetch_offset,
-       .max_bytes = static_cast<std::size_t>(most),
-       .bound = MUTANT("L14") && one.at_end ? ReadBound::log_end : bound_,
-       .first_batch = first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
-       .may_stay_in_file = context_.resources.sends_files,
-       // A replica that repairs itself asks which offsets exist.
-       .missing = replica_ == partition::debugging_replica_id
-                      ? storage::MissingOffsets::skip
-                      : partition::missing_offsets_for_client(*one.partition)});
+  const storage::LogRead request{
+      .offset = one.what.fetch_offset,
+      .max_bytes = static_cast<std::size_t>(most),
+      .bound = MUTANT("L14") && one.at_end ? ReadBound::log_end : bound_,
+      .first_batch = first ? storage::FirstBatch::always : storage::FirstBatch::if_it_fits,
+      .may_stay_in_file = context_.resources.sends_files,
+      // A replica that repairs itself asks which offsets exist.
+      .missing = replica_ == partition::debugging_replica_id
+                     ? storage::MissingOffsets::skip
+                     : partition::missing_offsets_for_client(*one.partition)};
+  const partition::PartitionRecords records = one.partition->records();
+  auto slice = co_await records.read(request, partition::RemoteWait::never);
+  // To a replica, an empty response would mean that the records do not exist.
+  if (slice && slice->is_pending && replica_ != consumer) {
+    slice = fail(is_follower() ? ErrorCode::offset_moved_to_tiered_storage
+                               : ErrorCode::replica_not_available);
+  }
   if (!slice) {
     one.error = partition::read_error_for_client(*one.partition, slice.error());
     co_return;
@@ -156,14 +167,8 @@ runtime::Task<> PartitionReader::read_records(FetchedPartition& one, std::int64_
   data.last_stable_offset = slice->last_stable.value();
   data.log_start_offset = slice->log_start.value();
   if (bound_ == ReadBound::last_stable) {
-    auto aborted = co_await one.partition->log().aborted_transactions(one.what.fetch_offset,
-                                                                      slice->next_offset);
-    if (!aborted) {
-      one.error = aborted.error();
-      co_return;
-    }
     data.aborted_transactions.emplace();
-    for (const log::AbortedTransaction& transaction : *aborted) {
+    for (const log::AbortedTransaction& transaction : slice->aborted) {
       data.aborted_transactions->push_back({.producer_id = transaction.producer_id.value(),
                                             .first_offset = transaction.first_offset.value()});
     }
@@ -179,9 +184,10 @@ bool PartitionReader::is_fully_reported(const FetchedPartition& one,
       may_redirect_) {
     return false;
   }
-  const storage::PartitionLog& log = one.partition->log();
+  const partition::PartitionRecords log = one.partition->records();
   return check(one) && one.what.fetch_offset == log.bound_of(bound_) &&
-         reported.high_watermark == log.high_watermark() && reported.log_start == log.log_start() &&
+         reported.high_watermark == one.partition->high_watermark() &&
+         reported.log_start == log.log_start() &&
          (!is_follower() || one.partition->has_in_sync(BrokerId(replica_), one.what.fetch_offset));
 }
 

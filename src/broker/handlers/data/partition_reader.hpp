@@ -25,6 +25,7 @@ struct FetchedPartition {
   BrokerId nearer = no_broker;  // the preferred read replica
   bool at_end = false;          // no records lay above the bound when examined
   bool far_behind = false;      // by whole segments; responds at once, as Kafka does
+  bool is_remote = false;       // a consumer reads it from remote storage
   std::size_t position = 0;     // among the reads of the request
   std::optional<protocol::FetchResponse::PartitionData> data{};  // once it is read
 };

@@ -6,8 +6,8 @@
 
 #include "handlers/error_fields.hpp"
 #include "handlers/serve_concurrently.hpp"
+#include "leader_calls.hpp"
 #include "share.hpp"
-#include "share/leader_calls.hpp"
 
 namespace cairn::broker {
 namespace {

@@ -48,10 +48,10 @@ void TransactionBatches::note(std::size_t place, partition::Partition& partition
   }
   enquiry_.producer = producer;
   enquiry_.rule = adds ? record::EpochRule::raised : record::EpochRule::kept;
-  const auto guard = partition.log().begin_transaction({.producer = producer.id,
-                                                        .epoch = producer.epoch,
-                                                        .sequence = batch->base_sequence(),
-                                                        .rule = enquiry_.rule});
+  const auto guard = partition.begin_transaction({.producer = producer.id,
+                                                  .epoch = producer.epoch,
+                                                  .sequence = batch->base_sequence(),
+                                                  .rule = enquiry_.rule});
   if (!guard) {
     known_[place] = std::unexpected(guard.error());
     return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tiered_logs.hpp"
+#include "tiered_refusal.hpp"
 
 #include <algorithm>
 #include <set>
@@ -7,13 +7,15 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/config/remote_storage.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/tiering.hpp>
 
 namespace cairn::server {
 
 runtime::Task<bool> has_traces_of_tiering(runtime::Disk& disk, const config::ServerConfig& config) {
-  if (config::value_of(config, "remote.log.storage.system.enable") == "true") co_return true;
+  if (config::remote_storage_config(config)) co_return false;
+  if (config::enables_remote_storage(config)) co_return true;
   for (const std::string& directory : config.log.dirs) {
     const auto entries = co_await disk.list(directory);
     if (!entries) continue;
@@ -29,6 +31,8 @@ runtime::Task<bool> has_traces_of_tiering(runtime::Disk& disk, const config::Ser
 runtime::Task<std::string> why_tiered_logs_prevent_start(runtime::Disk& disk,
                                                          const config::ServerConfig& config,
                                                          const metadata::Image& image) {
+  const auto storage = config::remote_storage_config(config);
+  if (storage) co_return "";
   std::set<std::string, std::less<>> tiered, here;
   for (const auto& [resource, overrides] : image.configs) {
     const bool of_topic = resource.type == metadata::ResourceType::topic;
@@ -50,12 +54,14 @@ runtime::Task<std::string> why_tiered_logs_prevent_start(runtime::Disk& disk,
   }
   if (here.empty()) co_return "";
   co_return fmt::format(
-      "this node holds replicas of topics with remote.storage.enable=true: {}. Cairn has no tiered "
-      "storage, and serving them would delete their remote records. Start Kafka on these "
-      "directories again and do one of the following: move those replicas to other Kafka brokers; "
-      "copy the records to a topic without tiered storage and delete the tiered one; or give up "
-      "the remote records with remote.storage.enable=false and remote.log.delete.on.disable=true",
-      fmt::join(here, ", "));
+      "this node holds replicas of topics with remote.storage.enable=true: {}. It has no remote "
+      "storage, because {}. Serving them would delete their remote records. Configure the store "
+      "that holds those records (docs/TIERED_STORAGE.md). If Cairn cannot read it: Start Kafka on "
+      "these directories again, and move those replicas to other Kafka brokers; or copy the "
+      "records "
+      "to a topic without tiered storage and delete the tiered one; or give up the remote records "
+      "with remote.storage.enable=false and remote.log.delete.on.disable=true",
+      fmt::join(here, ", "), storage.error().message());
 }
 
 }  // namespace cairn::server

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the logs of tiered topics in a node's directories. Cairn must not open one: it would record
-// the first local segment as the log start, and Kafka would then delete the remote segments. Reads
-// only. Owner: Node::Parts, while it starts.
+// Finds the logs of tiered topics in the directories of a node that has no remote storage. It must
+// not serve one: it would take the first local segment for the log start, and the remote segments
+// would then be deleted. Reads only. Owner: Node::Parts, while it starts.
 #pragma once
 
 #include <string>
@@ -12,7 +12,8 @@
 
 namespace cairn::server {
 
-/// Whether a Kafka broker with tiered storage has used these directories, or this configuration.
+/// Whether the node has no remote storage, although its directories or its configuration show that
+/// it had.
 runtime::Task<bool> has_traces_of_tiering(runtime::Disk& disk, const config::ServerConfig& config);
 
 /// Names the tiered topics that have a log here, and the remedy; empty if there are none.

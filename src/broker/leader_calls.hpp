@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests that a broker sends to a partition's leader for share groups: ListOffsets for the lag,
-// and Produce for dead letters. If this broker leads, its handler is called directly, so a single
-// node needs no connection to itself.
+// Requests that a broker sends to a partition's leader: for the lag and the dead letters of share
+// groups, and for the metadata of remote segments. If this broker leads, its handler is called
+// directly, so a single node needs no connection to itself.
 #pragma once
 
 #include <cairn/broker/shares.hpp>
@@ -25,7 +25,17 @@ runtime::Task<Result<typename Request::Response>> call_leader(Broker& broker,
   if (known->leader != broker.node_id()) {
     const auto peer = broker.shares->leader_peer(known->leader);
     if (!peer) co_return fail(ErrorCode::leader_not_available, "the partition has no leader");
-    co_return co_await peer->call_by(std::move(request), std::nullopt, deadline);
+    if constexpr (Request::api_key == protocol::ApiKey::fetch) {
+      CO_TRY(auto answer, co_await peer->ask(std::move(request), std::nullopt, deadline));
+      for (auto& fetched : answer.response.responses) {
+        for (auto& one : fetched.partitions) {
+          if (one.records) one.records = protocol::Records(one.records->view(), answer.frame);
+        }
+      }
+      co_return std::move(answer.response);
+    } else {
+      co_return co_await peer->call_by(std::move(request), std::nullopt, deadline);
+    }
   }
   const coordinator::ShardOwners owners(broker.share, image);
   const int owner = owners.of(partition.topic, partition.partition);
