@@ -218,13 +218,16 @@ std::int64_t Browsing::remaining() const {
 Task<Result<>> browse(client::Cluster& cluster, Browsing& browsing) {
   const Instant deadline = cluster.now() + longest_call;
   std::size_t budget = most_decompressed;
-  // A wait occupies the connection to the leader, so it is short, and happens only at the end.
+  // A wait occupies the connection to the leader, so it is short. It happens only at the end, and
+  // while the leader downloads remote records.
   std::chrono::milliseconds wait(0);
   while (browsing.records.size() < browsing.limit && budget > 0 && cluster.now() < deadline) {
     Round round(cluster, browsing, budget);
     CO_TRY(const bool has_advanced, co_await round.run(wait));
     if (has_advanced && browsing.remaining() > 0) continue;
-    if (!browsing.waits || !browsing.records.empty() || wait.count() > 0) break;
+    const bool is_downloading = browsing.remaining() > 0 && browsing.problems.empty();
+    if (!browsing.records.empty() || (!is_downloading && (!browsing.waits || wait.count() > 0)))
+      break;
     wait = std::chrono::milliseconds(500);
   }
   co_return Result<>{};

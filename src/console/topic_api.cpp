@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topics, their partitions, and the configuration of topics and brokers.
+#include <cairn/diagnosis/tier_sizes.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 
 #include "api.hpp"
@@ -67,6 +68,31 @@ void write_partition(Json& json, const Facts& facts, const std::string& topic,
   write_exact(json, "size", log.size);
 }
 
+using Tiers = std::map<PartitionIndex, status::TieredPartition>;
+
+void write_tiers(Json& json, const Tiers& tiers, PartitionIndex index) {
+  const auto found = tiers.find(index);
+  if (found == tiers.end()) return;
+  json.key("tiers").begin_object();
+  write_exact(json, "local_start", found->second.local_start);
+  write_exact(json, "remote_size", found->second.remote_bytes);
+  write_exact(json, "backlog_size", found->second.backlog_bytes);
+  json.end_object();
+}
+
+void write_tier_sums(Json& json, const Tiers& tiers) {
+  if (tiers.empty()) return;
+  std::int64_t remote = 0, backlog = 0;
+  for (const auto& [index, one] : tiers) {
+    remote += one.remote_bytes;
+    backlog += one.backlog_bytes;
+  }
+  json.key("tiers").begin_object();
+  write_exact(json, "remote_size", remote);
+  write_exact(json, "backlog_size", backlog);
+  json.end_object();
+}
+
 /// Kafka's ConfigSource.
 const char* source_name(std::int8_t source) {
   constexpr const char* names[] = {"other",           "topic", "dynamic broker",
@@ -107,12 +133,19 @@ Reply get_topic(Call call) {
   for (const client::BrokerNode& broker : facts.status.cluster.brokers) brokers.insert(broker.id);
   for (const auto& partition : topic->partitions)
     brokers.insert(partition.replicas.begin(), partition.replicas.end());
+  Tiers tiers;
+  if (tier_sizes(facts))
+    tiers = co_await survey::query_tiers(call.workspace.admin().cluster(), *topic);
   Json json;
   json.begin_object().field("as_of", to_timestamp(facts.taken)).key("topic").begin_object();
   TopicRow(*snapshot, *topic).write(json);
   write_brokers(json.end_object(), "brokers", {brokers.begin(), brokers.end()});
+  write_tier_sums(json, tiers);
   listing.write(json.key("partitions").begin_object(), topic->partitions,
-                [&](const auto& partition) { write_partition(json, facts, name, partition); });
+                [&](const auto& partition) {
+                  write_partition(json, facts, name, partition);
+                  write_tiers(json, tiers, partition.index);
+                });
   co_return finish(json.end_object());
 }
 

@@ -56,6 +56,7 @@ void examine_membership(Examination& exam);
 void examine_clients(Examination& exam);
 void examine_risks(Examination& exam);
 void examine_balance(Examination& exam);
+void examine_tiering(Examination& exam);
 
 /// Whether the directory is stalled only until it has responded normally for long enough.
 bool responds_again(const status::Directory& directory);

@@ -104,7 +104,7 @@ std::vector<Finding> diagnose(const Facts& facts, const Question& question) {
   Examination exam{facts, question};
   for (const auto examine : {examine_cluster, examine_partitions, examine_traffic, examine_disks,
                              examine_disk_health, examine_damage, examine_lag, examine_membership,
-                             examine_clients, examine_risks, examine_balance}) {
+                             examine_clients, examine_risks, examine_balance, examine_tiering}) {
     examine(exam);
   }
   std::erase_if(exam.findings,

@@ -46,6 +46,27 @@ Task<Result<status::Report>> query_report(client::Cluster& cluster, BrokerId bro
   co_return report;
 }
 
+Task<std::map<PartitionIndex, status::TieredPartition>> query_tiers(
+    client::Cluster& cluster, const client::TopicMetadata& topic) {
+  std::set<BrokerId> leaders;
+  for (const client::PartitionMetadata& one : topic.partitions) leaders.insert(one.leader);
+  leaders.erase(no_broker);
+  std::map<PartitionIndex, status::TieredPartition> tiers;
+  if (!co_await cluster.refresh(cluster.api_deadline())) co_return tiers;  // for the addresses
+  const auto ask = [&](BrokerId leader) -> Task<> {
+    std::vector<std::string> keys = {std::string(config::status_topic_prefix) + topic.name};
+    const Result<status::Report> report = co_await query_report(cluster, leader, std::move(keys));
+    if (!report) co_return;
+    for (const status::TieredPartition& one : report->tiered_partitions)
+      tiers[one.partition.partition] = one;
+  };
+  std::vector<Task<>> queries;
+  queries.reserve(leaders.size());
+  for (const BrokerId leader : leaders) queries.push_back(ask(leader));
+  co_await runtime::do_all(cluster.shard().context(), std::move(queries));
+  co_return tiers;
+}
+
 Task<> add_broker(Inquiry& inquiry, BrokerId broker) {
   protocol::MetadataRequest request;
   request.topics.emplace();

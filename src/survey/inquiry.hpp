@@ -74,6 +74,8 @@ runtime::Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker);
 runtime::Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
                                            std::vector<std::string> topics);
 runtime::Task<Result<>> add_offsets(Inquiry& inquiry, BrokerId leader);
+runtime::Task<> add_local_starts(Inquiry& inquiry, BrokerId leader,
+                                 std::set<TopicPartition> partitions);
 
 // broker_steps.cpp
 /// Adds the broker to the facts if it responds, and else to the silent ones.

@@ -10,7 +10,8 @@ namespace {
 constexpr std::size_t most_fetched_bytes = std::size_t{16} << 20;
 constexpr std::size_t partitions_per_fetch = 16;
 
-/// Calls visit(offset, topic, log, position) for each offset with lag in a readable topic.
+/// Calls visit(offset, topic, log, position) for each offset with lag in a readable topic. The
+/// position is never a remote one, because monitoring must not cause downloads.
 template <class Visit>
 void for_each_lagging(Inquiry& inquiry, Visit visit) {
   for (diagnosis::GroupFacts& group : inquiry.facts.groups) {
@@ -19,14 +20,27 @@ void for_each_lagging(Inquiry& inquiry, Visit visit) {
       const client::TopicMetadata& topic = *inquiry.facts.topic(offset.partition.topic);
       const diagnosis::LogFacts& log = *inquiry.log(&topic, offset.partition.partition.value());
       if (inquiry.may(AclOperation::read, topic))
-        visit(offset, topic, log, std::max(offset.committed, log.start));
+        visit(offset, topic, log, std::max({offset.committed, log.start, log.local_start}));
     }
   }
+}
+
+runtime::Task<> find_local_starts(Inquiry& inquiry) {
+  std::map<BrokerId, std::set<TopicPartition>> by_leader;
+  for_each_lagging(inquiry, [&](const auto& offset, const auto&, const auto&, Offset) {
+    by_leader[inquiry.facts.partition(offset.partition)->leader].insert(offset.partition);
+  });
+  std::vector<runtime::Task<>> queries;
+  queries.reserve(by_leader.size());
+  for (auto& [leader, partitions] : by_leader)
+    queries.push_back(add_local_starts(inquiry, leader, std::move(partitions)));
+  co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(queries));
 }
 
 }  // namespace
 
 runtime::Task<> RecordTimes::fill_in(Inquiry& inquiry) {
+  co_await find_local_starts(inquiry);
   std::map<Position, Found> kept;
   std::map<BrokerId, Missing> by_leader;
   for_each_lagging(inquiry, [&](const auto& offset, const auto& topic, const auto& log, Offset at) {
@@ -50,7 +64,8 @@ runtime::Task<> RecordTimes::fill_in(Inquiry& inquiry) {
     const auto known = found_.find({topic.id, offset.partition.partition, at});
     if (known == found_.end()) return;
     if (known->second.timestamp >= 0) offset.first_unread = known->second.timestamp;
-    if (known->second.only_markers_before >= log.end) offset.lag = 0;
+    const bool is_behind_in_remote = at > std::max(offset.committed, log.start);
+    if (known->second.only_markers_before >= log.end && !is_behind_in_remote) offset.lag = 0;
   });
 }
 

@@ -218,6 +218,20 @@ Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
   co_return Result<>{};
 }
 
+/// A broker that does not know the timestamp has no tiered storage, so its error is ignored.
+Task<> add_local_starts(Inquiry& inquiry, BrokerId leader, std::set<TopicPartition> partitions) {
+  constexpr std::int64_t earliest_local = -4;
+  std::vector<LedPartition> led;
+  led.reserve(partitions.size());
+  for (const TopicPartition& one : partitions)
+    led.push_back({inquiry.facts.topic(one.topic), one.partition});
+  const auto take = [](LedPartition, diagnosis::LogFacts& log, Offset start) {
+    log.local_start = start;
+  };
+  (void)co_await list_led_offsets(inquiry, leader, led, earliest_local,
+                                  client::Isolation::read_uncommitted, take);
+}
+
 Task<Result<>> add_offsets(Inquiry& inquiry, BrokerId leader) {
   using enum client::Isolation;
   using diagnosis::LogFacts;

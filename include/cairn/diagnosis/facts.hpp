@@ -23,8 +23,9 @@ std::optional<std::int64_t> number_in(const Settings& settings, std::string_view
 
 struct LogFacts {
   Offset start = no_offset;
-  Offset end = no_offset;  // the high watermark
-  std::int64_t size = -1;  // of the largest replica
+  Offset end = no_offset;          // the high watermark
+  std::int64_t size = -1;          // of the largest replica
+  Offset local_start = no_offset;  // with tiered storage above `start`; only of a log with lag
 };
 
 struct DirectoryFacts {

@@ -71,5 +71,9 @@ runtime::Task<Result<std::map<std::string, std::int32_t>>> query_min_isr(
 /// The parts of a broker's status report that `keys` name (config/status_keys.hpp).
 runtime::Task<Result<status::Report>> query_report(client::Cluster& cluster, BrokerId broker,
                                                    std::vector<std::string> keys);
+/// Both tiers of the topic's partitions, from their leaders. It omits those whose leader does not
+/// report them.
+runtime::Task<std::map<PartitionIndex, status::TieredPartition>> query_tiers(
+    client::Cluster& cluster, const client::TopicMetadata& topic);
 
 }  // namespace cairn::survey

@@ -21,6 +21,10 @@ config: {}
 storage:
   size: 20Gi
   className: ""      # default: the cluster's
+tieredStorage:
+  url: ""            # s3://bucket/prefix?region=eu-west-1; enables topics with remote.storage.enable=true
+  secret: ""         # has the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; not needed with a role
+  serviceAccountAnnotations: {}  # for a role, such as eks.amazonaws.com/role-arn
 resources:
   requests: {cpu: 250m, memory: 512Mi}
   limits: {memory: 2Gi}

@@ -2,6 +2,7 @@
 // cairn why and cairn doctor: exit code 0 if there is no finding above info, 1 if there is one.
 #include <fmt/format.h>
 
+#include <cairn/diagnosis/tier_sizes.hpp>
 #include <cairn/survey/surveyor.hpp>
 
 #include "core/output.hpp"
@@ -77,6 +78,13 @@ void print(const std::vector<Finding>& findings, const Facts& facts, const Subje
   } else if (findings.empty()) {
     out.line(
         fmt::format("no findings for {} {}", to_string(subject.kind), printable(subject.name)));
+  }
+  if (const auto tiers = tier_sizes(facts); tiers && subject.kind == Subject::Kind::cluster) {
+    out.line(fmt::format("tiered storage: {} local, {} in {}, {} with {} to upload",
+                         human_bytes(static_cast<double>(tiers->local_bytes)),
+                         human_bytes(static_cast<double>(tiers->remote_bytes)),
+                         printable(tiers->url), counted(tiers->backlog_segments, "closed segment"),
+                         human_bytes(static_cast<double>(tiers->backlog_bytes))));
   }
   for (const std::string& line : facts.unavailable) out.line("not examined: " + printable(line));
 }

@@ -213,6 +213,8 @@ void add_local(CLI::App& app, Program& program) {
   command->add_flag(
       "--secure", arguments->secure,
       "Enable TLS, SASL authentication and ACLs; clients need the generated client.properties");
+  command->add_flag("--tiered", arguments->tiered,
+                    "Enable tiered storage, with a folder in the directory as the store");
   add_json(*command, program);
   choose(*command, program, arguments, start_local);
 

@@ -35,6 +35,15 @@ std::string LocalCluster::configuration(int id) const {
         fmt::format("{}{}@127.0.0.1:{}", voter == 1 ? "" : ",", voter, controller_port(voter));
   }
   const int replicas = std::min(brokers, 3);
+  std::string tiering;
+  if (tiered) {
+    tiering = fmt::format(
+        "cairn.remote.storage.url: {}\n"
+        "remote.log.manager.task.interval.ms: 1000\n"
+        "log.initial.task.delay.ms: 1000\n"
+        "log.retention.check.interval.ms: 5000\n",
+        in_quotes("file://" + remote_folder()));
+  }
   return fmt::format(
       "# Node {0} of {1}, written once by `cairn local`. Edits are preserved and take effect\n"
       "# at the next start.\n"
@@ -49,10 +58,10 @@ std::string LocalCluster::configuration(int id) const {
       "default.replication.factor: {7}\n"
       "offsets.topic.replication.factor: {7}\n"
       "min.insync.replicas: {8}\n"
-      "group.initial.rebalance.delay.ms: 0\n",
+      "group.initial.rebalance.delay.ms: 0\n{10}",
       id, brokers, voters, broker_port(id), controller_port(id), metrics_port(id),
       in_quotes(folder(id) + "/data"), replicas, replicas == 3 ? 2 : 1,
-      secure ? "SASL_SSL" : "PLAINTEXT");
+      secure ? "SASL_SSL" : "PLAINTEXT", tiering);
 }
 
 std::string LocalCluster::description() const {
@@ -60,6 +69,7 @@ std::string LocalCluster::description() const {
   json.begin_object().field("brokers", std::int64_t{brokers});
   json.field("port", std::int64_t{port});
   if (secure) json.field("secure", true);
+  if (tiered) json.field("tiered", true);
   return std::move(json.end_object().text()) + '\n';
 }
 
@@ -79,7 +89,8 @@ std::expected<LocalCluster, std::string> LocalCluster::parse(std::string directo
   return LocalCluster{.directory = std::move(directory),
                       .brokers = static_cast<int>(brokers),
                       .port = static_cast<std::uint16_t>(port),
-                      .secure = root.value("secure", false)};
+                      .secure = root.value("secure", false),
+                      .tiered = root.value("tiered", false)};
 }
 
 std::string usual_local_directory(const std::string& data_home, const std::string& home) {

@@ -19,6 +19,7 @@ struct LocalCluster {
   int brokers = 3;
   std::uint16_t port = usual_port;  // the first; brokers, controllers, metrics in turn
   bool secure = false;              // with TLS and logins
+  bool tiered = false;              // with a folder as remote storage
 
   int broker_port(int id) const { return port + id - 1; }
   int controller_port(int id) const { return port + brokers + id - 1; }
@@ -33,6 +34,7 @@ struct LocalCluster {
   std::string description_file() const { return directory + "/cluster.json"; }
   /// Of one that is secure: Kafka's client properties.
   std::string client_file() const { return directory + "/client.properties"; }
+  std::string remote_folder() const { return directory + "/remote"; }
   std::string lock_file() const { return directory + "/lock"; }
 
   /// "127.0.0.1:9092,127.0.0.1:9093,...".

@@ -13,6 +13,7 @@ struct LocalArguments {
   std::optional<int> brokers;
   std::optional<int> port;  // 0: any that are free
   bool secure = false;
+  bool tiered = false;
   double patience_seconds = 60;
   std::string search_path;  // $PATH
 };

@@ -66,6 +66,9 @@ Task<std::optional<int>> LocalNodes::taken_port(int id) {
 
 Task<Result<>> LocalNodes::prepare(int id) {
   CO_TRY(co_await session_.disk.create_directory(cluster_.folder(id)));
+  if (cluster_.tiered) {
+    CO_TRY(co_await session_.disk.create_directory(cluster_.remote_folder()));
+  }
   CO_TRY(const auto status, co_await session_.disk.stat(cluster_.config_file(id)));
   if (status.exists) co_return Result<>{};
   const std::string text = cluster_.configuration(id) + more_;

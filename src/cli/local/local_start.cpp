@@ -61,6 +61,7 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
   }
   LocalCluster cluster{.directory = directory};
   cluster.secure = arguments.secure;
+  cluster.tiered = arguments.tiered;
   cluster.brokers = arguments.brokers.value_or(cluster.brokers);
   const int port = arguments.port.value_or(cluster.port);
   cluster.port = static_cast<std::uint16_t>(port);
@@ -92,11 +93,12 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session,
                            "another --directory, or delete this directory",
                            directory, cluster.brokers, *arguments.brokers)));
   }
-  if (arguments.secure && !cluster.secure) {
+  const bool lacks_security = arguments.secure && !cluster.secure;
+  if (lacks_security || (arguments.tiered && !cluster.tiered)) {
     co_return std::unexpected(
-        refuse(fmt::format("{} contains a cluster that was created without --secure: use another "
+        refuse(fmt::format("{} contains a cluster that was created without {}: use another "
                            "--directory, or delete this directory",
-                           directory)));
+                           directory, lacks_security ? "--secure" : "--tiered")));
   }
   const int port = arguments.port.value_or(cluster.port);
   if (port != 0 && port != cluster.port) {
@@ -262,6 +264,10 @@ int Starting::conclude(const std::vector<LocalNode>& nodes) const {
                        : fmt::format("started node {}", fmt::join(started_, ", ")),
       cluster.brokers, cluster.directory);
   say("the web console is at http://127.0.0.1:{}/console/\n", cluster.metrics_port(1));
+  if (cluster.tiered) {
+    say("topics with remote.storage.enable=true upload their segments to {}\n",
+        cluster.remote_folder());
+  }
   say("export CAIRN_BOOTSTRAP={}\n", cluster.bootstrap());
   if (cluster.secure) say("export CAIRN_COMMAND_CONFIG={}\n", cluster.client_file());
   return 0;

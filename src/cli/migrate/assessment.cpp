@@ -9,6 +9,7 @@
 #include "kafka/clients.hpp"
 #include "kafka/metadata_versions.hpp"
 #include "node_settings.hpp"
+#include "tiered_storage.hpp"
 
 namespace cairn::cli::migration {
 namespace {
@@ -61,27 +62,6 @@ void check_group_types(const Survey& survey, std::vector<Finding>& findings) {
       {Severity::blocker, "group-type",
        "these groups use a protocol whose feature is not enabled: " + first_names(unsupported),
        "enable the feature with kafka-features.sh, or use the classic protocol"});
-}
-
-void check_tiered_topics(const Survey& survey, std::vector<Finding>& findings) {
-  std::vector<std::string> tiered;
-  for (const auto& [topic, settings] : survey.topic_settings) {
-    const std::string value = survey.topic_setting(topic, "remote.storage.enable");
-    if (kafka::is_true(value)) tiered.push_back(topic);
-  }
-  if (!tiered.empty()) {
-    findings.push_back(
-        {Severity::blocker, "tiered-storage",
-         "Cairn has no tiered storage, which these topics use: " + first_names(tiered),
-         "copy the records to topics without it and delete these, or discard the remote "
-         "records with remote.storage.enable=false,remote.log.delete.on.disable=true"});
-  }
-  if (std::ranges::count(survey.status.topics, "__remote_log_metadata",
-                         &client::TopicMetadata::name) > 0) {
-    findings.push_back({Severity::blocker, "tiered-storage",
-                        "the topic __remote_log_metadata exists",
-                        "disable tiered storage on all brokers, then delete the topic"});
-  }
 }
 
 void check_nodes(const Survey& survey, std::vector<Finding>& findings) {
@@ -249,11 +229,11 @@ Assessment assess(const Survey& survey, MigrationGoal goal) {
     check_feature_levels(survey, goal.target, findings);
     if (goal.target == Implementation::cairn) {
       check_group_types(survey, findings);
-      check_tiered_topics(survey, findings);
       check_changed_settings(survey, findings);
     }
     check_redundancy(survey, goal, assessment);
     check_settings(survey, goal.target, findings);
+    check_tiered_storage(survey, goal.target, findings);
     note_changes(survey, goal.target, assessment);
   }
   const std::vector<Finding> found = std::exchange(findings, {});

@@ -22,6 +22,7 @@ bool names_classes(std::string_view key) {
 void check_java_classes(const config::Overrides& settings, BrokerId id, Findings& findings) {
   for (const auto& [key, value] : settings) {
     if (!names_classes(key) || key == "authorizer.class.name") continue;
+    if (key.starts_with("remote.log.") || key.starts_with("rsm.config.")) continue;  // built in
     if (!config::why_unsupported(key, value).empty()) continue;
     for (const std::string& name : config::split_list(value)) {
       if (!name.contains('.') || name.starts_with("org.apache.kafka.")) continue;
@@ -54,14 +55,6 @@ void check_for_cairn(const SurveyedNode& node, const NodeSettings& settings, Fin
                            "log.dirs is not set, and Cairn's default differs from Kafka's",
                            "set log.dirs=/tmp/kafka-logs, and restart the node",
                            {node.id}});
-  }
-  if (node.setting("remote.log.storage.system.enable") == "true") {
-    add_finding(findings,
-                {Severity::blocker,
-                 "tiered-storage",
-                 "remote.log.storage.system.enable is true, and Cairn has no tiered storage",
-                 "stop tiering all topics, then remove the key and restart the node",
-                 {node.id}});
   }
   if (!settings.config) return;
   for (const auto& entry : settings.dynamic) {

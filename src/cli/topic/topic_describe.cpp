@@ -26,12 +26,35 @@ struct DescribeArguments {
   bool filters() const { return under_replicated || under_min_isr || unavailable; }
 };
 
+using Tiers = std::map<PartitionIndex, status::TieredPartition>;
+
 std::string ids(const std::vector<BrokerId>& brokers) {
   return fmt::format("{}", fmt::join(brokers, ","));
 }
 
+void write_tiers(Json& json, const status::TieredPartition& tiers) {
+  json.key("tiers").begin_object().field("log_start", tiers.log_start.value());
+  json.field("local_start", tiers.local_start.value()).field("local_bytes", tiers.local_bytes);
+  json.field("remote_segments", tiers.remote_segments).field("remote_bytes", tiers.remote_bytes);
+  json.field("backlog_segments", tiers.backlog_segments);
+  json.field("backlog_bytes", tiers.backlog_bytes).end_object();
+}
+
+std::string tiers_as_text(const Tiers& tiers) {
+  const auto bytes = [](std::int64_t count) { return human_bytes(static_cast<double>(count)); };
+  Table table({">PARTITION", ">LOG START", ">LOCAL START", ">LOCAL", ">REMOTE", ">REMOTE SEGMENTS",
+               ">TO UPLOAD"});
+  for (const auto& [index, one] : tiers) {
+    table.add({fmt::to_string(index.value()), fmt::to_string(one.log_start.value()),
+               fmt::to_string(one.local_start.value()), bytes(one.local_bytes),
+               bytes(one.remote_bytes), fmt::to_string(one.remote_segments),
+               bytes(one.backlog_bytes)});
+  }
+  return table.empty() ? "" : "\n" + table.text();
+}
+
 void describe_as_json(Json& json, const TopicMetadata& topic,
-                      const std::vector<client::ConfigEntry>& configs) {
+                      const std::vector<client::ConfigEntry>& configs, const Tiers& tiers) {
   const auto array = [&](const char* name, const std::vector<BrokerId>& brokers) {
     json.key(name).begin_array();
     for (const auto broker : brokers) json.value(broker.value());
@@ -48,6 +71,8 @@ void describe_as_json(Json& json, const TopicMetadata& topic,
     array("replicas", partition.replicas);
     array("isr", partition.isr);
     array("offline", partition.offline);
+    if (const auto found = tiers.find(partition.index); found != tiers.end())
+      write_tiers(json, found->second);
     json.end_object();
   }
   json.end_array().end_object();
@@ -110,10 +135,13 @@ Task<int> describe_whole(const Globals& globals, Admin& admin, const DescribeArg
         if (entry.source == set_on_topic) own.push_back(std::move(entry));
       }
     }
+    Tiers tiers;
+    if (std::ranges::count(own, "remote.storage.enable", &client::ConfigEntry::name) > 0)
+      tiers = co_await survey::query_tiers(admin.cluster(), topic);
     if (globals.json) {
-      describe_as_json(json, topic, own);
+      describe_as_json(json, topic, own, tiers);
     } else {
-      out.buffer() += describe_as_text(topic, own);
+      out.buffer() += describe_as_text(topic, own) + tiers_as_text(tiers);
     }
   }
   json.end_array();
@@ -149,7 +177,7 @@ void print_partitions(const Globals& globals, const std::vector<TopicMetadata>& 
   json.begin_array();
   Table table({"TOPIC", ">PARTITION", ">LEADER", "REPLICAS", "IN SYNC", "NOT IN SYNC"});
   for (const auto& topic : topics) {
-    if (globals.json) describe_as_json(json, topic, {});
+    if (globals.json) describe_as_json(json, topic, {}, {});
     for (const auto& partition : topic.partitions) {
       table.add({topic.name, fmt::to_string(partition.index.value()), leader_as_text(partition),
                  ids(partition.replicas), ids(partition.isr),
@@ -194,7 +222,7 @@ void add_topic_describe(CLI::App& topic, Program& program) {
   auto arguments = std::make_shared<DescribeArguments>();
   auto* command = add_command(
       topic, "describe",
-      "Show the partitions, leaders, replicas, ISR and configuration overrides of topics",
+      "Show the partitions, leaders, replicas, ISR, tiers and configuration overrides of topics",
       "cairn topic describe orders\n"
       "  cairn topic describe --under-replicated");
   command->add_option(

@@ -102,11 +102,16 @@ TEST_F(Migration, is_blocked_by_a_running_group_without_its_feature) {
   EXPECT_THAT(report(), Not(HasSubstr("\x1b")));
 }
 
-TEST_F(Migration, is_blocked_by_each_trace_of_tiered_storage) {
+TEST_F(Migration, accepts_tiered_storage_only_with_aivens_plugin) {
   survey.topic_settings["orders"]["remote.storage.enable"] = "true";
-  survey.status.topics.push_back({.name = "__remote_log_metadata", .id = {}, .partitions = {}});
-  set(2, "remote.log.storage.system.enable", "true");
-  EXPECT_THAT(blockers(), ElementsAre("tiered-storage", "tiered-storage", "tiered-storage"));
+  for (const int id : {1, 2}) set(id, "remote.log.storage.system.enable", "true");
+  set(1, "remote.log.storage.manager.class.name",
+      "io.aiven.kafka.tieredstorage.RemoteStorageManager");
+  EXPECT_THAT(blockers(), ElementsAre());
+  EXPECT_THAT(report(), HasSubstr("the store was not checked"));
+  set(2, "remote.log.storage.manager.class.name", "com.example.Storage");
+  EXPECT_THAT(blockers(), ElementsAre("tiered-storage"));
+  EXPECT_THAT(report(), HasSubstr("com.example.Storage"));
 }
 
 TEST_F(Migration, is_blocked_by_java_plugins_and_names_all_their_nodes_once) {

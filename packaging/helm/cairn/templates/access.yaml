@@ -5,6 +5,9 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
+  {{- with (.Values.tieredStorage).serviceAccountAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "cairn.labels" . | nindent 4 }}

@@ -25,6 +25,7 @@
 {{- $_ := set $config "cairn.ssl.keystore.key.location" "/etc/cairn/certificates/tls.key" }}
 {{- $_ := set $config "ssl.truststore.location" "/etc/cairn/certificates/ca.crt" }}
 {{- end }}
+{{- with (.Values.tieredStorage).url }}{{ $_ := set $config "cairn.remote.storage.url" . }}{{ end }}
 {{- range $key, $value := .Values.config }}{{ $_ := set $config $key $value }}{{ end }}
 
 {{- $addresses := list }}

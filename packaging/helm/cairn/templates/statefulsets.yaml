@@ -58,6 +58,9 @@ spec:
             - {name: CAIRN_NODE_PASSWORD_FILE, value: /etc/cairn/passwords/node-password}
             {{- end }}
             {{- include "cairn.clientEnv" $ | nindent 12 }}
+          {{- if and (eq $role "broker") ($.Values.tieredStorage).secret }}
+          envFrom: [{secretRef: {name: {{ $.Values.tieredStorage.secret | quote }}}}]
+          {{- end }}
           ports:
             {{- if eq $role "broker" }}
             - {name: internal, containerPort: 9091}

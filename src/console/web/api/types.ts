@@ -161,6 +161,12 @@ export interface Partition {
   start: Int64 | null;
   end: Int64 | null;
   size: Int64 | null;
+  tiers?: TierSizes & { local_start: Int64 };
+}
+
+export interface TierSizes {
+  remote_size: Int64;
+  backlog_size: Int64;
 }
 
 export interface Group {
@@ -179,6 +185,7 @@ export interface TopicDetail {
   as_of: Time;
   topic: Topic;
   brokers: number[];
+  tiers?: TierSizes;
   partitions: Page<Partition>;
 }
 

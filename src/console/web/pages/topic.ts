@@ -46,10 +46,14 @@ export function topicPage(scope: Scope, name: string): Child {
       !INTERNAL_TOPICS.has(name)
         && changeButton("Delete topic", () => deleteTopic(name), "destructive")),
     findingsAbout(scope, "topic", name),
-    live(scope, source, ({ topic }) => stats(
+    live(scope, source, ({ topic, tiers }) => stats(
       stat("Partitions", count(topic.partitions)),
       stat("Replication factor", [topic.replication_factor, replicationBadge(topic)]),
-      stat("Size", bytes(topic.size)),
+      stat(tiers ? "Local size" : "Size", bytes(topic.size)),
+      ...(tiers ? [
+        stat("Remote size", bytes(tiers.remote_size)),
+        stat("To upload", bytes(tiers.backlog_size)),
+      ] : []),
       stat("Records in", rate(topic.records_in)),
       stat("Bytes in", byteRate(topic.bytes_in)),
       stat("Bytes out", byteRate(topic.bytes_out)))),
@@ -71,7 +75,13 @@ export function topicPage(scope: Scope, name: string): Child {
   ];
 }
 
-function replicaMap({ topic, brokers, partitions }: TopicDetail): HTMLElement {
+const TIER_COLUMNS: Column<Partition>[] = [
+  { title: "Local start", kind: "number", cell: ({ tiers }) => count(tiers?.local_start ?? null) },
+  { title: "Remote size", kind: "number", cell: ({ tiers }) => bytes(tiers?.remote_size ?? null) },
+  { title: "To upload", kind: "number", cell: ({ tiers }) => bytes(tiers?.backlog_size ?? null) },
+];
+
+function replicaMap({ topic, brokers, tiers, partitions }: TopicDetail): HTMLElement {
   const columns: Column<Partition>[] = [
     {
       title: "Partition",
@@ -91,7 +101,8 @@ function replicaMap({ topic, brokers, partitions }: TopicDetail): HTMLElement {
     })),
     { title: "Start offset", kind: "number", cell: ({ start }) => count(start) },
     { title: "End offset", kind: "number", cell: ({ end }) => count(end) },
-    { title: "Size", kind: "number", cell: ({ size }) => bytes(size) },
+    { title: tiers ? "Local size" : "Size", kind: "number", cell: ({ size }) => bytes(size) },
+    ...(tiers ? TIER_COLUMNS : []),
   ];
   const legend = Object.entries(REPLICA_STATES).map(([state, [, label]]) =>
     h("span", {}, replicaMark(state as ReplicaState), label));
