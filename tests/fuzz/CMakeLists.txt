@@ -24,7 +24,7 @@ foreach(source ${targets})
     target_compile_options(${name} PRIVATE -O0)
   else()
     target_link_libraries(${name} PRIVATE cairn_metadata cairn_raft cairn_group cairn_config
-      cairn_security cairn_protocol_json)
+      cairn_tiering cairn_protocol_json)
   endif()
   set(kept)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${corpus})

@@ -18,7 +18,7 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   ../unit/storage/cleaning_model.cpp journal_check.cpp kinds.cpp tapped_network.cpp
   group_run.cpp consumer_group_run.cpp share_group_run.cpp streams_group_run.cpp ownership_checker.cpp
   share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp
-  balancer_probe.cpp)
+  balancer_probe.cpp sim_bucket.cpp tiered_scene.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -43,6 +43,7 @@ foreach(kind ${group_kinds})
 endforeach()
 cairn_simulation(disks ${simulate} --kind disks --seeds 6 --seconds 15 --twice 6)
 cairn_simulation(balancer ${simulate} --kind balancer --seeds 4 --seconds 15 --twice 4)
+cairn_simulation(tiering ${simulate} --kind tiering --seeds 4 --seconds 15 --twice 4)
 cairn_simulation(storage ${simulate} --kind storage --seeds 60)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_simulation(storage_races ${simulate} --kind storage --first 4461 --seeds 8)
@@ -60,6 +61,7 @@ endfunction()
 cairn_long_simulation(cluster 500 --kind cluster --seconds 15 --twice 50)
 cairn_long_simulation(disks 500 --kind disks --seconds 15 --twice 50)
 cairn_long_simulation(balancer 300 --kind balancer --seconds 15 --twice 50)
+cairn_long_simulation(tiering 200 --kind tiering --seconds 15 --twice 50)
 cairn_long_simulation(transactions 200 --kind transactions --seconds 15 --twice 50)
 foreach(kind quorum replicas silence)
   cairn_long_simulation(${kind} 300 --kind ${kind} --seconds 15 --twice 50)
@@ -77,8 +79,8 @@ cairn_long_simulation(disk_mutants --most 100 --seconds 15 --mutants D1,D2,D3,D4
 cairn_test_program(cairn_quorum_tests SOURCES quorum_test.cpp quorum_disk_test.cpp quorum_identity_test.cpp
                    quorum_membership_test.cpp silence_test.cpp forwarding_test.cpp transaction_test.cpp
                    trimming_test.cpp ended_client_test.cpp deposed_test.cpp transaction_client.cpp quorum_cluster.cpp
-                   node.cpp dead_letter_test.cpp canary.cpp disk_damage.cpp disk_election_test.cpp
-                   disk_health_test.cpp faulty_disk_test.cpp
+                   node.cpp sim_bucket.cpp dead_letter_test.cpp canary.cpp disk_damage.cpp disk_election_test.cpp
+                   disk_health_test.cpp faulty_disk_test.cpp remote_tier_test.cpp
                    LINK cairn_server cairn_client cairn_world cairn_runtime_asio)
 cairn_test_program(cairn_checkers_tests SOURCES checkers_test.cpp checkers.cpp checkers_topics.cpp
                    transaction_checkers_test.cpp transaction_checkers.cpp group_checkers_test.cpp

@@ -9,6 +9,7 @@
 #include "cluster_nemesis.hpp"
 #include "disk_nemesis.hpp"
 #include "replica_probe.hpp"
+#include "tiered_scene.hpp"
 #include "workload.hpp"
 
 namespace cairn::simulation {
@@ -24,7 +25,8 @@ class ClusterRun {
   ClusterRun(const RunOptions& options, ClusterPlan (*draw_plan)(Random&))
       : options_(options),
         world_(options.seed),
-        plan_(draw_plan(world_.random())),
+        plan_(options.is_tiered ? with_tiered_topics(world_.random(), draw_plan(world_.random()))
+                                : draw_plan(world_.random())),
         cluster_(world_, plan_.roles, plan_.settings, plan_.racks),
         probe_([this] { return running(); }, [this] { return cluster_.newest_image(); }),
         nemesis_(world_, cluster_, plan_, hosts_of_clients()),
@@ -32,6 +34,7 @@ class ClusterRun {
     stage_.serves_older_life = [this](const TopicPartition& of) { return serves_older_life(of); };
     stage_.has_deposed_coordinator = [this] { return has_deposed_coordinator(); };
     if (plan_.faulty_disk != 0) disks_.emplace(world_, cluster_, plan_, nemesis_, probe_);
+    if (options.is_tiered) tiers_.emplace(world_, cluster_, plan_);
     history_.starts_are_saved = !plan_.faults.full && !plan_.faults.errors && !disks_;
     cluster_.on_loss([this](int id) { probe_.look_at(running_one(id)); });
     cluster_.on_turn([this] { look(); });
@@ -51,6 +54,7 @@ class ClusterRun {
       if (disks_) disks_->misbehave();
     }
     nemesis_.heal();
+    if (tiers_) tiers_->heal();
     if (disks_ && plan_.balances && !end_drains()) return stuck("ending the drain");
     if (disks_ && !disks_->finish()) return stuck("the disk's recovery");
     if (!eventually([this] { return everybody_is_up(); }, 2min)) return stuck("the last start");
@@ -64,7 +68,7 @@ class ClusterRun {
     if (plan_.balances && !let_balancer_finish())
       return stuck(fmt::format("the balancer, with {} left,", balancer_.remaining_work()));
     if (!eventually([this] { return is_settled(); }, convergence)) return stuck("convergence");
-    compare_logs();
+    tiers_ ? tiers_->await_clean_bucket() : compare_logs();
     for (int id = 1; id <= plan_.size(); ++id) {
       note_writers(history_, cluster_.node(id).machine(), all_partitions());
     }
@@ -73,7 +77,7 @@ class ClusterRun {
     });
     if (!settle(5min)) return stuck("the final read");
     note_machines();
-    check_resources();
+    tiers_ ? tiers_->compare_with(history_) : check_resources();
     RunResult result = summary();
     for (Violation& violation : judge(history_)) result.violations.push_back(std::move(violation));
     return result;
@@ -174,6 +178,7 @@ class ClusterRun {
       start_producer(passing_producer, plan_.partitions_of(TopicKind::passing), true);
     }
     start_administrator();
+    if (tiers_) tiers_->start_rereader(stage_);
     for (int i = 0; i < plan_.consumers; ++i) start_consumer(i);
   }
 
@@ -184,6 +189,8 @@ class ClusterRun {
     ProducerPlan plan{.id = id, .targets = std::move(targets)};
     plan.options.idempotent = idempotent;
     if (!idempotent) history_.repeating.insert(id);
+    // A snapshot has only a producer's last batch, and local retention deletes the earlier ones.
+    if (tiers_) plan.options.max_in_flight = 1;
     const bool passing = id == passing_producer;
     plan.options.delivery_timeout = std::chrono::seconds(passing ? 10 : random.between(10, 60));
     plan.options.max_block = plan.options.delivery_timeout;
@@ -335,7 +342,7 @@ class ClusterRun {
     history_.latest_wall_ms = to_timestamp(now) + nemesis_.furthest_ahead().count();
     for (const TopicPartition& partition : plan_.partitions_of(TopicKind::trimmed)) {
       for (int id = 1; id <= plan_.size(); ++id) {
-        std::uint64_t bytes = 0;
+        std::uint64_t bytes = tiers_ ? tiers_->remote_bytes(partition) : 0;
         world::SimMachine& machine = cluster_.node(id).machine();
         for (const std::string& file : machine.files_below(fmt::format("/data/{}/", partition))) {
           if (file.ends_with(".log")) bytes += machine.content(file)->size();
@@ -384,6 +391,7 @@ class ClusterRun {
                      .faults = nemesis_.count(),
                      .plan = plan_.words()};
     if (disks_) disks_->add_to(result);
+    if (tiers_) tiers_->add_to(result);
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
     for (const Violation& one : balancer_.violations()) result.violations.push_back(one);
     if (plan_.balances) result.plan += fmt::format("; {} moves", balancer_.started_moves());
@@ -429,6 +437,7 @@ class ClusterRun {
   BalancerProbe balancer_;
   ClusterNemesis nemesis_;
   std::optional<DiskNemesis> disks_;
+  std::optional<TieredScene> tiers_;
   Stage stage_;
   Instant began_{};
   Instant next_look_{};

@@ -21,6 +21,14 @@ RunResult simulate_faulty_disk(const RunOptions& options) {
   return simulate_cluster_with_faulty_disk(options);
 }
 
+RunResult simulate_tiering(const RunOptions& untiered) {
+  RunOptions options = untiered;
+  options.is_tiered = true;
+  if (options.seed % 4 == 0) return simulate_transactions(options);
+  if (options.seed % 8 == 1) return simulate_cluster_with_faulty_disk(options);
+  return simulate_cluster(options);
+}
+
 constexpr SimulatedKind all_kinds[] = {
     {RunKind::node, "node", simulate},
     {RunKind::storage, "storage", simulate_storage_rounds},
@@ -34,6 +42,7 @@ constexpr SimulatedKind all_kinds[] = {
     {RunKind::streams_groups, "streams-groups", simulate_streams_groups},
     {RunKind::disks, "disks", simulate_faulty_disk},
     {RunKind::balancer, "balancer", simulate_cluster_with_balancer},
+    {RunKind::tiering, "tiering", simulate_tiering},
 };
 
 }  // namespace

@@ -22,6 +22,7 @@ enum class RunKind : std::uint8_t {
   streams_groups,
   disks,     // disk_nemesis.hpp: a cluster in which one disk is faulty
   balancer,  // balancer_probe.hpp: a cluster whose replicas the balancer moves
+  tiering,   // tiered_scene.hpp: a cluster with tiered storage on a faulty store
   cleaning,  // only for mutants: the cleaner's model (tests/unit/storage/cleaning_model.hpp)
   other,     // only for mutants: no simulation, only unit tests
 };

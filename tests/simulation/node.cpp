@@ -4,12 +4,14 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/server/node.hpp>
 
+#include "sim_bucket.hpp"
 #include "small_journal.hpp"
 
 namespace cairn::simulation {
 
 /// One life of the node, from start to its end or to the loss of its process.
 struct SimNode::Life {
+  std::unique_ptr<runtime::HttpClient> http;
   std::unique_ptr<server::Node> node;
   bool ready = false;
   bool ended = false;
@@ -45,7 +47,7 @@ void SimNode::start() {
   data_shards_ = static_cast<int>(world_.random().between(1, most_data_shards));
   // One seed in fifty has 1, 8 or 16 shards. The draw above is the same for every seed.
   if (world_.seed() % 50 == 47 && data_shards_ > 1) data_shards_ = 8 * (data_shards_ - 1);
-  world::Process& process = world_.start(host_, data_shards_ + 1);
+  world::Process& process = world_.start(host_, shards());
   set_wall_skew(wall_skew_);
   auto life = std::make_shared<Life>();
   auto live = [](std::shared_ptr<Life> mine) -> runtime::Task<> {
@@ -71,12 +73,18 @@ void SimNode::start() {
                     .journal = small_journal(16 << 10),
                     .smallest_zero_copy = 256});
   }
+  std::optional<remote::RemoteSeams> remote;
+  if (const int last = shards() - 1; bucket_) {
+    life->http = bucket_->client(process.clock(last));
+    remote.emplace(process.shard(last), process.disk(last), *life->http).part_bytes = 4'000;
+  }
   life->node = std::make_unique<server::Node>(
       server::Seams{.data = std::move(data),
                     .control = process.shard(data_shards_),
                     .control_disk = process.disk(data_shards_),
                     .control_network = process.network(data_shards_),
-                    .host_name = [name]() -> runtime::Task<std::string> { co_return name; }},
+                    .host_name = [name]() -> runtime::Task<std::string> { co_return name; },
+                    .remote = std::move(remote)},
       config_of(settings_));
   process.own(life);
   process.shard(0).tasks().spawn(live(life));
@@ -108,7 +116,7 @@ void SimNode::set_wall_skew(std::chrono::milliseconds skew) {
   wall_skew_ = skew;
   world::Process* process = world_.process(host_);
   if (process == nullptr) return;
-  for (int i = 0; i <= data_shards_; ++i) process->clock(i).set_wall_skew(skew);
+  for (int i = 0; i < shards(); ++i) process->clock(i).set_wall_skew(skew);
 }
 
 controller::Controller* SimNode::controller() const {

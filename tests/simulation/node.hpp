@@ -23,10 +23,14 @@ using Settings = std::map<std::string, std::string>;
 
 config::ServerConfig config_of(const Settings& settings);
 
+class SimBucket;
+
 class SimNode {
  public:
   SimNode(world::World& world, std::string host, Settings settings);
 
+  /// Later lives have a shard for remote storage.
+  void use_bucket(std::shared_ptr<SimBucket> bucket) { bucket_ = std::move(bucket); }
   void start();
   /// kill -9; peers notice, the page cache survives. Where a flush had failed the machine goes down
   /// as well: its page cache calls clean what it never wrote.
@@ -60,9 +64,12 @@ class SimNode {
   struct Life;
   static constexpr int most_data_shards = 3;
 
+  int shards() const { return data_shards_ + (bucket_ ? 2 : 1); }
+
   world::World& world_;
   std::string host_;
   Settings settings_;
+  std::shared_ptr<SimBucket> bucket_;
   std::shared_ptr<Life> life_;
   int data_shards_ = 1;  // of this life, or the last
   std::chrono::milliseconds wall_skew_{0};

@@ -17,6 +17,7 @@ struct RunOptions {
   std::uint64_t seed = 1;
   Duration faulty = std::chrono::seconds(60);  // virtual time under faults
   int rounds = 400;                            // of a storage run, which ignores `faulty`
+  bool is_tiered = false;                      // of a whole cluster: with tiered_scene.hpp
 };
 
 struct RunResult {

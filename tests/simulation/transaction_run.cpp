@@ -11,6 +11,7 @@
 #include "cluster_nemesis.hpp"
 #include "disk_nemesis.hpp"
 #include "replica_probe.hpp"
+#include "tiered_scene.hpp"
 #include "transaction_checkers.hpp"
 #include "transaction_workload.hpp"
 #include "workload.hpp"
@@ -35,7 +36,7 @@ struct Role {
 };
 
 /// Records flow from the first topic to the last.
-ClusterPlan add_transactions(Random& random, ClusterPlan plan) {
+ClusterPlan add_transactions(Random& random, ClusterPlan plan, const RunOptions& options) {
   const bool unflushed_topics =
       plan.unflushed && !plan.settings.contains("log.flush.interval.messages");
   plan.topics.clear();
@@ -53,7 +54,7 @@ ClusterPlan add_transactions(Random& random, ClusterPlan plan) {
       settings.at("offsets.topic.replication.factor");
   settings["transaction.state.log.min.isr"] = settings.at("min.insync.replicas");
   if (random.chance(0.5)) settings["transaction.state.log.load.buffer.size"] = "1";
-  return plan;
+  return options.is_tiered ? with_tiered_topics(random, std::move(plan)) : plan;
 }
 
 std::vector<Role> draw_roles_of_clients(Random& random, const ClusterPlan& plan) {
@@ -100,7 +101,7 @@ class TransactionRun {
   TransactionRun(const RunOptions& options, ClusterPlan (*draw_plan)(Random&))
       : options_(options),
         world_(options.seed),
-        plan_(add_transactions(world_.random(), draw_plan(world_.random()))),
+        plan_(add_transactions(world_.random(), draw_plan(world_.random()), options)),
         roles_(draw_roles_of_clients(world_.random(), plan_)),
         exhausts_epochs_(plan_.faulty_disk == 0 && world_.random().chance(0.5)),
         kills_coordinators_(world_.random().chance(0.5)),
@@ -109,6 +110,7 @@ class TransactionRun {
         nemesis_(world_, cluster_, plan_, hosts_of_clients()),
         stage_{.history = history_, .bootstrap = cluster_.brokers()} {
     if (plan_.faulty_disk != 0) disks_.emplace(world_, cluster_, plan_, nemesis_, probe_);
+    if (options.is_tiered) tiers_.emplace(world_, cluster_, plan_);
     cluster_.on_loss([this](int id) { probe_.look_at(running_one(id)); });
     cluster_.on_turn([this] { look(); });
   }
@@ -128,6 +130,7 @@ class TransactionRun {
       if (disks_) disks_->misbehave();
     }
     nemesis_.heal();
+    if (tiers_) tiers_->heal();
     if (disks_ && !disks_->finish()) return stuck("the disk's recovery");
     if (!eventually([this] { return all_nodes_are_up(); }, 2min)) return stuck("the last start");
     if (!eventually([this] { return in_sync(); }, longest_wait)) return stuck("catching up");
@@ -141,6 +144,7 @@ class TransactionRun {
       return stuck("its readers");
     if (!eventually([this] { return probe_.settled(); }, longest_wait)) return stuck("convergence");
     if (!read_back()) return stuck("the final read");
+    if (tiers_) tiers_->await_clean_bucket();
     RunResult result = summary();
     for (Violation& one : judge_transactions(history_)) result.violations.push_back(std::move(one));
     return result;
@@ -362,6 +366,7 @@ class TransactionRun {
                      .faults = nemesis_.count() + deaths_,
                      .plan = plan_.words()};
     if (disks_) disks_->add_to(result);
+    if (tiers_) tiers_->add_to(result);
     if (exhausts_epochs_) result.plan += " last epochs";
     if (kills_coordinators_) result.plan += " killed coordinators";
     for (const Violation& one : probe_.violations()) result.violations.push_back(one);
@@ -391,6 +396,7 @@ class TransactionRun {
   ReplicaProbe probe_;
   ClusterNemesis nemesis_;
   std::optional<DiskNemesis> disks_;
+  std::optional<TieredScene> tiers_;
   TransactionStage stage_;
   std::map<std::string, int> owners_;  // the last on each host
   int next_owner_ = 1;

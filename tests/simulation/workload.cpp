@@ -12,15 +12,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// What names the record: its value, or a header where it has none.
-std::string name_of(const record::RecordView& record) {
-  if (record.value) return std::string(as_text(*record.value));
-  for (const record::Header header : record.headers) {
-    if (header.value) return std::string(as_text(*header.value));
-  }
-  return "";
-}
-
 /// Waits for one record's fate and writes it down. A failure may still have been stored.
 runtime::Task<> settle(Stage& stage, std::size_t send, client::Delivery delivery, int& waiting) {
   auto result = co_await delivery.wait();
@@ -67,7 +58,7 @@ client::CommittedOffsets note_polled(Stage& stage, int consumer, int session,
   for (const client::PolledRecords& part : polled) {
     for (const record::RecordView& record : part.records) {
       stage.history.polled.push_back({consumer, session, part.partition, record.offset,
-                                      name_of(record), ++stage.history.step});
+                                      record_name(record), ++stage.history.step});
     }
     positions[part.partition].offset = part.next_offset;
   }
@@ -117,6 +108,14 @@ void dress(Stage& stage, Random& random, Send& send) {
 }
 
 }  // namespace
+
+std::string record_name(const record::RecordView& record) {
+  if (record.value) return std::string(as_text(*record.value));
+  for (const record::Header header : record.headers) {
+    if (header.value) return std::string(as_text(*header.value));
+  }
+  return "";
+}
 
 client::ClientOptions client_options(const Stage& stage, std::string id) {
   client::ClientOptions options;
@@ -249,7 +248,7 @@ runtime::Task<> read_all(runtime::Shard& shard, runtime::Network& network, Stage
       if (!polled) continue;
       for (const client::PolledRecords& part : *polled) {
         for (const record::RecordView& record : part.records) {
-          stage.history.final_logs[part.partition][record.offset] = name_of(record);
+          stage.history.final_logs[part.partition][record.offset] = record_name(record);
         }
         const auto end = missing.find(part.partition);
         if (end != missing.end() && part.next_offset >= end->second) missing.erase(end);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cairn/client/options.hpp>
+#include <cairn/record/record.hpp>
 #include <cairn/runtime/shard.hpp>
 
 #include "plan.hpp"
@@ -39,6 +40,9 @@ void start_client(world::World& world, const std::string& host, Start start) {
   process.shard().tasks().spawn(start(process));
   world.run_ready();
 }
+
+/// What names the record: its value, or a header where it has none.
+std::string record_name(const record::RecordView& record);
 
 client::ClientOptions client_options(const Stage& stage, std::string id);
 

@@ -20,7 +20,7 @@ PAGE = ROOT / "docs/GUARDS.md"
 class Guard(NamedTuple):
     ensures: str
     module: str
-    tests: str  # a gtest filter for the tests that fail without the guard
+    tests: str  # a gtest filter for the tests that fail without the guard; for the module "simulation", a kind of run
 
 
 GUARDS = {
@@ -212,6 +212,22 @@ GUARDS = {
         "TransactionalOffsets.are_gone_when_it_aborts"),
     "T10": Guard("a coordinator confirms its leadership before a response that writes no record", "quorum",
         "Deposed.*_T10"),
+    "U1": Guard("local retention keeps what is not uploaded", "storage", "TieredLog.deletes_only*"),
+    "U2": Guard("local retention keeps the log start", "storage", "TieredLog.deletes_only*"),
+    "U3": Guard("a restarted follower's state is durable before its log", "storage", "TieredLog.never_restarts*"),
+    "U4": Guard("recovery keeps a log start in the remote tier", "storage", "TieredLog.deletes_only*"),
+    "U5": Guard("a remote segment of a discarded branch is not read", "tiering", "RemoteSegments.of_a_discarded*"),
+    "U6": Guard("an unfinished upload stays until it is replaced", "tiering", "RemoteSegments.keep_an_unfinished*"),
+    "U7": Guard("a replaced upload is deleted", "tiering", "RemoteSegments.keep_an_unfinished*"),
+    "U8": Guard("a downloaded batch's checksum is verified", "tiering", "RemoteBatches.*"),
+    "U9": Guard("a completion can fail with status 200", "quorum", "RemoteTierTest.repeats*"),
+    "U10": Guard("an abandoned multipart upload is aborted", "quorum", "RemoteTierTest.aborts*"),
+    "U11": Guard("skipped remote log metadata is read again", "quorum", "RemoteTierTest.reads_metadata*"),
+    "U12": Guard("a topic counts as deleted only with proof", "quorum", "RemoteTierTest.deletes_nothing*"),
+    "U13": Guard("a remote read includes the local aborts", "simulation", "tiering"),
+    "U14": Guard("a deletion is finished only after it has succeeded", "quorum", "RemoteTierTest.deletes_the*"),
+    "U15": Guard("the segments of a deleted topic are deleted", "quorum", "RemoteTierTest.deletes_the*"),
+    "U16": Guard("a restarted follower takes the producer state", "simulation", "tiering"),
     "Z1": Guard("truncation does not modify pages that a socket is still sending", "storage",
         "ZeroCopyTest.*bytes_in_flight"),
     "Z2": Guard("a rolled segment that was modified is checksummed again", "storage", "ZeroCopyTest.a_rolled*"),
@@ -234,7 +250,7 @@ def with_table(page: str) -> str:
     table = "| Guard | What it ensures | Module and test suites |\n|---|---|---|\n"
     for name, guard in GUARDS.items():
         suite = ", ".join(dict.fromkeys(re.findall(r"(?:^|:)(\w+)\.", guard.tests)))
-        table += f"| {name} | {guard.ensures} | {guard.module}, {suite} |\n"
+        table += f"| {name} | {guard.ensures} | {guard.module}, {suite or guard.tests} |\n"
     return re.sub(r"\| Guard \|.*?\n\n", lambda _: table + "\n", page, count=1, flags=re.S)
 
 
@@ -268,7 +284,18 @@ def programs():
     return {path.name: path for path in (BUILD / "tests").rglob("cairn_*_tests")}
 
 
-@pytest.mark.parametrize("guard", GUARDS)
+SIMULATED = [name for name, guard in GUARDS.items() if guard.module == "simulation"]
+
+
+@pytest.mark.parametrize("guard", SIMULATED)
+def test_a_simulated_run_fails_without_the_guard(guard):
+    command = [BUILD / "tests/simulation/cairn_simulate", "--kind", GUARDS[guard].tests, "--seeds", "40", "--seconds", "15",
+               "--twice", "0", "--until-found", "--mutant", guard]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
+    assert done.returncode == 1 and " broke (" in done.stdout + done.stderr, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("guard", [name for name in GUARDS if name not in SIMULATED])
 def test_the_listed_tests_fail_without_the_guard(programs, guard):
     _, module, tests = GUARDS[guard]
     program = programs[f"cairn_{module}_tests"]

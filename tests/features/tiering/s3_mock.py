@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An S3 server on loopback with one bucket in memory. It verifies signatures with its own code, and can be slow or down.
+It also issues credentials as STS, a container endpoint and the instance metadata service do."""
+import hashlib
+import hmac
+import http.server
+import json
+import threading
+import time
+import urllib.parse
+
+BUCKET, KEY_ID, SECRET, TOKEN = "tiered", "testkey", "testsecret", "testtoken"
+ISSUED = {"AccessKeyId": KEY_ID, "SecretAccessKey": SECRET, "Expiration": "2099-01-01T00:00:00Z"}
+
+
+def error(status, code, more=""):
+    return status, f"<Error><Code>{code}</Code>{more}</Error>".encode(), {}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def log_message(self, *_):
+        pass
+
+    def respond(self):
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        path, _, query = self.path.partition("?")
+        is_for_credentials = path.startswith(("/sts", "/container", "/latest"))
+        status, content, headers = self.issue(path, body) if is_for_credentials else self.reject(path, query, body) or self.server.serve(
+            self.command, urllib.parse.unquote(path).removeprefix(f"/{BUCKET}").removeprefix("/"),
+            dict(urllib.parse.parse_qsl(query, keep_blank_values=True)), self.headers.get("range"), body)
+        self.send_response(status)
+        for name, value in (headers | {"content-length": len(content)}).items():
+            self.send_header(name, str(value))
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_PUT = do_POST = do_DELETE = respond
+
+    def issue(self, path, body):
+        self.server.credential_requests += 1
+        if path == "/latest/api/token":
+            return 200, TOKEN.encode(), {}
+        if TOKEN not in body.decode() + str(self.headers):
+            return error(403, "AccessDenied")
+        if path.endswith("security-credentials/"):
+            return 200, b"role", {}
+        if path != "/sts":
+            return 200, json.dumps(ISSUED).encode(), {}
+        fields = "".join(f"<{name}>{value}</{name}>" for name, value in ISSUED.items())
+        result = "AssumeRoleWithWebIdentityResult"
+        return 200, f"<Response><{result}><Credentials>{fields}</Credentials></{result}></Response>".encode(), {}
+
+    def reject(self, path, query, body):
+        fields = dict(part.split("=", 1) for part in self.headers["authorization"].split(" ", 1)[1].split(", "))
+        key_id, *scope = fields["Credential"].split("/")
+        headers = "".join(f"{name}:{self.headers[name]}\n" for name in fields["SignedHeaders"].split(";"))
+        request = "\n".join([self.command, path, query, headers, fields["SignedHeaders"], hashlib.sha256(body).hexdigest()])
+        key = f"AWS4{SECRET}".encode()
+        for part in scope:
+            key = hmac.digest(key, part.encode(), "sha256")
+        text = "\n".join(["AWS4-HMAC-SHA256", self.headers["x-amz-date"], "/".join(scope), hashlib.sha256(request.encode()).hexdigest()])
+        if key_id != KEY_ID:
+            return error(403, "InvalidAccessKeyId")
+        if hmac.digest(key, text.encode(), "sha256").hex() != fields["Signature"]:
+            return error(403, "SignatureDoesNotMatch", f"<SignatureProvided>{SECRET}</SignatureProvided>")
+        if scope[1] != "us-east-1":
+            return error(400, "AuthorizationHeaderMalformed", "<Region>us-east-1</Region>")
+        return None if path.split("/")[1] == BUCKET else error(404, "NoSuchBucket")
+
+
+class S3Mock(http.server.ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.objects, self.uploads, self.downloads = {}, {}, []
+        self.failure, self.delay = None, 0
+        self.credential_requests = self.completions = 0
+        self.endpoint = f"http://127.0.0.1:{self.server_port}"
+        self.url = f"s3://{BUCKET}/test?endpoint={self.endpoint}"
+
+    def __enter__(self):
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+        return self
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_):
+        """A broker that is killed breaks its connections."""
+
+    def keys(self, part=""):
+        return sorted(key for key in list(self.objects) if part in key and "cairn-probe" not in key)
+
+    def serve(self, method, key, query, span, body):
+        time.sleep(self.delay)
+        if self.failure:
+            return error(*self.failure)
+        if query:
+            return self.serve_multipart(method, key, query, body)
+        if method == "PUT":
+            self.objects[key] = body
+        elif method == "DELETE":
+            self.objects.pop(key, None)
+        return self.download(key, span) if method == "GET" else (200, b"", {})
+
+    def download(self, key, span):
+        if (content := self.objects.get(key)) is None:
+            return error(404, "NoSuchKey")
+        if not span:
+            return 200, content, {}
+        self.downloads.append(key)
+        first, last = map(int, span.removeprefix("bytes=").split("-"))
+        last = min(last, len(content) - 1)
+        return 206, content[first:last + 1], {"content-range": f"bytes {first}-{last}/{len(content)}"}
+
+    def serve_multipart(self, method, key, query, body):
+        """An upload's ID is its key."""
+        if method == "GET":
+            listed = "".join(f"<Upload><Key>{one}</Key><UploadId>{one}</UploadId></Upload>" for one in list(self.uploads))
+            return 200, f"<List>{listed}</List>".encode(), {}
+        if "uploads" in query:
+            self.uploads[key] = {}
+        elif method == "PUT":
+            self.uploads[key][int(query["partNumber"])] = body
+        elif (parts := self.uploads.pop(key, None)) and method == "POST":
+            self.objects[key] = b"".join(parts[number] for number in sorted(parts))
+            self.completions += 1
+        return 200, f"<Result><UploadId>{key}</UploadId></Result>".encode(), {"etag": '"part"'}

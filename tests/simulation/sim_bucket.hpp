@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// An S3 bucket behind runtime::HttpClient, so that the nodes' own signing, retries and parsing run.
+// It verifies signatures and checksums. While it is faulty, it drops requests, loses responses,
+// stalls, corrupts downloads, reports errors with status 200, and has outages. Invariant: it never
+// loses an object. Owner: the run; it outlives the nodes.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include <cairn/runtime/http_client.hpp>
+#include <cairn/security/aws_signature.hpp>
+
+#include "world/world.hpp"
+
+namespace cairn::simulation {
+
+class SimBucket {
+ public:
+  explicit SimBucket(world::World& world) : world_(world) {}
+
+  /// What a node needs to use it.
+  static std::map<std::string, std::string> settings();
+  std::unique_ptr<runtime::HttpClient> client(runtime::Clock& clock);
+  /// The chance that a request meets a fault; 0 also ends an outage.
+  void set_fault_rate(double rate);
+
+  const std::map<std::string, Bytes>& objects() const { return objects_; }
+  std::size_t open_uploads() const { return uploads_.size(); }
+  /// Requests with a wrong signature or checksum, which no fault explains.
+  std::size_t invalid_requests() const { return invalid_requests_; }
+  std::size_t downloads() const { return downloads_; }
+
+ private:
+  class Client;
+  struct Multipart {
+    std::string key;
+    std::map<int, Bytes> parts = {};
+  };
+
+  runtime::Task<Result<runtime::HttpReply>> transfer(runtime::Clock& clock,
+                                                     const runtime::HttpCall& call);
+  runtime::HttpReply respond(const runtime::HttpCall& call);
+  runtime::HttpReply respond_for_multipart(const security::AwsRequest& request,
+                                           const std::string& key, BytesView body);
+  runtime::HttpReply download(const security::AwsRequest& request, const std::string& key);
+
+  world::World& world_;
+  double fault_rate_ = 0;
+  Instant outage_end_{};
+  std::map<std::string, Bytes> objects_;
+  std::map<std::string, Multipart> uploads_;  // by ID
+  std::size_t started_uploads_ = 0, invalid_requests_ = 0, downloads_ = 0;
+};
+
+}  // namespace cairn::simulation
