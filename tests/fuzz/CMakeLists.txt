@@ -22,9 +22,11 @@ foreach(source ${targets})
     cairn_unite(${name} 0)
     # Compiled a second time: quickly, then.
     target_compile_options(${name} PRIVATE -O0)
+  elseif(name STREQUAL tiering_fuzz)
+    target_link_libraries(${name} PRIVATE cairn_tiering)
   else()
     target_link_libraries(${name} PRIVATE cairn_metadata cairn_raft cairn_group cairn_config
-      cairn_tiering cairn_protocol_json)
+      cairn_security cairn_protocol_json)
   endif()
   set(kept)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${corpus})

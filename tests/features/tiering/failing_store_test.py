@@ -53,7 +53,8 @@ def test_credentials_come_from_each_source(s3, cluster, node, cli, folder, sourc
     environment = {
         "environment": {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET},
         "profile": {"AWS_SHARED_CREDENTIALS_FILE": folder / "profile", "AWS_PROFILE": "p"},
-        "web identity": {"AWS_WEB_IDENTITY_TOKEN_FILE": folder / "token", "AWS_ROLE_ARN": "r", "AWS_ENDPOINT_URL_STS": s3.endpoint + "/sts"},
+        "web identity": {"AWS_WEB_IDENTITY_TOKEN_FILE": folder / "token", "AWS_ROLE_ARN": "r",
+                         "AWS_ENDPOINT_URL_STS": s3.endpoint + "/sts"},
         "container": {"AWS_CONTAINER_CREDENTIALS_FULL_URI": s3.endpoint + "/container", "AWS_CONTAINER_AUTHORIZATION_TOKEN": TOKEN},
         "instance": {}}[source] | {"HOME": folder, "AWS_EC2_METADATA_SERVICE_ENDPOINT": s3.endpoint}
     node.settings |= QUICK | {"cairn.remote.storage.url": s3.url, "cairn.remote.storage.instance.metadata.enable": source == "instance"}

@@ -19,7 +19,8 @@ def use_store(cluster, url, **more):
 
 
 def list_offset(node, topic, timestamp):
-    body = struct.pack(">ib", -1, 0) + compact_array([compact(topic) + compact_array([struct.pack(">iiq", 0, -1, timestamp) + b"\0"]) + b"\0"])
+    partitions = compact_array([struct.pack(">iiq", 0, -1, timestamp) + b"\0"])
+    body = struct.pack(">ib", -1, 0) + compact_array([compact(topic) + partitions + b"\0"])
     client = Client(node.bootstrap, seconds=40)
     response = client.call(LIST_OFFSETS, 11, body + struct.pack(">i", 30_000) + b"\0")
     client.close()

@@ -161,12 +161,7 @@ export interface Partition {
   start: Int64 | null;
   end: Int64 | null;
   size: Int64 | null;
-  tiers?: TierSizes & { local_start: Int64 };
-}
-
-export interface TierSizes {
-  remote_size: Int64;
-  backlog_size: Int64;
+  tiers?: { local_start: Int64; remote_size: Int64; backlog_size: Int64 };
 }
 
 export interface Group {
@@ -185,7 +180,7 @@ export interface TopicDetail {
   as_of: Time;
   topic: Topic;
   brokers: number[];
-  tiers?: TierSizes;
+  tiers?: { remote_size: Int64; backlog_size: Int64 };
   partitions: Page<Partition>;
 }
 
