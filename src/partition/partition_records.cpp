@@ -23,12 +23,18 @@ runtime::Task<Result<PartitionSlice>> PartitionRecords::read(storage::LogRead re
     }
     Result<PartitionSlice> slice = PartitionSlice();
     Result<storage::LogSlice> local = co_await log_.read(request);
-    if (local) static_cast<storage::LogSlice&>(*slice) = *std::move(local);
-    if (!local) slice = std::unexpected(local.error());
+    if (local) {
+      static_cast<storage::LogSlice&>(*slice) = *std::move(local);
+    } else {
+      slice = std::unexpected(local.error());
+    }
     if (slice && request.bound == storage::ReadBound::last_stable) {
       auto aborted = co_await log_.aborted_transactions(request.offset, slice->next_offset);
-      if (aborted) slice->aborted = *std::move(aborted);
-      if (!aborted) slice = std::unexpected(aborted.error());
+      if (aborted) {
+        slice->aborted = *std::move(aborted);
+      } else {
+        slice = std::unexpected(aborted.error());
+      }
     }
     // Local retention may have deleted the records or their aborts meanwhile.
     if (remote_ == nullptr || !is_remote(request.offset)) co_return slice;

@@ -4,6 +4,7 @@
 // outlives it. Owner: the reading task.
 #pragma once
 
+#include <cairn/protocol/records.hpp>
 #include <cairn/tiering/batches.hpp>
 
 #include "download_cache.hpp"

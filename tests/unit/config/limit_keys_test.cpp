@@ -23,7 +23,9 @@ queued.max.request.bytes quota.window.num replica.alter.log.dirs.io.max.bytes.pe
 request_percentage socket.listen.backlog.size cairn.journal.max.bytes
 group.share.max.share.sessions cairn.log.scrub.bytes.per.second
 cairn.balancer.max.bytes.per.second cairn.balancer.min.bytes.per.second
-cairn.balancer.max.disk.percent
+cairn.balancer.max.disk.percent cairn.remote.storage.cache.bytes
+remote.log.manager.copier.thread.pool.size remote.log.manager.copy.max.bytes.per.second
+remote.log.manager.fetch.max.bytes.per.second
 )";
 
 /// For the whole request or response, however many shards work on it.
@@ -55,6 +57,7 @@ group.streams.max.size group.streams.max.standby.replicas share.coordinator.load
 share.coordinator.snapshot.update.records.per.snapshot share.coordinator.state.topic.min.isr
 share.coordinator.state.topic.segment.bytes share.delivery.count.limit
 share.partition.max.record.locks
+local.retention.bytes log.local.retention.bytes log.remote.copy.lag.bytes remote.copy.lag.bytes
 )";
 
 /// Ids, levels, defaults for new topics, and degrees of parallelism that bound nothing.

@@ -230,7 +230,7 @@ TEST(HasEffect, tells_what_changes_nothing_at_run_time) {
   EXPECT_FALSE(has_effect(ResourceType::broker, "num.io.threads"));
   EXPECT_FALSE(has_effect(ResourceType::broker, "sasl.kerberos.kinit.cmd"));
   EXPECT_FALSE(has_effect(ResourceType::broker, "listeners")) << "Kafka's own may have set it";
-  EXPECT_FALSE(has_effect(ResourceType::topic, "local.retention.ms"));
+  EXPECT_TRUE(has_effect(ResourceType::topic, "local.retention.ms"));
   EXPECT_TRUE(has_effect(ResourceType::group, "consumer.session.timeout.ms"));
   EXPECT_FALSE(has_effect(ResourceType::group, "share.assignor.offload.enable"));
   EXPECT_FALSE(has_effect(ResourceType::client_metrics, "metrics"));
