@@ -61,6 +61,7 @@ monitoring:
   rules: false
   dashboard: false       # a ConfigMap for Grafana's sidecar
   labels: {}
+  tokenSecret: ""        # its key token is then required for /metrics, and the ServiceMonitor sends it
 
 # From Kubernetes 1.35, a broker's rack is its zone. Before, name the node label; that needs a ClusterRole.
 rackFromNodeLabel: ""

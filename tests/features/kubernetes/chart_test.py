@@ -18,7 +18,7 @@ EVERYTHING = SECURED | {
     "controllers": {"dedicated": True}, "rackFromNodeLabel": "zone", "userId": None, "clusterDomain": "example",
     "image": {"digest": "sha256:" + "0" * 64, "pullSecrets": ["pull"]}, "tolerations": [{"operator": "Exists"}],
     "external": {"type": "TLSRoute", "host": "kafka-{id}.example.com", "port": 443, "parentRefs": [{"name": "gateway"}]},
-    "monitoring": {"serviceMonitor": True, "rules": True, "dashboard": True, "labels": {"release": "prometheus"}},
+    "monitoring": {"serviceMonitor": True, "rules": True, "dashboard": True, "tokenSecret": "scrape", "labels": {"release": "prometheus"}},
     "tieredStorage": {"url": "s3://bucket/prefix", "secret": "aws", "serviceAccountAnnotations": {"role": "brokers"}},
     "topics": [{"name": "t"}], "users": [{"name": "a: $(b)", "secret": "a"}],
     "acls": [{"principal": "a", "operations": ["Read"], "topic": "*"}]}
@@ -28,6 +28,7 @@ REJECTED = [({"replica": 5}, "replica"), ({"replicas": "many"}, "replicas"), ({"
             ({"tls": {"existingSecret": "tls"}}, "tls.enabled"), ({"auth": SECURED["auth"]}, "tls.enabled"),
             ({"acls": EVERYTHING["acls"]}, "auth.enabled"), (SECURED | {"acls": [{"principal": "a", "operations": ["Read"]}]}, "acls[0]"),
             ({"config": {"listeners": "A://:1"}}, "config.listeners"), ({"external": {"type": "Ingress"}}, "type"),
+            ({"config": {"cairn.http.metrics.token": "t"}, "monitoring": {"serviceMonitor": True}}, "monitoring.tokenSecret"),
             ({"external": {"type": "LoadBalancer", "host": "one.example"}}, "{id}"),
             ({"external": {"type": "NodePort", "hosts": ["a"]}}, "external.hosts")]
 
@@ -109,6 +110,7 @@ def test_the_certificate_covers_every_name_and_each_pod_is_scraped_once():
                if kind == "Service" and monitor["spec"]["selector"]["matchLabels"].items() <= one["metadata"]["labels"].items()]
     assert [one["spec"]["publishNotReadyAddresses"] for one in scraped] == [True]
     assert monitor["metadata"]["labels"]["release"] == "prometheus"
+    assert monitor["spec"]["endpoints"][0]["authorization"] == {"credentials": {"name": "scrape", "key": "token"}}
     assert "runAsUser" not in objects["StatefulSet", "cairn"]["spec"]["template"]["spec"]["securityContext"]
 
 

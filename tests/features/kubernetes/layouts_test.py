@@ -125,3 +125,16 @@ def test_security_is_enabled_by_installing_again(namespace, image, folder):
         release.upgrade(**change).await_ready()
         assert_whole(release, "t")
         assert namespace.attempt("exec", "cairn-0", "--", "env", "CAIRN_COMMAND_CONFIG=", "cairn", "topic", "list").returncode != 0
+
+
+def test_the_metrics_require_the_token_of_a_secret(namespace, image):
+    def status(token):
+        return namespace("exec", "cairn-0", "--", "curl", "--silent", "--output", "/dev/null", "--write-out", "%{http_code}",
+                         "--noproxy", "*", "--oauth2-bearer", token, "http://127.0.0.1:9404/metrics")
+    namespace.set_secret("scrape", {"token": "\n"})
+    release = Release(namespace, image, replicas=1, monitoring={"tokenSecret": "scrape"}, **QUICK).apply()
+    await_state(lambda: "monitoring.tokenSecret is empty" in release.log(0), "the refusal to start")
+    namespace.set_secret("scrape", {"token": "s3cret\n"})
+    namespace("delete", "pod", "cairn-0")
+    release.await_ready()
+    assert (status("wrong"), status("s3cret")) == ("401", "200")

@@ -40,6 +40,10 @@ find_rack() {
   ZONE=$(jq --raw-output --arg name "$(setting .rackLabel)" '.metadata.labels[$name] // ""' <<<"$node")
 }
 
+# The server takes an empty token to mean that none is required.
+[[ ${KAFKA_CAIRN_HTTP_METRICS_TOKEN-unset} == *[![:space:]]* ]] ||
+  refuse "the key token of the Secret in monitoring.tokenSecret is empty; put a token there"
+
 # Other nodes and clients could not reach a pod without its Service.
 await "the Helm value replicas to include this pod; do not scale the StatefulSet directly" is_in_release
 await "the removal of this pod from the Helm value stopped" may_start

@@ -13,6 +13,9 @@ spec:
       app.kubernetes.io/component: metrics
   endpoints:
     - port: metrics
+      {{- with .Values.monitoring.tokenSecret }}
+      authorization: {credentials: {name: {{ quote . }}, key: token}}
+      {{- end }}
       # The rules expect one job per cluster, and an instance that stays the same when its pod is replaced.
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ .Release.Namespace }}/{{ $name }}}

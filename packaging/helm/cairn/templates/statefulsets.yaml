@@ -57,6 +57,9 @@ spec:
             {{- if $.Values.auth.enabled }}
             - {name: CAIRN_NODE_PASSWORD_FILE, value: /etc/cairn/passwords/node-password}
             {{- end }}
+            {{- with $.Values.monitoring.tokenSecret }}
+            - {name: KAFKA_CAIRN_HTTP_METRICS_TOKEN, valueFrom: {secretKeyRef: {name: {{ quote . }}, key: token}}}
+            {{- end }}
             {{- include "cairn.clientEnv" $ | nindent 12 }}
           {{- if and (eq $role "broker") ($.Values.tieredStorage).secret }}
           envFrom: [{secretRef: {name: {{ $.Values.tieredStorage.secret | quote }}}}]
