@@ -19,6 +19,7 @@ let current: Scope | undefined;
 
 function nextScope(): Scope {
   closeDialogs();
+  toasts.replaceChildren(); // a message may name something that the next user may not see
   current?.end();
   current = new Scope();
   return current;

@@ -331,7 +331,11 @@ def test_a_secured_node_needs_a_login_behind_a_proxy(console, node):
         console.find(".error", "Not authorized")
         console.find(".stat", "Partitions1")
 
+        console.visit("topics")
+        console.click("button[aria-disabled=true]", "Create topic")
         console.click("[title='Log out']")
+        console.find(".login")
+        assert console.texts(".toast") == []
         log_in(ADMIN, PASSWORD)
         console.find(".session", ADMIN)
         console.visit("security")
