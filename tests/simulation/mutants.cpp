@@ -133,6 +133,7 @@ constexpr std::array all_mutants{
     Mutant{"Q4", RunKind::share_groups, "a new leader does not deliver finished records"},
     Mutant{"Q5", RunKind::other, "a replaced leader cannot store acknowledgements"},
     Mutant{"Q6", RunKind::share_groups, "dead letters are read up to the log end"},
+    Mutant{"Q7", RunKind::other, "a replaced leader leaves unreadable dead letters to the next"},
     Mutant{"S1", RunKind::cluster, "a checkpoint says what all data shards have"},
     Mutant{"S2", RunKind::cluster, "a request goes to the data shard that owns what it names"},
     Mutant{"S3", RunKind::other, "a session keeps an unknown topic ID on every shard"},

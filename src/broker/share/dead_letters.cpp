@@ -24,6 +24,7 @@ class DeadLetterBatch {
         group_(std::move(group)),
         settings_(broker.groups.view().share_settings(group_)),
         source_(source),
+        leader_epoch_(source.leader_epoch()),
         range_(range) {}
 
   runtime::Task<std::optional<Offset>> run() {
@@ -32,6 +33,7 @@ class DeadLetterBatch {
     Duration pause = std::chrono::milliseconds(500);
     for (int attempt = 1;; ++attempt, pause *= 2) {
       sent = co_await send(attempt < attempts - 1 ? Unreadable::fails : Unreadable::is_omitted);
+      if (!sent && has_successor()) co_return std::nullopt;
       // The topic's limit may have been lowered meanwhile.
       const bool may_pass = !sent && (is_retriable(sent.error().code) ||
                                       sent.error().code == ErrorCode::message_too_large);
@@ -57,12 +59,18 @@ class DeadLetterBatch {
   /// What becomes of records that a repair may still make readable.
   enum class Unreadable : std::uint8_t { fails, is_omitted };
 
+  /// The next leader finds the range in the stored state, and can read the records.
+  bool has_successor() const {
+    const Result<> leads = source_.check_leader(leader_epoch_);
+    return !leads && leads.error().code != ErrorCode::unknown_topic_or_partition && !MUTANT("Q7");
+  }
+
   /// Shortens the range to what is in the batch. As in Kafka, a record that cannot be read gets a
   /// dead letter without its key and value.
   runtime::Task<Result<>> build(Unreadable unreadable) {
     batch_.clear(Offset(0));
     const Result<> copied = co_await read();
-    if (copied) co_return copied;
+    if (copied || has_successor()) co_return copied;
     const bool may_pass = copied.error().code == ErrorCode::corrupt_message ||
                           copied.error().code == ErrorCode::kafka_storage_error;
     if (may_pass && unreadable == Unreadable::fails) co_return copied;
@@ -193,6 +201,7 @@ class DeadLetterBatch {
   const std::string group_;
   const config::ShareGroupSettings settings_;
   partition::Partition& source_;
+  const Epoch leader_epoch_;
   share::DeadLetterRange range_;
   record::BatchBuilder batch_;
   std::size_t topic_limit_ = 0;  // the largest batch that the dead-letter topic accepts

@@ -188,6 +188,7 @@ GUARDS = {
         "DeliveryWindow.is_restored*"),
     "Q5": Guard("a replaced leader cannot store acknowledgements", "share", "ShareStateTest.only_initialize*"),
     "Q6": Guard("a new leader writes dead letters that are above its high watermark", "quorum", "DeadLetters.*"),
+    "Q7": Guard("a replaced leader writes no dead letter for a record that it cannot read", "quorum", "DeadLetters.*"),
     "S1": Guard("a checkpoint file includes the logs of all data shards", "storage",
         "SharedLogDirectories.have_one_checkpoint*"),
     "S2": Guard("a request is routed to the data shard that owns its resources", "broker", "Split.gives_each_shard*"),
