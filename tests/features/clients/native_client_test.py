@@ -278,7 +278,6 @@ GUARANTEES = ("at-least-once", "at-most-once")
 
 
 def produce_numbers(node, topic):
-    cairn(node, "topic", "create", topic, "-p", PARTITIONS)
     assert f"{RECORDS} delivered, 0 failed" in run(CAIRN.with_name("example_producer"), node.bootstrap, topic, RECORDS)
 
 
@@ -300,6 +299,7 @@ def run_processors(node, folder, life, come_so_far, last_signal):
 
 
 def test_a_killed_processor_keeps_its_guarantee(broker, folder):
+    cairn(broker, "topic", "create", "numbers", "-p", PARTITIONS)
     produce_numbers(broker, "numbers")
     everything = set(cairn(broker, "consume", "numbers", "--exit", "-f", "%t-%p %o %s\n").splitlines())
     assert len(everything) == RECORDS
@@ -338,16 +338,16 @@ def test_an_asio_program_produces_and_is_cancelled(broker):
 
 def test_a_killed_copier_copies_exactly_once(broker):
     """tests/features/transactions/exactly_once_test.py kills more, of a cluster of ours."""
-    produce_numbers(broker, "original")
+    cairn(broker, "topic", "create", "original", "-p", PARTITIONS)
     cairn(broker, "topic", "create", "copy", "-p", PARTITIONS)
 
     def lines(topic):
         return sorted(cairn(broker, "consume", topic, "--isolation", "committed", "--exit", "-f", "%p %s\n").splitlines(),
                       key=lambda line: line.split()[0])
-    expected = [line.upper() for line in lines("original")]
-    assert len(expected) == RECORDS
     command = [CAIRN.with_name("example_exactly_once"), broker.bootstrap, "original", "copy", "copiers"]
     for last_signal, come_so_far in ((signal.SIGKILL, any), (signal.SIGINT, all)):
+        # The first copier may finish. Without new records, the second would get SIGINT before it handles signals.
+        produce_numbers(broker, "original")
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
             try:
                 wait_for_records(lambda: (parts := group_partitions(broker, "copiers")) and come_so_far(
@@ -356,4 +356,6 @@ def test_a_killed_copier_copies_exactly_once(broker):
                 assert process.wait(30) == (0 if last_signal == signal.SIGINT else -last_signal)
             finally:
                 process.kill()
+    expected = [line.upper() for line in lines("original")]
+    assert len(expected) == 2 * RECORDS
     assert lines("copy") == expected, "not the same, or not in order"
