@@ -37,8 +37,8 @@ void CommitHistories::drop_idle(std::int64_t now_ms) {
   if (now_ms < 0 || now_ms - searched_at_ms_ < between_searches_ms) return;
   searched_at_ms_ = now_ms;
   for (auto& [group, histories] : by_group_) {
-    size_ -= std::erase_if(histories, [now_ms](const auto& one) {
-      return now_ms - one.second.samples().back().time > idle_ms;
+    size_ -= std::erase_if(histories, [oldest = now_ms - idle_ms](const auto& one) {
+      return one.second.samples().back().time < oldest;
     });
   }
   std::erase_if(by_group_, [](const auto& one) { return one.second.empty(); });

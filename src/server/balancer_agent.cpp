@@ -133,8 +133,9 @@ Task<bool> BalancerAgent::move_directories(const metadata::Image& image,
     metadata::add_directory_facts(image, cluster);
     own = cluster.brokers.front();
     moving = moving_logs(log_dirs);
-    const balance::Goals goals{.directories = status.state.receivers,
-                               .max_disk_percent = status.settings.max_disk_percent};
+    balance::Goals goals;  // g++ 14 warns falsely about designated initializers here
+    goals.directories = status.state.receivers;
+    goals.max_disk_percent = status.settings.max_disk_percent;
     if (status.mode == balance::Mode::on)
       next = next_directory_moves(cluster, balance::plan(cluster, goals));
   };

@@ -142,7 +142,7 @@ void add_cluster(CLI::App& app, Program& program) {
   command->callback([&program] {
     program.explains_itself = true;
     program.chosen = [&program](Session& session) {
-      return run_action(session, program.globals, NoArguments{}, info);
+      return run_action(session, program.globals, NoArguments{}, std::function(info));
     };
   });
   add_cluster_health(*cluster, program);

@@ -46,7 +46,7 @@ void add_cluster_unregister(CLI::App& cluster, Program& program) {
   command->add_option("ID", *id, "The node.id of the broker")->required()->check(not_negative);
   command->callback([&program, id] {
     program.chosen = [&program, id](Session& session) {
-      return run_action(session, program.globals, BrokerId(*id), unregister);
+      return run_action(session, program.globals, BrokerId(*id), std::function(unregister));
     };
   });
 }

@@ -119,7 +119,7 @@ void add_feature(CLI::App& app, Program& program) {
   add_json(*listing, program);
   listing->callback([&program] {
     program.chosen = [&program](Session& session) {
-      return run_action(session, program.globals, NoArguments{}, list_features);
+      return run_action(session, program.globals, NoArguments{}, std::function(list_features));
     };
   });
   auto* up = add_command(

@@ -53,10 +53,12 @@ template <class Arguments, class... Clients>
 using Action = runtime::Task<int> (*)(Session&, Globals, Arguments, Clients&...);
 struct NoArguments {};
 
-/// Creates the action's clients, and stops them when it has ended.
+/// Creates the action's clients, and stops them when it has ended. `action` is not a function
+/// pointer, because g++ 14 crashes on one in a coroutine if `Arguments` has internal linkage.
 template <class Arguments, class... Clients>
-runtime::Task<int> run_action(Session& session, Globals globals, Arguments arguments,
-                              Action<Arguments, Clients...> action) {
+runtime::Task<int> run_action(
+    Session& session, Globals globals, Arguments arguments,
+    std::function<runtime::Task<int>(Session&, Globals, Arguments, Clients&...)> action) {
   const std::tuple<std::unique_ptr<Clients>...> clients{
       std::make_unique<Clients>(session.shard, session.network, globals.client_options())...};
   const auto start = [&](const auto&... each) {
@@ -78,7 +80,7 @@ void choose(CLI::App& command, Program& program, std::shared_ptr<Arguments> argu
   command.callback([&program, arguments, action, check] {
     if (check) check(*arguments);
     program.chosen = [&program, arguments, action](Session& session) {
-      return run_action(session, program.globals, *arguments, action);
+      return run_action(session, program.globals, *arguments, std::function(action));
     };
   });
 }
