@@ -24,7 +24,6 @@ class DeadLetterBatch {
         group_(std::move(group)),
         settings_(broker.groups.view().share_settings(group_)),
         source_(source),
-        leader_epoch_(source.leader_epoch()),
         range_(range) {}
 
   runtime::Task<std::optional<Offset>> run() {
@@ -61,7 +60,7 @@ class DeadLetterBatch {
 
   /// The next leader finds the range in the stored state, and can read the records.
   bool has_successor() const {
-    const Result<> leads = source_.check_leader(leader_epoch_);
+    const Result<> leads = source_.check_leader();
     return !leads && leads.error().code != ErrorCode::unknown_topic_or_partition && !MUTANT("Q7");
   }
 
@@ -201,7 +200,6 @@ class DeadLetterBatch {
   const std::string group_;
   const config::ShareGroupSettings settings_;
   partition::Partition& source_;
-  const Epoch leader_epoch_;
   share::DeadLetterRange range_;
   record::BatchBuilder batch_;
   std::size_t topic_limit_ = 0;  // the largest batch that the dead-letter topic accepts
