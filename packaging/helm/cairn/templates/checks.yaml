@@ -13,7 +13,7 @@
 {{- if and .auth.enabled (not .auth.existingSecret) }}{{ fail "auth.enabled needs auth.existingSecret, with the keys admin-password and node-password" }}{{ end }}
 {{- if and (not .auth.enabled) (or .auth.existingSecret .users .acls) }}{{ fail "auth.existingSecret, users and acls need auth.enabled" }}{{ end }}
 {{- if and (hasKey .config "cairn.http.metrics.token") (or .monitoring.serviceMonitor .monitoring.tokenSecret) }}
-{{- fail "the ServiceMonitor cannot send config.cairn.http.metrics.token; remove it, and use monitoring.tokenSecret" }}
+{{- fail "config.cairn.http.metrics.token excludes monitoring.serviceMonitor and monitoring.tokenSecret; remove it, and use monitoring.tokenSecret" }}
 {{- end }}
 {{- range $index, $acl := .acls }}
 {{- if ne (len (pick $acl "topic" "group" "transactionalId" "cluster")) 1 }}{{ fail (printf "acls[%d] needs exactly one of topic, group, transactionalId and cluster" $index) }}{{ end }}
