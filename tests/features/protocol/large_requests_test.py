@@ -13,6 +13,7 @@ import pytest
 from schema_requests import Variant, all_apis
 
 from clusters import temporary_cluster
+from cmake_projects import has_asan
 from command_line import Cli
 from share_streams_wire import NewerGroup
 from transaction_wire import Owner
@@ -22,6 +23,7 @@ from wire import API_VERSIONS, DESCRIBE_LOG_DIRS, FIRST_FLEXIBLE, Client, compac
 pytestmark = pytest.mark.seconds(60)
 REQUEST_BYTES = int(os.environ.get("CAIRN_REQUEST_BYTES", "300000"))
 BUDGET = 64 << 20  # for requests, and the same for responses
+MEMORY_LIMIT = 2 << 30  # ends a node before it exhausts the machine
 LONGEST_BLOCK = 1.0  # in seconds of the node's CPU time; a broker is fenced after 2 s
 PARTITIONS = 200
 APIS = sorted((api for api in all_apis() if any(api.arrays())), key=lambda api: api.name.startswith("Delete"))
@@ -56,9 +58,13 @@ def populated_node():
                 "authorizer_class_name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super_users": "User:ANONYMOUS",
                 "group_consumer_session_timeout_ms": 900_000, "group_consumer_max_session_timeout_ms": 900_000,
                 "group_share_session_timeout_ms": 900_000, "group_share_max_session_timeout_ms": 900_000}
-    with temporary_cluster(1, **settings) as cluster, contextlib.ExitStack() as stack:
-        node = cluster.nodes[0]
-        resource.prlimit(node.process.pid, resource.RLIMIT_DATA, (2 << 30, 2 << 30))
+    with contextlib.ExitStack() as stack:
+        with pytest.MonkeyPatch.context() as patch:
+            # AddressSanitizer would keep freed memory. Its shadow memory exceeds any RLIMIT_DATA, so it applies the limit itself.
+            patch.setenv("ASAN_OPTIONS", f"quarantine_size_mb=1:hard_rss_limit_mb={MEMORY_LIMIT >> 20}", prepend=":")
+            node = stack.enter_context(temporary_cluster(1, **settings)).nodes[0]
+        if not has_asan():
+            resource.prlimit(node.process.pid, resource.RLIMIT_DATA, (MEMORY_LIMIT, MEMORY_LIMIT))
         yield node, populate(node, stack)
 
 
