@@ -42,6 +42,7 @@ ip link set lo up
 # Docker does not give root the capability to look into the processes of other users.
 exec setpriv --bounding-set -sys_ptrace chroot --userspec "$user:0" --groups '' "$PWD" /usr/local/lib/cairn/start "$@"
 """
+IMAGE_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"  # Docker's default
 NEVER_HEALTHY = 124
 # Both fail if the process $node has exited by itself.
 AWAIT_HEALTH = f"""until /usr/local/lib/cairn/health; do
@@ -55,7 +56,7 @@ def container(*command, volumes=(), user=1000, **variables):
     with tempfile.TemporaryDirectory(prefix="cairn-image-") as folder:
         done = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "bash", "-c", CONTAINER, folder, str(user),
                                CAIRND.parent, ROOT, *volumes, "--", *command],
-                              env={"PATH": os.environ["PATH"], "XDG_DATA_HOME": "/var/lib", **NO_LEAKS, **variables},
+                              env={"PATH": IMAGE_PATH, "XDG_DATA_HOME": "/var/lib", **NO_LEAKS, **variables},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180)
     if done.returncode == NEVER_HEALTHY:
         raise TimedOut(f"the node did not become healthy within 60 s\n{done.stdout}")
