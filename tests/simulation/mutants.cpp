@@ -32,7 +32,7 @@ constexpr std::array all_mutants{
     Mutant{"D10", RunKind::disks, "a withdrawn broker closes its client connections"},
     Mutant{"D11", RunKind::disks,
            "a controller that lost metadata does not vote until it recovers"},
-    Mutant{"D12", RunKind::disks, "corrupt metadata is not served or replayed"},
+    Mutant{"D12", RunKind::other, "corrupt metadata is not served or replayed"},
     Mutant{"D13", RunKind::disks, "the leader epochs confirm a checkpointed log start offset"},
     Mutant{"G1", RunKind::consumer_groups, "a partition moves only after its owner released it"},
     Mutant{"G2", RunKind::consumer_groups, "each heartbeat renews a consumer's session"},

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The quorum on disks that fail, that are slow, or whose power goes.
+#include "disk_damage.hpp"
 #include "quorum_scene.hpp"
 
 namespace cairn::simulation {
@@ -75,6 +76,29 @@ TEST(Quorum, a_broker_outlives_the_controller_that_it_registers_with) {
   scene.cluster.start(broker);
   EXPECT_TRUE(scene.cluster.run_until([&] { return scene.cluster.node(broker).ready(); }, 60s));
   EXPECT_TRUE(scene.cluster.node(victim).ended());
+}
+
+/// D12: a broker without metadata starts from the leader's snapshot.
+TEST(Quorum, a_new_broker_joins_although_the_snapshot_of_the_leader_is_corrupt) {
+  constexpr int broker = 4;
+  Scene scene(21, {Roles::combined, Roles::combined, Roles::combined, Roles::broker},
+              {{"metadata.log.max.record.bytes.between.snapshots", "500"},
+               {"metadata.max.idle.interval.ms", "0"}});  // no newer snapshot follows
+  for (int id = 1; id < broker; ++id) scene.cluster.start(id);
+  scene.cluster.run_for(20s);
+  const int leader = scene.cluster.leader().value_or(0);
+  ASSERT_NE(leader, 0);
+  auto& machine = scene.cluster.node(leader).machine();
+  for (const std::string& path : machine.files_below("/")) {
+    if (classify_file(path) != StoredFile::metadata_snapshot) continue;
+    machine.flip_bit(path, machine.content(path).value_or(Bytes()).size() - 2, 0);
+  }
+  scene.cluster.note_metadata_fault(leader);
+  scene.cluster.start(broker);
+  ASSERT_TRUE(scene.cluster.run_until([&] { return scene.cluster.node(broker).ready(); }, 60s));
+  ASSERT_TRUE(scene.cluster.run_until([&] { return scene.cluster.node(leader).ended(); }, 60s));
+  scene.cluster.start_missing();
+  EXPECT_TRUE(scene.all_ready());
 }
 
 TEST(Quorum, all_come_back_after_power_loss_of_all) {

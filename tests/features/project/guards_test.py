@@ -35,7 +35,7 @@ GUARDS = {
     "D9": Guard("a corrupt batch is not served or replicated", "storage", "CorruptionTest.*_D9"),
     "D10": Guard("a withdrawn broker closes its client connections", "server", "DiskMonitors.a_withdrawn_node*"),
     "D11": Guard("a controller that lost metadata does not vote until it recovers", "raft", "VoterRecovery.*"),
-    "D12": Guard("corrupt metadata is not served or replayed", "controller", "CorruptMetadata.*"),
+    "D12": Guard("corrupt metadata is not served or replayed", "quorum", "Quorum.*_the_snapshot_of_the_leader_is_corrupt"),
     "D13": Guard("the leader epochs confirm a checkpointed log start offset", "storage", "LossMarkerTest.*"),
     "G1": Guard("a partition moves to another consumer only after its owner has released it", "group",
         "ConsumerGroup.moves_a_partition_only_after*"),
