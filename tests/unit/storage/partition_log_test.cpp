@@ -84,7 +84,7 @@ TEST(PartitionLog, appends_that_wait_together_go_down_together) {
   }
   ASSERT_TRUE(stage.world().run_until([&] { return waiting.back()->has_value(); }));
   std::set<Offset> offsets;
-  for (const auto& one : waiting) offsets.insert((**one)->first_offset);
+  for (const auto& one : waiting) offsets.insert(one->value().value().first_offset);
   EXPECT_EQ(offsets.size(), 20u);
   EXPECT_EQ(stage.log()->log_end(), Offset(20));
   EXPECT_EQ(stage.read(Offset(0))->next_offset, Offset(20));
@@ -433,6 +433,7 @@ TEST(PartitionLog, gives_no_offset_twice_when_appends_race_a_roll_and_a_prefix_c
   ASSERT_TRUE(stage.world().run_until([&] { return appends.back()->has_value(); }));
   std::set<Offset> offsets;
   for (const auto& append : appends) {
+    ASSERT_TRUE(append->has_value()) << "the last append overtook an earlier one";
     ASSERT_TRUE(**append);
     EXPECT_TRUE(offsets.insert((**append)->first_offset).second);
   }

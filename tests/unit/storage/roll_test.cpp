@@ -157,6 +157,7 @@ TEST(Roll, of_a_compacted_log_lets_no_power_loss_make_a_hole_L33) {
     if (stage.log()->log_end() == Offset(0)) continue;  // nobody was promised any of it
     const auto slice = stage.read(Offset(0));
     ASSERT_TRUE(slice);
+    ASSERT_FALSE(slice->records.view().empty()) << seed;
     EXPECT_EQ(record::BatchView::trusted(slice->records.view()).base_offset(), Offset(0)) << seed;
   }
 }

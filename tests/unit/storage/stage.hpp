@@ -22,7 +22,8 @@ class Stage {
     EXPECT_TRUE(run(process_->disk().create_directory(data_directory)));
     EXPECT_TRUE(run(process_->disk().sync_directory("/")));
   }
-  ~Stage() { forget(); }
+  // A failed assertion can leave tasks unfinished. They must end before the environment does.
+  ~Stage() { kill(); }
 
   void boot() {
     process_ = &world_.start("node");
