@@ -5,7 +5,8 @@ set_tests_properties(tidy PROPERTIES LABELS tidy)
 # scripts/test --all runs the tests of the preset `dev`, and lints everything.
 add_test(NAME lint COMMAND nice -n 10 ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint $<$<CONFIG:Dev>:--all>
   COMMAND_EXPAND_LISTS)
-set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT 3600 COST 1000)
+# Linting everything takes half an hour on two slow, shared cores, and it yields to the process tests.
+set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT $<IF:$<CONFIG:Dev>,14400,3600> COST 1000)
 
 # What they take from others is precompiled; that they include it is a rule of the lint.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
