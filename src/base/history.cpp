@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include <cairn/base/event_codes.hpp>
 #include <cairn/base/history.hpp>
 
 namespace cairn {
@@ -16,8 +17,19 @@ constexpr std::array<std::string_view, event_kinds> event_kind_names = {
     "reading",           "error_response", "topic",          "node"};
 
 auto subject_of(const HistoryEvent& event) {
-  return std::tie(event.partition, event.broker, event.topic, event.group, event.client_id,
-                  event.host, event.code, event.principal, event.transactional_id);
+  return std::tie(event.kind, event.partition, event.broker, event.topic, event.group,
+                  event.client_id, event.host, event.code, event.principal, event.transactional_id);
+}
+
+bool is_repetition(const HistoryEvent& earlier, const HistoryEvent& event) {
+  return event.first - earlier.last <= longest_gap_of_repetition &&
+         subject_of(earlier) == subject_of(event);
+}
+
+void take_latest(HistoryEvent& earlier, HistoryEvent repetition) {
+  earlier.last = repetition.last;
+  earlier.detail = std::move(repetition.detail);
+  earlier.offset = repetition.offset;
 }
 
 void limit_texts(HistoryEvent& event) {
@@ -43,17 +55,14 @@ std::optional<EventKind> event_kind_named(std::string_view name) {
 
 void History::record(HistoryEvent event, WallTime now) {
   limit_texts(event);
+  event.first = event.last = now;
   std::vector<HistoryEvent>& ring = rings_[static_cast<std::size_t>(event.kind)];
   for (HistoryEvent& earlier : ring) {
-    if (now - earlier.last > longest_gap_of_repetition) continue;
-    if (subject_of(earlier) != subject_of(event)) continue;
-    earlier.last = now;
+    if (!is_repetition(earlier, event)) continue;
     earlier.count += event.count;
-    earlier.detail = std::move(event.detail);
-    earlier.offset = event.offset;
+    take_latest(earlier, std::move(event));
     return;
   }
-  event.first = event.last = now;
   if (ring.size() < events_per_kind) {
     ring.push_back(std::move(event));
   } else {
@@ -65,6 +74,24 @@ std::vector<HistoryEvent> History::events() const {
   std::vector<HistoryEvent> all;
   for (const auto& ring : rings_) all.insert(all.end(), ring.begin(), ring.end());
   return all;
+}
+
+std::vector<HistoryEvent> combine_shard_events(std::vector<HistoryEvent> events) {
+  std::ranges::sort(events, {}, [](const HistoryEvent& event) {
+    return std::pair(subject_of(event), event.first);
+  });
+  std::vector<HistoryEvent> combined;
+  for (HistoryEvent& event : events) {
+    if (combined.empty() || !is_repetition(combined.back(), event)) {
+      combined.push_back(std::move(event));
+      continue;
+    }
+    HistoryEvent& earlier = combined.back();
+    const bool is_stall = event.code == event_code::stalled || event.code == event_code::paused;
+    earlier.count = is_stall ? std::max(earlier.count, event.count) : earlier.count + event.count;
+    if (event.last >= earlier.last) take_latest(earlier, std::move(event));
+  }
+  return combined;
 }
 
 }  // namespace cairn

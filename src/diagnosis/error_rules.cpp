@@ -113,13 +113,31 @@ std::string similar_topic(const Facts& facts, std::string_view name) {
   return std::string(best.second);
 }
 
+/// Errors with the same key share a finding.
+using ErrorKey = std::tuple<std::string_view, std::string_view, std::string_view, std::string_view>;
+
+ErrorKey error_key(const HistoryEvent& event) {
+  return {event.client_id, event.host, event.code, event.group.empty() ? event.topic : event.group};
+}
+
+/// A client that restarts after an error may get the next one minutes later, or from another
+/// broker. Such errors are too rare for a warning about anything but that client.
+std::map<ErrorKey, std::int64_t> recent_error_totals(const Examination& exam) {
+  std::map<ErrorKey, std::int64_t> totals;
+  if (exam.question.subject.kind != Subject::Kind::client) return totals;
+  for (const ReportedEvent* event : exam.events(EventKind::error_response))
+    totals[error_key(*event)] += event->count;
+  return totals;
+}
+
 /// Clients ask for a missing topic only a few times, and then once in five minutes.
-std::optional<Finding> explain_unknown_topic(const Examination& exam, const ReportedEvent& event) {
+std::optional<Finding> explain_unknown_topic(const Examination& exam, const ReportedEvent& event,
+                                             std::int64_t total) {
   const bool waits =
       is_connected(exam.facts, event) &&
       exam.facts.age(to_timestamp(event.first), event.reported_by) >= exam.shortest_loop() / 2;
   const bool is_subject = exam.question.subject.kind != Subject::Kind::cluster;
-  if (!waits && !(is_subject && event.count >= least_errors)) return std::nullopt;
+  if (!waits && !(is_subject && total >= least_errors)) return std::nullopt;
   const std::string similar = similar_topic(exam.facts, event.topic);
   Finding finding = about_client(
       Code::unknown_topic, event, fmt::format("uses topic {}, which does not exist", event.topic),
@@ -132,10 +150,13 @@ std::optional<Finding> explain_unknown_topic(const Examination& exam, const Repo
   return finding;
 }
 
-std::optional<Finding> explain_error(const Examination& exam, const ReportedEvent& event) {
+std::optional<Finding> explain_error(const Examination& exam, const ReportedEvent& event,
+                                     std::int64_t total) {
   constexpr std::chrono::seconds longest_retry_pause(10);
-  if (event.count < least_errors || exam.age(event) > Examination::recent) return std::nullopt;
+  if (total < least_errors || exam.age(event) > Examination::recent) return std::nullopt;
   const KnownError known = known_error(event);
+  // In a rolling restart, every broker returns such an error once.
+  if (known.expected == Expected::briefly && event.count < least_errors) return std::nullopt;
   // The cairn command tries one type of group after another.
   if (known.expected == Expected::always && event.client_id == "cairn-cli") return std::nullopt;
   const Duration span = event.last - event.first;
@@ -157,7 +178,7 @@ std::optional<Finding> explain_error(const Examination& exam, const ReportedEven
   const std::string_view message = std::string_view(event.detail).substr(api.size());
   return about_client(
       needs_action ? Code::repeated_error : Code::routine_error, event,
-      fmt::format("has received {} {}", event.code, counted(event.count, "time")),
+      fmt::format("has received {} {}", event.code, counted(total, "time")),
       fmt::format("its {} requests{} fail with {}{}{}{}", api, resource_of(event), event.code,
                   message, *known.advice == '\0' ? "" : "; ", known.advice),
       !event.group.empty()                       ? command_on("cairn group describe", event.group)
@@ -176,7 +197,8 @@ bool names_unknown_topic(const Facts& facts, const HistoryEvent& event) {
 
 void examine_errors(Examination& exam) {
   constexpr std::size_t most_findings = 50;  // each costs a pass over the findings and the topics
-  std::set<std::tuple<std::string, std::string, std::string, std::string>> reported;
+  auto totals = recent_error_totals(exam);
+  std::set<ErrorKey> reported;
   for (const ReportedEvent* event :
        exam.events(EventKind::error_response, 2 * Examination::recent)) {
     // The console shows its errors to its user.
@@ -185,11 +207,12 @@ void examine_errors(Examination& exam) {
     if (subject.kind == Subject::Kind::client &&
         std::ranges::count(client_subjects(*event), subject) == 0)
       continue;
-    const auto key = std::tuple(event->client_id, event->host, event->code,
-                                event->group.empty() ? event->topic : event->group);
+    const ErrorKey key = error_key(*event);
     if (reported.contains(key)) continue;
-    auto finding = names_unknown_topic(exam.facts, *event) ? explain_unknown_topic(exam, *event)
-                                                           : explain_error(exam, *event);
+    const std::int64_t total = std::max(event->count, totals[key]);
+    auto finding = names_unknown_topic(exam.facts, *event)
+                       ? explain_unknown_topic(exam, *event, total)
+                       : explain_error(exam, *event, total);
     if (!finding) continue;
     const auto cause = std::ranges::find_if(
         exam.findings, [event](const Finding& one) { return explains(one, *event); });

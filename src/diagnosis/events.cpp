@@ -133,9 +133,9 @@ std::vector<ReportedEvent> merge_events(const std::map<BrokerId, BrokerFacts>& b
   }
   std::vector<ReportedEvent> all;
   for (const auto& [id, broker] : brokers) {
-    for (const HistoryEvent& event : broker.report.events) {
+    for (HistoryEvent& event : combine_shard_events(broker.report.events)) {
       if (!is_from_metadata(event) || broker.report.node() == longest_running)
-        all.push_back({event, id});
+        all.push_back({std::move(event), id});
     }
   }
   std::ranges::sort(all, std::greater(), [](const ReportedEvent& event) {

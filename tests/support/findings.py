@@ -28,7 +28,7 @@ AN_HOUR_MS = 3_600_000
 # The option that shortens the wait for a stall to one second.
 SOON = ("--stalled-after", 1)
 # Settings for a single node that starts quickly.
-ALONE = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2, "cairn.data.shards": 2,
+ALONE = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2,
          "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1}
 # The number of consecutive results that must be free of findings.
 CLEAN_RESULTS = 4

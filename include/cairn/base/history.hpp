@@ -72,4 +72,8 @@ class History {
   std::array<std::vector<HistoryEvent>, event_kinds> rings_;
 };
 
+/// Combines the events of a node's shards as if one history had recorded them, in no particular
+/// order. Every shard records a stall of the process, so stalls keep the highest count of a shard.
+std::vector<HistoryEvent> combine_shard_events(std::vector<HistoryEvent> events);
+
 }  // namespace cairn

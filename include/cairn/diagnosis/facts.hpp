@@ -143,8 +143,8 @@ struct Facts {
   double rate(std::int64_t change) const;
 };
 
-/// The events of all reports. Every broker records the changes of the metadata, so those are taken
-/// from the one that has run longest.
+/// The events of all reports, with the shards of each broker combined. Every broker records the
+/// changes of the metadata, so those are taken from the one that has run longest.
 std::vector<ReportedEvent> merge_events(const std::map<BrokerId, BrokerFacts>& brokers);
 /// One sentence.
 std::string describe(const ReportedEvent& event);

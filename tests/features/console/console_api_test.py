@@ -90,7 +90,7 @@ class Site:
 def site(request):
     """At the end, node 1 must exit cleanly with open sessions.
     The long broker session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
-    with module_cluster(request, 3, stops=1, cairn_console_changes_enable="true", cairn_data_shards=2, auto_leader_rebalance_enable="false",
+    with module_cluster(request, 3, stops=1, cairn_console_changes_enable="true", auto_leader_rebalance_enable="false",
                         offsets_topic_num_partitions=2, transaction_state_log_num_partitions=1,
                         share_coordinator_state_topic_num_partitions=1, transaction_partition_verification_enable="false",
                         group_consumer_session_timeout_ms=60_000, broker_session_timeout_ms=90_000) as cluster:

@@ -11,7 +11,7 @@ from waiting import eventually, wait_for_records, wait_until
 from wire import record_batch
 
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
-         "transaction.state.log.min.isr": 1, "cairn.data.shards": 2}
+         "transaction.state.log.min.isr": 1}
 SECRET = b"a confidential record"
 WITHOUT_LOGIN = {path for (_, path), operation in OPERATIONS.items() if operation["x-permission"] == "None"}
 READS = [path for method, path in OPERATIONS if method == "GET" and path not in WITHOUT_LOGIN]

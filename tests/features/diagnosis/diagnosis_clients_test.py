@@ -89,6 +89,15 @@ def test_a_sequence_has_a_gap(operator):
     operator.expect("client skipper", "sequence_gap", "sequence")
 
 
+def test_the_events_of_all_data_shards_are_counted_together(operator):
+    """The connections are open at the same time, so they are on different shards."""
+    clients = [NamedClient(operator.bootstrap, "pooled") for _ in range(3)]
+    for client in clients:
+        client.call(wire.METADATA, 1, wire.array([string("no spaces")]))
+    finding = operator.expect("client pooled", "repeated_error", "INVALID_TOPIC_EXCEPTION")
+    assert "3 times" in finding["summary"] and "3 times" in finding["evidence"][0], finding
+
+
 def test_a_producer_is_fenced(operator):
     operator.fill("fenced")
     zombie = Owner(operator.bootstrap, "payments")

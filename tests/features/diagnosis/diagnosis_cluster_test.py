@@ -6,7 +6,7 @@ from findings import Operator, repeating
 from waiting import wait_until
 
 pytestmark = [pytest.mark.seconds(20),
-              pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2, cairn_data_shards=2)]
+              pytest.mark.cluster(size=3, offsets_topic_num_partitions=2, transaction_state_log_num_partitions=2)]
 
 
 @pytest.fixture

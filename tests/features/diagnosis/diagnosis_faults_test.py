@@ -24,7 +24,7 @@ from needs import skip
 from waiting import wait_until
 from wire import array, record_batch, string
 
-SETTINGS = {"offsets.topic.num.partitions": 1, "cairn.data.shards": 1, "replica.lag.time.max.ms": 2000,
+SETTINGS = {"offsets.topic.num.partitions": 1, "replica.lag.time.max.ms": 2000,
             "auto.leader.rebalance.enable": "false", "log.initial.task.delay.ms": 200}
 SAMPLED = ("--sample", 2)
 MIB = 1 << 20

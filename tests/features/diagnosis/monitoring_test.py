@@ -114,7 +114,7 @@ def test_the_manual_lists_every_alert():
 def cluster(request):
     """The long session timeout keeps a stall of a few seconds from fencing a broker and moving its leaderships."""
     with module_cluster(request, 3, offsets_topic_num_partitions=3, share_coordinator_state_topic_num_partitions=1,
-                        cairn_data_shards=2, broker_session_timeout_ms=90_000) as cluster:
+                        broker_session_timeout_ms=90_000) as cluster:
         first = cluster.nodes[0]
         first.settings.update(issue(cluster.directory, "node", "127.0.0.1"))
         first.settings["listeners"] += f",SSL://127.0.0.1:{free_port()}"

@@ -1,10 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <random>
+#include <set>
+
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <cairn/base/display.hpp>
+#include <cairn/base/event_codes.hpp>
 #include <cairn/base/history.hpp>
 
 namespace cairn {
+namespace {
+
+std::vector<HistoryEvent> combined_events_of(const std::vector<History>& shards) {
+  std::vector<HistoryEvent> all;
+  for (const History& shard : shards) std::ranges::move(shard.events(), std::back_inserter(all));
+  return combine_shard_events(std::move(all));
+}
+
+std::multiset<std::string> event_lines(const std::vector<HistoryEvent>& events) {
+  std::multiset<std::string> lines;
+  for (const HistoryEvent& event : events) {
+    lines.insert(fmt::format("{} {} {}-{} x{} {} {}", to_string(event.kind), event.client_id,
+                             to_timestamp(event.first), to_timestamp(event.last), event.count,
+                             event.detail, event.offset));
+  }
+  return lines;
+}
+
+}  // namespace
 
 TEST(History, counts_a_repetition_within_a_minute_instead_of_adding_it) {
   History history;
@@ -32,6 +56,37 @@ TEST(History, has_fixed_memory_and_a_flood_displaces_only_its_own_kind) {
   for (std::size_t i = 1; i < events.size(); ++i) {
     EXPECT_GT(events[i].partition, 1'000 - static_cast<int>(History::events_per_kind));
     EXPECT_LT(events[i].client_id.capacity(), 2 * History::longest_text);
+  }
+}
+
+TEST(History, combined_shards_equal_one_history) {
+  for (unsigned count = 1; count <= 64; ++count) {
+    std::mt19937 random(count);
+    History single;
+    std::vector<History> shards(count);
+    WallTime now = from_timestamp(0);
+    for (int i = 0; i < 120; ++i) {
+      now += std::chrono::seconds(1 + random() % 20);
+      const HistoryEvent event{.kind = random() % 2 == 0 ? EventKind::denial : EventKind::reading,
+                               .client_id = std::to_string(random() % 2),
+                               .detail = std::to_string(i),
+                               .offset = Offset(i)};
+      single.record(event, now);
+      shards[random() % count].record(event, now);
+    }
+    EXPECT_EQ(event_lines(combined_events_of(shards)), event_lines(single.events())) << count;
+  }
+}
+
+TEST(History, counts_a_stall_that_all_shards_record_once) {
+  for (const char* code : {event_code::stalled, event_code::paused}) {
+    std::vector<History> shards(8);
+    for (std::int64_t time : {0, 30'000}) {
+      for (History& shard : shards) shard.record({.code = code}, from_timestamp(++time));
+    }
+    const auto events = combined_events_of(shards);
+    ASSERT_EQ(events.size(), 1U);
+    EXPECT_EQ(events[0].count, 2);
   }
 }
 

@@ -34,6 +34,38 @@ TEST_F(ClientCauses, broker_advertises_a_loopback_address) {
   EXPECT_THAT(findings(), IsEmpty());
 }
 
+TEST_F(ClientCauses, departures_add_up_over_shards_but_not_over_brokers) {
+  HistoryEvent once =
+      of_shop(EventKind::disconnection, event_code::after_loopback_address, "localhost:9092");
+  once.count = 1;
+  for (const int broker : {1, 2, 3}) happen(broker, once);
+  EXPECT_THAT(findings(), IsEmpty());
+  for (const auto age : {2s, 3s}) happen(2, once, age);
+  first("client", "shop", Code::advertised_loopback_address, "localhost:9092");
+}
+
+TEST_F(ClientCauses, errors_add_up_over_brokers_and_minutes_for_their_client) {
+  for (const auto& [error, code] : {std::pair("INVALID_CONFIG", Code::repeated_error),
+                                    {"TOPIC_ALREADY_EXISTS", Code::routine_error},
+                                    {"UNKNOWN_TOPIC_OR_PARTITION", Code::unknown_topic}}) {
+    const HistoryEvent once{
+        .kind = EventKind::error_response, .code = error, .topic = "absent", .client_id = error};
+    for (const auto age : {6min, 4min, 2min}) happen(1, once, age);
+    EXPECT_THAT(findings("client", error), IsEmpty());
+    happen(2, once);
+    EXPECT_EQ(findings("client", error).size(), 1U);
+    EXPECT_EQ(findings("client", error).at(0).code, code);
+    EXPECT_THAT(findings(), IsEmpty());
+  }
+}
+
+TEST_F(ClientCauses, one_retriable_error_from_each_broker_is_no_finding) {
+  HistoryEvent once = of_shop(EventKind::error_response, "NOT_LEADER_OR_FOLLOWER", "Produce");
+  once.count = 1;
+  for (const int broker : {1, 2, 3}) happen(broker, once);
+  EXPECT_THAT(findings("client", "shop"), IsEmpty());
+}
+
 TEST_F(ClientCauses, connection_is_closed_at_once) {
   const auto closed = [](const char* code, const char* detail) {
     return of_shop(EventKind::closed_connection, code, detail);
