@@ -12,16 +12,12 @@ struct ClientActivity {
   std::set<std::string> listeners = {};
 };
 
-bool is_subject(const Examination& exam, const HistoryEvent& client) {
-  return std::ranges::count(client_subjects(client), exam.question.subject) > 0;
-}
-
 ClientActivity activity_of_subject(const Examination& exam) {
   ClientActivity sum;
   for (const auto& [id, broker] : exam.facts.brokers) {
     for (const status::Connection& one : broker.report.connections) {
-      if (!is_subject(exam,
-                      {.client_id = one.client_id, .principal = one.principal, .host = one.host}))
+      if (!exam.is_about(
+              {.client_id = one.client_id, .principal = one.principal, .host = one.host}))
         continue;
       ++sum.connections;
       sum.produces += one.produces;
@@ -35,7 +31,7 @@ ClientActivity activity_of_subject(const Examination& exam) {
     }
   }
   for (const ReportedEvent* event : exam.events(EventKind::disconnection)) {
-    if (is_subject(exam, *event))
+    if (exam.is_about(*event))
       (event->code == event_code::after_work ? sum.has_worked : sum.has_read_metadata) = true;
   }
   return sum;
@@ -58,13 +54,13 @@ std::string describe_producer(const ClientActivity& activity) {
 
 bool has_got_errors(const Examination& exam) {
   return std::ranges::any_of(exam.events(EventKind::error_response),
-                             [&](const ReportedEvent* event) { return is_subject(exam, *event); });
+                             [&](const ReportedEvent* event) { return exam.is_about(*event); });
 }
 
 void note_nameless_failures(Examination& exam) {
   for (const ReportedEvent* event : exam.events(EventKind::closed_connection)) {
     if (!event->client_id.empty() || event->code == event_code::client_timeout ||
-        is_subject(exam, *event))
+        exam.is_about(*event))
       continue;
     exam.notes.push_back(
         fmt::format("a client at {} is disconnected before it can send its ID; if this is it, run "

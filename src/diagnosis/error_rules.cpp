@@ -124,9 +124,9 @@ ErrorKey error_key(const HistoryEvent& event) {
 /// broker. Such errors are too rare for a warning about anything but that client.
 std::map<ErrorKey, std::int64_t> recent_error_totals(const Examination& exam) {
   std::map<ErrorKey, std::int64_t> totals;
-  if (exam.question.subject.kind != Subject::Kind::client) return totals;
-  for (const ReportedEvent* event : exam.events(EventKind::error_response))
-    totals[error_key(*event)] += event->count;
+  for (const ReportedEvent* event : exam.events(EventKind::error_response)) {
+    if (exam.is_about(*event)) totals[error_key(*event)] += event->count;
+  }
   return totals;
 }
 
@@ -203,10 +203,7 @@ void examine_errors(Examination& exam) {
        exam.events(EventKind::error_response, 2 * Examination::recent)) {
     // The console shows its errors to its user.
     if (event->client_id == "cairn-console" || reported.size() == most_findings) continue;
-    const Subject& subject = exam.question.subject;
-    if (subject.kind == Subject::Kind::client &&
-        std::ranges::count(client_subjects(*event), subject) == 0)
-      continue;
+    if (exam.question.subject.kind == Subject::Kind::client && !exam.is_about(*event)) continue;
     const ErrorKey key = error_key(*event);
     if (reported.contains(key)) continue;
     const std::int64_t total = std::max(event->count, totals[key]);

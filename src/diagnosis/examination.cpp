@@ -24,6 +24,10 @@ bool Examination::covers(const TopicPartition& partition) const {
          (group != nullptr && group->offset(partition) != nullptr);
 }
 
+bool Examination::is_about(const HistoryEvent& client) const {
+  return std::ranges::count(client_subjects(client), question.subject) > 0;
+}
+
 std::vector<const ReportedEvent*> Examination::events(EventKind kind, Duration within) const {
   std::vector<const ReportedEvent*> found;
   for (const ReportedEvent& event : facts.events) {

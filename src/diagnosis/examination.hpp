@@ -37,6 +37,8 @@ struct Examination {
   bool covers(const TopicPartition& partition) const;
   /// The newest first.
   std::vector<const ReportedEvent*> events(EventKind kind, Duration within = recent) const;
+  /// Whether the question names the event's client by its ID, user or address.
+  bool is_about(const HistoryEvent& client) const;
   Duration age(const ReportedEvent& event) const {
     return facts.age(to_timestamp(event.last), event.reported_by);
   }

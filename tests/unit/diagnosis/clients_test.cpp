@@ -59,6 +59,16 @@ TEST_F(ClientCauses, errors_add_up_over_brokers_and_minutes_for_their_client) {
   }
 }
 
+TEST_F(ClientCauses, errors_of_another_user_with_the_same_client_id_do_not_count) {
+  HistoryEvent error = of_shop(EventKind::error_response, "INVALID_CONFIG", "AlterConfigs");
+  happen(1, error);
+  error.principal = "User:reports";
+  error.count = 1;
+  happen(1, error);
+  EXPECT_THAT(findings("client", "reports"), IsEmpty());
+  EXPECT_THAT(findings("client", "shop").at(0).summary, HasSubstr("4 times"));
+}
+
 TEST_F(ClientCauses, one_retriable_error_from_each_broker_is_no_finding) {
   HistoryEvent once = of_shop(EventKind::error_response, "NOT_LEADER_OR_FOLLOWER", "Produce");
   once.count = 1;
