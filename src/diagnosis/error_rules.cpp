@@ -197,7 +197,7 @@ bool names_unknown_topic(const Facts& facts, const HistoryEvent& event) {
 
 void examine_errors(Examination& exam) {
   constexpr std::size_t most_findings = 50;  // each costs a pass over the findings and the topics
-  auto totals = recent_error_totals(exam);
+  const auto totals = recent_error_totals(exam);
   std::set<ErrorKey> reported;
   for (const ReportedEvent* event :
        exam.events(EventKind::error_response, 2 * Examination::recent)) {
@@ -206,7 +206,8 @@ void examine_errors(Examination& exam) {
     if (exam.question.subject.kind == Subject::Kind::client && !exam.is_about(*event)) continue;
     const ErrorKey key = error_key(*event);
     if (reported.contains(key)) continue;
-    const std::int64_t total = std::max(event->count, totals[key]);
+    const auto recent = totals.find(key);
+    const std::int64_t total = std::max(event->count, recent == totals.end() ? 0 : recent->second);
     auto finding = names_unknown_topic(exam.facts, *event)
                        ? explain_unknown_topic(exam, *event, total)
                        : explain_error(exam, *event, total);

@@ -25,7 +25,8 @@ bool Examination::covers(const TopicPartition& partition) const {
 }
 
 bool Examination::is_about(const HistoryEvent& client) const {
-  return std::ranges::count(client_subjects(client), question.subject) > 0;
+  return question.subject.kind == Subject::Kind::client &&
+         std::ranges::count(client_subjects(client), question.subject) > 0;
 }
 
 std::vector<const ReportedEvent*> Examination::events(EventKind kind, Duration within) const {
