@@ -81,8 +81,10 @@ runtime::Task<Result<>> LocalCopies::check_oldest() {
 void LocalCopies::note(const remote::Verification& found) {
   if (found.defect) local_defect_ = found.defect;
   if (!found.has_lost_its_copy && !found.defect) return;
-  const bool is_same = previous_loss_ && previous_loss_->offset == found.verified_end;
-  loss_ = Loss{found.verified_end, is_same ? previous_loss_->since : logs_.shard().clock().now(),
+  // A follower that had to upload the previous segment does not wait for the leader again.
+  const bool continues = previous_loss_ && (previous_loss_->offset == found.verified_end ||
+                                            previous_loss_->since < last_upload_);
+  loss_ = Loss{found.verified_end, continues ? previous_loss_->since : logs_.shard().clock().now(),
                found.lost_copies};
 }
 
