@@ -206,6 +206,10 @@ class OperatorRun {
       for (const auto& replica : replicas_of(partition)) {
         const storage::PartitionLog& log = replica->log();
         if (log.log_start() == log.log_end()) continue;
+        // Retention stops at the high watermark, which only a successful fetch raises.
+        const Offset first_end = storage::PartitionLog::Tiers(replica->log()).segments()[0].next;
+        const bool cannot_fetch = !replica->leads() && !can_start_followers(partition);
+        if (cannot_fetch && log.high_watermark() < first_end) continue;
         return fmt::format("a {} of {} keeps the offsets from {} to {}",
                            replica->leads() ? "leader" : "follower", partition, log.log_start(),
                            log.log_end());
