@@ -4,6 +4,8 @@
 // finding.
 #include <algorithm>
 
+#include <cairn/tiering/resumption.hpp>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
@@ -45,6 +47,11 @@ constexpr DamageText lost_alone{
     "broker {0} may have lost flushed records of {1}",
     "the end of its log was corrupt or missing, and there is no other replica; check the disk, and "
     "produce the records again",
+    "cairn topic list"};
+constexpr DamageText only_remote{
+    "broker {0} has lost the records of {1} that were not uploaded",
+    "it became the leader without the partition's local files, and continues behind the remote "
+    "records; check the disk and its mount, and produce the later records again",
     "cairn topic list"};
 constexpr DamageText was_truncated{
     "broker {0} has truncated committed records of {1}",
@@ -124,12 +131,15 @@ class DamageRules {
     const status::DamagedReplica* const now = exam_.storage.damage(broker, id);
     if (event.code == event_code::committed_truncated) {
       note(Code::committed_truncated, was_truncated, broker, id, &event, {});
+    } else if (event.code == event_code::resumed_from_remote) {
+      note(Code::replica_lost_records, only_remote, broker, id, &event, {});
     } else if (event.code == event_code::replica_repaired) {
       if (now == nullptr || now->first_corrupt == no_offset)
         note(Code::replica_repaired, was_repaired, broker, id, &event, {});
     } else if (event.code == event_code::records_lost && is_only_replica(id)) {
       // A single replica leads at once, and then no longer reports its loss.
-      if (now == nullptr || now->loss == no_offset)
+      const bool is_explained = latest(broker, id, event_code::resumed_from_remote) != nullptr;
+      if ((now == nullptr || now->loss == no_offset) && !is_explained)
         note(Code::replica_lost_records, lost_alone, broker, id, &event, {});
     }
   }

@@ -6,6 +6,7 @@
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/diagnosis/facts.hpp>
+#include <cairn/tiering/resumption.hpp>
 
 #include "examination.hpp"
 
@@ -43,6 +44,7 @@ std::string describe_replication(const ReportedEvent& event) {
       {event_code::replica_repaired, "broker {} repaired its replica of {}"},
       {event_code::repair_failed, "broker {} failed to repair its replica of {}"},
       {event_code::records_lost, "broker {} may have lost records of {}"},
+      {event_code::resumed_from_remote, "broker {} found only the remote records of {}"},
       {event_code::committed_truncated, "broker {} truncated committed records of {}"},
       {event_code::epoch_behind_log,
        "broker {} does not serve {}, whose log is newer than the metadata"}};

@@ -274,8 +274,10 @@ Task<Result<>> Partition::restart_as_follower(Epoch epoch, Offset at,
   CO_TRY(check_may_change(epoch));
   const auto self = shared_from_this();
   const FollowerWork work(*this);
-  logging::info("removing records: partition={} below={} reason=leader {} {}", id(), at, leader(),
-                earlier.start == no_offset ? "deleted them" : "has them in remote storage");
+  if (log_->size() > 0) {
+    logging::info("removing records: partition={} below={} reason=leader {} {}", id(), at, leader(),
+                  earlier.start == no_offset ? "deleted them" : "has them in remote storage");
+  }
   storage::PartitionLog::Tiers tiers(*log_);
   const Result<> restarted = co_await tiers.restart_at(at, std::move(earlier));
   watchers_.on_move(Moved::state);

@@ -5,6 +5,7 @@
 #include <cairn/partition/replication.hpp>
 #include <cairn/partition/tiered_logs.hpp>
 
+#include "remote_log.hpp"
 #include "replica_removal.hpp"
 
 namespace cairn::partition {
@@ -260,6 +261,13 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
 
 Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
                                        const metadata::Partition& state) {
+  if (RemoteLog* const remote = partition->remote()) {
+    auto apply_again = [this,
+                        key = storage::LogKey{partition->topic_id(), partition->id().partition}] {
+      if (!stopping_) tasks_.spawn(adopt_recovered(key));
+    };
+    if (!remote->resumption.may_lead(state.leader_epoch, std::move(apply_again))) co_return;
+  }
   const bool new_epoch = !partition->leads() || partition->leader_epoch() != state.leader_epoch;
   replication::Leadership leadership{
       .self = static_config_.node_id,

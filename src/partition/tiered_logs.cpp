@@ -125,7 +125,7 @@ status::TieredPartition TieredLogs::describe(const Partition& partition) const {
     if (!rebuild.restored) one.rebuild_error = rebuild.restored.error().message();
   }
   const std::array failures{&remote.reads.failure(), &remote.restart.failure(),
-                            &remote.upkeep.failure()};
+                            &remote.upkeep.failure(), &remote.resumption.failure()};
   for (const RemoteFailure* failure : failures) {
     if (!store_.error.empty() || !failure->is_current(shard_.clock().wall())) continue;
     one.error = failure->message();

@@ -3,10 +3,12 @@
 
 #include <algorithm>
 
+#include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/producer_snapshot.hpp>
 #include <cairn/record/legacy.hpp>
+#include <cairn/tiering/resumption.hpp>
 
 #include "stores.hpp"
 
@@ -299,6 +301,26 @@ runtime::Task<Result<RestartPoint>> RemoteReader::restart_point(tiering::Partiti
   }
   const Located located = locate(*catalog, partition, *segment);
   co_return named(located, co_await state_after(located));
+}
+
+/// A lost object costs only the producer state, because waiting for it would block the partition.
+runtime::Task<Result<RemoteRemainder>> RemoteReader::remainder(tiering::PartitionKey partition) {
+  CO_TRY(const SharedCatalog catalog, co_await feeds_.current(partition));
+  tiering::Resumption listed = tiering::resumption(*catalog);
+  RemoteRemainder remainder{listed.log_start, {listed.log_end, std::move(listed.epochs), {}}};
+  if (!listed.last) co_return remainder;
+  const Located located = locate(*catalog, partition, *listed.last);
+  Result<RestartPoint> stored = co_await state_after(located);
+  const bool is_lost = !stored && is_object_defect(stored.error());
+  stored = named(located, std::move(stored));
+  if (stored) {
+    remainder.end = *std::move(stored);
+  } else if (is_lost) {
+    logging::warn("continuing without the producer state: {}", stored.error().message());
+  } else {
+    co_return std::unexpected(stored.error());
+  }
+  co_return remainder;
 }
 
 runtime::Task<Result<RestartPoint>> RemoteReader::state_after(Located located) {

@@ -25,6 +25,7 @@ class RemoteReader {
                                                                std::int64_t timestamp);
   runtime::Task<Result<RestartPoint>> restart_point(tiering::PartitionKey partition, Offset last,
                                                     Epoch epoch);
+  runtime::Task<Result<RemoteRemainder>> remainder(tiering::PartitionKey partition);
   void forget_idle_readers();
 
  private:

@@ -134,6 +134,10 @@ runtime::Task<Result<RestartPoint>> RemoteTier::restart_point(tiering::Partition
       [=, this] { return parts_->reader.restart_point(partition, last, epoch); });
 }
 
+runtime::Task<Result<RemoteRemainder>> RemoteTier::remainder(tiering::PartitionKey partition) {
+  return parts_->reader.remainder(partition);
+}
+
 runtime::Task<Result<Inventory>> RemoteTier::inventory(InventoryQuery query) {
   const tiering::ReplicaView& replica = query.replica;
   CO_TRY(const SharedCatalog catalog, co_await parts_->feeds.current(replica.partition));

@@ -49,6 +49,12 @@ struct RestartPoint {
   std::vector<log::ProducerEntry> producers;
 };
 
+/// The state of a log that has only its remote records.
+struct RemoteRemainder {
+  Offset log_start;
+  RestartPoint end;
+};
+
 struct InventoryQuery {
   tiering::ReplicaView replica;
   /// The rest is for the leader, whose inventory takes time in proportion to the segments.

@@ -48,6 +48,8 @@ class RemoteTier {
   /// For a follower whose leader has the record `last` in `epoch`, and no earlier one on its disk.
   runtime::Task<Result<RestartPoint>> restart_point(tiering::PartitionKey partition, Offset last,
                                                     Epoch epoch);
+  /// For a leader with an empty log. Its end is 0 if nothing was uploaded.
+  runtime::Task<Result<RemoteRemainder>> remainder(tiering::PartitionKey partition);
 
   runtime::Task<Result<Inventory>> inventory(InventoryQuery query);
   /// Looks for the objects now. A defect of a segment is a result, and no error.

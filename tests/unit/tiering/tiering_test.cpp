@@ -7,6 +7,7 @@
 #include <cairn/tiering/copy_proof.hpp>
 #include <cairn/tiering/policy.hpp>
 #include <cairn/tiering/restoration.hpp>
+#include <cairn/tiering/resumption.hpp>
 #include <cairn/tiering/s3_responses.hpp>
 
 namespace cairn::tiering {
@@ -90,6 +91,26 @@ TEST_F(RemoteSegments, of_a_discarded_branch_are_neither_read_nor_counted_as_upl
   const RemoteSegment kept = add(10, 20, copy_finished, replica.epochs);
   EXPECT_EQ(catalog.part_at(Offset(15), replica).value_or(SegmentPart()).segment.id, kept.id);
   EXPECT_EQ(catalog.covered_end(Offset(0), replica), Offset(20));
+}
+
+TEST_F(RemoteSegments, let_an_empty_leader_continue_the_latest_history) {
+  EXPECT_EQ(resumption(catalog).log_end, Offset(0));
+  add(0, 10);
+  add(10, 25);
+  add(10, 20, copy_finished, history({{0, 0}, {1, 12}}));
+  add(20, 30, copy_started, history({{1, 12}}));
+  const Resumption found = resumption(catalog);
+  EXPECT_EQ(found.log_start, Offset(0));
+  EXPECT_EQ(found.log_end, Offset(20));
+  EXPECT_EQ(found.epochs, history({{0, 0}, {1, 12}}));
+}
+
+TEST_F(RemoteSegments, that_are_all_deleted_keep_an_empty_leader_from_reusing_their_offsets) {
+  update(add(0, 10), delete_started);
+  const Resumption found = resumption(catalog);
+  EXPECT_EQ(found.log_start, Offset(10));
+  EXPECT_EQ(found.log_end, Offset(10));
+  EXPECT_FALSE(found.last);
 }
 
 TEST_F(RemoteSegments, keep_an_unfinished_upload_until_another_has_replaced_it) {
