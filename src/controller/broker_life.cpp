@@ -5,6 +5,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/metadata/flushing.hpp>
+#include <cairn/metadata/handovers.hpp>
 #include <cairn/metadata/tiering.hpp>
 
 #include "core.hpp"
@@ -58,6 +59,7 @@ protocol::BrokerRegistrationRequest BrokerLife::registration() const {
   add_features(request, metadata::flush_declaration(core_.config));
   add_features(request, {&metadata::disk_reports_feature, 1});
   add_features(request, {&metadata::balancer_feature, 1});
+  add_features(request, {&metadata::handover_feature, 1});
   if (config::remote_storage_config(core_.config))
     add_features(request, {&metadata::remote_storage_feature, 1});
   request.rack = core_.config.rack;

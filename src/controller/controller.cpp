@@ -262,11 +262,21 @@ Task<protocol::DeleteAclsResponse> Controller::delete_acls(protocol::DeleteAclsR
 
 Task<protocol::ElectLeadersResponse> Controller::elect_leaders(
     protocol::ElectLeadersRequest request) {
+  using namespace std::chrono_literals;
+  // The response must arrive before a client's request.timeout.ms.
+  const Duration limit = std::clamp<Duration>(request.timeout_ms * 1ms, 1s, 15s);
+  const Instant deadline = core_->now() + limit;
+  metadata::ElectionProgress progress;
   auto decide = [&](const Image& image) {
     return metadata::elect_leaders(image, core_->config, request,
-                                   core_->disk_decisions.log_reports());
+                                   core_->disk_decisions.log_reports(), &progress);
   };
-  co_return co_await core_->perform(request, decide);
+  for (Duration pause = 5ms;; pause = std::min<Duration>(2 * pause, 200ms)) {
+    progress.is_waiting = false;
+    protocol::ElectLeadersResponse response = co_await core_->perform(request, decide);
+    if (!progress.is_waiting || core_->now() + pause >= deadline) co_return response;
+    if (!co_await core_->shard.clock().sleep_for(pause)) co_return response;
+  }
 }
 
 Task<protocol::AlterPartitionReassignmentsResponse> Controller::alter_partition_reassignments(

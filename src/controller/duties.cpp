@@ -2,6 +2,7 @@
 // What the active controller decides about brokers and controllers that also touches its soft
 // state, and the registration of this controller with whoever is active.
 #include <cairn/base/log.hpp>
+#include <cairn/metadata/handovers.hpp>
 
 #include "core.hpp"
 #include "self_description.hpp"
@@ -79,7 +80,7 @@ protocol::ControllerRegistrationRequest Controller::Core::own_controller_registr
   describe_self(request, identity.controller_endpoints);
   add_features(request, {&metadata::controller_marker, 1});
   add_features(request, {&metadata::disk_reports_feature, 1});
-  add_features(request, {&metadata::balancer_feature, 1});
+  add_features(request, std::array{metadata::balancer_feature, metadata::handover_feature});
   return request;
 }
 

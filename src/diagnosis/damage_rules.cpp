@@ -4,8 +4,6 @@
 // finding.
 #include <algorithm>
 
-#include <cairn/tiering/resumption.hpp>
-
 #include "examination.hpp"
 
 namespace cairn::diagnosis {

@@ -6,7 +6,6 @@
 
 #include <cairn/base/event_codes.hpp>
 #include <cairn/diagnosis/facts.hpp>
-#include <cairn/tiering/resumption.hpp>
 
 #include "examination.hpp"
 

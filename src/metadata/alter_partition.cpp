@@ -89,6 +89,7 @@ struct Step {
   const config::ServerConfig& server;
   BrokerId from;
   std::int16_t version;
+  const HandoverOrders& orders;
   std::vector<Record>& records;
 
   void alter(const Topic& topic, const WantedPartition& wanted,
@@ -116,6 +117,11 @@ struct Step {
     const auto acceptable = [this](BrokerId id) { return image.is_active(id); };
     PartitionChange change(topic.id, index, *partition,
                            partition_rules(image, server, topic, acceptable));
+    if (is_handover(wanted)) {
+      change.set_handed_over();
+      if (is_ordered(orders, {topic.id, index}, *partition))
+        change.set_election(Election::preferred);
+    }
     auto record = change.set_target_isr(std::move(ids)).set_recovery_state(recovery).build();
     if (!record) return answer(*partition, result);  // a lost reply's repetition: as it is
     Image after = image;
@@ -124,7 +130,7 @@ struct Step {
     const Partition& now = *after.partition(topic.id, index);
     records.push_back(*std::move(record));
     if (now.leader != from) {
-      // The change completed a reassignment that took the leader away: it is done all the same.
+      // A handover or the end of a reassignment has replaced the leader: the change is applied.
       result.error_code =
           now.leader == no_broker ? ErrorCode::invalid_request : ErrorCode::new_leader_elected;
     }
@@ -145,7 +151,11 @@ Decision<AlterPartitionResponse> alter_partition(const Image& image,
     decision.response.error_code = ErrorCode::stale_broker_epoch;
     return decision;
   }
-  const Step step{image, server, from, version, decision.records};
+  const bool has_handovers = std::ranges::any_of(request.topics, [](const auto& topic) {
+    return std::ranges::any_of(topic.partitions, is_handover);
+  });
+  const HandoverOrders orders = has_handovers ? handover_orders(image) : HandoverOrders();
+  const Step step{image, server, from, version, orders, decision.records};
   for (const auto& wanted_topic : request.topics) {
     auto& topic_result = decision.response.topics.emplace_back();
     topic_result.topic_id = wanted_topic.topic_id;

@@ -8,10 +8,6 @@
 namespace cairn::metadata {
 namespace {
 
-/// No broker has this ID, so no node applies the entries and no request can change them. Kafka
-/// stores them, and requires a number.
-ConfigResource state_resource() { return {ResourceType::broker, "-1"}; }
-
 balance::Mode mode_of(const Image& image, const balance::Entries& entries, BrokerId controller,
                       bool all_brokers_do) {
   bool all_controllers_do = true;
@@ -38,18 +34,24 @@ void change_for_operator(const Image& image, std::vector<Record>& records, Chang
 
 }  // namespace
 
-bool runs_balancer(const Image& image, BrokerId controller) {
+bool controller_declares(const Image& image, BrokerId controller, std::string_view feature) {
   if (const auto* registration = image.controllers.find(controller)) {
     return std::ranges::any_of(registration->features,
-                               [](const auto& one) { return one.name == balancer_feature.name; });
+                               [feature](const auto& one) { return one.name == feature; });
   }
   // Controllers register only from metadata.version 3.7 on.
   const Broker* broker = image.broker(controller);
-  return broker != nullptr && broker->features.contains(balancer_feature.name);
+  return broker != nullptr && broker->features.contains(feature);
 }
 
+bool runs_balancer(const Image& image, BrokerId controller) {
+  return controller_declares(image, controller, balancer_feature.name);
+}
+
+ConfigResource balancer_resource() { return {ResourceType::broker, "-1"}; }
+
 std::shared_ptr<const Overrides> balancer_entries(const Image& image) {
-  return image.overrides(ResourceType::broker, state_resource().name);
+  return image.overrides(ResourceType::broker, balancer_resource().name);
 }
 
 balance::Entries describe_balancer(const Image& image, const config::ServerConfig& server,
@@ -95,12 +97,13 @@ std::vector<Record> state_records(const Image& image, const balance::State& stat
   const balance::Entries after = state.encode();
   std::vector<Record> records;
   for (const auto& [key, value] : before) {
-    if (!after.contains(key)) records.push_back(config_record(state_resource(), key, std::nullopt));
+    if (!after.contains(key))
+      records.push_back(config_record(balancer_resource(), key, std::nullopt));
   }
   for (const auto& [key, value] : after) {
     const auto old = before.find(key);
     if (old == before.end() || old->second != value)
-      records.push_back(config_record(state_resource(), key, value));
+      records.push_back(config_record(balancer_resource(), key, value));
   }
   return records;
 }

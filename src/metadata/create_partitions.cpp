@@ -44,7 +44,8 @@ ApiError choose(const Image& image, const Topic& topic, const WantedTopic& wante
   const std::int32_t first = topic.partition_count();
   const auto more = static_cast<std::size_t>(wanted.count - first);
   if (topic.partitions.empty()) return error(ErrorCode::unknown_server_error);
-  const std::size_t factor = topic.partitions.begin()->second.replicas.size();
+  const Partition& model = topic.partitions.begin()->second;
+  const std::size_t factor = without(model.replicas, model.removing_replicas).size();
   if (!wanted.assignments) {
     Placed placed = place_partitions(image, static_cast<std::int32_t>(more),
                                      static_cast<std::int16_t>(factor), placing, &topic);

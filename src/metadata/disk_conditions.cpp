@@ -3,6 +3,7 @@
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
+#include <cairn/metadata/handovers.hpp>
 #include <cairn/metadata/log_reports.hpp>
 #include <cairn/metadata/partitions.hpp>
 
@@ -233,17 +234,19 @@ std::vector<Record> leave_unhealthy_disks(const Image& image, const config::Serv
 RestoredLeaders restore_leaders(const Image& image, const config::ServerConfig& server,
                                 BrokerId id) {
   RestoredLeaders restored;
+  std::vector<PartitionId> handovers;
   const auto visit = [&](const Topic& topic, PartitionIndex index, const Partition& partition,
                          const auto& rules) {
     if (partition.replicas.front() != id || partition.leader == id) return;
     PartitionChange change(topic.id, index, partition, rules());
-    if (auto record = change.set_election(Election::preferred).build()) {
-      restored.records.push_back(*std::move(record));
-    } else {
-      restored.complete = false;
-    }
+    std::optional<Record> record = change.set_election(Election::preferred).build();
+    if (record && !needs_handover(image, partition, *record))
+      return restored.records.push_back(*std::move(record));
+    if (record) handovers.emplace_back(topic.id, index);
+    restored.complete = false;
   };
   for_each_led_partition(image, server, visit);
+  if (auto order = order_handovers(image, handovers)) restored.records.push_back(*std::move(order));
   return restored;
 }
 

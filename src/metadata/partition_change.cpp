@@ -82,6 +82,11 @@ PartitionChange& PartitionChange::set_new_leader_epoch() {
   return *this;
 }
 
+PartitionChange& PartitionChange::set_handed_over() {
+  is_handed_over_ = true;
+  return *this;
+}
+
 std::optional<Record> PartitionChange::build() {
   protocol::PartitionChangeRecord record;
   record.topic_id = topic_;
@@ -107,14 +112,9 @@ std::optional<Record> PartitionChange::build() {
 /// A reassignment is over once all that are being added are in sync, and, where there will be fewer
 /// replicas than before, all that stay.
 void PartitionChange::complete_reassignment() {
-  if (adding_.empty() && removing_.empty()) return;
-  const auto in_isr = [&](BrokerId id) { return contains(isr_, id); };
-  if (!std::ranges::all_of(adding_, in_isr)) return;
+  if (!is_reassignment_ready(replicas_, isr_, adding_, removing_) || awaits_handover()) return;
   std::vector<BrokerId> replicas = without(replicas_, removing_);
   std::vector<BrokerId> isr = without(isr_, removing_);
-  if (replicas.empty() || isr.empty()) return;  // what would be left could not lead
-  const bool fewer = adding_.size() < removing_.size();
-  if (fewer && !std::ranges::all_of(replicas, in_isr)) return;
   const bool can_lead = std::ranges::any_of(isr, [&](BrokerId id) { return may_lead(id); });
   if (!can_lead) return;
   replicas_ = std::move(replicas);
@@ -122,6 +122,13 @@ void PartitionChange::complete_reassignment() {
   elr_ = without(elr_, removing_);
   adding_.clear();
   removing_.clear();
+}
+
+/// A leader that is replaced for a failure cannot hand over.
+bool PartitionChange::awaits_handover() const {
+  const BrokerId leader = partition_.leader;
+  if (is_handed_over_ || chosen_ != no_broker || !contains(removing_, leader)) return false;
+  return may_lead(leader) && rules_.hands_over && rules_.hands_over(leader);
 }
 
 /// Who went while nobody was left to lead stays in the ISR until somebody of it leads again.
@@ -134,7 +141,8 @@ void PartitionChange::take_out_absent() {
 }
 
 bool PartitionChange::below_min_isr() const {
-  return std::ssize(isr_) < std::min<std::int64_t>(rules_.min_isr, std::ssize(replicas_));
+  const std::size_t factor = settled_factor(replicas_.size(), adding_.size(), removing_.size());
+  return isr_.size() < factor && std::ssize(isr_) < rules_.min_isr;
 }
 
 /// KIP-966: whoever left the ISR while it is below the minimum stays eligible, unless it stopped

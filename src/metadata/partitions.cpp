@@ -121,7 +121,8 @@ PartitionChange::Rules partition_rules(const Image& image, const config::ServerC
           .is_healthy =
               [&image](const Partition& partition, BrokerId id) {
                 return disk_condition(image, partition, id).state == log::DiskState::healthy;
-              }};
+              },
+          .hands_over = [&image](BrokerId id) { return hands_over(image, id); }};
 }
 
 std::int32_t effective_min_isr(const Image& image, const Topic& topic,
@@ -192,6 +193,7 @@ constexpr std::int8_t preferred_type = 0, unclean_type = 1;
 struct ElectionOutcome {
   ApiError error;
   std::optional<Record> record;
+  bool needs_handover = false;
 };
 
 /// An operator's unclean election waits for no report.
@@ -237,6 +239,12 @@ ElectionOutcome elect_one(const Image& image, const config::ServerConfig& server
   if (election == Election::unclean)
     change.set_leader(unclean_choice(image, reports, *topic, index));
   auto record = change.set_election(election).build();
+  if (record && needs_handover(image, *partition, *record)) {
+    return {error(ErrorCode::request_timed_out,
+                  "The leader hands over as soon as its in-sync replicas have all its records."),
+            {},
+            true};
+  }
   if (record) return {{}, std::move(record)};
   if (election == Election::preferred) {
     return {
@@ -251,12 +259,21 @@ ElectionOutcome elect_one(const Image& image, const config::ServerConfig& server
   return {error(ErrorCode::eligible_leaders_not_available, std::move(why)), {}};
 }
 
+/// An election that an earlier decision has begun has succeeded once it is no longer needed.
+void note_progress(ElectionProgress& progress, const PartitionId& id, ElectionOutcome& outcome) {
+  if (outcome.record || outcome.needs_handover) progress.begun.insert(id);
+  if (outcome.error.code == ErrorCode::election_not_needed && progress.begun.contains(id))
+    outcome.error = {};
+}
+
 }  // namespace
 
 Decision<ElectLeadersResponse> elect_leaders(const Image& image, const config::ServerConfig& server,
                                              const ElectLeadersRequest& request,
-                                             const LogReports& reports) {
+                                             const LogReports& reports,
+                                             ElectionProgress* progress) {
   Decision<ElectLeadersResponse> decision;
+  std::vector<PartitionId> handovers;
   if (request.election_type != preferred_type && request.election_type != unclean_type) {
     decision.response =
         error_response(request, ErrorCode::invalid_request,
@@ -271,6 +288,11 @@ Decision<ElectLeadersResponse> elect_leaders(const Image& image, const config::S
     result.topic = name;
     for (const PartitionIndex index : partitions) {
       ElectionOutcome one = elect_one(image, server, reports, name, index, election);
+      if (const Topic* topic = image.topic(name)) {
+        const PartitionId id(topic->id, index);
+        if (one.needs_handover) handovers.push_back(id);
+        if (progress != nullptr) note_progress(*progress, id, one);
+      }
       if (all && one.error.code == ErrorCode::election_not_needed) continue;
       auto& partition = result.partition_result.emplace_back();
       partition.partition_id = index.value();
@@ -286,13 +308,15 @@ Decision<ElectLeadersResponse> elect_leaders(const Image& image, const config::S
       for (const auto& [index, partition] : topic->partitions) partitions.push_back(index);
       add(topic->name, partitions, true);
     }
-    return decision;
+  } else {
+    for (const auto& wanted : *request.topic_partitions) {
+      std::vector<PartitionIndex> partitions;
+      for (const std::int32_t index : wanted.partitions) partitions.emplace_back(index);
+      add(wanted.topic, partitions, false);
+    }
   }
-  for (const auto& wanted : *request.topic_partitions) {
-    std::vector<PartitionIndex> partitions;
-    for (const std::int32_t index : wanted.partitions) partitions.emplace_back(index);
-    add(wanted.topic, partitions, false);
-  }
+  if (progress != nullptr) progress->is_waiting = !handovers.empty();
+  if (auto order = order_handovers(image, handovers)) decision.records.push_back(*std::move(order));
   return decision;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/metadata/handovers.hpp>
 #include <cairn/partition/isr_changes.hpp>
 #include <cairn/partition/partition.hpp>
 
@@ -93,6 +94,7 @@ AlterPartitionRequest IsrChanges::make_request(const Pending& of) const {
     partition.partition_index = key.partition.value();
     partition.leader_epoch = submitted.proposal.leader_epoch.value();
     partition.partition_epoch = submitted.proposal.partition_epoch;
+    if (submitted.proposal.hands_over) metadata::mark_as_handover(partition);
     for (const replication::IsrMember& member : submitted.proposal.isr) {
       partition.new_isr_with_epochs.push_back(
           {.broker_id = member.id.value(), .broker_epoch = member.epoch.value()});
@@ -115,7 +117,9 @@ bool IsrChanges::settle(const Pending& sent, const AlterPartitionResponse& respo
                                   .partition_epoch = answer.partition_epoch};
       for (const std::int32_t id : answer.isr) told.isr.push_back(BrokerId(id));
       const IsrOutcome outcome = of->second.partition->on_isr_answer(of->second.proposal, told);
-      if (answer.error_code != ErrorCode::none) {
+      const bool is_handed_over =
+          of->second.proposal.hands_over && answer.error_code == ErrorCode::new_leader_elected;
+      if (answer.error_code != ErrorCode::none && !is_handed_over) {
         failed_.add();
         logging::info("the controller rejected an ISR change partition={} error={}",
                       of->second.partition->id(), to_string(answer.error_code));
@@ -142,7 +146,7 @@ Task<bool> IsrChanges::is_in_force(ReplicaKey key, IsrProposal present) {
 }
 
 void IsrChanges::count(const IsrProposal& committed) {
-  (committed.expands ? expands_ : shrinks_).add();
+  if (!committed.hands_over) (committed.expands ? expands_ : shrinks_).add();
 }
 
 // ---- followers that have fallen behind ----

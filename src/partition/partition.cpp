@@ -180,6 +180,8 @@ Result<> Partition::check_replica(Epoch current) const {
 // ---- writing ----
 
 Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
+  if (replication_ != nullptr && replication_->handovers().holds(*this))
+    co_await replication_->handovers().wait(*this);
   CO_TRY(check_leader());
   const Epoch epoch = leader_epoch_;
   if (append.expected_epoch && *append.expected_epoch != epoch) {
@@ -210,6 +212,7 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   PartitionAppended result;
   static_cast<storage::Appended&>(result) = *appended;
   result.leader_epoch = epoch;
+  result.needs_commit = leader_ && leader_->is_handing_over();
   co_return result;
 }
 

@@ -107,6 +107,20 @@ void Partition::count_sent(BrokerId follower, std::size_t bytes) {
     replication_->leader_throttle().take(static_cast<double>(bytes), shard_.clock().now());
 }
 
+bool Partition::propose_handover() {
+  if (!leader_ || under_way_.appends > 0) return false;
+  const Offset end = log_->log_end();
+  // Below min.insync.replicas the high watermark stands still, and no request waits for it.
+  const bool is_replicated = leader_->accepts_acks_all(min_isr_)
+                                 ? log_->high_watermark() >= end
+                                 : leader_->isr_keeps_up(end, shard_.clock().now(), std::nullopt);
+  if (!is_replicated) return false;
+  std::optional<IsrProposal> proposal = leader_->propose_handover(isr_rules());
+  if (!proposal) return false;
+  replication_->isr_changes().submit(shared_from_this(), *std::move(proposal));
+  return true;
+}
+
 bool Partition::proposes(const IsrProposal& proposal) const {
   return leader_ && leader_->proposal() == std::optional(proposal);
 }

@@ -137,6 +137,12 @@ Task<> PartitionTable::apply_changes(std::shared_ptr<const metadata::Image> imag
       if (const metadata::Topic* now = image->topic(id)) reconfigure(*image, *now);
     }
   }
+  if (replication_) {
+    const std::vector<metadata::PartitionId> ordered = replication_->handovers().take_ordered();
+    for (const auto& [topic, index] : ordered) {
+      if (const auto partition = find(topic, index)) replication_->handovers().consider(partition);
+    }
+  }
   // Its leaderships have gone with this image: whoever waits hears who has them.
   if (!image->is_active(static_config_.node_id)) produce_gate_.open();
 }
@@ -276,7 +282,8 @@ Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
       .replicas = state.replicas,
       .isr = state.isr,
       .adding = state.adding_replicas.size(),
-      .reassigning = !state.adding_replicas.empty() || !state.removing_replicas.empty()};
+      .reassigning = !state.adding_replicas.empty() || !state.removing_replicas.empty(),
+      .factor = metadata::factor_for_leader(*image_, state)};
   const auto leads = co_await partition->lead(std::move(leadership));
   if (!leads) {
     logging::error("cannot become leader partition={} epoch={} error={} reason=\"{}\"",
@@ -285,6 +292,7 @@ Task<> PartitionTable::take_leadership(std::shared_ptr<Partition> partition,
     resign(partition);
     co_return;
   }
+  if (replication_) replication_->handovers().consider(partition);
   if (!new_epoch) co_return;
   if (tiered_ != nullptr) tiered_->track(partition);
   for (PartitionListener* listener : listeners_)

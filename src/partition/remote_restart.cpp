@@ -118,6 +118,9 @@ runtime::Task<Result<>> RemoteRestart::install(LeaderOffsets& leader, Offset fir
   if (MUTANT("U16")) earlier.producers.clear();
   logging::info("starting behind the remote records: partition={} log_start={} local_start={}",
                 partition_.id(), earlier.start, point.offset);
+  logging::info(
+      "removing records: partition={} below={} reason=leader {} has them in remote storage",
+      partition_.id(), point.offset, partition_.leader());
   co_return co_await partition_.restart_as_follower(leader.leader_epoch(), point.offset,
                                                     std::move(earlier));
 }

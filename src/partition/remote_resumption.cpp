@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "remote_resumption.hpp"
 
+#include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
-#include <cairn/tiering/resumption.hpp>
 
 namespace cairn::partition {
 

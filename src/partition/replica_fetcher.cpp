@@ -393,6 +393,8 @@ Task<> ReplicaFetcher::settle_range(std::shared_ptr<Followed> one) {
     co_await cut(one, cut_to->to, no_offset);
   } else if (const RestartAt* restart = std::get_if<RestartAt>(&step)) {
     const Offset at = restart->offset;
+    logging::info("removing records: partition={} below={} reason=leader {} deleted them",
+                  one->partition->id(), at, one->partition->leader());
     const auto done = co_await one->partition->restart_as_follower(one->state.leader_epoch(), at);
     if (done && one->partition->options().tiering.is_enabled) log_starts_moved_.push_back(one);
     if (!one->dropped && !done) failed(one, done.error());

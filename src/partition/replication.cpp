@@ -25,6 +25,7 @@ Replication::Replication(runtime::Shard& shard, runtime::Network& network,
           shard, controller,
           {.id = config.node_id, .epoch = [this, id = config.node_id] { return epoch_of(id); }},
           config.replica.lag_time_max),
+      handovers_(shard, config.replica.lag_time_max),
       log_reporter_(shard, controller),
       repairs_(shard, network, config, std::bind_front(&Replication::rebuild, this)),
       committed_truncations_(shard.metrics().counter(
@@ -35,6 +36,7 @@ void Replication::adopt(std::shared_ptr<const metadata::Image> image) {
   image_ = std::move(image);
   move_throttle_.adopt(*image_);
   fetchers_.adopt(image_);
+  handovers_.adopt(image_);
   repairs_.adopt(image_);
   adopted_.set();
 }
@@ -78,6 +80,7 @@ void Replication::configure(const config::ReplicaConfig& config) {
 }
 
 runtime::Task<> Replication::stop() {
+  co_await handovers_.stop();
   co_await repairs_.stop();
   co_await log_reporter_.stop();
   co_await fetchers_.stop();

@@ -141,10 +141,14 @@ Offset LeaderState::high_watermark(Offset current, Offset own_end, std::int32_t 
   return std::max(current, lowest);
 }
 
+std::size_t LeaderState::required_isr(std::int32_t min_isr) const {
+  const std::size_t factor =
+      leadership_.factor > 0 ? leadership_.factor : leadership_.replicas.size();
+  return std::min(static_cast<std::size_t>(std::max(min_isr, 1)), factor);
+}
+
 Result<> LeaderState::accepts_acks_all(std::int32_t min_isr) const {
-  const auto needed =
-      std::min(static_cast<std::size_t>(std::max(min_isr, 1)), leadership_.replicas.size());
-  if (leadership_.isr.size() >= needed) return {};
+  if (leadership_.isr.size() >= required_isr(min_isr)) return {};
   return fail(ErrorCode::not_enough_replicas, "fewer in-sync replicas than min.insync.replicas");
 }
 
@@ -211,6 +215,27 @@ std::optional<IsrProposal> LeaderState::propose_leaving(const IsrRules& rules) {
   if (isr.size() == leadership_.isr.size()) return std::nullopt;
   proposal_ = make_proposal(std::move(isr), rules.eligible);
   return proposal_;
+}
+
+std::optional<IsrProposal> LeaderState::propose_handover(Offset high_watermark,
+                                                         std::int32_t min_isr,
+                                                         const IsrRules& rules) {
+  // Below min.insync.replicas the high watermark stands still, and no request waits for it.
+  const bool is_replicated = accepts_acks_all(min_isr)
+                                 ? high_watermark >= rules.leader_end
+                                 : isr_keeps_up(rules.leader_end, rules.now, std::nullopt);
+  if (!is_replicated || proposal_ || rules.now < no_proposal_before_) return std::nullopt;
+  proposal_ = present_isr(rules.eligible);
+  proposal_->hands_over = true;
+  return proposal_;
+}
+
+bool LeaderState::isr_keeps_up(Offset end, Instant now, std::optional<Duration> max_lag) const {
+  return std::ranges::all_of(followers_, [&](const auto& entry) {
+    const auto& [id, progress] = entry;
+    return !has_in_sync(id) || progress.log_end() >= end ||
+           (max_lag && progress.keeps_up(end, now, *max_lag));
+  });
 }
 
 IsrOutcome LeaderState::on_answer(const IsrProposal& proposal, const IsrAnswer& answer,

@@ -28,7 +28,7 @@ void count(const Partition& partition, ReplicaCounts& counts) {
   const replication::LeaderState* state = partition.leader_state();
   if (state == nullptr) return;
   const std::size_t replicas = state->leadership().replicas.size();
-  const auto min_isr = std::min(static_cast<std::size_t>(partition.min_isr()), replicas);
+  const std::size_t min_isr = state->required_isr(partition.min_isr());
   ++counts.leaders;
   // Replicas that a reassignment is adding do not count as missing.
   counts.under_replicated += state->isr_size() + state->leadership().adding < replicas ? 1 : 0;

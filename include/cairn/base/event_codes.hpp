@@ -51,6 +51,7 @@ inline constexpr char corruption_found[] = "corruption_found";
 inline constexpr char replica_repaired[] = "replica_repaired";
 inline constexpr char repair_failed[] = "repair_failed";
 inline constexpr char records_lost[] = "records_lost";
+inline constexpr char resumed_from_remote[] = "resumed_from_remote";
 inline constexpr char committed_truncated[] = "committed_truncated";
 inline constexpr char epoch_behind_log[] = "epoch_behind_log";
 

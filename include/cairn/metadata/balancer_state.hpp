@@ -18,7 +18,11 @@ namespace cairn::metadata {
 /// Brokers and controllers declare this if they implement ADR 0016.
 inline constexpr SupportedFeature balancer_feature{"cairn.balancer", {0, 0}};
 bool runs_balancer(const Image& image, BrokerId controller);
+bool controller_declares(const Image& image, BrokerId controller, std::string_view feature);
 
+/// No broker has this ID, so no node applies the entries and no request can change them. Kafka
+/// stores them, and requires a number.
+ConfigResource balancer_resource();
 /// The state's entries. The pointer changes only when they do.
 std::shared_ptr<const Overrides> balancer_entries(const Image& image);
 /// `controller` is the active one, or no_broker if that is unknown.

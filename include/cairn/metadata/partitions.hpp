@@ -8,9 +8,11 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 
 #include <cairn/metadata/decision.hpp>
+#include <cairn/metadata/handovers.hpp>
 #include <cairn/metadata/image.hpp>
 #include <cairn/metadata/log_reports.hpp>
 #include <cairn/metadata/topics.hpp>
@@ -42,6 +44,8 @@ class PartitionChange {
     std::function<bool(BrokerId)> reports_logs = {};
     /// Whether the replica's disk is healthy; such replicas are elected first. Empty: all are.
     std::function<bool(const Partition&, BrokerId)> is_healthy = {};
+    /// Whether a reassignment removes this leader only with a handover. Empty: none.
+    std::function<bool(BrokerId)> hands_over = {};
   };
 
   PartitionChange(const TopicId& topic, PartitionIndex index, const Partition& partition,
@@ -58,6 +62,8 @@ class PartitionChange {
   PartitionChange& set_leader(BrokerId replica);
   /// Raises the leader epoch even if the leader stays.
   PartitionChange& set_new_leader_epoch();
+  /// The leader has stopped appending, and the ISR has its whole log.
+  PartitionChange& set_handed_over();
 
   /// The record, or nothing if nothing would change.
   std::optional<Record> build();
@@ -68,6 +74,7 @@ class PartitionChange {
     bool unclean;
   };
   void complete_reassignment();
+  bool awaits_handover() const;
   void take_out_absent();
   bool below_min_isr() const;
   void update_elr();
@@ -90,7 +97,7 @@ class PartitionChange {
   Election election_ = Election::keep_or_any;
   BrokerId unclean_shutdown_ = no_broker;
   BrokerId chosen_ = no_broker;
-  bool new_leader_epoch_ = false;
+  bool new_leader_epoch_ = false, is_handed_over_ = false;
   std::vector<BrokerId> isr_, replicas_, adding_, removing_, elr_, last_known_elr_;
   std::vector<DirectoryId> directories_;  // parallel to the replicas of before
   LeaderRecoveryState recovery_;
@@ -135,11 +142,18 @@ Decision<protocol::AlterPartitionResponse> alter_partition(
     const Image& image, const config::ServerConfig& server,
     const protocol::AlterPartitionRequest& request, std::int16_t version);
 
-/// An unclean election takes the most complete log of those in `reports`.
+/// What the repeated decisions of one request have in common.
+struct ElectionProgress {
+  std::set<PartitionId> begun = {};
+  bool is_waiting = false;  // for a handover, whose result is REQUEST_TIMED_OUT so far
+};
+/// An unclean election takes the most complete log of those in `reports`. A preferred one only
+/// orders the handover, if the leader is capable of that; the caller repeats it for the result.
 Decision<protocol::ElectLeadersResponse> elect_leaders(const Image& image,
                                                        const config::ServerConfig& server,
                                                        const protocol::ElectLeadersRequest& request,
-                                                       const LogReports& reports = {});
+                                                       const LogReports& reports = {},
+                                                       ElectionProgress* progress = nullptr);
 
 /// A partition of a new topic, or a new partition of one that exists.
 Record new_partition(const Image& image, const TopicId& topic, PartitionIndex index,

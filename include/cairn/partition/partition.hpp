@@ -144,6 +144,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void count_sent(BrokerId follower, std::size_t bytes);
   /// Asks the active controller whether this broker leads, with this ISR. REQUIRES: leads().
   runtime::Task<bool> is_leader_for_controller();
+  /// Tells the controller that another broker may lead, if the ISR has the whole log. REQUIRES:
+  /// leads(), and Handovers holds new appends back.
+  bool propose_handover();
   bool proposes(const replication::IsrProposal& proposal) const;
   replication::IsrOutcome on_isr_answer(const replication::IsrProposal& proposal,
                                         const replication::IsrAnswer& answer);

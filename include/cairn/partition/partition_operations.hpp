@@ -24,6 +24,8 @@ struct PartitionAppend {
 
 struct PartitionAppended : storage::Appended {
   Epoch leader_epoch = no_epoch;  // to be given to wait_committed
+  /// Another broker may lead at any moment, so even acks=1 must wait for the commit.
+  bool needs_commit = false;
 };
 
 struct AppendedMarkers {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the partitions of a shard share to replicate: the newest metadata, the fetchers that follow
-// other brokers, the changes of ISRs, log reports and repairs.
+// other brokers, the changes of ISRs, handovers, log reports and repairs.
 // Owner: PartitionTable, once it is connected; stopped
 // before the partitions are.
 #pragma once
@@ -8,6 +8,7 @@
 #include <memory>
 
 #include <cairn/metadata/image.hpp>
+#include <cairn/partition/handovers.hpp>
 #include <cairn/partition/isr_changes.hpp>
 #include <cairn/partition/log_reporter.hpp>
 #include <cairn/partition/move_throttle.hpp>
@@ -37,6 +38,7 @@ class Replication {
   ReplicaFetchers& fetchers() { return fetchers_; }
   const ReplicaFetchers& fetchers() const { return fetchers_; }
   IsrChanges& isr_changes() { return isr_changes_; }
+  Handovers& handovers() { return handovers_; }
   LogReporter& log_reporter() { return log_reporter_; }
   Repairs& repairs() { return repairs_; }
   /// Of what is sent to followers of throttled replicas.
@@ -74,6 +76,7 @@ class Replication {
   MoveThrottle move_throttle_{throttles_->moves};
   ReplicaFetchers fetchers_;
   IsrChanges isr_changes_;
+  Handovers handovers_;
   LogReporter log_reporter_;
   Repairs repairs_;
   Counter& committed_truncations_;

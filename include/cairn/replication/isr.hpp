@@ -25,6 +25,7 @@ struct IsrProposal {
   std::int32_t partition_epoch = 0;  // that it is based on
   std::vector<IsrMember> isr{};
   bool expands = false;
+  bool hands_over = false;  // the ISR stays, and the controller may elect a successor
 
   bool operator==(const IsrProposal&) const = default;
 };

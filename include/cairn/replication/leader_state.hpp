@@ -28,6 +28,7 @@ struct Leadership {
   std::vector<BrokerId> isr;
   std::size_t adding = 0;    // how many of the replicas a reassignment adds
   bool reassigning = false;  // adds or removes some
+  std::size_t factor = 0;    // caps min.insync.replicas; 0: the number of replicas
 
   bool operator==(const Leadership&) const = default;
 };
@@ -80,6 +81,8 @@ class LeaderState {
   /// Below this no replica has records that lives or may be elected: where DeleteRecords has come
   /// to. While the ISR is below the minimum, whoever has left it may be (KIP-966).
   Offset low_watermark(Offset own_start, std::int32_t min_isr, const EligibleEpoch& eligible) const;
+  /// min.insync.replicas as it applies to this partition.
+  std::size_t required_isr(std::int32_t min_isr) const;
   /// not_enough_replicas while acks=all must be refused.
   Result<> accepts_acks_all(std::int32_t min_isr) const;
 
@@ -107,6 +110,12 @@ class LeaderState {
   bool waits_for_followers(const IsrRules& rules) const;
   /// The ISR without those who have not kept up.
   std::optional<IsrProposal> propose_leaving(const IsrRules& rules);
+  /// The same ISR as a handover, if it has the whole log and no other proposal is in flight.
+  std::optional<IsrProposal> propose_handover(Offset high_watermark, std::int32_t min_isr,
+                                              const IsrRules& rules);
+  bool is_handing_over() const { return proposal_ && proposal_->hands_over; }
+  /// Whether each follower in the ISR has reached `end`, or was at the log end within `max_lag`.
+  bool isr_keeps_up(Offset end, Instant now, std::optional<Duration> max_lag) const;
   /// What became of `proposal`. committed and withdrawn have taken effect here.
   IsrOutcome on_answer(const IsrProposal& proposal, const IsrAnswer& answer, Instant now);
 

@@ -7,10 +7,6 @@
 
 #include <cairn/tiering/catalog.hpp>
 
-namespace cairn::event_code {
-inline constexpr char resumed_from_remote[] = "resumed_from_remote";
-}  // namespace cairn::event_code
-
 namespace cairn::tiering {
 
 struct Resumption {

@@ -175,7 +175,8 @@ class Produce {
     response.base_offset = appended->first_offset.value();
     response.log_append_time_ms = appended->log_append_time;
     response.log_start_offset = appended->log_start.value();
-    if (request_.acks == static_cast<std::int16_t>(RequiredAcks::all)) {
+    if (request_.acks == static_cast<std::int16_t>(RequiredAcks::all) ||
+        (appended->needs_commit && request_.acks != 0)) {
       Unacknowledged one{&topic, std::move(*partition), *appended, &response};
       if (!one.is_acknowledged_now()) unacknowledged_.push_back(std::move(one));
     }
