@@ -90,7 +90,7 @@ bool BatchFilter::keeps_record(const BatchView& batch, const RecordView& record)
   if (record.value) return true;
   const auto horizon = batch.delete_horizon();
   if (MUTANT("L33-tombstone")) return false;
-  return !horizon || round_.now_ms < *horizon;
+  return !horizon || round_.now_ms < *horizon || round_.keeps_expired;
 }
 
 Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) {
@@ -101,7 +101,7 @@ Result<BatchFilter::Fate> BatchFilter::clean(const BatchView& batch, Bytes& to) 
   const bool given_up =
       control ? transactions_.take_control(batch) : transactions_.take_data(batch);
   const auto horizon = batch.delete_horizon();
-  const bool marker_expired = horizon && *horizon <= round_.now_ms;
+  const bool marker_expired = horizon && *horizon <= round_.now_ms && !round_.keeps_expired;
   if (given_up &&
       (!control || marker_expired || batch.record_count() == 0 || MUTANT("L33-marker-horizon"))) {
     return drop(batch, to);

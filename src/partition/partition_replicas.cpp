@@ -108,17 +108,10 @@ void Partition::count_sent(BrokerId follower, std::size_t bytes) {
 }
 
 bool Partition::propose_handover() {
-  if (!leader_ || under_way_.appends > 0) return false;
-  const Offset end = log_->log_end();
-  // Below min.insync.replicas the high watermark stands still, and no request waits for it.
-  const bool is_replicated = leader_->accepts_acks_all(min_isr_)
-                                 ? log_->high_watermark() >= end
-                                 : leader_->isr_keeps_up(end, shard_.clock().now(), std::nullopt);
-  if (!is_replicated) return false;
-  std::optional<IsrProposal> proposal = leader_->propose_handover(isr_rules());
-  if (!proposal) return false;
-  replication_->isr_changes().submit(shared_from_this(), *std::move(proposal));
-  return true;
+  if (under_way_.appends > 0) return false;
+  auto proposal = leader_->propose_handover(log_->high_watermark(), min_isr_, isr_rules());
+  if (proposal) replication_->isr_changes().submit(shared_from_this(), *proposal);
+  return proposal.has_value();
 }
 
 bool Partition::proposes(const IsrProposal& proposal) const {
@@ -288,10 +281,6 @@ Task<Result<>> Partition::restart_as_follower(Epoch epoch, Offset at,
   CO_TRY(check_may_change(epoch));
   const auto self = shared_from_this();
   const FollowerWork work(*this);
-  if (log_->size() > 0) {
-    logging::info("removing records: partition={} below={} reason=leader {} {}", id(), at, leader(),
-                  earlier.start == no_offset ? "deleted them" : "has them in remote storage");
-  }
   storage::PartitionLog::Tiers tiers(*log_);
   const Result<> restarted = co_await tiers.restart_at(at, std::move(earlier));
   watchers_.on_move(Moved::state);

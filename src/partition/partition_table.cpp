@@ -58,6 +58,9 @@ Task<storage::StartResult<>> PartitionTable::load(std::shared_ptr<const metadata
     const auto partition = find(log.partition().topic, log.partition().partition);
     if (partition && replication_ && !stopping_) replication_->repairs().submit(partition);
   };
+  directories_.environment().has_replica_behind = [this](const storage::PartitionLog& log) {
+    return image_ == nullptr || has_replica_behind(*image_, log.partition());
+  };
   tasks_.spawn(tell_of_failures(), failures_);
   co_return co_await directories_.load(known, image);
 }
@@ -257,6 +260,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
   }
   if (state.leader != self) {
     const bool led = partition->leads();
+    if (replication_) co_await replication_->compacted_copies().review(*partition, state);
     partition->follow(state.leader, state.leader_epoch);
     if (led) resign(partition);
   } else {
@@ -374,6 +378,7 @@ Task<> PartitionTable::finish_appends(Duration limit) {
 Task<> PartitionTable::stop() {
   stopping_ = true;
   directories_.environment().on_corruption = nullptr;
+  directories_.environment().has_replica_behind = [](const storage::PartitionLog&) { return true; };
   failures_.cancel();
   co_await tasks_.join();
   if (replication_) co_await replication_->stop();

@@ -49,6 +49,8 @@ struct CleaningRound {
   Offset first_uncleanable;  // no batch goes on beyond
   std::int64_t now_ms = 0;
   std::int64_t delete_retention_ms = 0;
+  /// Expired tombstones and markers stay, because another replica may not have them yet.
+  bool keeps_expired = false;
 };
 
 struct CleaningCounts {

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include <cairn/metadata/image.hpp>
+#include <cairn/partition/compacted_copies.hpp>
 #include <cairn/partition/handovers.hpp>
 #include <cairn/partition/isr_changes.hpp>
 #include <cairn/partition/log_reporter.hpp>
@@ -39,6 +40,7 @@ class Replication {
   const ReplicaFetchers& fetchers() const { return fetchers_; }
   IsrChanges& isr_changes() { return isr_changes_; }
   Handovers& handovers() { return handovers_; }
+  CompactedCopies& compacted_copies() { return compacted_copies_; }
   LogReporter& log_reporter() { return log_reporter_; }
   Repairs& repairs() { return repairs_; }
   /// Of what is sent to followers of throttled replicas.
@@ -77,6 +79,7 @@ class Replication {
   ReplicaFetchers fetchers_;
   IsrChanges isr_changes_;
   Handovers handovers_;
+  CompactedCopies compacted_copies_{shard_.clock(), self_};
   LogReporter log_reporter_;
   Repairs repairs_;
   Counter& committed_truncations_;

@@ -162,6 +162,8 @@ struct Environment {
   std::function<void()> return_memory;  // gives freed pages to the system; may be empty
   /// Called when a new corrupt range of a log is recorded. May be empty.
   std::function<void(PartitionLog&)> on_corruption;
+  /// Whether another replica may lack committed records of the log. Empty: none does.
+  std::function<bool(const PartitionLog&)> has_replica_behind;
   DelayedDeletes deletes;         // LogDirectories runs it, or else the owner: spawn deletes.run()
   Preallocations preallocations;  // the logs that hold unused space
   runtime::Turn long_validation;  // of a compressed batch that takes several steps

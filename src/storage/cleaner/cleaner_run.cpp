@@ -235,11 +235,13 @@ runtime::Task<Result<>> CleaningRun::clean_groups(log::CleaningRange range) {
   const std::int64_t now_ms = environment_.retention_time_ms();
   const std::int64_t step = std::max<std::int64_t>(environment_.now_ms() - now_ms, 0);
   const std::int64_t delay = std::min(log_options.cleaning.delete_retention_ms, INT64_MAX - step);
+  const bool is_awaited = environment_.has_replica_behind && environment_.has_replica_behind(*log_);
   log::BatchFilter filter(*map_,
                           {.clean_end = report_.to,
                            .first_uncleanable = range.first_uncleanable,
                            .now_ms = now_ms,
-                           .delete_retention_ms = delay + step},
+                           .delete_retention_ms = delay + step,
+                           .keeps_expired = is_awaited && !MUTANT("M3")},
                           transactions_);
   CO_TRY(auto producers, co_await last_of_producers(range.first_uncleanable));
   filter.set_producers(std::move(producers));
