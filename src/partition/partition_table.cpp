@@ -263,6 +263,7 @@ Task<> PartitionTable::apply_partition(const metadata::Topic& topic, PartitionIn
     if (replication_) co_await replication_->compacted_copies().review(*partition, state);
     partition->follow(state.leader, state.leader_epoch);
     if (led) resign(partition);
+    if (!state.in_isr(self)) partition->watchers().on_move(replication::Moved::state);
   } else {
     co_await take_leadership(partition, state);
   }

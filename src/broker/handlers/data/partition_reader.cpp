@@ -52,8 +52,15 @@ std::int32_t PartitionReader::replica_of(const RequestContext& context,
 
 Result<> PartitionReader::check(const FetchedPartition& one) const {
   const Epoch current = one.what.current_leader_epoch;
-  return only_leaders_ ? one.partition->check_leader(current)
-                       : one.partition->check_replica(current);
+  if (only_leaders_) return one.partition->check_leader(current);
+  TRY(one.partition->check_replica(current));
+  if (replica_ != consumer || one.partition->leads()) return {};
+  // A follower outside the ISR may receive nothing more, so its consumers return to the leader.
+  if (one.what.fetch_offset < one.partition->records().bound_of(bound_)) return {};
+  const metadata::Partition* state = broker_.partitions.image()->partition(
+      one.partition->topic_id(), one.partition->id().partition);
+  if (state == nullptr || state->in_isr(broker_.config.node_id)) return {};
+  return fail(ErrorCode::not_leader_or_follower, "this follower is not in sync");
 }
 
 void PartitionReader::examine(FetchedPartition& one) const {
