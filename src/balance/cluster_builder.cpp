@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/balance/cluster_builder.hpp>
+#include <cairn/balance/volume_tags.hpp>
 
 namespace cairn::balance {
 
@@ -30,7 +31,9 @@ void ClusterBuilder::add_directories(BrokerId id, const protocol::DescribeLogDir
     Directory directory{.path = result.log_dir,
                         .id = index < ids.size() ? ids[index] : DirectoryId(),
                         .total_bytes = std::max<std::int64_t>(result.total_bytes, 0),
-                        .accepts = !result.is_cordoned};
+                        .accepts = !result.is_cordoned,
+                        .volume = volume_of(result),
+                        .freeing_bytes = freeing_bytes_of(result)};
     for (const auto& topic : result.topics) {
       for (const auto& log : topic.partitions) {
         directory.log_bytes += log.partition_size;

@@ -66,9 +66,10 @@ std::string_view to_string(Reason reason) {
 }
 
 std::string_view to_string(Cause cause) {
-  constexpr std::string_view names[] = {
-      "too_few_brokers", "no_room", "too_few_racks", "no_leader",   "tiered",         "excluded",
-      "half_down",       "moving",  "out_of_sync",   "broker_down", "broker_starting"};
+  constexpr std::string_view names[] = {"too_few_brokers", "no_room",         "too_few_racks",
+                                        "no_leader",       "tiered",          "excluded",
+                                        "half_down",       "moving",          "out_of_sync",
+                                        "broker_down",     "broker_starting", "freeing_space"};
   return names[static_cast<std::size_t>(cause)];
 }
 
@@ -102,6 +103,12 @@ std::string describe(const DirectoryMove& move) {
 }
 
 std::string describe(const Obstacle& obstacle) {
+  if (obstacle.cause == Cause::freeing_space) {
+    return fmt::format(
+        "broker {} has room for more replicas once file.delete.delay.ms has passed for those that "
+        "have left its file system",
+        obstacle.broker);
+  }
   if (!obstacle.partition) {
     return fmt::format("replicas are evened out once broker {} {}", obstacle.broker,
                        obstacle.cause == Cause::broker_down

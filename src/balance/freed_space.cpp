@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/balance/freed_space.hpp>
+#include <cairn/balance/volume_tags.hpp>
 
 namespace cairn::balance {
 
@@ -21,6 +22,7 @@ void FreedSpace::correct(protocol::DescribeLogDirsResponse& report, Instant now,
     seen.logs = logs;
     if (now < seen.held_until && other_bytes > seen.other_bytes) {
       directory.usable_bytes += other_bytes - seen.other_bytes;
+      set_freeing_bytes(directory, other_bytes - seen.other_bytes);
     } else {
       seen.other_bytes = other_bytes;
     }

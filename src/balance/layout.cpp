@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/mutant.hpp>
+
 namespace cairn::balance {
 namespace {
 
@@ -51,6 +53,32 @@ Layout::Layout(const Cluster& cluster, const Goals& goals) : cluster(cluster), g
     disk.peak = std::max(disk.bytes, disk.directory.log_bytes);
     disk.is_shedding = disk.directory.is_drained ||
                        disk.bytes > allowance_of(disk.directory, goals.max_disk_percent);
+  }
+  add_volumes();
+}
+
+/// Each directory reports the logs of the others on its file system as foreign files.
+void Layout::add_volumes() {
+  std::map<std::uint64_t, Index> known;
+  std::vector<Directory> sums;  // other_bytes is all that is used
+  for (Disk& disk : disks) {
+    const Directory& directory = disk.directory;
+    disk.volume = static_cast<Index>(volumes.size());
+    if (directory.volume != 0 && !MUTANT("M5"))
+      disk.volume = known.try_emplace(directory.volume, disk.volume).first->second;
+    volumes.resize(std::max<std::size_t>(volumes.size(), disk.volume + 1));
+    sums.resize(volumes.size());
+    volumes[disk.volume].peak += disk.peak;
+    volumes[disk.volume].freeing_bytes += directory.freeing_bytes;
+    Directory& sum = sums[disk.volume];
+    sum.total_bytes = directory.total_bytes;
+    sum.log_bytes += directory.log_bytes;
+    sum.other_bytes = std::max(
+        sum.other_bytes, directory.other_bytes + directory.freeing_bytes + directory.log_bytes);
+  }
+  for (std::size_t i = 0; i < volumes.size(); ++i) {
+    sums[i].other_bytes = std::max<std::int64_t>(sums[i].other_bytes - sums[i].log_bytes, 0);
+    volumes[i].allowance = allowance_of(sums[i], goals.max_disk_percent - disk_margin_percent);
   }
 }
 
@@ -192,7 +220,8 @@ int Layout::rack_peers(Index slot, Index node) const {
 
 bool Layout::fits(Index disk, std::int64_t bytes) const {
   const Disk& one = disks[disk];
-  return one.directory.accepts && !one.is_shedding && bytes <= one.allowance - one.peak;
+  const Volume& volume = volumes[one.volume];
+  return one.directory.accepts && !one.is_shedding && bytes <= volume.allowance - volume.peak;
 }
 
 Index Layout::disk_for(Index node, std::int64_t bytes) const {
@@ -250,6 +279,7 @@ void Layout::count_on_disk(Index slot, int change) {
   const Replica* replica = original(part, one.node);
   if (replica == nullptr || original_disk(*replica, one.node) != one.disk) {
     disks[one.disk].peak += change * part.bytes;
+    volumes[disks[one.disk].volume].peak += change * part.bytes;
   }
 }
 

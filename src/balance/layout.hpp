@@ -58,6 +58,14 @@ struct Disk {
   std::int64_t bytes = 0;      // after the plan
   std::int64_t peak = 0;       // if everything arrives before anything leaves
   bool is_shedding = false;    // it is drained or full
+  Index volume = nowhere;
+};
+
+/// A file system, which one or more disks share.
+struct Volume {
+  std::int64_t allowance = 0;  // for logs, beside the files that exist now
+  std::int64_t peak = 0;       // of its disks together
+  std::int64_t freeing_bytes = 0;
 };
 
 class Layout {
@@ -68,6 +76,7 @@ class Layout {
   const Goals& goals;
   std::vector<Node> nodes;  // in the order of their IDs
   std::vector<Disk> disks;
+  std::vector<Volume> volumes;
   std::vector<Part> parts;
   std::vector<Slot> slots;
   Index racks = 0;
@@ -135,6 +144,7 @@ class Layout {
   };
 
   void add_nodes();
+  void add_volumes();
   void add_topic(const Topic& topic);
   void add_partition(const Partition& partition);
   void count(Index slot, int change);

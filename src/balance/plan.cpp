@@ -44,6 +44,20 @@ void free_partitions(Layout& layout) {
   }
 }
 
+/// A round must not end while only the files of deleted replicas leave no room for its next move.
+void wait_for_space(Layout& layout) {
+  std::int64_t largest = 0;
+  for (const Part& part : layout.parts) largest = std::max(largest, part.is_free ? part.bytes : 0);
+  for (const Index node : layout.all_nodes()) {
+    if (!layout.nodes[node].takes_more || !layout.nodes[node].is_receiver) continue;
+    for (const Index disk : layout.nodes[node].disks()) {
+      const Volume& volume = layout.volumes[layout.disks[disk].volume];
+      if (volume.freeing_bytes >= least_byte_difference && largest > volume.allowance - volume.peak)
+        layout.obstruct(Reason::replicas, Cause::freeing_space, node, nullptr);
+    }
+  }
+}
+
 bool has_copies(const Layout& layout) {
   return std::ranges::any_of(layout.all_slots(), [&](Index slot) { return layout.is_copy(slot); });
 }
@@ -64,6 +78,7 @@ void even_out(Layout& layout) {
     if (!changed) break;
   }
   level_directories(layout);
+  wait_for_space(layout);
   // A broker that is starting changes the shares in a moment, and one that is down may not.
   const bool starts = std::ranges::any_of(layout.nodes, [](const Node& node) {
     return node.broker.state == BrokerState::starting && !node.broker.is_drained;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of a survey that are about one broker: its identity, status report and directories.
+#include <cairn/balance/volume_tags.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/describe_log_dirs.hpp>
@@ -127,7 +128,7 @@ Task<Result<>> add_details(Inquiry& inquiry, BrokerId broker, std::vector<std::s
 }
 
 Task<Result<>> add_directories(Inquiry& inquiry, BrokerId broker) {
-  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
+  protocol::DescribeLogDirsRequest request = balance::request_with_volumes();
   CO_TRY(auto response, co_await inquiry.submit(broker, std::move(request)));
   if (response.error_code != ErrorCode::none) co_return rejected(response.error_code);
   diagnosis::BrokerFacts& facts = inquiry.facts.brokers.at(broker);

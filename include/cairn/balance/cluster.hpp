@@ -20,6 +20,8 @@ struct Directory {
   std::int64_t other_bytes = 0;  // used on its volume by anything but its logs
   bool accepts = true;           // it is healthy and not cordoned
   bool is_drained = false;
+  std::uint64_t volume = 0;        // equal for directories on one file system; 0 if unknown
+  std::int64_t freeing_bytes = 0;  // of deleted replicas whose files still exist
 };
 
 enum class BrokerState : std::uint8_t {

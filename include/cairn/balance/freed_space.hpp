@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A replica that has left a directory keeps its disk space for file.delete.delay.ms. The planner
 // would take those files for another program's, and move more replicas than needed, so a broker
-// reports their space as usable. Pure. Owner: the broker's agent of the balancer.
+// reports their space as usable, and as not yet fit to receive a replica. Pure. Owner: the broker's
+// agent of the balancer.
 #pragma once
 
 #include <map>

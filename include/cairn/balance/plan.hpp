@@ -93,6 +93,7 @@ enum class Cause : std::uint8_t {
   out_of_sync,
   broker_down,
   broker_starting,
+  freeing_space,
 };
 std::string_view to_string(Cause cause);
 

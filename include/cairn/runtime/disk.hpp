@@ -116,6 +116,8 @@ struct Space {
   std::uint64_t free = 0;
   std::uint64_t total = 0;
   std::uint64_t free_inodes = unknown_space;  // also where they are not limited, as on Btrfs
+  /// Equal for all paths of one file system on one machine. 0: unknown.
+  std::uint64_t volume = 0;
 };
 
 /// Held as long as it lives; the operating system frees it when the process dies.

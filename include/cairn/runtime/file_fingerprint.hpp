@@ -3,6 +3,7 @@
 // runtime/asio, and not simulated. A value.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 namespace cairn::runtime {
@@ -17,6 +18,8 @@ struct FileFingerprint {
 namespace asio {
 /// Blocks the thread.
 FileFingerprint file_fingerprint(const std::string& path);
+/// Identifies the file system among those of all machines; 0 if that fails. Blocks the thread.
+std::uint64_t volume_of(const std::string& path);
 }  // namespace asio
 
 }  // namespace cairn::runtime

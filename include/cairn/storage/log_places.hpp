@@ -82,6 +82,7 @@ struct DirectoryReport {
   bool cordoned = false;
   std::uint64_t total_bytes = 0;
   std::uint64_t usable_bytes = 0;
+  std::uint64_t volume = 0;
   std::vector<std::shared_ptr<PartitionLog>> logs;
   /// Copies that are to take the place of their log, in another directory.
   struct Copy {

@@ -14,6 +14,8 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <cairn/runtime/file_fingerprint.hpp>
+
 #include "block_release.hpp"
 #include "clock.hpp"
 #include "file.hpp"
@@ -364,14 +366,19 @@ Task<Result<std::unique_ptr<DirectoryLock>>> Disk::lock(std::string path) {
 
 Task<Result<Space>> Disk::free_space(std::string path) {
   struct statvfs status{};
-  auto call = [&] { return ::statvfs(path.c_str(), &status) == 0 ? 0 : errno; };
+  std::uint64_t volume = 0;
+  auto call = [&] {
+    volume = volume_of(path);
+    return ::statvfs(path.c_str(), &status) == 0 ? 0 : errno;
+  };
   const int error = co_await run_promptly(*placement_, call);
   if (error != 0) co_return disk_fault("statvfs", path, error);
   // A tmpfs without a limit and many a FUSE file system know no sizes, and say 0.
   if (status.f_blocks == 0) co_return Space{.free = unknown_space, .total = unknown_space};
   co_return Space{.free = status.f_bavail * status.f_frsize,
                   .total = status.f_blocks * status.f_frsize,
-                  .free_inodes = status.f_files == 0 ? unknown_space : status.f_favail};
+                  .free_inodes = status.f_files == 0 ? unknown_space : status.f_favail,
+                  .volume = volume};
 }
 
 Task<> Disk::compute(std::function<void()> function) {

@@ -28,7 +28,23 @@ std::string mount_point_of(const std::string& path) {
   return at.string();
 }
 
+/// Containers have that of their machine. Empty if it is unknown.
+const std::string& boot_id() {
+  static const std::string id = [] {
+    std::string boot;
+    std::ifstream("/proc/sys/kernel/random/boot_id") >> boot;
+    return boot;
+  }();
+  return id;
+}
+
 }  // namespace
+
+std::uint64_t volume_of(const std::string& path) {
+  struct stat status{};
+  if (boot_id().empty() || ::stat(path.c_str(), &status) != 0) return 0;
+  return std::hash<std::string>()(boot_id()) ^ status.st_dev;
+}
 
 FileFingerprint file_fingerprint(const std::string& path) {
   struct statx status{};
@@ -36,8 +52,7 @@ FileFingerprint file_fingerprint(const std::string& path) {
   FileFingerprint identity{.mount = mount_point_of(path)};
   if ((status.stx_mask & STATX_BTIME) != 0 && status.stx_btime.tv_sec != 0)
     identity.birth = fmt::format("{}.{:09}", status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
-  std::ifstream boot_id("/proc/sys/kernel/random/boot_id");
-  if (std::string boot; boot_id >> boot) {
+  if (const std::string& boot = boot_id(); !boot.empty()) {
     identity.place = fmt::format("{}/{}:{}/{}", boot, status.stx_dev_major, status.stx_dev_minor,
                                  status.stx_ino);
   }

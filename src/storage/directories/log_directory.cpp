@@ -41,6 +41,7 @@ runtime::Task<DirectoryReport> LogDirectory::report() const {
   if (!report.online) co_return report;
   if (const auto space = co_await environment_.disk.free_space(path)) {
     report.total_bytes = space->total;
+    report.volume = space->volume;
     report.usable_bytes = space->free;
   }
   co_return report;

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include <cairn/balance/volume_tags.hpp>
 #include <cairn/broker/log_dirs.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/partition/partition_table.hpp>
@@ -88,6 +89,8 @@ runtime::Task<protocol::DescribeLogDirsResponse> handle(Broker& broker, const Re
   for (storage::DirectoryReport& report : reports) {
     response.results.push_back(co_await describe(report, only));
     response.results.back().is_cordoned = report.online && report.cordoned && tells_cordoned;
+    if (balance::wants_volumes(request))
+      balance::set_volume(response.results.back(), report.volume);
   }
   co_return response;
 }
@@ -97,7 +100,7 @@ runtime::Task<protocol::DescribeLogDirsResponse> describe_all_log_dirs(Broker& b
   protocol::DescribeLogDirsResponse all;
   for (Broker* const side : broker.shards) {
     auto describe_shard = [side, &context] {
-      return handle(*side, context, protocol::DescribeLogDirsRequest{.topics = std::nullopt});
+      return handle(*side, context, balance::request_with_volumes());
     };
     auto part = co_await runtime::call_on(broker.shard, side->shard, describe_shard);
     if (side == broker.shards.front()) {
