@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The moves that must happen: off drained, lost and full places, onto more racks, and new replicas.
+// The moves that must happen: off drained, lost and full places, and new replicas.
 #include <algorithm>
 
 #include "layout.hpp"
@@ -146,30 +146,6 @@ void shed(Layout& layout, Index node, Index disk, std::vector<Index> slots) {
                   layout.disks[disk].directory.path);
 }
 
-/// Moves one replica from the partition's most used rack to a less used one.
-bool spread_once(Layout& layout, const Part& part) {
-  std::vector<std::tuple<int, std::int64_t, Index>> crowded;
-  for (const Index slot : part.slots()) {
-    const Index node = layout.slots[slot].node;
-    if (node == nowhere || !layout.is_movable(slot)) continue;
-    const int peers = layout.rack_peers(slot, node);
-    if (peers > 0) crowded.emplace_back(peers, layout.topic_replicas(part.topic, node), slot);
-  }
-  if (crowded.empty()) return false;
-  const auto [peers, unused, slot] = std::ranges::max(crowded);
-  Index best = nowhere;
-  const auto rank = [&](Index node) {
-    return std::tuple(layout.rack_peers(slot, node), layout.topic_replicas(part.topic, node),
-                      layout.nodes[node].replicas);
-  };
-  for (const Index node : layout.all_nodes()) {
-    if (layout.rack_peers(slot, node) >= peers || !layout.may_even_out(slot, node)) continue;
-    if (best == nowhere || rank(node) < rank(best)) best = node;
-  }
-  if (best != nowhere) layout.move(slot, best, Reason::racks);
-  return best != nowhere;
-}
-
 }  // namespace
 
 void move_displaced(Layout& layout) {
@@ -206,21 +182,6 @@ void shed_full_disks(Layout& layout) {
   for (auto& [disk, slots] : on_full_disks) {
     const Index node = layout.slots[slots.front()].node;
     shed(layout, node, disk, std::move(slots));
-  }
-}
-
-void spread_over_racks(Layout& layout) {
-  std::set<Index> usable;
-  for (const Node& node : layout.nodes) {
-    if (node.takes_more) usable.insert(node.rack);
-  }
-  if (usable.size() < 2) return;
-  for (const Part& part : layout.parts) {
-    while (spread_once(layout, part)) {
-    }
-    if (part.is_free && part.size > usable.size()) {
-      layout.obstruct(Reason::racks, Cause::too_few_racks, nowhere, &part);
-    }
   }
 }
 

@@ -113,6 +113,11 @@ void Layout::add_nodes() {
     nodes.push_back(std::move(node));
   }
   racks = static_cast<Index>(rack_numbers.size());
+  std::set<bool> has_rack;
+  for (const Node& node : nodes) {
+    if (is_active(node.broker)) has_rack.insert(!node.broker.rack.empty());
+  }
+  lacks_some_racks = has_rack.size() > 1;
 }
 
 void Layout::add_topic(const Topic& topic) {
@@ -215,7 +220,8 @@ int Layout::rack_peers(Index slot, Index node) const {
     const Node& peer = nodes[slots[other].node];
     peers += peer.rack == nodes[node].rack && peer.broker.state != BrokerState::lost ? 1 : 0;
   }
-  return peers;
+  const bool is_unknown = lacks_some_racks && nodes[node].broker.rack.empty();
+  return is_unknown && part_of(slot).size > 1 ? std::max(peers, 1) : peers;
 }
 
 bool Layout::fits(Index disk, std::int64_t bytes) const {

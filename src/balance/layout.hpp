@@ -80,6 +80,7 @@ class Layout {
   std::vector<Part> parts;
   std::vector<Slot> slots;
   Index racks = 0;
+  bool lacks_some_racks = false;  // some running brokers have a rack, and others have none
 
   auto all_nodes() const { return std::views::iota(Index{0}, static_cast<Index>(nodes.size())); }
   auto all_slots() const { return std::views::iota(Index{0}, static_cast<Index>(slots.size())); }
@@ -112,7 +113,8 @@ class Layout {
     return std::ranges::count(origins_of(part), node) > 0;
   }
   bool is_copy(Index slot) const { return !is_origin(part_of(slot), slots[slot].node); }
-  /// The other live replicas of the slot's partition in the node's rack.
+  /// The other live replicas of the slot's partition in the node's rack. A node without a rack
+  /// may be in any of the others.
   int rack_peers(Index slot, Index node) const;
 
   bool fits(Index disk, std::int64_t bytes) const;
@@ -160,6 +162,7 @@ class Layout {
 void move_displaced(Layout& layout);
 void shed_full_disks(Layout& layout);
 void spread_over_racks(Layout& layout);
+void return_to_racks(Layout& layout);
 bool level_topic_replicas(Layout& layout);
 bool level_replicas(Layout& layout);
 bool level_bytes(Layout& layout);

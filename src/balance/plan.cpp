@@ -68,6 +68,7 @@ void even_out(Layout& layout) {
   const bool waits = evens && waits_for_brokers(layout);
   if (evens && !waits) free_partitions(layout);
   spread_over_racks(layout);
+  return_to_racks(layout);
   if (goals.tolerates && !has_uneven_replicas(layout) && !has_uneven_bytes(layout)) {
     for (Part& part : layout.parts) part.is_free = false;
   }

@@ -142,6 +142,14 @@ Entries State::encode() const {
   return entries;
 }
 
+std::set<BrokerId> State::emptied() const {
+  std::set<BrokerId> ids;
+  for (const auto& [id, directories] : members) {
+    if (directories == 0) ids.insert(id);
+  }
+  return ids;
+}
+
 bool State::is_manual(const PartitionKey& key) const {
   return manual.contains(key) || manual.contains({key.first, whole_topic});
 }
@@ -197,7 +205,8 @@ Goals Status::current_goals() const {
   return {.receivers = state.receivers,
           .directories = state.receivers,
           .tolerates = state.receivers.all,
-          .max_disk_percent = settings.max_disk_percent};
+          .max_disk_percent = settings.max_disk_percent,
+          .returned = state.emptied()};
 }
 
 Goals Status::requested_goals() const {

@@ -206,6 +206,9 @@ bool Balancer::needs_plan(const Input& input) {
     situation.brokers[id] = {broker.state, broker.accepts && broker.may_lead,
                              broker.has_lost_directory};
     const bool is_lost = broker.state == BrokerState::lost || status.state.lost.contains(id);
+    const auto member = status.state.members.find(id);
+    has_event |= member != status.state.members.end() && member->second == 0 &&
+                 broker.state == BrokerState::live && !broker.rack.empty();
     has_event |= (is_lost || broker.has_lost_directory) && presence_.has_unavailable_replicas(id);
   }
   bool is_newly_full = false;

@@ -51,6 +51,9 @@ struct Goals {
   /// Nothing: each partition keeps its own.
   std::optional<std::size_t> replication_factor = {};
   std::uint64_t seed = 0;  // decides between equal choices
+  /// Lost brokers that may have returned. They receive the replicas that spread a partition over
+  /// more racks, also outside a round.
+  std::set<BrokerId> returned = {};
 };
 
 /// One replica leaves a broker, and one is built on another. Either may be no_broker.

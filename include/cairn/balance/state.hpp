@@ -65,6 +65,8 @@ struct State {
   /// Empty values are omitted.
   Entries encode() const;
   bool has_round() const { return !receivers.empty(); }
+  /// The members that have lost their replicas, and wait for a new share.
+  std::set<BrokerId> emptied() const;
   bool is_manual(const PartitionKey& key) const;
   /// Ends the round if there are too many to remember.
   void add_manual(const PartitionKey& key);
