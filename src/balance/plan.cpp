@@ -16,7 +16,8 @@ bool waits_for_brokers(Layout& layout) {
   for (const Index node : layout.all_nodes()) {
     const Node& one = layout.nodes[node];
     const BrokerState state = one.broker.state;
-    const bool matters = one.replicas > 0 || state == BrokerState::starting;
+    const bool matters = one.replicas > 0 || state == BrokerState::starting ||
+                         layout.goals.receivers.ids.contains(one.broker.id);
     if (one.broker.is_drained || !matters || state == BrokerState::live ||
         state == BrokerState::lost)
       continue;

@@ -62,13 +62,14 @@ ApiError check_assignment(const Image& image, const std::vector<BrokerId>& repli
   const std::set<BrokerId> drained = drained_brokers(image);
   for (std::size_t i = 0; i < sorted.size(); ++i) {
     const Broker* broker = image.broker(sorted[i]);
-    if (broker == nullptr) {
+    // A partition that has lost several replicas can replace them one at a time.
+    const bool is_held = std::ranges::find(held, sorted[i]) != held.end();
+    if (broker == nullptr && !is_held) {
       return error(code, fmt::format("The manual partition assignment includes broker {}, but no "
                                      "such broker is registered.",
                                      sorted[i]));
     }
-    const bool is_cordoned = all_cordoned(*broker) || drained.contains(sorted[i]);
-    if (is_cordoned && std::ranges::find(held, sorted[i]) == held.end()) {
+    if (!is_held && (all_cordoned(*broker) || drained.contains(sorted[i]))) {
       return error(code, fmt::format("The manual partition assignment includes broker {}, but all "
                                      "its log directories are cordoned.",
                                      sorted[i]));

@@ -53,18 +53,14 @@ BalancerOrders Balancer::step(const Input& input) {
   read_reports(input, orders);
   const std::vector<balance::Step> running = review_moves(input, orders);
   restore_leaders(input, orders);
-  if (input.status.mode != balance::Mode::on) {
+  orders.restarts_repair_delay = presence_.has_outage_eased();
+  // After an outage, the plan must wait for the state in which no broker counts as lost.
+  if (input.status.mode != balance::Mode::on || orders.restarts_repair_delay) {
     queue_ = {};
     planned_for_ = {};
     return orders;
   }
-  const balance::Settings& settings = input.status.settings;
-  for (const auto& [id, directories] : input.status.state.members) {
-    if (directories == 0 && input.image.is_active(id) &&
-        input.now >= presence_.since(id) + settings.repair_delay) {
-      orders.recovered.push_back(id);
-    }
-  }
+  review_members(input, orders);
   if (needs_plan(input)) make_plan(input, running.empty() && orders.cancellations.empty(), orders);
   orders.steps =
       queue_.next([&](const TopicPartition& id) { return state_of(input.image, id); }, running);
@@ -78,6 +74,19 @@ BalancerOrders Balancer::step(const Input& input) {
   has_leaders_to_restore_ |= !running.empty() || !orders.steps.empty();
   orders.obstacles = reported_obstacles_.size();
   return orders;
+}
+
+void Balancer::review_members(const Input& input, BalancerOrders& orders) const {
+  const balance::Settings& settings = input.status.settings;
+  for (const BrokerId id : input.status.state.emptied()) {
+    if (input.image.is_active(id) && input.now >= presence_.since(id) + settings.repair_delay)
+      orders.recovered.push_back(id);
+  }
+  for (const BrokerId id : presence_.brokers()) {
+    if (presence_.state_of(id, settings, input.now) == BrokerState::lost &&
+        presence_.has_unavailable_replicas(id))
+      orders.lost.push_back(id);
+  }
 }
 
 void Balancer::read_reports(const Input& input, BalancerOrders& orders) {

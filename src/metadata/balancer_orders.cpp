@@ -61,6 +61,23 @@ std::optional<Record> start_step(const Image& image, const config::ServerConfig&
   return record;
 }
 
+void update_members(const Image& image, const BalancerOrders& orders, balance::State& state) {
+  if (orders.completed_round == state.receivers) {
+    // A broker that was lost before it got its share gets it after its return.
+    for (const BrokerId id : state.receivers.ids) {
+      if (!image.is_active(id)) state.members[id] = 0;
+    }
+    state.end_round();
+  }
+  state.lost.insert(orders.lost.begin(), orders.lost.end());
+  const std::set<BrokerId> emptied = state.emptied();
+  std::erase_if(state.lost, [&](BrokerId id) {
+    return image.broker(id) == nullptr || image.is_active(id) ||
+           (orders.restarts_repair_delay && !emptied.contains(id));
+  });
+  for (const BrokerId id : orders.recovered) state.members.erase(id);
+}
+
 Record end_drains(const Image& image, const balance::Settings& settings,
                   const std::vector<balance::Drain>& finished, balance::State& state) {
   std::vector<std::string> remaining;
@@ -102,16 +119,13 @@ std::vector<Record> carry_out(const Image& image, const config::ServerConfig& se
     }
   }
   if (status.mode == balance::Mode::on) {
-    if (orders.completed_round == state.receivers) state.end_round();
-    std::erase_if(state.lost,
-                  [&](BrokerId id) { return image.broker(id) == nullptr || image.is_active(id); });
-    for (const BrokerId id : orders.recovered) state.members.erase(id);
+    update_members(image, orders, state);
     if (!orders.finished_drains.empty())
       changes.push_back(end_drains(image, status.settings, orders.finished_drains, state));
     note_events(image, status.settings, state);
     for (const balance::Step& step : orders.steps) {
-      if (state.moves.size() >= 2 * balance::MoveQueue::most_running)
-        break;  // they must fit one value
+      // The list of moves is one configuration value, which holds at most 32,767 bytes.
+      if (state.moves.size() >= 2 * balance::MoveQueue::most_running) break;
       if (auto record = start_step(image, server, status.settings, step, state))
         changes.push_back(*std::move(record));
     }

@@ -17,10 +17,13 @@ constexpr Duration search_interval = std::chrono::seconds(10);
 
 bool BrokerPresence::observe(const Image& image, Instant now) {
   const bool changed = !image.brokers.same_as(observed_.brokers);
+  const bool was_half_down = is_half_down();
+  has_outage_eased_ = false;
   for (const auto& [id, broker] : image.brokers) {
     Seen& seen = seen_.try_emplace(id, Seen{broker.active(), broker.epoch, now}).first->second;
     if (seen.is_active == broker.active() && (seen.epoch == broker.epoch || !seen.is_active))
       continue;
+    has_outage_eased_ |= was_half_down && !seen.is_active && unavailable_.contains(id);
     seen.is_active = broker.active();
     seen.epoch = broker.epoch;
     seen.since = now;
@@ -31,13 +34,26 @@ bool BrokerPresence::observe(const Image& image, Instant now) {
     }
     seen.returns.push_back(now);
   }
+  bool has_absent = false;
   for (auto& [id, seen] : seen_) {
     if (image.broker(id) == nullptr && std::exchange(seen.is_active, false)) seen.since = now;
+    if (has_outage_eased_ && !seen.is_active) seen.since = now;
+    has_absent |= !seen.is_active;
   }
-  const bool may_have_ended =
-      !unavailable_.empty() && now >= next_search_ && !image.topics.same_as(observed_.topics);
-  if (changed || may_have_ended) find_unavailable(image, now);
+  // A new partition may have a replica on an absent broker that had none left.
+  const bool may_have_changed = (has_absent || !unavailable_.empty()) && now >= next_search_ &&
+                                !image.topics.same_as(observed_.topics);
+  if (changed || may_have_changed) find_unavailable(image, now);
   return changed;
+}
+
+bool BrokerPresence::is_half_down() const {
+  int running = 0, down = 0;
+  for (const auto& [id, seen] : seen_) {
+    running += seen.is_active ? 1 : 0;
+    down += !seen.is_active && unavailable_.contains(id) ? 1 : 0;
+  }
+  return down >= running;
 }
 
 void BrokerPresence::find_unavailable(const Image& image, Instant now) {

@@ -21,6 +21,8 @@ struct BalancerOrders {
   std::vector<TopicPartition> elections;  // of preferred leaders
   /// The receivers of a round that is complete. It goes on if it has others by now.
   std::optional<balance::BrokerSet> completed_round;
+  std::vector<BrokerId> lost;                   // brokers that have replicas, and count as lost
+  bool restarts_repair_delay = false;           // for the lost brokers whose repair has not begun
   std::vector<BrokerId> recovered;              // lost brokers that are due for a new share
   std::vector<balance::Drain> finished_drains;  // of directories that have left log.dirs
   std::set<BrokerId> crowded;                   // brokers without a disk that has room
@@ -56,6 +58,7 @@ class Balancer {
     bool operator==(const Situation&) const = default;
   };
 
+  void review_members(const Input& input, BalancerOrders& orders) const;
   void read_reports(const Input& input, BalancerOrders& orders);
   balance::Broker broker_of(const Input& input, BrokerId id) const;
   std::vector<balance::Step> review_moves(const Input& input, BalancerOrders& orders);

@@ -15,6 +15,9 @@ class BrokerPresence {
  public:
   /// Returns whether a registration has changed since the previous call.
   bool observe(const Image& image, Instant now);
+  /// Whether the last observation saw a broker return while half of them were down. The others are
+  /// then likely to follow, so their repair delay has begun again.
+  bool has_outage_eased() const { return has_outage_eased_; }
 
   /// The registered brokers, and the unregistered ones that have replicas.
   std::vector<BrokerId> brokers() const;
@@ -34,12 +37,14 @@ class BrokerPresence {
     std::deque<Instant> returns = {};           // the recent ones
   };
 
+  bool is_half_down() const;
   void find_unavailable(const Image& image, Instant now);
 
   std::map<BrokerId, Seen> seen_;
   std::set<BrokerId> unavailable_;
   Image observed_;
   Instant next_search_{};
+  bool has_outage_eased_ = false;
 };
 
 }  // namespace cairn::metadata
