@@ -29,6 +29,10 @@ std::string describe_goal(const Obstacle& obstacle) {
 }
 
 std::string describe_cause(const Obstacle& obstacle) {
+  if (obstacle.down_broker != no_broker) {
+    return fmt::format("broker {} could take the replica, but is down; start it, or add a broker",
+                       obstacle.down_broker);
+  }
   switch (obstacle.cause) {
     case Cause::too_few_brokers:
       return "every broker that accepts replicas has one already; add a broker, or lower the "
@@ -49,6 +53,9 @@ std::string describe_cause(const Obstacle& obstacle) {
     case Cause::half_down:
       return "half of the brokers or more are down; start them, or decommission those that are "
              "lost";
+    case Cause::corrupt:
+      return "its only in-sync replica has corrupt records, which cannot be copied; `cairn doctor` "
+             "has the remedy";
     case Cause::moving:
       return "a reassignment is in progress";
     default:
@@ -66,10 +73,10 @@ std::string_view to_string(Reason reason) {
 }
 
 std::string_view to_string(Cause cause) {
-  constexpr std::string_view names[] = {"too_few_brokers", "no_room",         "too_few_racks",
-                                        "no_leader",       "tiered",          "excluded",
-                                        "half_down",       "moving",          "out_of_sync",
-                                        "broker_down",     "broker_starting", "freeing_space"};
+  constexpr std::string_view names[] = {
+      "too_few_brokers", "no_room",         "too_few_racks", "no_leader", "tiered",
+      "excluded",        "half_down",       "corrupt",       "moving",    "out_of_sync",
+      "broker_down",     "broker_starting", "freeing_space"};
   return names[static_cast<std::size_t>(cause)];
 }
 

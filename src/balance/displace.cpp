@@ -56,6 +56,7 @@ int most_rack_peers(const Layout& layout, Index slot) {
 }
 
 std::optional<Cause> why_stuck(const Part& part) {
+  if (part.source->corrupt_source != no_broker) return Cause::corrupt;
   if (part.source->hold == Hold::moving) return Cause::moving;
   if (part.source->hold == Hold::tiered) return Cause::tiered;
   if (!part.source->has_leader) return Cause::no_leader;
@@ -146,9 +147,20 @@ void shed(Layout& layout, Index node, Index disk, std::vector<Index> slots) {
                   layout.disks[disk].directory.path);
 }
 
+/// A move in progress counts as done, but one from a corrupt replica never ends.
+void obstruct_corrupt_drains(Layout& layout) {
+  for (const Part& part : layout.parts) {
+    if (part.source->corrupt_source == no_broker || part.source->hold != Hold::moving) continue;
+    const Index node = layout.node_of(part.source->corrupt_source);
+    if (node < layout.nodes.size() && layout.nodes[node].broker.is_drained)
+      layout.obstruct(Reason::drain, Cause::corrupt, node, &part);
+  }
+}
+
 }  // namespace
 
 void move_displaced(Layout& layout) {
+  obstruct_corrupt_drains(layout);
   const bool waits = is_half_down(layout);
   std::vector<Index> displaced;
   for (const Index slot : layout.all_slots()) {

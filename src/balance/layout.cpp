@@ -324,8 +324,21 @@ void Layout::obstruct(Reason goal, Cause cause, Index node, const Part* part,
     at->second = {goal, cause, node == nowhere ? no_broker : nodes[node].broker.id,
                   std::move(directory)};
     if (part != nullptr) at->second.partition = name_of(*part);
+    if (part != nullptr && cause <= Cause::too_few_racks && cause != Cause::no_room &&
+        goal != Reason::racks)
+      at->second.down_broker =
+          down_candidate(*part, cause == Cause::too_few_racks ? node : nowhere);
   }
   if (part != nullptr) ++at->second.partitions;
+}
+
+BrokerId Layout::down_candidate(const Part& part, Index in_rack_of) const {
+  for (const Index node : all_nodes()) {
+    const Broker& broker = nodes[node].broker;
+    if (is_active(broker) || broker.is_drained || hosts(part, node)) continue;
+    if (in_rack_of == nowhere || nodes[node].rack == nodes[in_rack_of].rack) return broker.id;
+  }
+  return no_broker;
 }
 
 std::vector<BrokerLoad> Layout::loads() const {

@@ -149,6 +149,8 @@ class Layout {
   void add_volumes();
   void add_topic(const Topic& topic);
   void add_partition(const Partition& partition);
+  /// A broker that is down and has no replica of the partition; no_broker if there is none.
+  BrokerId down_candidate(const Part& part, Index in_rack_of) const;
   void count(Index slot, int change);
   void count_on_disk(Index slot, int change);
 

@@ -37,6 +37,7 @@ runtime::Task<> Balancing::run() {
   obstacle_gauge(core_.shard.metrics());
   const Counter& moves = move_counter(core_.shard.metrics());
   while (!co_await runtime::cancelled()) {
+    co_await publish_settings();
     co_await maintain_remote_metadata();
     if (is_idle()) {
       co_await changed_.wait();
@@ -70,6 +71,20 @@ bool Balancing::is_idle() const {
   return status.mode != balance::Mode::on ||
          (!status.state.has_round() && status.state.moves.empty() &&
           status.settings.drains.empty() && status.settings.requested == status.state.served);
+}
+
+runtime::Task<> Balancing::publish_settings() {
+  const auto decide = [this] {
+    // A cluster without a broker has nobody to tell.
+    if (!core_.active() || core_.log.is_short() || core_.latest().brokers.empty())
+      return std::vector<metadata::Record>();
+    return metadata::publish_balancer_settings(core_.latest(), core_.config);
+  };
+  if (decide().empty()) co_return;
+  co_await core_.let_quorum_change();
+  const Result<> room = co_await core_.room_in_outbox();
+  if (!room) co_return;
+  if (auto records = decide(); !records.empty()) core_.enqueue(std::move(records));
 }
 
 runtime::Task<> Balancing::maintain_remote_metadata() {

@@ -33,6 +33,7 @@ class Balancing {
  private:
   balance::Status status_of(const metadata::Image& image) const;
   bool is_idle() const;
+  runtime::Task<> publish_settings();
   runtime::Task<> maintain_remote_metadata();
   runtime::Task<> take_step();
   void report(const metadata::BalancerOrders& orders);

@@ -131,6 +131,22 @@ BalanceReport::BalanceReport(const Facts& all, std::shared_ptr<const balance::Pl
   }
 }
 
+std::vector<balance::BrokerLoad> BalanceReport::present_loads() const {
+  std::vector<balance::BrokerLoad> loads = plan->before;
+  const auto add = [&loads](BrokerId id, int replicas, std::int64_t bytes) {
+    const auto load = std::ranges::find(loads, id, &balance::BrokerLoad::id);
+    if (load == loads.end()) return;
+    load->replicas += replicas;
+    load->bytes += bytes;
+  };
+  for (const Copy& copy : copies) {
+    if (copy.from == copy.to) continue;
+    add(copy.from, 1, copy.bytes);
+    add(copy.to, -1, -copy.bytes_left);
+  }
+  return loads;
+}
+
 std::int64_t BalanceReport::bytes_left() const {
   std::int64_t bytes = plan->bytes_to_copy();
   for (const Copy& copy : copies) bytes += copy.bytes_left;
@@ -158,13 +174,14 @@ void BalanceReport::write(Json& json, std::size_t most) const {
       .begin_array();
   for (const balance::Drain& drain : status.settings.drains) json.value(drain.text());
   json.end_array().key("brokers").begin_array();
+  const std::vector<balance::BrokerLoad> present = present_loads();
   for (std::size_t i = 0; i < plan->before.size(); ++i) {
     const BrokerId id = plan->before[i].id;
     json.begin_object()
         .field("id", id.value())
         .field("rack", rack_of(id))
         .field("state", state_of(id));
-    write_load(json, "now", plan->before[i]);
+    write_load(json, "now", present[i]);
     write_load(json, "planned", plan->after[i]);
     json.end_object();
   }

@@ -144,9 +144,14 @@ void examine_identities(Examination& exam) {
   }
 }
 
+/// A fenced broker can be given a replica too.
+std::int64_t count_registered(const Facts& facts) {
+  return std::ssize(facts.status.cluster.brokers) + std::ssize(facts.status.cluster.fenced);
+}
+
 void examine_coordinators(Examination& exam) {
   const Facts& facts = exam.facts;
-  const auto running = static_cast<std::int64_t>(facts.status.cluster.brokers.size());
+  const std::int64_t registered = count_registered(facts);
   bool lacks_brokers = false;
   for (const auto& [id, broker] : facts.brokers) {
     if (broker.is_loading_groups) {
@@ -162,13 +167,13 @@ void examine_coordinators(Examination& exam) {
     }
     const std::int64_t wanted =
         number_in(broker.settings, "offsets.topic.replication.factor").value_or(0);
-    if (wanted <= running || facts.topic("__consumer_offsets") != nullptr ||
+    if (wanted <= registered || facts.topic("__consumer_offsets") != nullptr ||
         std::exchange(lacks_brokers, true))
       continue;
     exam.add({.code = Code::too_few_brokers_for_groups,
               .summary = "no group has a coordinator: __consumer_offsets cannot be created",
               .cause = fmt::format("offsets.topic.replication.factor is {}, but the cluster has {}",
-                                   wanted, counted(running, "running broker")),
+                                   wanted, counted(registered, "registered broker")),
               .next_command = "cairn cluster info"});
   }
 }
@@ -176,7 +181,7 @@ void examine_coordinators(Examination& exam) {
 /// The topic is created at its first use, so it is only missed if a client asks for a coordinator.
 void examine_transaction_topic(Examination& exam) {
   const Facts& facts = exam.facts;
-  const auto running = std::ssize(facts.status.cluster.brokers);
+  const std::int64_t registered = count_registered(facts);
   if (facts.topic("__transaction_state") != nullptr ||
       exam.has(Code::too_few_brokers_for_groups, {}))
     return;
@@ -187,13 +192,13 @@ void examine_transaction_topic(Examination& exam) {
       continue;
     const auto wanted = number_in(facts.broker(event->reported_by)->settings,
                                   "transaction.state.log.replication.factor");
-    if (wanted <= running) continue;
+    if (wanted <= registered) continue;
     return exam.add(
         {.code = Code::too_few_brokers_for_transactions,
          .summary = "no transaction has a coordinator: __transaction_state cannot be created",
          .cause =
              fmt::format("transaction.state.log.replication.factor is {}, but the cluster has {}",
-                         *wanted, counted(running, "running broker")),
+                         *wanted, counted(registered, "registered broker")),
          .evidence = {as_evidence(*event)},
          .next_command = "cairn cluster info",
          .related = client_subjects(*event)});

@@ -2,11 +2,19 @@
 #include <algorithm>
 
 #include <cairn/metadata/balancer_state.hpp>
+#include <cairn/metadata/handovers.hpp>
 
 #include "new_records.hpp"
 
 namespace cairn::metadata {
 namespace {
+
+constexpr std::string_view settings_prefix = "cairn.balancer.";
+
+/// The entry that repeats a setting from the active controller's file.
+std::string published_key(const config::Option& option) {
+  return fmt::format("cairn.balancer.file.{}", option.name.substr(settings_prefix.size()));
+}
 
 balance::Mode mode_of(const Image& image, const balance::Entries& entries, BrokerId controller,
                       bool all_brokers_do) {
@@ -58,13 +66,18 @@ balance::Entries describe_balancer(const Image& image, const config::ServerConfi
                                    BrokerId controller) {
   balance::Entries entries = *balancer_entries(image);
   const auto dynamic = image.overrides(ResourceType::broker, "");
+  // Only the active controller's file counts. An earlier release does not publish it.
+  const bool is_published =
+      controller != server.node_id && controller_orders_handovers(image, controller);
   for (const config::Option& option : config::options(config::Scope::broker)) {
-    if (!option.name.starts_with("cairn.balancer.")) continue;
-    const auto set = dynamic->find(option.name);
+    if (!option.name.starts_with(settings_prefix)) continue;
+    std::string value = option.default_value;
+    const auto published = entries.extract(published_key(option));
     const config::Setting* configured = server.settings.find(option.name);
-    entries[std::string(option.name)] = set != dynamic->end()   ? set->second
-                                        : configured != nullptr ? configured->value
-                                                                : option.default_value;
+    if (is_published && published) value = published.mapped();
+    if (!is_published && configured != nullptr) value = configured->value;
+    if (const auto set = dynamic->find(option.name); set != dynamic->end()) value = set->second;
+    entries[std::string(option.name)] = std::move(value);
   }
   std::set<BrokerId> agents;
   for (const auto& [id, broker] : image.brokers) {
@@ -78,6 +91,22 @@ balance::Entries describe_balancer(const Image& image, const config::ServerConfi
 balance::Status balancer_status(const Image& image, const config::ServerConfig& server,
                                 BrokerId controller) {
   return balance::Status::decode(describe_balancer(image, server, controller));
+}
+
+std::vector<Record> publish_balancer_settings(const Image& image,
+                                              const config::ServerConfig& server) {
+  const auto entries = balancer_entries(image);
+  std::vector<Record> records;
+  for (const config::Option& option : config::options(config::Scope::broker)) {
+    if (!option.name.starts_with(settings_prefix)) continue;
+    const std::string key = published_key(option);
+    std::optional<std::string> published, configured;
+    if (const auto found = entries->find(key); found != entries->end()) published = found->second;
+    if (const config::Setting* own = server.settings.find(option.name)) configured = own->value;
+    if (published != configured)
+      records.push_back(config_record(balancer_resource(), key, std::move(configured)));
+  }
+  return records;
 }
 
 std::set<BrokerId> drained_brokers(const Image& image) {

@@ -32,6 +32,20 @@ balance::Topic topic_to_balance(const client::TopicMetadata& topic, const Reassi
   return result;
 }
 
+void mark_corrupt_sources(const diagnosis::Facts& facts, balance::Cluster& cluster) {
+  for (const auto& [id, broker] : facts.brokers) {
+    for (const status::DamagedReplica& replica : broker.report.damaged_replicas) {
+      const client::PartitionMetadata* state = facts.partition(replica.partition);
+      if (replica.first_corrupt == no_offset || state == nullptr) continue;
+      if (state->isr != std::vector{id}) continue;
+      auto& partitions =
+          std::ranges::find(cluster.topics, replica.partition.topic, &balance::Topic::name)
+              ->partitions;
+      std::ranges::find(partitions, state->index, &balance::Partition::index)->corrupt_source = id;
+    }
+  }
+}
+
 }  // namespace
 
 void finish_balance(Inquiry& inquiry) {
@@ -57,6 +71,7 @@ void finish_balance(Inquiry& inquiry) {
     for (balance::Partition& one : cluster.topics.back().partitions)
       one.hold = balance::Hold::tiered;
   }
+  mark_corrupt_sources(inquiry.facts, cluster);
   balance::ClusterBuilder builder(std::move(cluster));
   for (const auto& [id, response] : inquiry.log_dirs) builder.add_directories(id, response);
   diagnosis::BalanceFacts facts{.status = balance::Status::decode(inquiry.balancer)};

@@ -310,6 +310,7 @@ Task<Result<Facts>> Surveyor::survey_balance() {
     Steps steps;
     steps.emplace_back("balancer", add_balancer_status(inquiry, broker.id));
     steps.emplace_back("log directories", add_directories(inquiry, broker.id));
+    steps.emplace_back("history", add_node_report(inquiry, broker.id));
     brokers.push_back(take_steps(inquiry, broker.id, std::move(steps)));
   }
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(brokers));

@@ -69,7 +69,8 @@ struct Partition {
   std::vector<Replica> replicas = {};  // the preferred leader first
   Hold hold = Hold::none;
   bool has_leader = true;
-  std::int64_t bytes = 0;  // of its largest replica, even one that is leaving
+  std::int64_t bytes = 0;               // of its largest replica, even one that is leaving
+  BrokerId corrupt_source = no_broker;  // its only in-sync replica, if that cannot be read whole
 };
 
 struct Topic {

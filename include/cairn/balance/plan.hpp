@@ -91,6 +91,7 @@ enum class Cause : std::uint8_t {
   tiered,
   excluded,
   half_down,
+  corrupt,
   // The rest end without an operator's help.
   moving,
   out_of_sync,
@@ -108,6 +109,7 @@ struct Obstacle {
   std::string directory = {};
   std::optional<TopicPartition> partition = {};  // the first of those concerned
   std::size_t partitions = 0;
+  BrokerId down_broker = no_broker;  // one that could take the replica if it ran
 
   bool is_temporary() const { return cause >= Cause::moving; }
 };

@@ -26,6 +26,8 @@ struct BalanceReport {
   std::vector<Copy> copies;
   std::shared_ptr<const balance::Plan> plan;
 
+  /// As plan->before, but a copy in progress counts for the broker that it leaves.
+  std::vector<balance::BrokerLoad> present_loads() const;
   std::int64_t bytes_left() const;
   /// "live", "down", "lost" or "draining".
   std::string_view state_of(BrokerId id) const;

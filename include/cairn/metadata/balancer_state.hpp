@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The balancer's settings and state in an image, and the decisions about them that need no soft
 // state (ADR 0016). Invariant: only a balancer that is on writes state, except for the mark of a
-// new cluster and the removal of moves. Pure.
+// new cluster, the removal of moves and the controller's settings. Pure.
 #pragma once
 
 #include <cairn/balance/state.hpp>
@@ -30,6 +30,9 @@ balance::Entries describe_balancer(const Image& image, const config::ServerConfi
                                    BrokerId controller);
 balance::Status balancer_status(const Image& image, const config::ServerConfig& server,
                                 BrokerId controller);
+/// Copies cairn.balancer.* from the active controller's file into the metadata, for the brokers.
+std::vector<Record> publish_balancer_settings(const Image& image,
+                                              const config::ServerConfig& server);
 /// Those that are set at run time.
 std::set<BrokerId> drained_brokers(const Image& image);
 

@@ -36,8 +36,11 @@ class BalanceProgress {
         fmt::format("{}, {} and {} left", progress_bar(1 - left / most_), counted(moves, "move"),
                     human_bytes(static_cast<double>(report.bytes_left())));
     if (const auto time = time_left_.guess()) text += ", about " + rough_time(*time);
-    if (report.copies.empty() && !report.plan->obstacles.empty())
-      text += "; " + describe(report.plan->obstacles.front());
+    for (const balance::Obstacle& obstacle : report.plan->obstacles) {
+      if (!report.copies.empty() && obstacle.is_temporary()) continue;
+      text += "; " + describe(obstacle);
+      break;
+    }
     progress_.show(now, text);
     if (progress_.is_on() || now < next_line_) return;
     next_line_ = now + line_interval;
@@ -74,9 +77,10 @@ Result<> check_job(const BalanceJob& job, const BalanceReport& report) {
   if (job.by_controller && status.mode != balance::Mode::on) {
     return fail(ErrorCode::invalid_config, "the balancer is no longer on", explain(status.mode));
   }
-  if (!job.drain || !report.plan->empty() || !report.copies.empty()) return {};
+  if (!job.drain || !report.plan->empty()) return {};
   for (const balance::Obstacle& obstacle : report.plan->obstacles) {
-    if (!obstacle.is_temporary())
+    const bool is_idle = report.copies.empty() || obstacle.cause == balance::Cause::corrupt;
+    if (is_idle && !obstacle.is_temporary())
       return fail(ErrorCode::invalid_replica_assignment, "the drain is stalled",
                   describe(obstacle));
   }

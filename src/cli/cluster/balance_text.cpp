@@ -61,8 +61,9 @@ std::string brokers_text(const diagnosis::BalanceReport& report) {
     return load.disk_percent ? fmt::format("{:.0f} %", *load.disk_percent) : "-";
   };
   Table table({">BROKER", "RACK", "STATE", ">REPLICAS", ">LEADERS", ">BYTES", ">DISK"});
-  for (std::size_t i = 0; i < report.plan->before.size(); ++i) {
-    const balance::BrokerLoad &before = report.plan->before[i], &after = report.plan->after[i];
+  const std::vector<balance::BrokerLoad> present = report.present_loads();
+  for (std::size_t i = 0; i < present.size(); ++i) {
+    const balance::BrokerLoad &before = present[i], &after = report.plan->after[i];
     const std::string_view rack = report.rack_of(before.id);
     table.add({fmt::format("{}", before.id), std::string(rack.empty() ? "-" : rack),
                std::string(report.state_of(before.id)),
