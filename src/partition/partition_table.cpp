@@ -145,6 +145,7 @@ Task<> PartitionTable::apply_changes(std::shared_ptr<const metadata::Image> imag
     for (const auto& [topic, index] : ordered) {
       if (const auto partition = find(topic, index)) replication_->handovers().consider(partition);
     }
+    replication_->strays().review(image, directories_.environment());
   }
   // Its leaderships have gone with this image: whoever waits hears who has them.
   if (!image->is_active(static_config_.node_id)) produce_gate_.open();
@@ -312,6 +313,7 @@ Task<> PartitionTable::remove_partition(Topic& topic, const TopicId& id, std::si
   if (partition != nullptr) {
     --count_;
     resign(partition);
+    if (replication_) replication_->compacted_copies().forget(partition->key());
     co_await partition->retire(why);
   } else if (!directories_.recovering({id, number}) && !directories_.find({id, number})) {
     co_return;

@@ -28,6 +28,7 @@ Replication::Replication(runtime::Shard& shard, runtime::Network& network,
       handovers_(shard, config.replica.lag_time_max),
       log_reporter_(shard, controller),
       repairs_(shard, network, config, std::bind_front(&Replication::rebuild, this)),
+      strays_(shard, network, config),
       committed_truncations_(shard.metrics().counter(
           "cairn_replica_committed_truncations_total",
           "Times that a follower on this broker truncated records below its high watermark.")) {}
@@ -81,6 +82,7 @@ void Replication::configure(const config::ReplicaConfig& config) {
 
 runtime::Task<> Replication::stop() {
   co_await handovers_.stop();
+  co_await strays_.stop();
   co_await repairs_.stop();
   co_await log_reporter_.stop();
   co_await fetchers_.stop();

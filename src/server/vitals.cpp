@@ -12,13 +12,16 @@ constexpr std::size_t kept_samples = 180;
 
 struct StorageCondition {
   std::size_t recovering = 0, uncleanable = 0;
-  std::vector<std::string> full_directories;
+  std::vector<std::string> full_directories, strays;
 };
 
 StorageCondition condition_of(DataSide& side) {
-  return {.recovering = side.directories.recovering_count(),
-          .uncleanable = side.directories.cleaner().uncleanable_count(),
-          .full_directories = side.directories.full_paths()};
+  StorageCondition condition{.recovering = side.directories.recovering_count(),
+                             .uncleanable = side.directories.cleaner().uncleanable_count(),
+                             .full_directories = side.directories.full_paths(),
+                             .strays = {}};
+  for (const auto& [path, partition] : side.environment.strays) condition.strays.push_back(path);
+  return condition;
 }
 
 status::Directory as_reported(BrokerId broker, const log::DiskStatus& disk) {
@@ -135,6 +138,8 @@ runtime::Task<> Vitals::describe(status::Report& report) {
   for (const StorageCondition& condition : conditions) {
     node.recovering_logs += static_cast<std::int64_t>(condition.recovering);
     node.uncleanable_logs += static_cast<std::int64_t>(condition.uncleanable);
+    node.strays += std::ssize(condition.strays);
+    if (!condition.strays.empty()) node.first_stray = condition.strays.front();
     for (const std::string& path : condition.full_directories)
       report.full_directories.push_back({path});
   }

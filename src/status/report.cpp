@@ -20,6 +20,7 @@ void fields(Is<Node> auto& node, auto& field) {
   field("version", node.version)("now", node.now)("started", node.started);
   field("open_files", node.open_files)("max_files", node.max_files);
   field("recovering_logs", node.recovering_logs)("uncleanable_logs", node.uncleanable_logs);
+  field("strays", node.strays)("first_stray", node.first_stray);
   field("metadata_disk_full", node.metadata_disk_full)("connections", node.connections);
   field("max_connections", node.max_connections);
   field("max_connections_per_ip", node.max_connections_per_ip);

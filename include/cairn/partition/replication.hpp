@@ -15,6 +15,7 @@
 #include <cairn/partition/move_throttle.hpp>
 #include <cairn/partition/repairs.hpp>
 #include <cairn/partition/replica_fetchers.hpp>
+#include <cairn/partition/stray_sweeper.hpp>
 #include <cairn/runtime/shared_rates.hpp>
 
 namespace cairn::partition {
@@ -43,6 +44,7 @@ class Replication {
   CompactedCopies& compacted_copies() { return compacted_copies_; }
   LogReporter& log_reporter() { return log_reporter_; }
   Repairs& repairs() { return repairs_; }
+  StraySweeper& strays() { return strays_; }
   /// Of what is sent to followers of throttled replicas.
   runtime::SharedRate& leader_throttle() { return throttles_->leader; }
   MoveThrottle& move_throttle() { return move_throttle_; }
@@ -82,6 +84,7 @@ class Replication {
   CompactedCopies compacted_copies_{shard_.clock(), self_};
   LogReporter log_reporter_;
   Repairs repairs_;
+  StraySweeper strays_;
   Counter& committed_truncations_;
   runtime::Event adopted_;
 };

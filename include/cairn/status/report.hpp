@@ -28,6 +28,8 @@ struct Node {
   bool metadata_disk_full = false;
   std::int64_t connections = 0;
   std::int64_t max_connections = 0, max_connections_per_ip = 0;  // 0: unknown
+  std::int64_t strays = 0;
+  std::string first_stray = {};  // its directory
 };
 
 /// A log directory that rejects produce requests for lack of space.

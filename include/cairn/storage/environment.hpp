@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include <cairn/base/ids.hpp>
 #include <cairn/base/metrics.hpp>
 #include <cairn/base/random.hpp>
 #include <cairn/log/retention_clock.hpp>
@@ -164,6 +165,7 @@ struct Environment {
   std::function<void(PartitionLog&)> on_corruption;
   /// Whether another replica may lack committed records of the log. Empty: none does.
   std::function<bool(const PartitionLog&)> has_replica_behind;
+  std::map<std::string, TopicPartition> strays;  // by their directory
   DelayedDeletes deletes;         // LogDirectories runs it, or else the owner: spawn deletes.run()
   Preallocations preallocations;  // the logs that hold unused space
   runtime::Turn long_validation;  // of a compressed batch that takes several steps

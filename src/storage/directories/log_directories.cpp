@@ -9,6 +9,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/storage/log_directories.hpp>
+#include <cairn/storage/strays.hpp>
 
 #include "directory_roots.hpp"
 #include "log_directories_recovery.hpp"
@@ -226,6 +227,8 @@ runtime::Task<Result<>> LogDirectories::remove(LogKey key, Removal why) {
   removed_since_checkpoint_ = true;
   CO_TRY(std::string to,
          co_await directory->disposal.remove(log->partition(), log->directory(), why));
+  if (why == Removal::unproven)
+    co_await save_stray_high_watermark(environment_.disk, to, log->high_watermark());
   log->moved_to(std::move(to));
   co_return Result<>();
 }

@@ -128,6 +128,8 @@ runtime::Task<> LogDirectory::dispose_of(ReplicaDisposal::Unknown unknown, Delet
   TopicPartition partition = unknown.name.partition;
   unknown.was_flushed =
       clean || checkpointed(log::Checkpoint::recovery_point, partition) > Offset(0);
+  unknown.high_watermark =
+      checkpointed(log::Checkpoint::high_watermark, partition).value_or(no_offset);
   const bool name_is_free = co_await disposal.dispose_of(std::move(unknown), deleted);
   if (!name_is_free) withheld.insert(std::move(partition));
 }

@@ -6,6 +6,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/log/checkpoint.hpp>
+#include <cairn/storage/strays.hpp>
 
 #include "ballast.hpp"
 
@@ -91,7 +92,8 @@ runtime::Task<Result<std::string>> ReplicaDisposal::remove(TopicPartition partit
   CO_TRY(std::string stray, co_await set_aside(partition, path, log::DirectoryState::stray));
   logging::warn(
       "a metadata snapshot no longer assigns {} to this broker, and may come from restored "
-      "metadata: renamed the directory to {}; delete it if you do not need its records",
+      "metadata: renamed the directory to {}; it is deleted once a leader is found to have its "
+      "records",
       partition, stray);
   co_return stray;
 }
@@ -108,6 +110,7 @@ runtime::Task<Result<std::string>> ReplicaDisposal::rename(TopicPartition partit
   }
   CO_TRY(renamed);
   CO_TRY(co_await environment_.disk.sync_directory(health_.path()));
+  if (state == log::DirectoryState::stray) environment_.strays[to] = std::move(partition);
   co_return to;
 }
 
@@ -117,10 +120,11 @@ runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& 
   if (!health_.online()) co_return true;
   const bool is_stray = unknown.name.state == log::DirectoryState::stray;
   if (!unknown.id) {
+    if (is_stray) environment_.strays[unknown.path] = unknown.name.partition;
     if (is_stray) co_return true;
     const bool is_corrupt = !runtime::is_not_found(unknown.id.error());
     if (is_corrupt && is_replaceable(deleted.committed(), unknown.name.partition)) {
-      co_return co_await keep_as_stray(std::move(unknown));
+      co_return co_await keep_as_stray(std::move(unknown), deleted.committed());
     }
     co_return co_await dispose_of_unidentified(std::move(unknown), deleted.committed());
   }
@@ -129,8 +133,9 @@ runtime::Task<bool> ReplicaDisposal::dispose_of(Unknown unknown, DeletedTopics& 
     (void)co_await remove(unknown.name.partition, unknown.path, Removal::topic_deleted);
     co_return true;
   }
-  if (is_stray) co_return true;
-  co_return co_await keep_as_stray(std::move(unknown));
+  if (!is_stray) co_return co_await keep_as_stray(std::move(unknown), deleted.committed());
+  environment_.strays[unknown.path] = unknown.name.partition;
+  co_return true;
 }
 
 runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown,
@@ -148,7 +153,7 @@ runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown,
   }
   if (!unknown.was_flushed || is_future(unknown.name) ||
       is_replaceable(committed, unknown.name.partition)) {
-    co_return co_await keep_as_stray(std::move(unknown));
+    co_return co_await keep_as_stray(std::move(unknown), committed);
   }
   logging::error(
       "{}/partition.metadata: {}: the topic ID is unknown, so the partition stays offline. Stop "
@@ -158,10 +163,20 @@ runtime::Task<bool> ReplicaDisposal::dispose_of_unidentified(Unknown unknown,
   co_return false;
 }
 
-runtime::Task<bool> ReplicaDisposal::keep_as_stray(Unknown unknown) {
+runtime::Task<bool> ReplicaDisposal::keep_as_stray(Unknown unknown,
+                                                   const CommittedMetadata& committed) {
+  const bool has_moved =
+      unknown.id && committed.image != nullptr &&
+      committed.image->partition(*unknown.id, unknown.name.partition.partition) != nullptr;
   const auto stray =
       co_await rename(unknown.name.partition, unknown.path, log::DirectoryState::stray);
-  if (stray) {
+  if (stray) co_await save_stray_high_watermark(environment_.disk, *stray, unknown.high_watermark);
+  if (stray && has_moved) {
+    logging::info(
+        "partition {} is now on other brokers: renamed the directory to {}; it is deleted once the "
+        "leader is found to have its records",
+        unknown.name.partition, *stray);
+  } else if (stray) {
     logging::warn(
         "unknown topic in {}/partition.metadata: renamed the directory to {}; delete it if you do "
         "not need its records",

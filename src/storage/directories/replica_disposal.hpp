@@ -23,7 +23,8 @@ class ReplicaDisposal {
   /// Removes a directory that was renamed for deletion after file.delete.delay.ms.
   void remove_later(std::string path) { environment_.deletes.add(std::move(path), delay_); }
   /// Renames a partition's directory and returns the new name. A `deleted` one is removed later; a
-  /// `stray` one is kept for the operator. An error takes the log directory offline.
+  /// `stray` one is kept until its records are verified elsewhere. An error takes the log directory
+  /// offline.
   runtime::Task<Result<std::string>> set_aside(TopicPartition partition, std::string path,
                                                log::DirectoryState state);
   /// Deletes a replica, or keeps it as a stray if its removal is unproven, and logs the reason.
@@ -36,6 +37,7 @@ class ReplicaDisposal {
     std::string path;
     Result<TopicId> id;
     bool was_flushed = false;  // then its partition.metadata was durable
+    Offset high_watermark{0};  // as checkpointed
   };
   /// Returns false if the directory keeps a live partition's name, so that no log may take it.
   runtime::Task<bool> dispose_of(Unknown unknown, DeletedTopics& deleted);
@@ -48,7 +50,7 @@ class ReplicaDisposal {
   runtime::Task<Result<std::string>> rename(TopicPartition partition, std::string path,
                                             log::DirectoryState state);
   runtime::Task<bool> dispose_of_unidentified(Unknown unknown, CommittedMetadata committed);
-  runtime::Task<bool> keep_as_stray(Unknown unknown);
+  runtime::Task<bool> keep_as_stray(Unknown unknown, const CommittedMetadata& committed);
 
   Environment& environment_;
   DirectoryHealth& health_;

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Deletes the strays of a shard whose partitions now live on other brokers. Invariants: a stray
+// goes only directly after its partition's leader has proven that it has the records
+// (log/stray_proof.hpp), while all replicas are in sync; there is no task while there is no
+// stray. Owner: Replication.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include <cairn/config/server_config.hpp>
+#include <cairn/metadata/image.hpp>
+#include <cairn/runtime/network.hpp>
+#include <cairn/runtime/shard.hpp>
+#include <cairn/storage/strays.hpp>
+#include <cairn/transport/peer.hpp>
+
+namespace cairn::partition {
+
+class StraySweeper {
+ public:
+  StraySweeper(runtime::Shard& shard, runtime::Network& network, const config::ServerConfig& config)
+      : shard_(shard), network_(network), config_(config), tasks_(shard.context()) {}
+
+  /// After the partitions have applied the image. `environment` outlives this.
+  void review(std::shared_ptr<const metadata::Image> image, storage::Environment& environment);
+  runtime::Task<> stop();
+
+ private:
+  struct Known {
+    std::optional<storage::Stray> stray = {};  // nothing: it cannot be read
+    Epoch uncovered_in = no_epoch;             // this leader lacks its records
+  };
+  using Peers = std::map<BrokerId, std::unique_ptr<transport::Peer>>;
+
+  runtime::Task<> run(storage::Environment& environment);
+  /// Fails if another attempt may succeed.
+  runtime::Task<Result<>> sweep(storage::Environment& environment, std::string path,
+                                TopicPartition id, Peers& peers);
+  /// Null unless the partition exists, and has its full number of replicas in sync.
+  const metadata::Partition* whole_partition(const TopicId& topic, PartitionIndex index) const;
+  Result<transport::Peer*> peer_of(BrokerId id, Peers& peers) const;
+
+  runtime::Shard& shard_;
+  runtime::Network& network_;
+  const config::ServerConfig& config_;
+  std::shared_ptr<const metadata::Image> image_;
+  std::map<std::string, Known> known_;  // by directory
+  bool is_running_ = false, is_due_ = false;
+  runtime::Event changed_;
+  runtime::TaskGroup tasks_;
+};
+
+}  // namespace cairn::partition

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads and deletes the directories in Environment::strays. No log is open in them. Errors leave
+// the log directory online, because nothing depends on a stray. Owner: the caller.
+#pragma once
+
+#include <cairn/log/stray_proof.hpp>
+#include <cairn/storage/environment.hpp>
+
+namespace cairn::storage {
+
+struct Stray {
+  TopicId topic;
+  log::StrayLog log;
+};
+
+runtime::Task<Result<Stray>> read_stray(runtime::Disk& disk, std::string path);
+/// Without this file, the proof for the deletion rests on the leader epochs and the segments.
+runtime::Task<> save_stray_high_watermark(runtime::Disk& disk, std::string path, Offset offset);
+runtime::Task<Result<>> delete_stray(Environment& environment, std::string path,
+                                     TopicPartition partition);
+
+}  // namespace cairn::storage
