@@ -47,7 +47,7 @@ cairn_module(schema LINK cairn_record cairn_security cairn_libprotobuf)  # pure
 cairn_module(registry ASIO LINK cairn_schema cairn_runtime)
 cairn_module(remote ASIO LINK cairn_tiering cairn_runtime cairn_metadata cairn_status)
 cairn_module(setup ASIO LINK cairn_transport)
-cairn_module(diagnosis ASIO LINK cairn_client cairn_status cairn_balance)  # pure; it takes value types from the client
+cairn_module(diagnosis ASIO LINK cairn_client cairn_status cairn_metadata)  # pure; it takes value types from the client
 cairn_module(survey ASIO LINK cairn_diagnosis cairn_transaction)
 cairn_module(controller ASIO LINK cairn_storage cairn_raft cairn_metadata cairn_transport)
 cairn_module(partition ASIO LINK cairn_remote cairn_storage cairn_replication cairn_metadata cairn_transport)

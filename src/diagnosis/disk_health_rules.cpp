@@ -3,6 +3,8 @@
 // DescribeLogDirs has not listed. They include the replicas that left an ISR because of the disk.
 #include <algorithm>
 
+#include <cairn/diagnosis/partition_verdict.hpp>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
@@ -19,15 +21,14 @@ DiskEffects effects_of(const Examination& exam, const status::Directory& directo
   const BrokerId broker = directory.broker;
   DiskEffects effects;
   for (const client::TopicMetadata& topic : exam.facts.status.topics) {
-    const auto min_isr = exam.facts.status.min_isr.find(topic.name);
     for (const client::PartitionMetadata& partition : topic.partitions) {
       if (std::ranges::count(partition.replicas, broker) == 0) continue;
       TopicPartition id{topic.name, partition.index};
       if (!exam.affects(directory, id)) continue;
       if (!exam.covers(id)) continue;
-      const bool lacks_replicas =
-          min_isr != exam.facts.status.min_isr.end() && under_min_isr(partition, min_isr->second);
-      if (partition.leader == no_broker || lacks_replicas) {
+      const PartitionVerdict verdict =
+          verdict_of(exam.facts.status, exam.storage, topic.name, partition);
+      if (verdict.condition >= Condition::under_min_isr) {
         effects.unwritable.push_back(std::move(id));
       } else if (std::ranges::count(partition.isr, broker) == 0) {
         effects.excluded.push_back(std::move(id));

@@ -69,6 +69,7 @@ void examine_errors(Examination& exam);
 void examine_connections(Examination& exam);
 void examine_topics(Examination& exam);
 void examine_risks(Examination& exam);
+void examine_redundancy(Examination& exam);
 void examine_balance(Examination& exam);
 void examine_tiering(Examination& exam);
 void note_topic_changes(Examination& exam);

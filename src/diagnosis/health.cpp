@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/diagnosis/health.hpp>
+#include <cairn/diagnosis/partition_verdict.hpp>
 
 #include "examination.hpp"
 
@@ -98,57 +99,64 @@ void judge_storage(const StorageStatus& storage, std::vector<Problem>& problems)
   }
 }
 
-/// Names the brokers to restart, and those that could lead instead but may lack records.
-std::string why_offline(const client::PartitionMetadata& partition) {
+std::string why_offline(const ClusterStatus& status, const TopicPartition& id,
+                        const client::PartitionMetadata& partition) {
   std::string why = "is offline: replicas " + joined(partition.replicas);
   if (!partition.isr.empty()) why += ", last known ISR " + joined(partition.isr);
-  std::vector<BrokerId> there;
-  std::ranges::copy_if(partition.replicas, std::back_inserter(there),
-                       [&](BrokerId id) { return !contains(partition.offline, id); });
   if (!partition.offline.empty()) {
     why += fmt::format("; offline replicas {} (broker or log directory unavailable)",
                        joined(partition.offline));
   }
-  if (there.empty()) return why;
-  return why + fmt::format(
-                   "; the remaining replicas ({}) may be missing records and can become leader "
-                   "only through 'cairn cluster elect unclean'",
-                   joined(there));
+  if (partition.offline.size() == partition.replicas.size()) return why;
+  std::span<const status::Candidate> candidates;
+  if (const auto found = status.candidates.find(id); found != status.candidates.end())
+    candidates = found->second;
+  const OfflineCause cause = offline_cause(status.cluster, partition, candidates);
+  if (cause.kind == OfflineCause::Kind::unknown) return why + "; start the offline replicas";
+  return why + "; " + cause.text;
 }
 
-client::PartitionMetadata without(client::PartitionMetadata partition, const Silent& silent) {
-  std::erase_if(partition.isr, [&](BrokerId id) { return silent.contains(id); });
-  return partition;
+/// An operator's own placement is a finding of `doctor`, and does not make the cluster unhealthy.
+void judge_racks(const ClusterStatus& status, std::vector<Problem>& problems) {
+  if (!status.awaits_share) return;
+  for (RackRisk& risk : rack_risks(status, WholeInRack::risk)) {
+    put_user_topics_first(risk.partitions);
+    problems.push_back(on_node(
+        Kind::rack_spread, "rack " + risk.rack,
+        fmt::format("holds too many replicas of {}: its failure would stop their writes; `cairn "
+                    "cluster balance` shows the moves that correct this",
+                    partition_names(risk.partitions)),
+        no_broker));
+    problems.back().replicas = std::move(risk.partitions);
+  }
 }
 
 void judge_partition(const ClusterStatus& status, const std::string& topic,
                      const client::PartitionMetadata& partition, std::vector<Problem>& problems) {
   const TopicPartition id{topic, partition.index};
-  const auto move = status.moves.find(id);
-  const auto missing =
-      missing_replicas(partition, move == status.moves.end() ? nullptr : &move->second);
-  const auto wanted = status.min_isr.find(topic);
-  const std::int32_t min_isr = wanted == status.min_isr.end() ? 1 : wanted->second;
+  const PartitionVerdict verdict = verdict_of(status, status.storage, topic, partition);
+  const std::vector<BrokerId>& missing = verdict.missing;
+  std::vector<BrokerId> reachable = partition.isr;
+  std::erase_if(reachable, [&status](BrokerId one) { return status.silent.contains(one); });
   Problem problem;
   problem.subject = fmt::format("{}", id);
-  if (partition.leader == no_broker) {
-    problem.what = why_offline(partition);
+  if (verdict.condition == Condition::offline) {
+    problem.what = why_offline(status, id, partition);
   } else if (status.silent.contains(partition.leader)) {
     problem.what = fmt::format(
         "is offline: its leader, broker {}, cannot be reached, and there is no active controller "
         "to elect another",
         partition.leader);
-  } else if (const auto there = without(partition, status.silent);
-             under_min_isr(there, min_isr) && !under_min_isr(partition, min_isr)) {
+  } else if (verdict.condition == Condition::under_min_isr) {
+    problem.kind = Kind::under_min_isr;
+    problem.what = fmt::format("rejects acks=all writes: ISR {}, min.insync.replicas {}",
+                               joined(partition.isr), verdict.min_isr);
+  } else if (reachable.size() < verdict.required) {
     problem.kind = Kind::under_min_isr;
     problem.what = fmt::format(
         "cannot acknowledge acks=all writes: ISR {}, reachable {}, min.insync.replicas {}",
-        joined(partition.isr), joined(there.isr), min_isr);
-  } else if (under_min_isr(partition, min_isr)) {
-    problem.kind = Kind::under_min_isr;
-    problem.what = fmt::format("rejects acks=all writes: ISR {}, min.insync.replicas {}",
-                               joined(partition.isr), min_isr);
-  } else if (!missing.empty()) {
+        joined(partition.isr), joined(reachable), verdict.min_isr);
+  } else if (verdict.condition == Condition::under_replicated) {
     problem.kind = Kind::under_replicated;
     problem.what = fmt::format("is under-replicated: ISR {}, out of sync {}", joined(partition.isr),
                                joined(missing));
@@ -260,6 +268,7 @@ std::vector<Problem> judge(const ClusterStatus& status) {
   std::vector<Problem> problems;
   judge_quorum(status.quorum, problems);
   judge_storage(status.storage, problems);
+  judge_racks(status, problems);
   for (const auto& broker : status.cluster.fenced) {
     problems.push_back(
         on_node(Kind::fenced_broker, fmt::format("broker {}", broker.id),

@@ -5,6 +5,8 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/diagnosis/partition_verdict.hpp>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
@@ -29,10 +31,7 @@ class ReplicaIndex {
     for (const auto& [id, broker] : facts->brokers) {
       for (const auto& replica : broker.report.replicas)
         replicas_[{replica.partition, id}] = &replica;
-      for (const auto& one : broker.report.candidates) {
-        candidates_[one.partition][one.broker] = one.lost_directory;
-        if (one.needs_evidence) need_evidence_.insert(one.broker);
-      }
+      for (const auto& one : broker.report.candidates) candidates_[one.partition].push_back(one);
     }
   }
 
@@ -40,17 +39,15 @@ class ReplicaIndex {
     const auto found = replicas_.find({partition, id});
     return found == replicas_.end() ? nullptr : found->second;
   }
-  /// Each with whether it has lost its directory.
-  std::map<BrokerId, bool> candidates(const TopicPartition& partition) const {
+  std::span<const status::Candidate> candidates(const TopicPartition& partition) const {
     const auto found = candidates_.find(partition);
-    return found == candidates_.end() ? std::map<BrokerId, bool>() : found->second;
+    if (found == candidates_.end()) return {};
+    return found->second;
   }
-  bool needs_evidence(BrokerId candidate) const { return need_evidence_.contains(candidate); }
 
  private:
   std::map<std::pair<TopicPartition, BrokerId>, const status::Replica*> replicas_;
-  std::map<TopicPartition, std::map<BrokerId, bool>> candidates_;
-  std::set<BrokerId> need_evidence_;
+  std::map<TopicPartition, std::vector<status::Candidate>> candidates_;
 };
 
 class PartitionRules {
@@ -92,11 +89,10 @@ class PartitionRules {
   };
 
   void examine(const TopicPartition& id, const PartitionMetadata& partition) {
-    if (partition.leader == no_broker) return examine_offline(id, partition);
-    const std::vector<BrokerId> missing = facts_.out_of_sync(id.topic, partition);
-    const auto min_isr = facts_.status.min_isr.find(id.topic);
-    const bool rejects =
-        min_isr != facts_.status.min_isr.end() && under_min_isr(partition, min_isr->second);
+    const PartitionVerdict verdict = verdict_of(facts_.status, exam_.storage, id.topic, partition);
+    if (verdict.condition == Condition::offline) return examine_offline(id, partition);
+    const std::vector<BrokerId>& missing = verdict.missing;
+    const bool rejects = verdict.condition == Condition::under_min_isr;
     std::vector<std::string> causes;
     for (const BrokerId follower : missing) {
       Reason reason = why_out_of_sync(id, partition, follower);
@@ -105,11 +101,11 @@ class PartitionRules {
     }
     if (rejects && !missing.empty()) {
       const bool is_unreachable_value =
-          std::cmp_greater(min_isr->second, partition.replicas.size());
+          std::cmp_greater(verdict.min_isr, partition.replicas.size());
       note(id, missing,
            {.code = Code::below_min_isr,
             .cause =
-                fmt::format("the ISR is smaller than min.insync.replicas={}{}: {}", min_isr->second,
+                fmt::format("the ISR is smaller than min.insync.replicas={}{}: {}", verdict.min_isr,
                             is_unreachable_value ? ", which exceeds the replication factor" : "",
                             fmt::join(causes, "; ")),
             .evidence =
@@ -124,58 +120,23 @@ class PartitionRules {
   }
 
   void examine_offline(const TopicPartition& id, const PartitionMetadata& partition) {
-    std::map<BrokerId, bool> candidates = replicas_.candidates(id);
-    for (const BrokerId member : partition.isr) candidates.emplace(member, false);
-    std::vector<BrokerId> intact, replaced;
-    for (const auto& [broker, lost_directory] : candidates)
-      (lost_directory ? replaced : intact).push_back(broker);
+    OfflineCause cause = offline_cause(facts_.status.cluster, partition, replicas_.candidates(id));
     Reason reason{
         .code = Code::partition_offline,
+        .cause = std::move(cause.text),
         .evidence = fmt::format("{} has a replication factor of {}, on {}", id,
                                 partition.replicas.size(), name_all("broker", partition.replicas))};
-    if (explain_wait(id, partition, intact, reason))
-      return note(id, partition.replicas, std::move(reason));
-    if (!intact.empty()) {
-      reason.cause =
-          fmt::format("only {} had all committed records and can become the leader; restore {}",
-                      name_all("broker", intact), intact.size() == 1 ? "it" : "one of them");
-    } else if (!replaced.empty()) {
+    if (cause.kind == OfflineCause::Kind::awaits_second_replica) {
+      reason.evidence += fmt::format(
+          "; to end the wait without that replica, run `{}`, which loses any acknowledged records "
+          "that the running replicas lack",
+          unclean_election(id));
+    } else if (cause.kind == OfflineCause::Kind::disk_replaced) {
       reason.code = Code::replica_disk_replaced;
-      reason.cause = fmt::format(
-          "only {} had all committed records, and that log directory has failed or was replaced; "
-          "restore it if you can. If it was replaced, start the other replicas, and the most "
-          "complete one leads",
-          name_all("broker", replaced));
       reason.next_command = command_on("cairn topic describe", id.topic);
       reason.later = {{"elect a running replica, which may lose records", unclean_election(id)}};
-    } else {
-      reason.cause = "unknown: the cluster does not name a replica that was last in sync";
     }
     note(id, partition.replicas, std::move(reason));
-  }
-
-  /// False unless an eligible replica runs, and the controller waits for another one (ADR 0015).
-  bool explain_wait(const TopicPartition& id, const PartitionMetadata& partition,
-                    const std::vector<BrokerId>& eligible, Reason& reason) const {
-    std::vector<BrokerId> running, absent;
-    for (const BrokerId broker : eligible) {
-      if (exam_.is_fenced(broker)) {
-        absent.push_back(broker);
-      } else if (replicas_.needs_evidence(broker) && !is_among(partition.offline, broker)) {
-        running.push_back(broker);
-      }
-    }
-    if (running.empty() || absent.empty()) return false;
-    reason.cause = fmt::format(
-        "{} may have lost committed records in a crash, so the controller waits for a second "
-        "eligible replica to compare the logs; start {}{}",
-        name_all("broker", running), absent.size() == 1 ? "" : "one of ",
-        name_all("broker", absent));
-    reason.evidence += fmt::format(
-        "; to end the wait without that replica, run `{}`, which loses any acknowledged records "
-        "that the running replicas lack",
-        unclean_election(id));
-    return true;
   }
 
   /// The disk or the log of the follower, or the stalled disk of its leader.

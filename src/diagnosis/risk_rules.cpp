@@ -205,6 +205,7 @@ void examine_leftovers(Examination& exam) {
 
 void examine_risks(Examination& exam) {
   examine_placement(exam);
+  examine_redundancy(exam);
   examine_remote_metadata_replicas(exam);
   for (const auto& [id, broker] : exam.facts.brokers) {
     examine_node_risks(exam, id, broker);

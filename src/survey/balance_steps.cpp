@@ -75,6 +75,7 @@ void finish_balance(Inquiry& inquiry) {
   balance::ClusterBuilder builder(std::move(cluster));
   for (const auto& [id, response] : inquiry.log_dirs) builder.add_directories(id, response);
   diagnosis::BalanceFacts facts{.status = balance::Status::decode(inquiry.balancer)};
+  inquiry.facts.status.awaits_share = facts.status.state.awaits_share();
   facts.cluster = std::move(builder).finish(facts.status);
   inquiry.facts.balance = std::move(facts);
 }

@@ -103,6 +103,21 @@ Task<> survey_controller(Inquiry& inquiry, Admin& admin) {
                 [&](const auto& move) { return facts.partition(move.first) == nullptr; });
 }
 
+Task<Result<>> add_candidates(Inquiry& inquiry, BrokerId broker) {
+  diagnosis::ClusterStatus& status = inquiry.facts.status;
+  std::vector<std::string> keys;
+  for (const client::TopicMetadata& topic : status.topics) {
+    if (std::ranges::count(topic.partitions, no_broker, &client::PartitionMetadata::leader) > 0)
+      keys.push_back(fmt::format("{}{}", config::status_topic_prefix, topic.name));
+  }
+  if (keys.empty()) co_return Result<>();
+  CO_TRY(const status::Report report,
+         co_await query_report(inquiry.cluster, broker, std::move(keys)));
+  for (const status::Candidate& one : report.candidates)
+    status.candidates[one.partition].push_back(one);
+  co_return Result<>();
+}
+
 /// A broker that does not respond, or is Apache Kafka, contributes nothing.
 Task<> add_selected(Inquiry& inquiry, runtime::Network& network, Selection selection) {
   diagnosis::ClusterStatus& status = inquiry.facts.status;
@@ -116,6 +131,13 @@ Task<> add_selected(Inquiry& inquiry, runtime::Network& network, Selection selec
   }
   co_await runtime::do_all(inquiry.cluster.shard().context(), std::move(steps));
   if (selection.reports) status.storage = diagnosis::merge_storage(status.cluster, reports);
+  const auto responding =
+      std::ranges::find_if(reports, [](const auto& one) { return one.second->node() != nullptr; });
+  if (responding != reports.end()) {
+    co_await attempt(inquiry, "a report", add_candidates(inquiry, responding->first));
+    co_await attempt(inquiry, "the balancer", add_balancer_status(inquiry, responding->first));
+    status.awaits_share = balance::State::decode(inquiry.balancer).awaits_share();
+  }
   std::ranges::sort(status.ending, {}, &diagnosis::ExpiringCertificate::broker);
 }
 

@@ -67,6 +67,8 @@ struct State {
   bool has_round() const { return !receivers.empty(); }
   /// The members that have lost their replicas, and wait for a new share.
   std::set<BrokerId> emptied() const;
+  /// Whether a broker has lost its replicas or has joined, and has not had its share yet.
+  bool awaits_share() const { return !emptied().empty() || !receivers.ids.empty(); }
   bool is_manual(const PartitionKey& key) const;
   /// Ends the round if there are too many to remember.
   void add_manual(const PartitionKey& key);

@@ -44,6 +44,9 @@ struct ClusterStatus {
   std::multimap<BrokerId, std::string> security_problems;
   std::vector<std::string> disabled_group_features;  // as "share.version=2"; not a problem
   StorageStatus storage;
+  std::map<TopicPartition, std::vector<status::Candidate>> candidates;  // of offline partitions
+  /// The balancer has rebuilt the replicas of a broker elsewhere, and has not given it its share.
+  bool awaits_share = false;
 
   bool is_as_last_known() const;
 };
@@ -70,6 +73,7 @@ struct Problem {
     fenced_broker,
     silent_broker,  // failed a probe while the quorum has no leader
     security,       // a certificate or setting of a broker was rejected or has expired
+    rack_spread,    // a repair has left partitions that do not survive the failure of a rack
     unknown_topic,  // its metadata is unavailable
     offline,        // no leader: cannot be written or read
     under_min_isr,  // acks=all is rejected
@@ -85,7 +89,7 @@ struct Problem {
   std::vector<BrokerId> missing;
   std::optional<OpenTransaction> open;         // of the last kind
   std::optional<status::Directory> directory;  // of unhealthy_disk
-  std::vector<TopicPartition> replicas;        // of epoch_behind_log and corrupt_replica
+  std::vector<TopicPartition> replicas;  // of epoch_behind_log, corrupt_replica and rack_spread
 };
 
 /// Worst first; empty: healthy.

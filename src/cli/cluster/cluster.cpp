@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <cairn/client/admin.hpp>
+#include <cairn/diagnosis/partition_verdict.hpp>
+#include <cairn/survey/surveyor.hpp>
 
 #include "cluster_commands.hpp"
 #include "core/diagnosis.hpp"
@@ -50,13 +52,21 @@ struct Overview {
   Silent silent;  // looked for only if the controller is unknown
 };
 
-void count(const std::vector<client::TopicMetadata>& topics, Overview& out) {
-  out.topics = std::ssize(topics);
-  for (const auto& topic : topics) {
+bool has_replicas_outside_isr(const ClusterStatus& status) {
+  return std::ranges::any_of(status.topics, [](const client::TopicMetadata& topic) {
+    return std::ranges::any_of(
+        topic.partitions, [](const auto& one) { return one.isr.size() < one.replicas.size(); });
+  });
+}
+
+void count(const ClusterStatus& status, Overview& out) {
+  out.topics = std::ssize(status.topics);
+  for (const auto& topic : status.topics) {
     for (const auto& partition : topic.partitions) {
       out.partitions++;
-      out.leaderless += partition.leader == no_broker;
-      out.under_replicated += partition.isr.size() < partition.replicas.size();
+      const auto verdict = diagnosis::verdict_of(status, status.storage, topic.name, partition);
+      out.leaderless += verdict.condition == diagnosis::Condition::offline ? 1 : 0;
+      out.under_replicated += verdict.missing.empty() ? 0 : 1;
       out.shares[partition.leader].leads++;
       for (const auto replica : partition.replicas) out.shares[replica].holds++;
     }
@@ -113,15 +123,20 @@ std::string overview_as_text(Overview& seen) {
 Task<int> info(Session& session, Globals globals, NoArguments /*arguments*/, Admin& admin) {
   auto cluster = co_await admin.describe_cluster();
   if (!cluster) co_return report(globals, "describe the cluster", cluster.error());
-  const auto topics = co_await admin.list_topics();
+  auto topics = co_await admin.list_topics();
   if (!topics) co_return report(globals, "list topics", topics.error());
+  ClusterStatus status;
+  status.topics = *std::move(topics);
   Overview seen;
   seen.cluster = *std::move(cluster);
-  count(*topics, seen);
   seen.controller = co_await active_controller(session, globals, seen.cluster.controller);
   if (!seen.controller.why_unknown.empty()) {
     seen.silent = co_await find_silent(session, globals, seen.cluster.brokers);
+  } else if (has_replicas_outside_isr(status)) {
+    auto moves = co_await survey::query_reassignments(admin);
+    if (moves) status.moves = *std::move(moves);
   }
+  count(status, seen);
   Printer out(globals.json ? overview_as_json(seen) : overview_as_text(seen));
   co_return 0;
 }

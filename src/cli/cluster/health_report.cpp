@@ -50,6 +50,8 @@ const char* name_of(Problem::Kind kind) {
       return "silent_broker";
     case Kind::security:
       return "security";
+    case Kind::rack_spread:
+      return "rack_spread";
     case Kind::unknown_topic:
       return "unknown_topic";
     case Kind::offline:
@@ -108,7 +110,7 @@ void add_filling_directories(Json& json, const std::vector<status::Directory>& d
 bool is_about_node(const Problem& problem) { return problem.kind < Kind::unknown_topic; }
 
 std::string line_of(const Problem& problem) {
-  return fmt::format("  {}{}{}\n", problem.subject, problem.subject.empty() ? "" : " ",
+  return fmt::format("  {}{}{}\n", printable(problem.subject), problem.subject.empty() ? "" : " ",
                      problem.what);
 }
 

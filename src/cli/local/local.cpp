@@ -135,7 +135,7 @@ Task<LocalHealth> health_of(Session& session, Globals globals, const LocalCluste
     co_return out;
   }
   survey::Surveyor surveyor(session.shard, session.network, own->client_options());
-  const survey::Selection selection{.certificates = true};
+  const survey::Selection selection{.reports = true, .certificates = true};
   const auto seen = co_await surveyor.survey_status(selection);
   co_await surveyor.stop();
   if (!seen) {
