@@ -161,6 +161,7 @@ void add_cluster(CLI::App& app, Program& program) {
     };
   });
   add_cluster_health(*cluster, program);
+  add_cluster_can_stop(*cluster, program);
   add_cluster_quorum(*cluster, program);
   add_cluster_balance(*cluster, program);
   add_cluster_decommission(*cluster, program);

@@ -9,6 +9,7 @@
 namespace cairn::cli {
 
 void add_cluster_health(CLI::App& cluster, Program& program);
+void add_cluster_can_stop(CLI::App& cluster, Program& program);
 void add_cluster_quorum(CLI::App& cluster, Program& program);
 void add_cluster_balance(CLI::App& cluster, Program& program);
 void add_cluster_decommission(CLI::App& cluster, Program& program);
