@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
 #include <cairn/protocol/messages/unregister_controller.hpp>
 
@@ -124,6 +125,27 @@ class Decommission {
     };
     if (!features || std::ranges::any_of(*features, is_dynamic)) co_return "";
     co_return "it is a voter of a static quorum; run `cairn feature upgrade kraft.version=1` first";
+  }
+
+  /// Empty unless the directory holds a metadata log that the quorum cannot do without.
+  Task<Result<std::string>> why_metadata_stays() {
+    if (is_whole_broker() || voters().empty() || facts_.status.quorum->voters.size() > 2)
+      co_return "";
+    std::vector<std::string> keys = {"metadata.log.dir"};
+    CO_TRY(const auto entries,
+           co_await admin_.describe_configs(client::ResourceKind::broker,
+                                            fmt::format("{}", drain_.broker), std::move(keys)));
+    const std::string set = entries.empty() ? "" : entries.front().value.value_or("");
+    const auto normal = [](std::string_view path) {
+      std::vector<std::string_view> names = text::split(path, '/');
+      std::erase_if(names, [](std::string_view name) { return name.empty() || name == "."; });
+      return fmt::format("{}", fmt::join(names, "/"));
+    };
+    if (normal(set.empty() ? directories().front() : set) != normal(drain_.directory)) co_return "";
+    co_return "it holds the metadata log, and the quorum has no majority without this node. To "
+              "replace the disk, stop the node, copy the whole directory to the new disk, and name "
+              "the copy in its place in log.dirs and metadata.log.dir. Or grow the quorum to three "
+              "voters first";
   }
 
   /// The key of the balancer cordons the brokers that know it. Kafka's key cordons the others, if
@@ -266,12 +288,21 @@ Task<int> check_decommission(const Globals& globals, const DecommissionArguments
   }
   std::string voter = co_await work.why_voter_stays();
   if (!voter.empty()) reasons.push_back(std::move(voter));
+  const Result<std::string> metadata = co_await work.why_metadata_stays();
+  if (!metadata) co_return report(globals, "find the metadata directory", metadata.error());
+  if (!metadata->empty()) reasons.push_back(*metadata);
   if (globals.json && (arguments.dry_run || !reasons.empty()))
     print_balance_json(first, reasons.empty() ? "planned" : "blocked");
   if (!reasons.empty()) {
     fmt::print(stderr, "cairn: {} cannot be decommissioned, and nothing was changed:\n  {}\n",
                work.subject(), fmt::join(reasons, "\n  "));
     co_return 1;
+  }
+  if (work.is_whole_broker() && !work.voters().empty() &&
+      work.facts().status.quorum->voters.size() == 3) {
+    fmt::print(stderr,
+               "cairn: warning: two voters will remain, so the failure of either stops the "
+               "quorum; add another with `cairn cluster add-controller`\n");
   }
   work.announce(brokers_text(first) + moves_text(first));
   if (arguments.dry_run) {
