@@ -44,7 +44,8 @@ spec:
     metadata:
       labels: {app: cairn}
     spec:
-      terminationGracePeriodSeconds: 30
+      # An ordinary stop takes a second or two. Only the preStop hook can need this long.
+      terminationGracePeriodSeconds: 3600
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -60,6 +61,20 @@ spec:
         - name: cairn
           image: cairn
           imagePullPolicy: IfNotPresent
+          # A rollout deletes a pod even while one with a lower number is down, so the node waits until the cluster can do
+          # without it. Once the Service is deleted, the whole cluster is meant to stop.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - |
+                    while getent hosts "$POD_NAME.cairn" >/dev/null; do
+                      cairn cluster can-stop "$KAFKA_NODE_ID" --ignore-unavoidable --wait 25 --allow-if-down 20 >/proc/1/fd/2 2>&1
+                      (($? == 1)) || break
+                      sleep 1
+                    done
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -86,7 +101,7 @@ spec:
             - {name: clients, containerPort: 9092}
             - {name: controllers, containerPort: 9093}
             - {name: metrics, containerPort: 9404}
-          livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6, terminationGracePeriodSeconds: 30}
           # Rollouts and evictions wait until the pod's own replicas are in sync.
           readinessProbe:
             httpGet: {path: "/health/in-sync?min_uptime_seconds=65", port: metrics}

@@ -68,7 +68,7 @@ rackFromNodeLabel: ""
 requireSpread: true      # false lets pods share a machine while another is empty, as pinned volumes may require
 networkPolicy: true      # only the release's pods reach the replication and controller ports
 restartDelaySeconds: 35  # a restarted pod is not ready, and gets no leaders, until clients' connection attempts have timed out
-drainTimeoutSeconds: 3600  # limits the decommissioning of a pod that was removed without Helm
+drainTimeoutSeconds: 3600  # how long a deleted pod waits until the cluster can do without it
 stopped: []              # pods that wait instead of starting the server, for `cairn log rescue`
 
 userId: 1000             # null on OpenShift

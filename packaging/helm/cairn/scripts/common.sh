@@ -10,11 +10,11 @@ refuse() { say "$@" && exit 1; }
 # setting [JQ OPTION...] FILTER
 setting() { jq --raw-output "$@" $chart/cluster.json; }
 
-# api PATH: reads an object from Kubernetes.
+# api PATH [CURL OPTION...]: reads an object from Kubernetes.
 api() {
   local account=/var/run/secrets/kubernetes.io/serviceaccount
   curl --silent --show-error --fail --max-time 5 --retry 2 --noproxy '*' --cacert $account/ca.crt \
-    --header @- "https://kubernetes.default.svc$1" <<<"Authorization: Bearer $(<$account/token)"
+    "${@:2}" --header @- "https://kubernetes.default.svc$1" <<<"Authorization: Bearer $(<$account/token)"
 }
 
 # await WHAT COMMAND...: repeats the command until it succeeds, and says every 10 s what it waits for.

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs before a pod is stopped. If the StatefulSet was scaled down without check.sh, as by `kubectl apply`, the node keeps
-# running until it is decommissioned, or until the pod is wanted again. Any other stop proceeds at once.
+# Runs before a pod is stopped. The node keeps running until the cluster can do without it, because a rollout deletes a pod
+# even while one with a lower number is down. If the StatefulSet was scaled down without check.sh, as by `kubectl apply`,
+# the node keeps running until it is decommissioned, or until the pod is wanted again.
 # shellcheck source=common.sh
 source /etc/cairn/chart/common.sh
 exec >/proc/1/fd/2 2>&1
@@ -10,26 +11,38 @@ index=${POD_NAME##*-}
 scale=/apis/apps/v1/namespaces/$(setting .namespace)/statefulsets/${POD_NAME%-*}/scale
 
 # Zero replicas stop the whole cluster, and so does the removal of the release, after which the request is rejected.
-# While the API is unreachable, the last response counts.
-wanted=0
-is_scaled_away() {
+# While the API is unreachable or overloaded, the last response counts.
+wanted=
+read_scale() {
   local response
-  if response=$(api "$scale"); then
-    wanted=$(jq '.spec.replicas // 0' <<<"$response")
-  elif (($? == 22)); then
-    wanted=0
-  fi
-  ((wanted > 0 && index >= wanted))
+  response=$(api "$scale" --write-out '\n%{http_code}') || true
+  case ${response##*$'\n'} in
+    200) wanted=$(jq '.spec.replicas // 0' <<<"${response%$'\n'*}") ;;
+    401 | 403 | 404) wanted=0 ;;
+  esac
 }
 
+# Only exit code 1 is a no. An image without this command, and a node that the cluster does not know, exit with 2.
+is_dispensable() {
+  local code=0
+  cairn cluster can-stop $(($(setting ".pools.$POOL.firstId") + index)) --ignore-unavoidable --wait 25 --allow-if-down 20 || code=$?
+  ((code != 1))
+}
+
+was_scaled_away=false
 may_stop() {
-  if ! is_scaled_away; then
-    [ "$POOL" != broker ] || cairn cluster decommission "$index" --cancel || true
-    return 0
+  read_scale
+  [ -n "$wanted" ] || ((SECONDS >= 120)) || return 1
+  if ((${wanted:-0} > 0 && index >= wanted)); then
+    was_scaled_away=true
+    [ "$POOL" = broker ] && check_shrink "$wanted" && decommission "$index"
+    return
   fi
-  [ "$POOL" = broker ] && check_shrink "$wanted" && decommission "$index"
+  if $was_scaled_away && [ "$POOL" = broker ]; then cairn cluster decommission "$index" --cancel || true; fi
+  was_scaled_away=false
+  [ "$wanted" = 0 ] || is_dispensable
 }
 
-[ -e /var/lib/cairn/meta.properties ] && is_scaled_away || exit 0
+[ -e /var/lib/cairn/meta.properties ] || exit 0
 connect
-await "the decommission of this node; to keep it, raise the number of replicas again" may_stop
+await "the cluster to do without this node: start or delete the pods that are down; if it was scaled away, for its decommission" may_stop
