@@ -20,7 +20,8 @@ add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp
   share_checkers.cpp canary.cpp disk_damage.cpp disk_nemesis.cpp disk_outages.cpp disk_trials.cpp
   balancer_probe.cpp sim_bucket.cpp tiered_scene.cpp
   operator_run.cpp operator_plan.cpp operator_clients.cpp record_ledger.cpp metadata_watch.cpp store_nemesis.cpp
-  stored_segments.cpp read_back.cpp cluster_copy.cpp operator_incidents.cpp)
+  stored_segments.cpp read_back.cpp cluster_copy.cpp operator_incidents.cpp
+  twin_run.cpp twin_plan.cpp twin_clients.cpp)
 target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_client cairn_runtime_asio GTest::gtest)
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
@@ -48,6 +49,7 @@ cairn_simulation(balancer ${simulate} --kind balancer --seeds 4 --seconds 15 --t
 cairn_simulation(tiering ${simulate} --kind tiering --seeds 4 --seconds 15 --twice 4)
 # A follower joins a leader whose local retention deletes a segment every second.
 cairn_simulation(tiering_follower ${simulate} --kind tiering --first 2301 --seeds 1 --seconds 8 --twice 0)
+cairn_simulation(twins ${simulate} --kind twins --seeds 8 --seconds 15 --twice 2)
 cairn_simulation(operator ${simulate} --kind operator --seeds 12 --seconds 15 --twice 12)
 cairn_simulation(storage ${simulate} --kind storage --seeds 60)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
@@ -69,6 +71,7 @@ cairn_long_simulation(cluster 500 --kind cluster --seconds 15 --twice 50)
 cairn_long_simulation(disks 500 --kind disks --seconds 15 --twice 50)
 cairn_long_simulation(balancer 300 --kind balancer --seconds 15 --twice 50)
 cairn_long_simulation(tiering 200 --kind tiering --seconds 15 --twice 50)
+cairn_long_simulation(twins 500 --kind twins --seconds 15 --twice 50)
 cairn_long_simulation(operator 1000 --kind operator --seconds 15 --twice 50)
 cairn_long_simulation(transactions 200 --kind transactions --seconds 15 --twice 50)
 foreach(kind quorum replicas silence)

@@ -9,6 +9,7 @@
 #include "silence_run.hpp"
 #include "storage_run.hpp"
 #include "transaction_run.hpp"
+#include "twin_run.hpp"
 
 namespace cairn::simulation {
 namespace {
@@ -43,6 +44,7 @@ constexpr SimulatedKind all_kinds[] = {
     {RunKind::streams_groups, "streams-groups", simulate_streams_groups},
     {RunKind::disks, "disks", simulate_faulty_disk},
     {RunKind::balancer, "balancer", simulate_cluster_with_balancer},
+    {RunKind::twins, "twins", simulate_twins},
     {RunKind::tiering, "tiering", simulate_tiering},
     {RunKind::operations, "operator", simulate_operator},
 };

@@ -22,6 +22,7 @@ enum class RunKind : std::uint8_t {
   streams_groups,
   disks,       // disk_nemesis.hpp: a cluster in which one disk is faulty
   balancer,    // balancer_probe.hpp: a cluster whose replicas the balancer moves
+  twins,       // twin_run.hpp: the same events with the balancer on and off
   tiering,     // tiered_scene.hpp: a cluster with tiered storage on a faulty store
   operations,  // operator_run.hpp: arbitrary administrative requests, and a store that loses
                // objects

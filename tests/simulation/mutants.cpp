@@ -200,6 +200,14 @@ constexpr std::array all_mutants{
     Mutant{"Z1", RunKind::other, "a truncation does not reach pages that a socket refers to"},
     Mutant{"Z2", RunKind::other, "a rolled segment that was modified is checksummed again"},
     Mutant{"Z3", RunKind::other, "bytes that left the page cache are checksummed again"},
+    Mutant{"M1", RunKind::twins,
+           "a replica that is being added does not raise min.insync.replicas"},
+    Mutant{"M2", RunKind::twins, "a planned change of leader is a handover"},
+    Mutant{"M3", RunKind::twins, "a tombstone stays while a replica is out of sync"},
+    Mutant{"M4", RunKind::other, "a new copy of a compacted log comes from one leader"},
+    Mutant{"M5", RunKind::other, "directories on one file system share its free space"},
+    Mutant{"M6", RunKind::other, "a rack that returns gets its replicas back"},
+    Mutant{"M7", RunKind::other, "a stray is deleted only if the leader has its records"},
 };
 
 std::string clean_once(std::uint64_t seed) {

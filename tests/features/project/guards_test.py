@@ -270,6 +270,13 @@ GUARDS = {
         "ZeroCopyTest.*bytes_in_flight"),
     "Z2": Guard("a rolled segment that was modified is checksummed again", "storage", "ZeroCopyTest.a_rolled*"),
     "Z3": Guard("data evicted from the page cache is checksummed again", "storage", "ZeroCopyTest.bytes_that_left*"),
+    "M1": Guard("a replica that is being added does not raise min.insync.replicas", "simulation", "twins"),
+    "M2": Guard("a planned change of leader is a handover", "simulation", "twins"),
+    "M3": Guard("a tombstone stays while a replica is out of sync", "simulation", "twins"),
+    "M4": Guard("a new copy of a compacted log comes from one leader", "partition", "CompactedCopy*"),
+    "M5": Guard("directories on one file system share its free space", "balance", "PlanForVolumes.*"),
+    "M6": Guard("a rack that returns gets its replicas back", "balance", "PlanForRacks.*"),
+    "M7": Guard("a stray is deleted only if the leader has its records", "log", "StrayProof.*"),
 }
 
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/crc32c.hpp>
+
 namespace cairn::world {
 
 using runtime::Cancellation;
@@ -358,7 +360,9 @@ class SimDisk : public runtime::Disk {
     if (machine_.hangs(path)) co_await machine_.outlast_hang();
     const std::uint64_t total = machine_.faults_.space.value_or(std::uint64_t{1} << 40);
     const std::uint64_t used = machine_.is_full(path) ? total : machine_.used();
-    co_return Space{.free = total > used ? total - used : 0, .total = total};
+    co_return Space{.free = total > used ? total - used : 0,
+                    .total = total,
+                    .volume = crc32c(as_bytes(machine_.host()))};
   }
 
  private:
