@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 
 namespace cairn::balance {
@@ -339,6 +340,24 @@ BrokerId Layout::down_candidate(const Part& part, Index in_rack_of) const {
     if (in_rack_of == nowhere || nodes[node].rack == nodes[in_rack_of].rack) return broker.id;
   }
   return no_broker;
+}
+
+void Layout::check_invariants() const {
+  std::vector<std::int64_t> replicas(nodes.size()), bytes(nodes.size());
+  std::vector<Index> last_part(nodes.size(), nowhere);
+  for (const Index index : all_slots()) {
+    const Slot& slot = slots[index];
+    if (slot.node == nowhere) continue;
+    ASSERT(std::exchange(last_part[slot.node], slot.part) != slot.part || !is_copy(index),
+           "no replica is copied to a broker that has one");
+    ++replicas[slot.node];
+    bytes[slot.node] += parts[slot.part].bytes;
+  }
+  for (const Index node : all_nodes()) {
+    ASSERT(nodes[node].replicas == nodes[node].broker.other_replicas + replicas[node] &&
+               nodes[node].bytes == bytes[node],
+           "the loads match the slots");
+  }
 }
 
 std::vector<BrokerLoad> Layout::loads() const {

@@ -132,6 +132,8 @@ class Layout {
   void set_leader(Index slot);
   void obstruct(Reason goal, Cause cause, Index node, const Part* part, std::string directory = {});
 
+  /// The counts match the slots, and no node has two replicas of a partition.
+  void check_invariants() const;
   std::vector<BrokerLoad> loads() const;
   std::vector<Obstacle> obstacles() const;
 

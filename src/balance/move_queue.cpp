@@ -3,6 +3,7 @@
 #include <map>
 
 #include <cairn/balance/move_queue.hpp>
+#include <cairn/base/assert.hpp>
 
 namespace cairn::balance {
 namespace {
@@ -47,6 +48,7 @@ Step take_step(Move& move) {
     std::ranges::replace(step.to, step.transfer.from, step.transfer.to);
     std::erase(step.to, no_broker);
   }
+  ASSERT(step.to.size() <= step.from.size() + 1, "a step adds at most one replica");
   if (!move.transfers.empty()) move.transfers.erase(move.transfers.begin());
   move.from = step.to;
   return step;

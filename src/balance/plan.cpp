@@ -200,6 +200,7 @@ Plan plan(const Cluster& cluster, const Goals& goals) {
   move_displaced(layout);
   shed_full_disks(layout);
   even_out(layout);
+  layout.check_invariants();
   result.after = layout.loads();
   result.obstacles = layout.obstacles();
   for (const Part& part : layout.parts) {

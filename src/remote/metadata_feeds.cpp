@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "metadata_feeds.hpp"
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/base/text.hpp>
@@ -100,6 +101,8 @@ runtime::Task<Result<SharedCatalog>> MetadataFeeds::loaded(tiering::PartitionKey
 }
 
 runtime::Task<Result<>> MetadataFeeds::append(std::vector<tiering::SegmentEvent> events) {
+  ASSERT(!events.empty() && events.front().partition == events.back().partition,
+         "the events of one append are of one partition");
   CO_TRY(const std::shared_ptr<Feed> feed, co_await feed_for(events.front().partition));
   record::BatchBuilder batch;
   for (const tiering::SegmentEvent& event : events) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "store_owner.hpp"
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 
 #include "stores.hpp"
@@ -144,6 +145,8 @@ runtime::Task<> StoreOwner::record_start() {
 }
 
 runtime::Task<Result<>> StoreOwner::renew(bool is_present) {
+  ASSERT(!claimant_.has_seen_other_owner,
+         "a broker that is not an owner writes nothing to the store");
   tiering::OwnerMark renewed =
       tiering::renewed_mark(is_present ? mark_ : tiering::OwnerMark(), claimant_);
   if (is_present && renewed == mark_) co_return Result<>();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/tiering/copy_proof.hpp>
 
@@ -33,6 +34,8 @@ Offset CopyProof::verified_end(const Catalog& catalog) const {
     const std::vector<SegmentPart> copies = catalog.copies_at(at, query_.replica, query_.agreement);
     const auto found = std::ranges::find_if(copies, exists);
     if (found == copies.end()) break;
+    ASSERT(found->segment.is_readable() && found->segment.contains(at) && found->next > at,
+           "a proof consists of listed segments without a gap");
     at = found->next;
   }
   return at;

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/tiering/policy.hpp>
 
@@ -106,6 +107,7 @@ LogStart next_log_start(const Catalog& catalog, ReplicaView replica,
   const std::int64_t bytes =
       limits.retention_bytes < 0 ? 0 : total_size(catalog, replica, local_segments);
   const Offset retained = retained_start(catalog, replica, bytes, limits, now_ms);
+  ASSERT(retained >= replica.log_start && replica.log_start >= known, "the log start never falls");
   if (retained > replica.log_start) return {retained, retention};
   return {replica.log_start, replica.log_start > known ? earlier_deletion : unchanged};
 }

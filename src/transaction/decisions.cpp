@@ -4,6 +4,7 @@
 // request of an earlier transaction is recognised (KIP-890).
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/transaction/transaction_machine.hpp>
 
@@ -36,6 +37,14 @@ ErrorCode check_owner(const Producer& requester, const Transaction* known) {
   return is_current ? ErrorCode::none : ErrorCode::producer_fenced;
 }
 
+/// Whether a decided transaction keeps its outcome, and only an open one is decided.
+bool may_follow(const Transaction* before, const Transaction& next) {
+  if (next.is_decided()) return before != nullptr && before->state == State::ongoing;
+  if (before == nullptr || before->is_over()) return true;
+  if (before->state == State::ongoing) return next.state == State::ongoing;
+  return next.is_over() && next.outcome() == before->outcome();
+}
+
 }  // namespace
 
 bool TransactionMachine::try_respond(Decision& out, const Context& context,
@@ -44,6 +53,7 @@ bool TransactionMachine::try_respond(Decision& out, const Context& context,
 }
 
 void TransactionMachine::write(Decision& out, const Context& context, Transaction next) const {
+  ASSERT(may_follow(context.known, next) || MUTANT("T3"), "a transaction ends as it was decided");
   const std::int64_t before = context.known ? context.known->updated : never;
   next.updated = std::max(to_timestamp(context.now.wall), before);  // clocks step back
   out.records.push_back(to_record(context.transactional_id, next, rules_.level));

@@ -2,6 +2,7 @@
 // The machine's durable state, pending requests and deadlines. The decisions are in decisions.cpp.
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/transaction/transaction_machine.hpp>
@@ -62,6 +63,7 @@ std::vector<Decided> TransactionMachine::committed(Offset end, Now now) {
     decisions_.pop_front();
     const Transaction* transaction = find(id);
     if (!transaction || transaction->logged_at != logged_at) continue;
+    ASSERT(transaction->is_decided(), "only a decided transaction gets markers");
     live_[id].unmarked = transaction->partitions;
     reschedule(id);
     decided.push_back({.id = id,

@@ -17,6 +17,7 @@
 #include <utility>
 #include <variant>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/coordinator/actor_options.hpp>
@@ -169,6 +170,7 @@ class Actor {
             co_await write(*log_, decision, shard_.clock().wall(), options_.codec);
         if (state_ == State::stopped) break;  // everyone has been answered
         if (first) {
+          ASSERT(*first > last_applied_, "records are applied once, in the order of the log");
           last_applied_ = machine::apply_written(machine_, decision, *first);
         } else {
           refuse(decision, first.error());
@@ -194,14 +196,12 @@ class Actor {
     logging::warn("coordinator append failed partition={} error={} reason={}", options_.partition,
                   to_string(error.code), error.why);
     Decision repair = machine_.refused(decision, error.code, now());
-    std::erase_if(decision.answers, [&](const auto& answer) {
-      if (answer.when == When::once_committed) requests_.answer(answer.to, std::unexpected(error));
-      return answer.when == When::once_committed;
-    });
+    requests_.fail_unwritten(decision, error);
     for (auto& answer : repair.answers) decision.answers.push_back(std::move(answer));
   }
 
   void deliver(Decision decision) {
+    ASSERT(state_ != State::loading || MUTANT("L25"), "nothing is answered while loading");
     const Instant deadline = shard_.clock().now() + options_.commit_timeout;
     for (auto& answer : decision.answers) {
       if (answer.when == When::at_once || log_->is_committed(last_applied_)) {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/ids.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
@@ -42,6 +43,8 @@ class Requests {
   }
   /// In order of `last`.
   void answer_once(AwaitedCommit committed, RequestId id, Reply reply) {
+    ASSERT(uncommitted_.empty() || uncommitted_.back().awaits.last <= committed.last,
+           "answers wait in the order of the log");
     uncommitted_.push_back({committed, id, std::move(reply)});
   }
   std::optional<AwaitedCommit> first_awaited() const {
@@ -63,6 +66,14 @@ class Requests {
       uncommitted_.pop_front();
     }
   }
+  /// Takes the answers that depend on the decision's records out of it, and fails their requests.
+  void fail_unwritten(machine::Decision<Reply>& decision, const Error& why) {
+    std::erase_if(decision.answers, [&](const auto& one) {
+      const bool depends = one.when == machine::When::once_committed;
+      if (depends) answer(one.to, std::unexpected(why));
+      return depends;
+    });
+  }
   void fail_all(Error why) {
     uncommitted_.clear();
     for (const auto& [id, pending] : std::exchange(pending_, {})) {
@@ -78,6 +89,7 @@ class Requests {
   };
 
   static void finish(Pending& pending, Result<Reply> result) {
+    ASSERT(!pending.result, "a request is answered once");
     pending.result = std::move(result);
     pending.done.set();
   }
