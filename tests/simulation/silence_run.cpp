@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration failover_limit = 2s;  // docs/OPERATIONS.md
+constexpr Duration failover_limit = 2s;  // docs/CONCEPTS.md
 /// Brokers without the controller role must first find the new active controller.
 constexpr Duration failover_limit_of_separate_roles = 4s;
 constexpr Duration convergence = 60s;

@@ -111,7 +111,7 @@ def test_each_alert_fires_for_its_problem_only(folder):
 
 
 def test_the_manual_lists_every_alert():
-    listed = re.findall(r"^\| `(Cairn[A-Z]\w+)`", (ROOT / "docs/OPERATIONS.md").read_text(encoding="utf-8"), re.M)
+    listed = re.findall(r"`(Cairn[A-Z]\w+)`", (ROOT / "docs/OPERATIONS.md").read_text(encoding="utf-8"))
     assert sorted(listed) == sorted(ALERTS), set(listed) ^ set(ALERTS)
 
 
