@@ -17,6 +17,7 @@ class RemoteRestart {
 
   /// After OFFSET_MOVED_TO_TIERED_STORAGE. False: the state is still being downloaded.
   runtime::Task<Result<bool>> advance(LeaderOffsets& leader);
+  bool is_downloading() const { return lookup_ != nullptr; }
   const RemoteFailure& failure() const { return failure_; }
 
  private:

@@ -416,7 +416,12 @@ Task<> ReplicaFetcher::restart_behind_remote(std::shared_ptr<Followed> one) {
     one->state.on_taken(no_offset, end);
   if (one->dropped || restarted == true) co_return;
   if (!restarted) co_return failed(one, restarted.error());
-  one->state.on_failure(group_.shard_.clock().now());
+  const Instant now = group_.shard_.clock().now();
+  if (one->partition->records().is_tiered() && one->partition->remote()->restart.is_downloading()) {
+    one->state.on_pending(now);
+  } else {
+    one->state.on_failure(now);
+  }
   group_.move_to_joining(one);
 }
 

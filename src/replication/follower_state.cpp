@@ -90,4 +90,9 @@ void FollowerState::on_failure(Instant now) {
   retry_at_ = now + wait_;
 }
 
+void FollowerState::on_pending(Instant now) {
+  caught_up_ = false;
+  retry_at_ = now + std::chrono::milliseconds(50);
+}
+
 }  // namespace cairn::replication

@@ -90,6 +90,8 @@ class FollowerState {
   void on_taken(Offset leader_high_watermark, Offset log_end);
   /// A request or the disk failed: later.
   void on_failure(Instant now);
+  /// A download in the background is not a failure, so the wait for it does not grow.
+  void on_pending(Instant now);
 
  private:
   Epoch leader_epoch_;

@@ -169,6 +169,15 @@ TEST(FollowerState, waits_longer_each_time_it_cannot_take_what_it_got) {
   }
 }
 
+TEST(FollowerState, a_pending_download_neither_raises_nor_resets_the_backoff) {
+  Stand stand;
+  stand.state.on_failure(now);
+  for (int i = 0; i < 5; ++i) stand.state.on_pending(now);
+  EXPECT_EQ(stand.state.retry_at(), now + 50ms);
+  stand.state.on_failure(now);
+  EXPECT_EQ(stand.state.retry_at(), now + 20ms);
+}
+
 TEST(FollowerState, asks_the_leaders_range_when_it_lies_outside) {
   Stand stand({{Epoch(1), Offset(0)}}, 20);
   EXPECT_TRUE(
