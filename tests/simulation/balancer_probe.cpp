@@ -67,10 +67,13 @@ void BalancerProbe::check_end(const metadata::Image& image, const balance::Parti
   const metadata::Partition* before = image_->partition(key.first, key.second);
   const metadata::Partition* after = image.partition(key.first, key.second);
   if (!is_next_change(before, after) || after->replicas.size() + 1 != before->replicas.size() ||
-      (after->has_replica(move.from) && after->has_replica(move.to)) ||
-      after->isr.size() >= before->isr.size()) {
+      (after->has_replica(move.from) && after->has_replica(move.to))) {
     return;
   }
+  if (before->leader == no_broker) return;  // the election sets a new ISR
+  // Before a handover, the ISR holds the new replica besides the one that it replaces.
+  if (std::ssize(after->isr) >= std::ssize(before->isr) - std::ranges::count(before->isr, move.to))
+    return;
   violations_.push_back(
       {"I47", fmt::format("the end of the move of {}-{} from {} to {} shrinks the ISR {} to {}",
                           image.topic(key.first)->name, key.second, move.from, move.to,

@@ -138,3 +138,22 @@ def test_the_metrics_require_the_token_of_a_secret(namespace, image):
     namespace("delete", "pod", "cairn-0")
     release.await_ready()
     assert (status("wrong"), status("s3cret")) == ("401", "200")
+
+
+def test_a_rollout_waits_while_another_pod_is_down(namespace, image):
+    release = Release(namespace, image, **QUICK).upgrade()
+    release.await_ready()
+    fill(release, "t")
+    release.upgrade(stopped=["cairn-0"])
+    release.refresh_volumes()
+    namespace("delete", "pod", "cairn-0")
+    before = release.incarnations()[2]
+    release.upgrade(podAnnotations={"changed": "yes"})
+    await_state(lambda: "the controller quorum would stop" in release.log(2), "the refusal of the stop")
+    assert release.incarnations()[2] == before
+    release.cairn("produce", "t", pod=1, stdin="during\n")
+    release.upgrade(stopped=[])
+    release.refresh_volumes()
+    release.await_ready()
+    assert release.incarnations()[2] != before
+    assert len(release.cairn("consume", "t", "--exit").split()) == 101

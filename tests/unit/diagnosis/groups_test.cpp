@@ -320,7 +320,7 @@ TEST_F(GroupCauses, coordinator_is_loading) {
 
 TEST_F(GroupCauses, offsets_topic_needs_more_brokers) {
   broker(1).settings["offsets.topic.replication.factor"] = "5";
-  expect(Code::too_few_brokers_for_groups, "is 5, but the cluster has 3 running brokers");
+  expect(Code::too_few_brokers_for_groups, "is 5, but the cluster has 3 registered brokers");
 }
 
 TEST_F(GroupCauses, a_hostile_name_stays_one_argument_of_the_next_command) {

@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Maintenance of nodes and racks: `cairn cluster can-stop`, and what the balancer does when they return."""
+import shutil
+import struct
+
+import pytest
+
+from findings import Operator
+from resizing import QUICK, await_report, await_rest, fill, loads, new_node, set_rate
+from waiting import wait_until
+from wire import FETCH, Client, array, string
+
+pytestmark = pytest.mark.seconds(60)
+CAN_STOP = ("cluster", "can-stop")
+REPLICATED = {"min_insync_replicas": 2, "default_replication_factor": 3}
+
+
+def strays(node):
+    return list(node.directory.glob("data/*-stray"))
+
+
+def consumer_fetch(client, offset):
+    """The error of a Fetch in version 11, the first that followers serve."""
+    partitions = array([string("t") + array([struct.pack(">iiqqi", 0, -1, offset, -1, 1000)])])
+    response = client.call(FETCH, 11, struct.pack(">iiiibii", -1, 100, 1, 1000, 0, 0, -1) + partitions + array([]) + string(""))
+    response.take(4 + 2 + 4 + 4), response.string(), response.take(4 + 4)
+    return response.number("h")
+
+
+def codes(cluster):
+    return [finding["code"] for finding in Operator(cluster.bootstrap).diagnose("")["findings"] or ()]
+
+
+@pytest.mark.cluster(size=3, **REPLICATED, **QUICK)
+def test_can_stop_refuses_a_second_node_and_waits_for_the_first(cluster, cli):
+    fill(cli, "t", 3, 0.1)
+    cli("cluster", "health", "--wait", 30)
+    assert cli(*CAN_STOP, 3, "--wait", 10).startswith("yes")
+    assert "waiting does not help" in cli(*CAN_STOP, "2,3", code=1)
+    assert "there is no node 9" in cli.attempt(*CAN_STOP, 9).stderr
+    assert cli.attempt(*CAN_STOP, "--rack", "z").returncode == cli.attempt(*CAN_STOP).returncode == 2
+    cluster.nodes[2].kill()
+    assert cli.json(*CAN_STOP, 3, "--wait", 20)["can_stop"]
+    answer = cli.json(*CAN_STOP, 2, "--ignore-unavoidable", code=1)
+    assert [risk["kind"] for risk in answer["risks"]] == ["quorum"] + 3 * ["under_min_isr"]
+    with cli.in_background(*CAN_STOP, 2, "--wait", 40) as waiting:
+        cluster.nodes[2].start()
+        assert waiting.wait(45) == 0
+    cli("topic", "create", "single", "--assign", 2)
+    assert "single-0 would go offline" in cli(*CAN_STOP, 2, code=1)
+    cli(*CAN_STOP, 2, "--ignore-unavoidable", "--wait", 10)
+    for node in cluster.nodes:
+        node.kill()
+    assert cli.attempt(*CAN_STOP, 2, "--timeout", 1).returncode == 1
+    assert cli.json(*CAN_STOP, 2, "--wait", 20, "--allow-if-down", 1)["cluster_down"]
+
+
+@pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
+def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster, cli):
+    for node, rack in zip(cluster.nodes, "abc", strict=True):
+        node.settings["broker.rack"] = rack
+    cluster.start()
+    new_node(cluster, broker_rack="a").start()
+    await_rest(cli)
+    fill(cli, "t", 4, 16)
+    (third := cluster.nodes[2]).kill()
+    await_rest(cli, lambda report: loads(report)[3] == 0)
+    cli("config", "set", "broker", "default", "cairn.balancer.repair.delay.ms=900000")
+    set_rate(cli, 20_000)
+    third.start()
+    wait_until(lambda: not strays(third), 30, "the deletion of the strays")
+    assert "is now on other brokers" in third.log.read_text() and "unknown topic" not in third.log.read_text()
+    assert "rack a holds too many replicas" in cli("cluster", "health", code=1)
+    assert "rack_failure_stops_writes" in codes(cluster)
+    assert "would reject acks=all writes" in cli(*CAN_STOP, "--rack", "a", code=1)
+    set_rate(cli, 100_000_000)
+    cli("cluster", "health", "--wait", 30)
+    cli(*CAN_STOP, "--rack", "a", "--wait", 30)
+    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 16_000
+
+
+@pytest.mark.cluster(size=1, **QUICK)
+def test_a_stray_stays_if_the_leader_lacks_its_records(cluster, cli):
+    for _ in range(2):
+        new_node(cluster).start()
+    _, second, third = cluster.nodes
+    await_rest(cli)
+    cli("topic", "create", "t", "--assign", "2,3")
+    cli("produce", "t", stdin="both\n")
+    third.stop()
+    cli("produce", "t", stdin="only on 2\n")
+    second.stop()
+    third.start()
+    cli("cluster", "elect", "unclean", "--topic", "t")
+    cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "3,1", "--wait")
+    second.start()
+    wait_until(lambda: "keeping the stray" in second.log.read_text(), 30, "the check of the stray")
+    assert "stray_replicas" in codes(cluster)
+    shutil.rmtree(strays(second)[0])
+    cli("topic", "create", "other")
+    wait_until(lambda: "stray_replicas" not in codes(cluster), 45, "the end of the finding")
+
+
+@pytest.mark.cluster(size=1, start=False, **QUICK)
+def test_the_only_metadata_directory_is_not_drained_and_the_remedy_works(cluster, node, cli):
+    first, second, new = (node.directory / name for name in ("first", "second", "new"))
+    node.settings["log.dirs"] = f"{first},{second}"
+    node.start()
+    fill(cli, "t", 4, 0.1)
+    done = cli.attempt("cluster", "decommission", 1, "--directory", first)
+    assert done.returncode == 1 and "holds the metadata log" in done.stderr, done
+    assert not cli.json("cluster", "balance")["drains"]
+    node.stop()
+    shutil.copytree(first, new)
+    shutil.rmtree(first)
+    node.settings["log.dirs"] = f"{new},{second}"
+    node.start()
+    cli("cluster", "decommission", 1, "--directory", second)
+    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 100
+
+
+@pytest.mark.cluster(size=1, **QUICK)
+def test_only_the_controllers_file_sets_the_balancers_mode(cluster, node, cli):
+    (broker := new_node(cluster, cairn_balancer_enable="false")).start()
+    through_broker = type(cli)(broker.bootstrap)
+    for _ in range(5):
+        assert through_broker.json("cluster", "balance")["mode"] == "on"
+    node.stop()
+    node.settings["cairn.balancer.enable"] = "false"
+    node.start()
+    broker.stop()
+    del broker.settings["cairn.balancer.enable"]
+    broker.start()
+    for _ in range(5):
+        assert through_broker.json("cluster", "balance")["mode"] == "paused"
+
+
+@pytest.mark.cluster(size=3, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
+def test_a_repair_that_cannot_begin_is_reported_and_groups_still_work(cluster, cli):
+    fill(cli, "t", 1, 0.1)
+    cluster.nodes[2].stop()
+    report = await_report(cli, lambda report: any(one["goal"] == "loss" for one in report["obstacles"]), "the obstacle")
+    assert report["brokers"][2]["state"] == "lost"
+    found = codes(cluster)
+    assert "balancer_stalled" in found and "too_few_brokers_for_groups" not in found
+
+
+@pytest.mark.cluster(size=3, replica_lag_time_max_ms=1000, **REPLICATED, **QUICK)
+def test_a_follower_that_cannot_replicate_sends_its_consumers_away(cluster, cli):
+    not_leader_or_follower = 6
+    cli("topic", "create", "t", "--assign", "1,2,3")
+    cli("produce", "t", stdin="first\n")
+    cli("config", "set", "topic", "t", "follower.replication.throttled.replicas=0:3")
+    cli("config", "set", "broker", 3, "follower.replication.throttled.rate=1")
+    (third := cluster.nodes[2]).stop()
+    cli("perf", "produce", "t", "--records", 5000, "--size", 1000)
+    third.start()
+    client = Client(third.bootstrap)
+    assert consumer_fetch(client, 5000) == not_leader_or_follower
+    assert consumer_fetch(client, 0) == 0

@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Clients do not notice a move or a planned change of leader: no write is rejected or lost, and no deleted key returns."""
+import contextlib
+import time
+
+import pytest
+
+from needs import need_jars
+from resizing import QUICK, await_copies, await_rest, loads, new_node, set_rate
+from steady_clients import JAVA, LIBRDKAFKA, SteadyConsumer, SteadyProducer
+from waiting import wait_until
+from wire import Client
+
+pytestmark = pytest.mark.seconds(60)
+PARTITIONS = 6
+# Followers stay up to 300 ms behind, as on a busy machine.
+LAGGING = {"replica_fetch_min_bytes": 1_000_000, "replica_fetch_wait_max_ms": 300}
+COMPACTED = ("cleanup.policy=compact", "segment.ms=100", "delete.retention.ms=100", "min.cleanable.dirty.ratio=0.01")
+
+
+@pytest.fixture(params=[LIBRDKAFKA, pytest.param(JAVA, marks=pytest.mark.with_clients)])
+def library(request):
+    if request.param == JAVA:
+        need_jars()
+    return request.param
+
+
+def await_writes(producer, count=3):
+    since = time.monotonic()
+    wait_until(lambda: producer.has_written(since, count), 30, f"writes to all partitions; errors: {producer.errors[:3]}")
+
+
+@contextlib.contextmanager
+def audited_producer(library, cluster):
+    """At the end, a consumer reads every acknowledged record at its offset."""
+    with SteadyProducer(library, cluster.bootstrap, "t", PARTITIONS) as producer:
+        await_writes(producer)
+        yield producer
+        await_writes(producer)
+        producer.finish(30)
+    assert not producer.errors
+    values = producer.values()
+    assert len(values) == len(producer.records), "two records were acknowledged with one offset"
+    with SteadyConsumer(library, cluster.bootstrap, "t", PARTITIONS) as consumer:
+        wait_until(lambda: consumer.has_read(values), 20, "all acknowledged records")
+
+
+@pytest.mark.cluster(size=1, min_insync_replicas=2, **QUICK)
+def test_no_write_is_rejected_while_one_node_grows_to_three(cluster, cli, library):
+    cli("topic", "create", "t", "--partitions", PARTITIONS)
+    cli("perf", "produce", "t", "--records", 24_000, "--size", 1000, "--partitioner", "round-robin")
+    set_rate(cli, 20_000)
+    with audited_producer(library, cluster) as producer:
+        for _ in range(2):
+            new_node(cluster).start()
+        await_copies(cli)
+        await_writes(producer, 10)
+        assert cli.json("cluster", "balance")["in_progress"]
+        assert cli.json("cluster", "info")["under_replicated"] == 0
+        cli("cluster", "health")
+        set_rate(cli, 100_000_000)
+        await_rest(cli, lambda report: all(loads(report).values()) and len(report["brokers"]) == 3)
+    assert "NOT_ENOUGH_REPLICAS" not in cluster.nodes[0].log.read_text()
+
+
+@pytest.mark.cluster(size=3, **LAGGING, **QUICK)
+def test_no_record_with_acks_1_is_lost_when_leaders_move(cluster, cli, library, monkeypatch):
+    monkeypatch.setenv("STEADY_PROPERTIES", "acks=1\nenable.idempotence=false")
+    cli("topic", "create", "t", "--partitions", PARTITIONS, "--replicas", 3)
+    with audited_producer(library, cluster):
+        new_node(cluster).start()
+        await_rest(cli, lambda report: loads(report).get(4))
+        for replicas in ("1,2,3", "3,2,1", "2", "4"):
+            cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", replicas, "--wait")
+            cli("cluster", "elect", "preferred", "--topic", "t")
+            assert Client(cluster.nodes[0].bootstrap).partitions("t")[0][0] == int(replicas[0])
+
+
+def roll_and_compact(cli):
+    """Gives the cleaners several rounds: one gives a tombstone its deadline, and a later one removes it."""
+    for _ in range(6):
+        cli("produce", "t", "--key", "other", stdin="value\n")
+        time.sleep(0.3)
+
+
+def values_of(cli, key):
+    return [line for line in cli("consume", "t", "--exit", "-f", "%k %s\\n").splitlines() if line.startswith(key)]
+
+
+@pytest.mark.cluster(size=3, log_cleaner_backoff_ms=100, log_initial_task_delay_ms=100, **QUICK)
+def test_a_deleted_key_does_not_return_with_a_replica_that_was_away(cluster, cli):
+    cli("topic", "create", "t", "--assign", "1,2,3", *(word for one in COMPACTED for word in ("-c", one)))
+    cli("produce", "t", "--key", "gone", stdin="old\n")
+    cluster.nodes[2].stop()
+    cli("produce", "t", "--key", "gone", "--null", stdin="\n")
+    roll_and_compact(cli)
+    assert len(values_of(cli, "gone")) == 1 and "gone old" not in values_of(cli, "gone")
+    cluster.nodes[2].start()
+    cli("cluster", "health", "--wait", 30)
+    cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "3,1,2", "--wait")
+    cli("cluster", "elect", "preferred", "--topic", "t")
+    wait_until(lambda: roll_and_compact(cli) or not values_of(cli, "gone"), 30, "the removal of the key")

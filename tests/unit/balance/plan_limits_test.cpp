@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the planner does about racks that return or are missing, and about shared file systems.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "clusters.hpp"
+
+namespace cairn::balance::testing {
+namespace {
+
+Cluster in_racks(const std::vector<std::string>& racks) {
+  Cluster cluster;
+  for (const std::string& rack : racks) add_broker(cluster, rack);
+  return cluster;
+}
+
+/// Rack c was lost, and its replicas were rebuilt in rack a.
+Cluster repaired_without_rack_c() {
+  Cluster cluster = in_racks({"a", "b", "c", "a"});
+  for (int i = 0; i < 6; ++i) add_partition(cluster, "t", {1, 2, 4}, gib);
+  return cluster;
+}
+
+TEST(PlanForRacks, gives_a_returned_rack_its_replicas_outside_a_round) {
+  const Cluster cluster = repaired_without_rack_c();
+  EXPECT_TRUE(plan(cluster, {}).empty());
+  const Plan made = plan(cluster, {.returned = {BrokerId(3)}});
+  ASSERT_EQ(made.moves.size(), 6U);
+  for (const Move& move : made.moves) {
+    EXPECT_EQ(move.reason, Reason::racks);
+    EXPECT_THAT(move.to, ::testing::IsSupersetOf({BrokerId(2), BrokerId(3)}));
+  }
+}
+
+TEST(PlanForRacks, names_a_returned_rack_without_room) {
+  Cluster cluster = repaired_without_rack_c();
+  broker(cluster, 3).directories.front().total_bytes = gib;
+  const Plan made = plan(cluster, {.returned = {BrokerId(3)}});
+  ASSERT_EQ(made.obstacles.size(), 1U);
+  EXPECT_EQ(made.obstacles.front().cause, Cause::no_room);
+}
+
+TEST(PlanForRacks, moves_no_replica_from_a_rack_of_its_own_to_a_broker_without_one) {
+  Cluster cluster = in_racks({"a", "b", "c", ""});
+  add_striped(cluster, "t", std::vector<std::int64_t>(12, gib));
+  EXPECT_EQ(plan(cluster, filling(4)).bytes_to_copy(), 0);
+}
+
+TEST(PlanForRacks, names_a_target_that_is_only_down) {
+  Cluster cluster = brokers(4);
+  add_partition(cluster, "t", {1, 2, 3});
+  broker(cluster, 3).is_drained = true;
+  broker(cluster, 4).state = BrokerState::down;
+  EXPECT_THAT(describe(plan(cluster, {}).obstacles.at(0)),
+              ::testing::HasSubstr("broker 4 could take the replica, but is down"));
+}
+
+/// A full broker, and a new one with three directories on a file system of 100 GiB.
+Cluster with_shared_volume() {
+  Cluster cluster = brokers(2);
+  for (int i = 0; i < 40; ++i) add_partition(cluster, "t", {1}, 10 * gib);
+  broker(cluster, 2).directories.clear();
+  for (const char* path : {"/a", "/b", "/c"})
+    broker(cluster, 2).directories.push_back({.path = path, .total_bytes = 100 * gib, .volume = 7});
+  return cluster;
+}
+
+TEST(PlanForVolumes, fills_a_shared_file_system_once) {
+  const Plan made = plan(with_shared_volume(), filling(2));
+  EXPECT_GE(made.bytes_to_copy(), 70 * gib);
+  EXPECT_LE(made.bytes_to_copy(), 80 * gib);
+}
+
+TEST(PlanForVolumes, waits_for_the_files_of_replicas_that_have_left) {
+  Cluster cluster = with_shared_volume();
+  broker(cluster, 2).directories.front().freeing_bytes = 75 * gib;
+  const Plan made = plan(cluster, filling(2));
+  EXPECT_EQ(made.bytes_to_copy(), 0);
+  EXPECT_TRUE(made.is_waiting());
+}
+
+}  // namespace
+}  // namespace cairn::balance::testing
