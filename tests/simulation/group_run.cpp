@@ -200,9 +200,13 @@ void GroupRun::change_member(std::size_t slot) {
     logging::debug("nemesis: member {} closes", member.id);
     member.closes = true;
   } else {
-    nemesis_.stall_client(member_host(slot),
-                          plan_.sessions_may_expire ? 2 * plan_.session_timeout : 4s);
+    stall(member);
   }
+}
+
+void GroupRun::stall(const Member& member) {
+  nemesis_.stall_client(member_host(static_cast<std::size_t>(&member - members_.data())),
+                        plan_.sessions_may_expire ? 2 * plan_.session_timeout : 4s);
 }
 
 void GroupRun::restart_member(std::size_t slot) {

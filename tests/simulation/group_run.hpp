@@ -50,6 +50,9 @@ class GroupRun {
     bool runs = false, closes = false;
   };
 
+  /// Pauses the member or cuts it off, possibly for longer than its session.
+  void stall(const Member& member);
+
   GroupRun(const RunOptions& options, const std::function<GroupPlan(Random&)>& draw_plan);
 
   /// Called once the topics exist. False: it failed.
