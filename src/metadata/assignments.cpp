@@ -35,10 +35,9 @@ std::vector<UsableBroker> usable_brokers(const Image& image) {
   std::vector<UsableBroker> brokers;
   const std::set<BrokerId> drained = drained_brokers(image);
   for (const auto& [id, broker] : image.brokers) {
-    // A broker keeps the flag after it has stopped, and then counts like any fenced one.
-    const bool is_leaving = broker.in_controlled_shutdown && !broker.fenced;
-    if (is_leaving || all_cordoned(broker) || drained.contains(id)) continue;
-    brokers.push_back({id, broker.rack, broker.fenced});
+    if (all_cordoned(broker) || drained.contains(id)) continue;
+    // Without a broker that is restarting, a new partition could lack its rack for good.
+    brokers.push_back({id, broker.rack, broker.fenced || broker.in_controlled_shutdown});
   }
   // Like a fenced broker, one without a healthy disk gets a replica only if no other can.
   const auto is_good = [&image](const UsableBroker& one) {

@@ -127,6 +127,19 @@ TEST(CreateTopics, checks_manual_assignments) {
   EXPECT_EQ(cluster.partition("t").leader, BrokerId(1));
 }
 
+TEST(CreateTopics, a_broker_that_is_restarting_still_stands_for_its_rack) {
+  Cluster cluster(0);
+  for (int id = 1; id <= 4; ++id) cluster.add_broker(id, fmt::format("rack-{}", id % 3));
+  protocol::BrokerRegistrationChangeRecord change;
+  change.broker_id = 3;
+  change.broker_epoch = 103;
+  change.in_controlled_shutdown = 1;
+  cluster.apply_all({to_record(change)});
+  ASSERT_EQ(cluster.create_one(Cluster::wanted("t", 1, 3)).error_code, ErrorCode::none);
+  EXPECT_TRUE(cluster.partition("t").has_replica(BrokerId(3)));
+  EXPECT_EQ(cluster.partition("t").isr.size(), 2U);
+}
+
 TEST(CreateTopics, validates_configurations_and_writes_them_between_topic_and_partitions) {
   Cluster cluster;
   auto bad = Cluster::wanted("t", 1, 1);
