@@ -6,6 +6,7 @@
 #include <cairn/partition/partition.hpp>
 #include <cairn/partition/replication.hpp>
 
+#include "joining_rules.hpp"
 #include "remote_log.hpp"
 
 namespace cairn::partition {
@@ -333,7 +334,7 @@ void Partition::advance_high_watermark() {
   const Offset before = log_->high_watermark();
   Offset now;
   if (replication_ != nullptr && leader_->has_followers()) {
-    const replication::IsrRules rules = isr_rules();
+    const replication::IsrRules rules = joining_rules(isr_rules(), throttled_.leader);
     now = leader_->high_watermark(before, own_end, min_isr_, &rules);
   } else {
     now = leader_->high_watermark(before, own_end, min_isr_);

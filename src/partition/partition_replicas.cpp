@@ -11,6 +11,8 @@
 #include <cairn/record/legacy.hpp>
 #include <cairn/storage/log_verification.hpp>
 
+#include "joining_rules.hpp"
+
 namespace cairn::partition {
 
 using replication::IsrAnswer;
@@ -83,18 +85,17 @@ Task<bool> Partition::is_leader_for_controller() {
 bool Partition::holds_back(BrokerId follower) const {
   if (!leader_ || replication_ == nullptr) return false;
   MoveThrottle& moves = replication_->move_throttle();
-  if (moves.limits({topic_id_, id().partition}, follower)) {
-    // Once it has all committed records, producers may be waiting for it.
-    const replication::FollowerProgress* progress = leader_->follower(follower);
-    const bool is_behind = progress != nullptr && progress->log_end() < high_watermark();
-    if (is_behind &&
-        moves.holds_back({topic_id_, id().partition}, log_->size(), shard_.clock().now()))
-      return true;
-  }
-  if (!throttled_.leader) return false;
-  const std::vector<BrokerId>& isr = leader_->leadership().isr;
-  return std::ranges::find(isr, follower) == isr.end() &&
-         replication_->leader_throttle().exceeded(shard_.clock().now());
+  const bool is_moved = moves.limits({topic_id_, id().partition}, follower);
+  if ((!is_moved && !throttled_.leader) || leader_->has_in_sync(follower)) return false;
+  const IsrRules rules = joining_rules(isr_rules(), throttled_.leader);
+  const replication::FollowerProgress* progress = leader_->follower(follower);
+  const bool is_awaited =
+      progress != nullptr && (progress->log_end() >= high_watermark() ||
+                              progress->keeps_up(rules.leader_end, rules.now, rules.max_lag));
+  if (is_awaited) return false;
+  if (is_moved && moves.holds_back({topic_id_, id().partition}, log_->size(), rules.now))
+    return true;
+  return throttled_.leader && replication_->leader_throttle().exceeded(rules.now);
 }
 
 void Partition::count_sent(BrokerId follower, std::size_t bytes) {

@@ -130,8 +130,12 @@ Task<> ReplicaFetcher::flush(std::shared_ptr<Followed> one) {
 
 /// It catches up, and what throttled replicas may take is used up for now (KIP-73).
 bool ReplicaFetcher::held_back(const Followed& one, Instant now) const {
-  return one.partition->throttled().follower && !one.state.caught_up() &&
-         group_.throttle_.exceeded(now);
+  if (!one.partition->throttled().follower || one.state.caught_up()) return false;
+  // In a new leader epoch, a member of the ISR does not know yet that it has caught up.
+  const metadata::Partition* state =
+      group_.image_->partition(one.partition->topic_id(), one.partition->id().partition);
+  if (state != nullptr && state->in_isr(group_.config_.node_id)) return false;
+  return group_.throttle_.exceeded(now);
 }
 
 void ReplicaFetcher::note_wishes() {

@@ -17,7 +17,7 @@ Settings draw_twin_settings(Random& random) {
   Settings settings{
       {"min.insync.replicas", "2"},
       {"replica.lag.time.max.ms", "3000"},
-      {"replica.fetch.max.bytes", "400"},
+      {"replica.fetch.max.bytes", random.chance(0.7) ? "400" : "1000000"},
       {"log.cleaner.backoff.ms", "300"},
       {"cairn.balancer.settle.ms", "1000"},
       {"cairn.balancer.repair.delay.ms", fmt::to_string(random.between(1'500, 5'000))},

@@ -76,6 +76,23 @@ def test_no_record_with_acks_1_is_lost_when_leaders_move(cluster, cli, library, 
             assert Client(cluster.nodes[0].bootstrap).partitions("t")[0][0] == int(replicas[0])
 
 
+@pytest.mark.parametrize("mover", ["balancer", "operator"])
+@pytest.mark.cluster(size=3, min_insync_replicas=2, **QUICK)
+def test_a_throttled_replica_that_has_caught_up_delays_no_write(cluster, cli, mover):
+    """One fetch copies a whole partition, and exhausts the rate for more than a minute."""
+    cli("topic", "create", "t", *(PARTITIONS * ["--assign", "1,2"]))
+    cli("perf", "produce", "t", "--records", 700 * PARTITIONS, "--size", 1000, "--partitioner", "round-robin")
+    set_rate(cli, 10_000)
+    with audited_producer(LIBRDKAFKA, cluster) as producer:
+        if mover == "balancer":
+            cli("config", "set", "broker", "default", "cairn.balancer.drain=2")
+        else:
+            cli("cluster", "reassign", "--topic", "t", "--brokers", "1,3", "--throttle", "10kb")
+        client = Client(cluster.nodes[0].bootstrap)
+        wait_until(lambda: any(3 in isr for _, isr in client.partitions("t").values()), 20, "the first copy")
+        await_writes(producer, 10)
+
+
 def roll_and_compact(cli):
     """Gives the cleaners several rounds: one gives a tombstone its deadline, and a later one removes it."""
     for _ in range(6):

@@ -244,6 +244,28 @@ TEST_F(ReplicasTest, holds_back_who_catches_up_faster_than_throttled_replicas_ma
   EXPECT_FALSE(partition->holds_back(third));
 }
 
+TEST_F(ReplicasTest, never_throttles_a_follower_for_which_the_high_watermark_waits) {
+  config::ReplicaConfig rates{};
+  rates.leader_throttled_rate = 1'000;
+  replication->configure(rates);
+  partition->configure(stage.options, 1, {.leader = true});
+  lead(3, {self, other});
+  const auto commit_two = [this](std::int64_t end) {
+    ASSERT_TRUE(append());
+    stage.world().run_for(50ms);
+    ASSERT_TRUE(fetched_by(other, end));
+  };
+  commit_two(2);
+  ASSERT_TRUE(fetched_by(third, 0));
+  partition->count_sent(third, 1'000'000);
+  commit_two(4);
+  EXPECT_TRUE(partition->holds_back(third));
+  ASSERT_TRUE(fetched_by(third, 2));
+  commit_two(6);
+  EXPECT_EQ(partition->high_watermark(), Offset(4)) << "the follower has kept up";
+  EXPECT_FALSE(partition->holds_back(third));
+}
+
 TEST_F(ReplicasTest, counts_what_other_shards_replicate_against_the_same_throttles) {
   config::ReplicaConfig rates{};
   rates.leader_throttled_rate = 1'000;
