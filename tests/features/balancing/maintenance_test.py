@@ -5,6 +5,7 @@ import struct
 
 import pytest
 
+from command_line import Cli
 from findings import Operator
 from resizing import QUICK, await_report, await_rest, fill, loads, new_node, set_rate
 from waiting import wait_until
@@ -53,6 +54,20 @@ def test_can_stop_refuses_a_second_node_and_waits_for_the_first(cluster, cli):
         node.kill()
     assert cli.attempt(*CAN_STOP, 2, "--timeout", 1).returncode == 1
     assert cli.json(*CAN_STOP, 2, "--wait", 20, "--allow-if-down", 1)["cluster_down"]
+
+
+@pytest.mark.cluster(size=3, start=False)
+def test_can_stop_sees_a_dedicated_controller_that_has_just_stopped(cluster):
+    controllers, broker = list(cluster.nodes), new_node(cluster)
+    for node in controllers:
+        node.settings |= {"process.roles": "controller", "listeners": f"CONTROLLER://127.0.0.1:{node.controller_port}"}
+        node.settings.pop("advertised.listeners", None)
+    cluster.start()
+    cli = Cli(broker.bootstrap)
+    leader = cli.json("cluster", "quorum")["leader"]
+    cli(*CAN_STOP, leader, "--wait", 20)
+    controllers[leader % 3].kill()
+    assert "the controller quorum would stop" in cli(*CAN_STOP, leader, code=1)
 
 
 @pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
@@ -122,7 +137,7 @@ def test_the_only_metadata_directory_is_not_drained_and_the_remedy_works(cluster
 @pytest.mark.cluster(size=1, **QUICK)
 def test_only_the_controllers_file_sets_the_balancers_mode(cluster, node, cli):
     (broker := new_node(cluster, cairn_balancer_enable="false")).start()
-    through_broker = type(cli)(broker.bootstrap)
+    through_broker = Cli(broker.bootstrap)
     for _ in range(5):
         assert through_broker.json("cluster", "balance")["mode"] == "on"
     node.stop()
