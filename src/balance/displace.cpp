@@ -184,8 +184,9 @@ void shed_full_disks(Layout& layout) {
   std::map<Index, std::vector<Index>> on_full_disks;
   for (const Index slot : layout.all_slots()) {
     const Slot& one = layout.slots[slot];
-    if (one.disk == nowhere || layout.part_of(slot).bytes == 0) continue;
+    if (one.disk == nowhere) continue;
     const Disk& disk = layout.disks[one.disk];
+    if (layout.part_of(slot).bytes == 0 && disk.allowance >= 0) continue;
     if (disk.is_shedding && !disk.directory.is_drained &&
         !layout.nodes[one.node].broker.is_drained) {
       on_full_disks[one.disk].push_back(slot);

@@ -13,9 +13,11 @@ namespace {
 constexpr int disk_margin_percent = 5;
 
 /// Logs that take a tenth of the space left by other files are not what fills a disk, and moving
-/// them would not help.
+/// them would not help. But no replica works where those files leave only the reserve.
 std::int64_t allowance_of(const Directory& directory, int percent) {
   if (directory.total_bytes <= 0) return INT64_MAX;
+  const std::int64_t reserve = std::min<std::int64_t>(32 << 20, directory.total_bytes / 8);
+  if (directory.total_bytes - directory.other_bytes <= reserve) return -1;
   return std::max(directory.total_bytes / 100 * percent - directory.other_bytes,
                   (directory.total_bytes - directory.other_bytes) / 10);
 }

@@ -71,6 +71,17 @@ TEST(PlanForVolumes, fills_a_shared_file_system_once) {
   EXPECT_LE(made.bytes_to_copy(), 80 * gib);
 }
 
+TEST(PlanForVolumes, keeps_even_empty_replicas_off_a_disk_that_other_files_have_filled) {
+  Cluster cluster = brokers(3);
+  for (int i = 0; i < 6; ++i) add_partition(cluster, "t", {1}, 0);
+  add_partition(cluster, "t", {3}, 0);
+  Directory& full = broker(cluster, 3).directories.front();
+  full.other_bytes = full.total_bytes;
+  const Plan made = plan(cluster, filling(3));
+  ASSERT_EQ(made.moves.size(), 1U);
+  EXPECT_EQ(made.moves.front().reason, Reason::full_disk);
+}
+
 TEST(PlanForVolumes, waits_for_the_files_of_replicas_that_have_left) {
   Cluster cluster = with_shared_volume();
   broker(cluster, 2).directories.front().freeing_bytes = 75 * gib;
