@@ -67,7 +67,9 @@ void add_node_problem(Examination& exam, const Problem& problem) {
       break;
     case voteless_controller:
       finding.code = Code::controller_not_voter;
-      finding.cause = "it follows the quorum, but has not been added to the voters";
+      finding.cause =
+          "it follows the quorum, but has not been added to the voters; if it was decommissioned, "
+          "stop it instead";
       finding.next_command = fmt::format("cairn cluster add-controller {}", problem.node);
       break;
     case fenced_broker:

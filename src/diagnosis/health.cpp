@@ -254,7 +254,7 @@ std::string meaning_of_no_vote(const client::QuorumDescription& quorum) {
   }
   return fmt::format(
       "is not a voter: the voters are {}, and the quorum needs {} of them; do not replace another "
-      "node until this one is a voter",
+      "node until this one is a voter, or stop it if it was removed on purpose",
       joined(voters), voters.size() / 2 + 1);
 }
 

@@ -75,7 +75,11 @@ bool is_job_done(const BalanceJob& job, const Facts& facts, const BalanceReport&
 Result<> check_job(const BalanceJob& job, const BalanceReport& report) {
   const balance::Status& status = report.facts.status;
   if (job.by_controller && status.mode != balance::Mode::on) {
-    return fail(ErrorCode::invalid_config, "the balancer is no longer on", explain(status.mode));
+    return fail(
+        ErrorCode::invalid_config, "the balancer is no longer on",
+        job.drain ? "the balancer was paused, and the drain with it; the cordon stays. Run this "
+                    "command again to make the moves from here, or add --cancel"
+                  : "the balancer was paused; run this command again to make the moves from here");
   }
   if (!job.drain || !report.plan->empty()) return {};
   for (const balance::Obstacle& obstacle : report.plan->obstacles) {

@@ -265,13 +265,20 @@ class Decommission {
 };
 
 Task<int> cancel_decommission(const Globals& globals, const DecommissionArguments& arguments,
-                              Decommission& work) {
+                              Decommission& work, bool is_listed) {
   if (!arguments.dry_run) {
     const Result<> cancelled = co_await work.cancel();
     if (!cancelled) co_return report(globals, "cancel the decommission", cancelled.error());
   }
-  work.announce(fmt::format("{} the decommission of {}",
-                            arguments.dry_run ? "would cancel" : "cancelled", work.subject()));
+  if (is_listed || work.status().mode == balance::Mode::unavailable) {
+    work.announce(fmt::format("{} the decommission of {}",
+                              arguments.dry_run ? "would cancel" : "cancelled", work.subject()));
+  } else {
+    work.announce(
+        fmt::format("{} is not being decommissioned; `cairn cluster balance` lists the drains, and "
+                    "one of a directory needs --directory",
+                    work.subject()));
+  }
   if (globals.json)
     print_balance_json(diagnosis::BalanceReport(work.facts()),
                        arguments.dry_run ? "planned" : "cancelled");
@@ -299,10 +306,10 @@ Task<int> check_decommission(const Globals& globals, const DecommissionArguments
     co_return 1;
   }
   if (work.is_whole_broker() && !work.voters().empty() &&
-      work.facts().status.quorum->voters.size() == 3) {
+      work.facts().status.quorum->voters.size() <= 3) {
     fmt::print(stderr,
-               "cairn: warning: two voters will remain, so the failure of either stops the "
-               "quorum; add another with `cairn cluster add-controller`\n");
+               "cairn: warning: fewer than three voters will remain, so the failure of any stops "
+               "the quorum; add one with `cairn cluster add-controller`\n");
   }
   work.announce(brokers_text(first) + moves_text(first));
   if (arguments.dry_run) {
@@ -327,7 +334,7 @@ Task<int> decommission(Session& session, Globals globals, DecommissionArguments 
   if (const std::string why = work.why_unknown(job);
       !why.empty() && !(arguments.cancel && is_listed))
     co_return refuse(why);
-  if (arguments.cancel) co_return co_await cancel_decommission(globals, arguments, work);
+  if (arguments.cancel) co_return co_await cancel_decommission(globals, arguments, work, is_listed);
   if (const int code = co_await check_balance_job(globals, admin, work.facts(), job); code != 0)
     co_return code;
   if (const int code = co_await check_decommission(globals, arguments, work, job);

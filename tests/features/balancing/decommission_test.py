@@ -83,7 +83,8 @@ def test_the_cordon_holds_and_the_command_resumes_and_cancels(cluster, cli, four
     cli("topic", "create", "placed", "--partitions", 8)
     assert all(4 not in one["replicas"] for one in cli.json("topic", "describe", "placed")[0]["partitions"])
     assert cli.attempt("cluster", "reassign", "--topic", "placed", "--partition", 0, "--replicas", "1,2,4").returncode == 1
-    cli(*DECOMMISSION, 4, "--cancel")
+    assert "cancelled" in cli(*DECOMMISSION, 4, "--cancel")
+    assert "is not being decommissioned" in cli(*DECOMMISSION, 4, "--cancel")
     await_report(cli, lambda report: not report["drains"] and all(copy["reason"] != "drain" for copy in report["in_progress"]),
                  "the cancellation")
     wait_until(lambda: cli.attempt("topic", "create", "explicit", "--assign", "4").returncode == 0, 30, "the end of the cordon")
