@@ -202,6 +202,8 @@ std::size_t BalanceJob::remaining_replicas(const Facts& facts) const {
 Task<std::expected<Facts, int>> run_balance_job(Session& session, const Globals& globals,
                                                 survey::Surveyor& surveyor, client::Admin& admin,
                                                 BalanceJob job) {
+  // After a signal, the moves and their throttle must be removed, however long that takes.
+  if (!job.by_controller) session.takes_its_time = true;
   PlanRunner runner(admin, job.bytes_per_second);
   auto followed = co_await follow_job(session, globals, surveyor, job, runner);
   const Result<> finished = co_await runner.finish();
