@@ -9,6 +9,7 @@
 #include "cluster_commands.hpp"
 #include "core/diagnosis.hpp"
 #include "core/output.hpp"
+#include "voter_probe.hpp"
 
 namespace cairn::cli {
 namespace {
@@ -87,30 +88,13 @@ Task<Result<>> check_all_topics_visible(client::Admin& admin, ClusterStatus stat
                  "the command needs the Describe and DescribeConfigs permissions on all topics");
 }
 
-/// A voter that has just stopped still looks in sync. Brokers were probed, and each other voter
-/// proves that it runs with a new fetch.
-Task<Result<>> add_silent_voters(Session& session, client::Admin& admin, ClusterStatus& status,
-                                 const std::set<BrokerId>& stopping) {
+/// Brokers were probed already, so this concerns dedicated controllers.
+Task<Result<>> add_silent_voters(client::Admin& admin, ClusterStatus& status,
+                                 std::set<BrokerId> skipped) {
   if (!status.quorum) co_return Result<>();
-  // A fetch waits for half a second at the leader, and counts again when it ends.
-  constexpr std::int64_t longest_fetch_ms = 700;
-  std::map<BrokerId, std::int64_t> awaited;  // with the latest end of the last fetch
-  for (const client::QuorumReplica& voter : status.quorum->voters) {
-    if (voter.id != status.quorum->leader && !stopping.contains(voter.id) &&
-        std::ranges::count(status.cluster.brokers, voter.id, &client::BrokerNode::id) == 0)
-      awaited[voter.id] = voter.last_fetch + longest_fetch_ms;
-  }
-  runtime::Clock& clock = session.shard.clock();
-  const Instant deadline = clock.now() + std::chrono::seconds(2);
-  while (!awaited.empty() && clock.now() < deadline &&
-         co_await clock.sleep_for(std::chrono::milliseconds(50))) {
-    CO_TRY(const client::QuorumDescription quorum, co_await admin.describe_quorum_as_known());
-    for (const client::QuorumReplica& voter : quorum.voters) {
-      const auto found = awaited.find(voter.id);
-      if (found != awaited.end() && voter.last_fetch > found->second) awaited.erase(found);
-    }
-  }
-  for (const auto& [id, unused] : awaited) status.silent.emplace(id, "it does not fetch");
+  for (const client::BrokerNode& broker : status.cluster.brokers) skipped.insert(broker.id);
+  CO_TRY(const auto idle, co_await find_idle_voters(admin, *status.quorum, std::move(skipped)));
+  for (const BrokerId id : idle) status.silent.emplace(id, "it does not fetch");
   co_return Result<>();
 }
 
@@ -129,7 +113,7 @@ Task<Result<StopAnswer>> ask_can_stop(Session& session, const Globals& globals,
   status.silent = co_await find_silent(session, globals, status.cluster.brokers);
   answer.risks = diagnosis::stop_risks(status, answer.nodes);
   if (answer.allows(arguments) && !status.is_as_last_known()) {
-    CO_TRY(co_await add_silent_voters(session, surveyor.admin(), status, answer.nodes));
+    CO_TRY(co_await add_silent_voters(surveyor.admin(), status, answer.nodes));
     answer.risks = diagnosis::stop_risks(status, answer.nodes);
     CO_TRY(co_await check_all_topics_visible(surveyor.admin(), std::move(status)));
   }

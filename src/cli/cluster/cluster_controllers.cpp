@@ -9,6 +9,7 @@
 #include "cluster_commands.hpp"
 #include "core/diagnosis.hpp"
 #include "core/output.hpp"
+#include "voter_probe.hpp"
 
 namespace cairn::cli {
 
@@ -69,6 +70,8 @@ Task<int> remove(Session& /*session*/, Globals globals, ControllerArguments argu
   const auto voter =
       find_replica(quorum->voters, arguments, "is not a voter: see `cairn cluster quorum`");
   if (!voter) co_return refuse(voter.error().message());
+  const std::string why = co_await why_voter_is_needed(admin, *quorum, voter->id);
+  if (!why.empty()) co_return report(doing, ErrorCode::invalid_request, why);
   const auto result = co_await admin.remove_voter(voter->id, voter->directory);
   if (!result) co_return report(globals, doing, result.error());
   co_return conclude_change(

@@ -14,6 +14,8 @@
 #include "balance_text.hpp"
 #include "cluster_commands.hpp"
 #include "core/output.hpp"
+#include "throttle.hpp"
+#include "voter_probe.hpp"
 
 namespace cairn::cli {
 namespace {
@@ -103,22 +105,10 @@ class Decommission {
   Task<std::string> why_voter_stays() {
     if (!is_whole_broker() || voters().empty()) co_return "";
     const client::QuorumDescription& quorum = *facts_.status.quorum;
-    std::int64_t latest = 0;
-    for (const client::QuorumReplica& voter : quorum.voters)
-      latest = std::max(latest, voter.last_fetch);
-    constexpr std::int64_t recent_ms = 5'000;
-    const auto others = std::ssize(quorum.voters) - std::ssize(voters());
-    const auto running =
-        std::ranges::count_if(quorum.voters, [&](const client::QuorumReplica& voter) {
-          return voter.id != drain_.broker &&
-                 (voter.id == quorum.leader || voter.last_fetch + recent_ms >= latest);
-        });
-    if (others == 0)
+    if (quorum.voters.size() == voters().size())
       co_return "it is the only controller; add another with `cairn cluster add-controller` first";
-    if (2 * running <= others)
-      co_return fmt::format(
-          "only {} of the other {} controllers run, which is no majority; start them first",
-          running, others);
+    std::string why = co_await why_voter_is_needed(admin_, quorum, drain_.broker);
+    if (!why.empty()) co_return why;
     const auto features = co_await admin_.describe_features();
     const auto is_dynamic = [](const client::Feature& one) {
       return one.name == "kraft.version" && one.level > 0;
@@ -171,6 +161,10 @@ class Decommission {
     }
     if (leaving.empty()) co_return Result<>{};
     CO_TRY(co_await cancel_reassignments(admin_, leaving));
+    std::set<std::string> topics;
+    for (const auto& [id, replicas] : leaving) topics.insert(id.topic);
+    std::vector<std::string> names(topics.begin(), topics.end());
+    CO_TRY(co_await release_throttles(admin_, std::move(names)));
     co_return Result<>{};
   }
 

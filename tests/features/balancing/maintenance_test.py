@@ -70,6 +70,18 @@ def test_can_stop_sees_a_dedicated_controller_that_has_just_stopped(cluster):
     assert "the controller quorum would stop" in cli(*CAN_STOP, leader, code=1)
 
 
+@pytest.mark.cluster(size=3, **QUICK)
+def test_no_voter_is_removed_just_after_another_has_stopped(cluster):
+    leader = Cli(cluster.bootstrap).json("cluster", "quorum")["leader"]
+    cli, other = Cli(cluster.nodes[leader - 1].bootstrap), (leader + 1) % 3 + 1
+    cli("cluster", "health", "--wait", 30)
+    cluster.nodes[leader % 3].stop()
+    for command in ("decommission", "remove-controller"):
+        done = cli.attempt("cluster", command, other)
+        assert done.returncode == 1 and "no majority" in done.stderr, done
+    assert len(cli.json("cluster", "quorum")["voters"]) == 3
+
+
 @pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
 def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster, cli):
     for node, rack in zip(cluster.nodes, "abc", strict=True):
