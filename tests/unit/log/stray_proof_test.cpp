@@ -14,6 +14,7 @@ const StrayLog stray_of_100{.last_epoch = {Epoch(3), Offset(40)},
 TEST(StrayProof, needs_a_leader_with_all_committed_records) {
   EXPECT_TRUE(is_stray_covered(stray_of_100, {Epoch(3), Offset(100)}));
   EXPECT_FALSE(is_stray_covered(stray_of_100, {Epoch(3), Offset(99)}));
+  EXPECT_FALSE(is_stray_covered(stray_of_100, {Epoch(2), Offset(150)})) << "other records";
   EXPECT_FALSE(is_stray_covered(stray_of_100, {no_epoch, no_offset}));
 }
 
