@@ -155,10 +155,13 @@ void note_events(const Image& image, const balance::Settings& settings, balance:
     if (member != state.members.end() && (member->second == 0 || member->second >= directories))
       continue;
     state.members[id] = directories;
+    state.manual.clear();  // an operator's placement stays until the next event
     if (!image.topics.empty() && !state.receivers.all) state.receivers.ids.insert(id);
   }
-  if (settings.requested != state.served && !settings.requested.empty())
+  if (settings.requested != state.served && !settings.requested.empty()) {
     state.receivers = {.all = true};
+    state.manual.clear();
+  }
   state.served = settings.requested;
   if (!state.has_round()) state.end_round();
 }

@@ -173,6 +173,15 @@ TEST_F(Balancing, yields_a_partition_to_an_operator_during_a_round) {
   EXPECT_THAT(cluster.replicas(), Each(9));
 }
 
+TEST_F(Balancing, a_join_ends_the_manual_placements_of_the_round_in_progress) {
+  begin_slow_moves();
+  for (int index = 0; index < 12; ++index) cluster.reassign_manually("t", index, {3, 2, 1});
+  cluster.join(5);
+  cluster.copy_time = seconds(3);
+  cluster.run(minutes(5));
+  EXPECT_GE(cluster.replicas().back(), 7);
+}
+
 TEST_F(Balancing, cancels_its_moves_to_a_dead_target_and_leaves_the_operators) {
   begin_slow_moves();
   cluster.create({testing::Cluster::assigned("manual", {{1}})});
