@@ -111,8 +111,11 @@ Task<Result<>> throttle_moves(Admin& admin, Plan from, Plan to, Reassignments ot
          {throttled_followers, fmt::format("{}", fmt::join(moved.receivers, ","))}}));
   }
   const std::string rate = fmt::to_string(bytes_per_second);
-  for (const auto broker : brokers) {
-    CO_TRY(co_await configure(admin, ResourceKind::broker, fmt::to_string(broker.value()),
+  // A broker that is down cannot be configured, and a move away from it needs no rate there.
+  CO_TRY(const auto cluster, co_await admin.describe_cluster());
+  for (const client::BrokerNode& broker : cluster.brokers) {
+    if (!brokers.contains(broker.id)) continue;
+    CO_TRY(co_await configure(admin, ResourceKind::broker, fmt::to_string(broker.id.value()),
                               rates(rate)));
   }
   co_return Result<>{};

@@ -39,3 +39,10 @@ def test_an_unthrottled_reassignment_gets_no_throttle(cluster, cli, topics):
     for resource in (("topic", "empty"), ("topic", "slow"), ("broker", 1), ("broker", 3)):
         wait_until(lambda resource=resource: not is_throttled(cli, *resource), 30, f"no throttle on {resource}")
     assert [entry["topic"] for entry in cli.json("cluster", "reassign", "--list")] == ["slow"]
+
+
+def test_a_throttled_move_leaves_a_broker_that_is_down(cluster, cli):
+    cli("topic", "create", "t", "--assign", "1,2")
+    cluster.nodes[1].stop()
+    move(cli, "t", "1,3", *THROTTLE, "--wait")
+    assert not cli.json("cluster", "reassign", "--list")
