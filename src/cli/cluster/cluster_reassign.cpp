@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/survey/surveyor.hpp>
+
 #include "cluster_commands.hpp"
 #include "core/output.hpp"
 #include "directory_moves.hpp"
@@ -69,6 +71,30 @@ std::pair<Plan, int> accepted(const Plan& asked, const client::PartitionAnswers&
   return {std::move(done), code};
 }
 
+/// A cancellation removes the new replicas, also those that stand in for an old one that is down.
+/// Finds none if the topics cannot be described.
+Task<std::vector<TopicPartition>> find_needed_copies(Admin& admin, const Plan& chosen,
+                                                     const Reassignments& moves) {
+  std::vector<TopicPartition> needed;
+  const auto topics = co_await admin.describe_topics(topics_of(chosen));
+  const auto min_isr = co_await survey::query_min_isr(admin.cluster(), topics_of(chosen));
+  if (!topics || !min_isr) co_return needed;
+  for (const client::TopicMetadata& topic : *topics) {
+    for (const client::PartitionMetadata& partition : topic.partitions) {
+      const TopicPartition id{topic.name, partition.index};
+      if (!chosen.contains(id) || !min_isr->contains(topic.name)) continue;
+      const auto& move = moves.at(id);
+      const auto staying = std::ranges::count_if(partition.isr, [&move](BrokerId one) {
+        return std::ranges::count(move.adding, one) == 0;
+      });
+      const auto required = std::min<std::ptrdiff_t>(
+          min_isr->at(topic.name), std::ssize(move.replicas) - std::ssize(move.adding));
+      if (staying < required && std::ssize(partition.isr) >= required) needed.push_back(id);
+    }
+  }
+  co_return needed;
+}
+
 Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArguments& arguments) {
   const auto moves = co_await admin.list_reassignments();
   if (!moves) co_return report(globals, "list the reassignments in progress", moves.error());
@@ -80,6 +106,14 @@ Task<int> cancel_moves(Admin& admin, const Globals& globals, const ReassignArgum
                            std::ranges::count(arguments.partitions, id.partition.value()) > 0;
     if (!topic || !partition) continue;
     chosen.emplace(id, move.replicas);
+  }
+  std::vector<TopicPartition> needed;
+  if (!chosen.empty()) needed = co_await find_needed_copies(admin, chosen, *moves);
+  if (!needed.empty()) {
+    fmt::print(stderr,
+               "cairn: warning: without the new replicas, acks=all writes to {} fail until the old "
+               "ones are in sync again\n",
+               fmt::join(needed, ", "));
   }
   client::PartitionAnswers answers;
   if (!chosen.empty() && !arguments.dry_run) {

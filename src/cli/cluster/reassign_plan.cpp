@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/balance/state.hpp>
+#include <cairn/base/text.hpp>
+
 #include "core/text_file.hpp"
 #include "directory_moves.hpp"
 
@@ -79,6 +82,20 @@ std::expected<Plan, int> plan_evenly(const client::ClusterDescription& cluster, 
       arguments.brokers.empty() ? "the cluster has" : "--brokers lists")));
 }
 
+/// The controller rejects a new replica on them. Kafka has no such key, and removes none.
+Task<> remove_drained_brokers(Admin& admin, std::vector<client::BrokerNode>& brokers) {
+  std::vector<std::string> keys = {std::string(balance::drain_key)};
+  const auto entries =
+      co_await admin.describe_configs(client::ResourceKind::broker, "", std::move(keys));
+  if (!entries || entries->empty()) co_return;
+  const std::string list = entries->front().value.value_or("");
+  for (const std::string_view drain : text::split(list, ',')) {
+    std::erase_if(brokers, [drain](const client::BrokerNode& one) {
+      return text::number<std::int32_t>(drain) == one.id.value();
+    });
+  }
+}
+
 Task<std::expected<Topics, int>> describe_all(const Globals& globals, Admin& admin,
                                               std::vector<std::string> names, bool all) {
   Result<Topics> topics;
@@ -140,10 +157,11 @@ Task<std::expected<Moves, int>> plan_moves(Session& session, const Globals& glob
   if (!topics) co_return std::unexpected(topics.error());
   const Plan current = without_adding(replicas_of(*topics), *under_way);
   if (spreads) {
-    const auto cluster = co_await admin.describe_cluster();
+    auto cluster = co_await admin.describe_cluster();
     if (!cluster) {
       co_return std::unexpected(report(globals, "describe the cluster", cluster.error()));
     }
+    if (arguments.brokers.empty()) co_await remove_drained_brokers(admin, cluster->brokers);
     plan = plan_evenly(*cluster, current, arguments);
     if (!plan) co_return std::unexpected(plan.error());
   }

@@ -63,7 +63,9 @@ Task<Result<>> clear_throttled_replicas(Admin& admin, std::vector<std::string> t
   const client::Configs none = {{throttled_leaders, std::nullopt},
                                 {throttled_followers, std::nullopt}};
   for (const auto& topic : topics) {
-    CO_TRY(co_await configure(admin, ResourceKind::topic, topic, none));
+    const Result<> cleared = co_await configure(admin, ResourceKind::topic, topic, none);
+    if (!cleared && cleared.error().code != ErrorCode::unknown_topic_or_partition)
+      co_return cleared;
   }
   co_return Result<>{};
 }

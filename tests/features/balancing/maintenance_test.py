@@ -82,6 +82,29 @@ def test_no_voter_is_removed_just_after_another_has_stopped(cluster):
     assert len(cli.json("cluster", "quorum")["voters"]) == 3
 
 
+@pytest.mark.cluster(size=3, cairn_balancer_enable="false", **QUICK)
+def test_a_cancellation_that_would_stop_writes_warns(cluster, cli):
+    (absent := new_node(cluster)).start()
+    cli("topic", "create", "t", "--assign", "1,2")
+    absent.stop()
+    cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "1,3,4")
+    client = Client(cluster.nodes[0].bootstrap)
+    wait_until(lambda: 3 in client.partitions("t")[0][1], 20, "the copy")
+    cluster.nodes[1].stop()
+    assert "writes to t-0 fail" in cli.attempt("cluster", "reassign", "--cancel", "--dry-run").stderr
+    cluster.nodes[1].start()
+    cli("cluster", "can-stop", 3, "--wait", 20)
+    assert not cli.attempt("cluster", "reassign", "--cancel").stderr
+
+
+@pytest.mark.cluster(size=3, cairn_balancer_enable="false", **QUICK)
+def test_new_replicas_are_not_planned_on_a_drained_broker(cli):
+    cli("topic", "create", "t", "--assign", "1", "--assign", "1", "--assign", "2")
+    cli("config", "set", "broker", "default", "cairn.balancer.drain=3")
+    cli("cluster", "reassign", "--topic", "t", "--replication-factor", 2, "--wait")
+    assert loads(cli.json("cluster", "balance")) == {1: 3, 2: 3, 3: 0}
+
+
 @pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
 def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster, cli):
     for node, rack in zip(cluster.nodes, "abc", strict=True):

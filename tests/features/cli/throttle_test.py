@@ -46,3 +46,12 @@ def test_a_throttled_move_leaves_a_broker_that_is_down(cluster, cli):
     cluster.nodes[1].stop()
     move(cli, "t", "1,3", *THROTTLE, "--wait")
     assert not cli.json("cluster", "reassign", "--list")
+
+
+def test_the_rates_are_removed_although_the_topic_was_deleted(cli, topics):
+    cli("perf", "produce", "slow", "--records", 20_000, "--size", 1000)
+    with cli.in_background("cluster", "reassign", "--topic", "slow", "--partition", 0, "--replicas", 2, *THROTTLE, "--wait") as waiting:
+        wait_until(lambda: cli.json("cluster", "reassign", "--list"), 10, "the move")
+        cli("topic", "delete", "slow")
+        waiting.wait(10)
+    wait_until(lambda: not is_throttled(cli, "broker", 1), 5, "the removal of the rate")
