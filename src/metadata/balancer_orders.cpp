@@ -53,6 +53,10 @@ std::optional<Record> start_step(const Image& image, const config::ServerConfig&
   const balance::PartitionKey key(topic->id, step.partition.partition);
   if (!is_urgent(transfer.reason) && state.is_manual(key)) return std::nullopt;
   if (transfer.to != no_broker && !image.is_active(transfer.to)) return std::nullopt;
+  const bool has_returned =
+      transfer.reason == balance::Reason::loss && image.is_active(transfer.from) &&
+      image.broker(transfer.from)->has_directory(partition->directory_of(transfer.from));
+  if (has_returned) return std::nullopt;
   std::optional<Record> record = reassign_partition(image, server, *topic, key.second, step.to);
   if (!record || transfer.to == no_broker) return record;
   choose_directory(image, transfer, *record);
