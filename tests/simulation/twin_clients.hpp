@@ -21,7 +21,12 @@ class TwinClients {
   bool is_idle() const { return pending_ == 0; }
   /// Call often.
   void look();
-  void note_kill() { kills_.push_back(world_.now()); }
+  void note_kill() {
+    kills_.push_back(world_.now());
+    kills_.insert(kills_.end(), stops_.begin(), stops_.end());
+  }
+  /// A follower that stops misses the last acks=1 records, which a later kill can then lose.
+  void note_stop() { stops_.push_back(world_.now()); }
 
   /// The writes that failed or were slow without an excuse.
   const std::vector<std::string>& harms() const { return harms_; }
@@ -60,7 +65,7 @@ class TwinClients {
   QuorumCluster& cluster_;
   std::map<TopicPartition, Log> logs_;
   std::map<int, Instant> last_down_;
-  std::vector<Instant> kills_;
+  std::vector<Instant> kills_, stops_;
   std::vector<std::string> harms_;
   std::size_t sequence_ = 0, pending_ = 0, acknowledged_ = 0;
   bool is_sending_ = true;

@@ -104,6 +104,7 @@ class Twin {
     if (event.kind == stop && cluster_.node(event.subject).ready()) {
       // The partitions that lack another replica may have no successor to hand over to.
       if (has_replica_out_of_sync()) clients_.note_kill();
+      clients_.note_stop();
       return cluster_.node(event.subject).stop();
     }
     if (event.kind == stop || event.kind == kill) {
