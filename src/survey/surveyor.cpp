@@ -7,6 +7,7 @@
 #include <cairn/survey/surveyor.hpp>
 #include <cairn/survey/transaction_search.hpp>
 
+#include "ended_moves.hpp"
 #include "record_times.hpp"
 
 namespace cairn::survey {
@@ -312,6 +313,7 @@ Task<Result<StatusSurvey>> Surveyor::survey_status(Selection selection) {
   if (!added && is_retriable(added.error().code))
     added = co_await add_quorum_and_moves(status, controller_admin_);
   CO_TRY(added);
+  co_await settle_ended_moves(status, admin_);
   if (!status.is_as_last_known()) co_await add_selected(inquiry, network_, selection);
   std::ranges::move(inquiry.undescribed, std::back_inserter(status.topics));
   co_return StatusSurvey{std::move(status), std::move(features)};
@@ -326,6 +328,7 @@ Task<Result<Facts>> Surveyor::survey_balance() {
                    "the Describe and DescribeConfigs permissions on the cluster are required");
   }
   CO_TRY(co_await add_quorum_and_moves(facts.status, controller_admin_));
+  co_await settle_ended_moves(facts.status, admin_);
   std::vector<Task<>> brokers;
   for (const client::BrokerNode& broker : facts.status.cluster.brokers) {
     facts.brokers[broker.id] = {};
