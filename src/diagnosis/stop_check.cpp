@@ -73,7 +73,32 @@ std::optional<StopRisk> partition_risk(const ClusterStatus& status,
   });
   if (risk.remaining.size() >= risk.required) return std::nullopt;
   if (!risk.remaining.empty()) risk.kind = StopRisk::Kind::under_min_isr;
-  risk.is_unavoidable = risk.remaining.size() >= still_running(verdict.settled, stopping).size();
+  const std::size_t others = still_running(verdict.settled, stopping).size();
+  // The balancer may be about to spread replicas that a repair has put into one rack.
+  const bool may_spread = status.awaits_share && verdict.settled.size() > others + 1;
+  risk.is_unavoidable = risk.remaining.size() >= others && !may_spread;
+  return risk;
+}
+
+/// A move can end at any moment, so the replicas that it leaves must survive the stop as well.
+std::optional<StopRisk> risk_after_move(const ClusterStatus& status,
+                                        const std::set<BrokerId>& working, const std::string& topic,
+                                        const client::PartitionMetadata& present,
+                                        const Stopping& stopping) {
+  const auto move = status.moves.find({topic, present.index});
+  if (move == status.moves.end()) return std::nullopt;
+  client::PartitionMetadata partition = present;
+  const auto is_usable = [&working](BrokerId id) { return working.contains(id); };
+  if (!std::ranges::all_of(move->second.adding, is_usable)) return std::nullopt;
+  for (const BrokerId id : move->second.removing) std::erase(partition.isr, id);
+  for (const BrokerId id : move->second.adding) {
+    if (std::ranges::count(partition.isr, id) == 0) partition.isr.push_back(id);
+  }
+  std::optional<StopRisk> risk = partition_risk(status, working, topic, partition, stopping);
+  if (!risk) return risk;
+  std::vector<BrokerId> target = move->second.replicas;
+  for (const BrokerId id : move->second.removing) std::erase(target, id);
+  risk->is_unavoidable = risk->remaining.size() >= still_running(target, stopping).size();
   return risk;
 }
 
@@ -101,8 +126,9 @@ std::vector<StopRisk> stop_risks(const ClusterStatus& status, const Stopping& st
   }
   for (const client::TopicMetadata& topic : status.topics) {
     for (const client::PartitionMetadata& partition : topic.partitions) {
-      if (auto risk = partition_risk(status, working, topic.name, partition, stopping))
-        risks.push_back(*std::move(risk));
+      auto risk = partition_risk(status, working, topic.name, partition, stopping);
+      if (!risk) risk = risk_after_move(status, working, topic.name, partition, stopping);
+      if (risk) risks.push_back(*std::move(risk));
     }
   }
   std::ranges::sort(risks, {}, [](const StopRisk& one) {

@@ -51,6 +51,20 @@ TEST_F(StopCheck, does_not_count_on_a_replica_that_is_silent_full_or_corrupt) {
   EXPECT_EQ(risks({2}).size(), 1U);
 }
 
+TEST_F(StopCheck, minds_the_target_of_a_move) {
+  partition(0).replicas = {BrokerId(2), BrokerId(1)};
+  partition(0).isr = {partition(0).leader = BrokerId(1)};
+  facts.status.moves[orders(0)] = {partition(0).replicas, {BrokerId(2)}, {BrokerId(1)}};
+  EXPECT_THAT(risks({3}), IsEmpty());
+  EXPECT_EQ(risks({2}).at(0).kind, StopRisk::Kind::offline);
+}
+
+TEST_F(StopCheck, waits_for_the_balancer_to_spread_replicas) {
+  facts.status.awaits_share = true;
+  for (const StopRisk& risk : risks({2, 3}))
+    EXPECT_EQ(risk.is_unavoidable, risk.kind == StopRisk::Kind::quorum);
+}
+
 TEST_F(StopCheck, allows_only_nodes_that_are_down_without_a_controller) {
   facts.status.quorum->leader = no_broker;
   facts.status.silent[BrokerId(3)] = "refused";
