@@ -197,6 +197,11 @@ Task<int> move(Session& session, const Globals& globals, Admin& admin,
   }
   const int arrival = co_await await_arrival(session, globals, admin, started);
   if (arrival == 0 && !globals.json) say("reassigned {} partitions\n", started.size());
+  if (throttles && arrival != 0) {
+    fmt::print(stderr,
+               "cairn: the throttle remains in effect until you run `cairn cluster reassign "
+               "--unthrottle`\n");
+  }
   if (throttles && arrival == 0) {
     const auto is_free = co_await release_throttles(admin, topics_of(moves->to));
     if (!is_free) co_return report(globals, "remove the replication throttle", is_free.error());

@@ -34,6 +34,19 @@ TEST_F(BalancerRepairs, replace_two_unregistered_replicas_of_a_partition) {
   EXPECT_EQ(replicas_on(4) + replicas_on(5), 0);
 }
 
+TEST_F(BalancerRepairs, do_not_begin_if_the_broker_has_returned_since_the_plan) {
+  cluster.create({testing::Cluster::assigned("u", {{1, 2}})});
+  BalancerOrders orders;
+  orders.steps.push_back(
+      {.partition = {"u", PartitionIndex(0)},
+       .from = testing::ids({1, 2}),
+       .to = testing::ids({1, 3}),
+       .transfer = {.from = BrokerId(2), .to = BrokerId(3), .reason = balance::Reason::loss}});
+  EXPECT_TRUE(carry_out(cluster.image, cluster.server, cluster.status(), orders).empty());
+  cluster.stop(2);
+  EXPECT_FALSE(carry_out(cluster.image, cluster.server, cluster.status(), orders).empty());
+}
+
 TEST_F(BalancerRepairs, wait_again_when_an_outage_of_most_brokers_ends) {
   for (const int id : {3, 4, 5}) cluster.stop(id);
   pass(20 * 60);
