@@ -75,7 +75,7 @@ bool Balancing::is_idle() const {
 
 runtime::Task<> Balancing::publish_settings() {
   const auto decide = [this] {
-    // A cluster without a broker has nobody to tell.
+    // Only brokers read the published settings.
     if (!core_.active() || core_.log.is_short() || core_.latest().brokers.empty())
       return std::vector<metadata::Record>();
     return metadata::publish_balancer_settings(core_.latest(), core_.config);

@@ -220,7 +220,7 @@ std::optional<IsrProposal> LeaderState::propose_leaving(const IsrRules& rules) {
 std::optional<IsrProposal> LeaderState::propose_handover(Offset high_watermark,
                                                          std::int32_t min_isr,
                                                          const IsrRules& rules) {
-  // Below min.insync.replicas the high watermark stands still, and no request waits for it.
+  // Below min.insync.replicas the high watermark does not advance, and no request waits for it.
   const bool is_replicated = accepts_acks_all(min_isr)
                                  ? high_watermark >= rules.leader_end
                                  : isr_keeps_up(rules.leader_end, rules.now, std::nullopt);
