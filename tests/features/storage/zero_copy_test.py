@@ -28,16 +28,25 @@ def fill(node, topic, **settings):
     return min((node.directory / "data" / f"{topic}-0").glob("*.log"))
 
 
-def begin_fetch(node, topic):
-    """Returns once the node has begun its response, which the client does not read yet."""
+def begin_fetch(node, topic, segment):
+    """Returns once the node has begun a response from the file, which the client does not read yet.
+
+    The node rightly copies the records if the kernel has evicted a page, or if the release of preallocated space has changed
+    the file's modification time. The test controls neither, so it tries a few times."""
     client = wire.Client(node.bootstrap, 60)
     # Written bytes are trusted for one second. After that, one fetch checksums them all, so that they are sent from the file.
     time.sleep(1.1)
-    assert client.fetch(topic, 0, 0, EVERYTHING)[0] == 0
-    partition = struct.pack(">iqi", 0, 0, EVERYTHING)
-    client.send(wire.FETCH, 4, struct.pack(">iiiib", -1, 100, 1, EVERYTHING, 0) +
-                wire.array([wire.string(topic) + wire.array([partition])]))
-    return client, struct.unpack(">i", client.read(4))[0]
+    for _ in range(5):
+        segment.read_bytes()
+        assert client.fetch(topic, 0, 0, EVERYTHING)[0] == 0
+        partition = struct.pack(">iqi", 0, 0, EVERYTHING)
+        client.send(wire.FETCH, 4, struct.pack(">iiiib", -1, 100, 1, EVERYTHING, 0) +
+                    wire.array([wire.string(topic) + wire.array([partition])]))
+        size = struct.unpack(">i", client.read(4))[0]
+        if times_open(node, segment) == 2:
+            return client, size
+        client.read(size)
+    raise AssertionError("no response holds the file: the records were copied")
 
 
 def times_open(node, segment):
@@ -68,8 +77,7 @@ def evict(segment):
 def test_slow_consumer(node):
     segment = fill(node, "slow")
     stored = segment.read_bytes()
-    client, size = begin_fetch(node, "slow")
-    assert times_open(node, segment) == 2, "the response holds no file: its records were copied"
+    client, size = begin_fetch(node, "slow", segment)
     evict(segment)
     assert client.read(size).endswith(stored)
     client.close()
@@ -77,7 +85,7 @@ def test_slow_consumer(node):
 
 def test_corrupt_in_flight(node):
     segment = fill(node, "in-flight")
-    client, size = begin_fetch(node, "in-flight")
+    client, size = begin_fetch(node, "in-flight", segment)
     flip(segment, segment.stat().st_size - 3_000_000)
     if not evict(segment):
         client.close()
