@@ -116,6 +116,12 @@ std::string describe(const Obstacle& obstacle) {
         "have left its file system",
         obstacle.broker);
   }
+  if (!obstacle.partition && obstacle.cause == Cause::no_room) {
+    return fmt::format(
+        "broker {} receives no share, because other files fill its disks; free some space, and "
+        "run `cairn cluster balance --run`",
+        obstacle.broker);
+  }
   if (!obstacle.partition) {
     return fmt::format("replicas are evened out once broker {} {}", obstacle.broker,
                        obstacle.cause == Cause::broker_down

@@ -48,6 +48,12 @@ bool is_crowded(const Directory& directory, int max_disk_percent) {
   return is_full(directory, max_disk_percent - disk_margin_percent);
 }
 
+bool is_past_limit(const Directory& directory, int max_disk_percent) {
+  return directory.total_bytes > 0 &&
+         directory.other_bytes + directory.log_bytes >
+             directory.total_bytes / 100 * (max_disk_percent - disk_margin_percent);
+}
+
 Layout::Layout(const Cluster& cluster, const Goals& goals) : cluster(cluster), goals(goals) {
   add_nodes();
   for (const Topic& topic : cluster.topics) add_topic(topic);
@@ -58,6 +64,7 @@ Layout::Layout(const Cluster& cluster, const Goals& goals) : cluster(cluster), g
                        disk.bytes > allowance_of(disk.directory, goals.max_disk_percent);
   }
   add_volumes();
+  avoid_foreign_files();
 }
 
 /// Each directory reports the logs of the others on its file system as foreign files.
@@ -82,6 +89,28 @@ void Layout::add_volumes() {
   for (std::size_t i = 0; i < volumes.size(); ++i) {
     sums[i].other_bytes = std::max<std::int64_t>(sums[i].other_bytes - sums[i].log_bytes, 0);
     volumes[i].allowance = allowance_of(sums[i], goals.max_disk_percent - disk_margin_percent);
+    sums[i].log_bytes = 0;
+    volumes[i].is_filled_by_others = is_past_limit(sums[i], goals.max_disk_percent);
+  }
+}
+
+/// Where other files fill every disk, as on a laptop, avoiding them would only prevent all moves.
+void Layout::avoid_foreign_files() {
+  const auto is_filled = [this](const Node& node) {
+    return !node.disks().empty() && std::ranges::all_of(node.disks(), [this](Index disk) {
+      return volumes[disks[disk].volume].is_filled_by_others;
+    });
+  };
+  const auto has_room = [&](const Node& node) {
+    return node.takes_more && !node.disks().empty() && !is_filled(node);
+  };
+  if (std::ranges::none_of(nodes, has_room)) return;
+  for (const Index index : all_nodes()) {
+    Node& node = nodes[index];
+    if (!node.takes_more || !is_filled(node)) continue;
+    node.takes_more = false;
+    node.broker.is_last_resort = true;
+    if (node.is_receiver) obstruct(Reason::replicas, Cause::no_room, index, nullptr);
   }
 }
 
@@ -236,7 +265,9 @@ bool Layout::fits(Index disk, std::int64_t bytes) const {
 Index Layout::disk_for(Index node, std::int64_t bytes) const {
   const auto use = [this](Index disk) {
     const Disk& one = disks[disk];
-    return static_cast<double>(one.bytes + 1) / static_cast<double>(one.directory.total_bytes + 1);
+    return std::pair(
+        volumes[one.volume].is_filled_by_others,
+        static_cast<double>(one.bytes + 1) / static_cast<double>(one.directory.total_bytes + 1));
   };
   Index best = nowhere;
   for (const Index disk : nodes[node].disks()) {

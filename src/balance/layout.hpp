@@ -66,6 +66,7 @@ struct Volume {
   std::int64_t allowance = 0;  // for logs, beside the files that exist now
   std::int64_t peak = 0;       // of its disks together
   std::int64_t freeing_bytes = 0;
+  bool is_filled_by_others = false;  // it would be past the limit without any log
 };
 
 class Layout {
@@ -148,6 +149,7 @@ class Layout {
   };
 
   void add_nodes();
+  void avoid_foreign_files();
   void add_volumes();
   void add_topic(const Topic& topic);
   void add_partition(const Partition& partition);

@@ -105,12 +105,20 @@ void Balancer::read_reports(const Input& input, BalancerOrders& orders) {
       disks.paths.clear();
       for (const auto& result : response.results) disks.paths.insert(result.log_dir);
     }
-    const int limit = input.status.settings.max_disk_percent;
-    const auto is_crowded = [limit](const auto& directory) {
-      return balance::is_crowded(directory, limit);
-    };
-    if (std::ranges::all_of(disks.directories, is_crowded)) orders.crowded.insert(id);
   }
+  const auto brokers_whose_disks = [&](auto is) {
+    std::set<BrokerId> found;
+    const int limit = input.status.settings.max_disk_percent;
+    for (const auto& [id, disks] : disks_) {
+      if (std::ranges::all_of(disks.directories, [&](const auto& one) { return is(one, limit); }))
+        found.insert(id);
+    }
+    return found;
+  };
+  // If every disk is past the limit, a broker that has not reported yet must not get all replicas.
+  std::set<BrokerId> past_limit = brokers_whose_disks(balance::is_past_limit);
+  orders.crowded = brokers_whose_disks(balance::is_crowded);
+  if (past_limit.size() < disks_.size()) orders.crowded.merge(past_limit);
   for (const balance::Drain& drain : input.status.settings.drains) {
     const auto disks = disks_.find(drain.broker);
     if (drain.directory.empty() || disks == disks_.end() || disks->second.paths.empty()) continue;

@@ -136,6 +136,8 @@ Plan plan(const Cluster& cluster, const Goals& goals);
 /// Whether the directory has to shed replicas, and whether it may receive none.
 bool is_full(const Directory& directory, int max_disk_percent);
 bool is_crowded(const Directory& directory, int max_disk_percent);
+/// Whether all files together, however small the logs, fill it beyond the limit for new replicas.
+bool is_past_limit(const Directory& directory, int max_disk_percent);
 
 /// One sentence each, without a full stop.
 std::string describe(const Move& move);

@@ -197,6 +197,26 @@ TEST(Planner, balances_small_logs_on_a_disk_that_other_files_fill) {
   EXPECT_THAT(replicas_after(plan(cluster, filling(4))), Each(9));
 }
 
+TEST(Planner, gives_no_share_to_the_one_broker_whose_disk_other_files_fill) {
+  Cluster cluster = brokers(4);
+  add_striped(cluster, "t", std::vector(12, 10 * mib));
+  broker(cluster, 4).directories[0].other_bytes = 900 * gib;
+  const Plan made = plan(cluster, filling(4));
+  EXPECT_TRUE(made.empty());
+  EXPECT_FALSE(made.is_waiting());
+  EXPECT_THAT(describe(made.obstacles.at(0)), ::testing::HasSubstr("other files fill its disks"));
+}
+
+TEST(Planner, repairs_onto_a_disk_that_other_files_fill_only_if_there_is_no_other) {
+  for (const int count : {4, 5}) {
+    Cluster cluster = brokers(count);
+    add_striped(cluster, "t", std::vector(12, 10 * mib));
+    broker(cluster, 4).directories[0].other_bytes = 900 * gib;
+    broker(cluster, 3).is_drained = true;
+    EXPECT_EQ(replicas_after(plan(cluster, {})).at(3), count == 4 ? 12 : 0);
+  }
+}
+
 TEST(Planner, places_nothing_in_a_cordoned_directory_and_moves_nothing_out) {
   Cluster cluster = brokers(4);
   add_striped(cluster, "t", std::vector(12, gib));
