@@ -5,6 +5,7 @@ import struct
 
 import pytest
 
+from audited_clients import audited_producer, await_writes
 from command_line import Cli
 from findings import Operator
 from resizing import QUICK, await_report, await_rest, fill, loads, new_node, set_rate
@@ -106,7 +107,7 @@ def test_new_replicas_are_not_planned_on_a_drained_broker(cli):
 
 
 @pytest.mark.cluster(size=3, start=False, cairn_balancer_repair_delay_ms=1000, **REPLICATED, **QUICK)
-def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster, cli):
+def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster, cli, library):
     for node, rack in zip(cluster.nodes, "abc", strict=True):
         node.settings["broker.rack"] = rack
     cluster.start()
@@ -123,10 +124,14 @@ def test_a_rack_that_returns_gets_its_replicas_back_and_loses_its_strays(cluster
     assert "rack a holds too many replicas" in cli("cluster", "health", code=1)
     assert "rack_failure_stops_writes" in codes(cluster)
     assert "would reject acks=all writes" in cli(*CAN_STOP, "--rack", "a", code=1)
-    set_rate(cli, 100_000_000)
-    cli("cluster", "health", "--wait", 30)
-    cli(*CAN_STOP, "--rack", "a", "--wait", 30)
-    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 16_000
+    with audited_producer(library, cluster, 4) as producer:
+        set_rate(cli, 100_000_000)
+        cli("cluster", "health", "--wait", 30)
+        cli(*CAN_STOP, "--rack", "a", "--wait", 30)
+        cluster.nodes[3].stop()
+        cluster.nodes[0].stop()
+        await_writes(producer)
+    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) >= 16_000 + len(producer.records)
 
 
 @pytest.mark.cluster(size=1, **QUICK)
@@ -152,21 +157,23 @@ def test_a_stray_stays_if_the_leader_lacks_its_records(cluster, cli):
 
 
 @pytest.mark.cluster(size=1, start=False, **QUICK)
-def test_the_only_metadata_directory_is_not_drained_and_the_remedy_works(cluster, node, cli):
+def test_the_only_metadata_directory_is_not_drained_and_the_remedy_works(cluster, node, cli, library):
     first, second, new = (node.directory / name for name in ("first", "second", "new"))
     node.settings["log.dirs"] = f"{first},{second}"
     node.start()
     fill(cli, "t", 4, 0.1)
-    done = cli.attempt("cluster", "decommission", 1, "--directory", first)
-    assert done.returncode == 1 and "holds the metadata log" in done.stderr, done
-    assert not cli.json("cluster", "balance")["drains"]
+    with audited_producer(library, cluster, 4) as refused:
+        done = cli.attempt("cluster", "decommission", 1, "--directory", first)
+        assert done.returncode == 1 and "holds the metadata log" in done.stderr, done
+        assert not cli.json("cluster", "balance")["drains"]
     node.stop()
     shutil.copytree(first, new)
     shutil.rmtree(first)
     node.settings["log.dirs"] = f"{new},{second}"
     node.start()
-    cli("cluster", "decommission", 1, "--directory", second)
-    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 100
+    with audited_producer(library, cluster, 4) as drained:
+        cli("cluster", "decommission", 1, "--directory", second)
+    assert len(cli("consume", "t", "--exit", "-f", "%o\\n").split()) == 100 + len(refused.records) + len(drained.records)
 
 
 @pytest.mark.cluster(size=1, **QUICK)

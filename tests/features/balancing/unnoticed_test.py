@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Clients do not notice a move or a planned change of leader: no write is rejected or lost, and no deleted key returns."""
-import contextlib
 import time
 
 import pytest
 
-from needs import need_jars
+from audited_clients import audited_producer, await_writes
 from resizing import QUICK, await_copies, await_rest, loads, new_node, set_rate
-from steady_clients import JAVA, LIBRDKAFKA, SteadyConsumer, SteadyProducer
+from steady_clients import LIBRDKAFKA, SteadyConsumer
 from waiting import wait_until
 from wire import Client
 
@@ -18,39 +17,12 @@ LAGGING = {"replica_fetch_min_bytes": 1_000_000, "replica_fetch_wait_max_ms": 30
 COMPACTED = ("cleanup.policy=compact", "segment.ms=100", "delete.retention.ms=100", "min.cleanable.dirty.ratio=0.01")
 
 
-@pytest.fixture(params=[LIBRDKAFKA, pytest.param(JAVA, marks=pytest.mark.with_clients)])
-def library(request):
-    if request.param == JAVA:
-        need_jars()
-    return request.param
-
-
-def await_writes(producer, count=3):
-    since = time.monotonic()
-    wait_until(lambda: producer.has_written(since, count), 30, f"writes to all partitions; errors: {producer.errors[:3]}")
-
-
-@contextlib.contextmanager
-def audited_producer(library, cluster):
-    """At the end, a consumer reads every acknowledged record at its offset."""
-    with SteadyProducer(library, cluster.bootstrap, "t", PARTITIONS) as producer:
-        await_writes(producer)
-        yield producer
-        await_writes(producer)
-        producer.finish(30)
-    assert not producer.errors
-    values = producer.values()
-    assert len(values) == len(producer.records), "two records were acknowledged with one offset"
-    with SteadyConsumer(library, cluster.bootstrap, "t", PARTITIONS) as consumer:
-        wait_until(lambda: consumer.has_read(values), 20, "all acknowledged records")
-
-
 @pytest.mark.cluster(size=1, min_insync_replicas=2, **QUICK)
 def test_no_write_is_rejected_while_one_node_grows_to_three(cluster, cli, library):
     cli("topic", "create", "t", "--partitions", PARTITIONS)
     cli("perf", "produce", "t", "--records", 24_000, "--size", 1000, "--partitioner", "round-robin")
     set_rate(cli, 20_000)
-    with audited_producer(library, cluster) as producer:
+    with audited_producer(library, cluster, PARTITIONS) as producer:
         for _ in range(2):
             new_node(cluster).start()
         await_copies(cli)
@@ -67,7 +39,7 @@ def test_no_write_is_rejected_while_one_node_grows_to_three(cluster, cli, librar
 def test_no_record_with_acks_1_is_lost_when_leaders_move(cluster, cli, library, monkeypatch):
     monkeypatch.setenv("STEADY_PROPERTIES", "acks=1\nenable.idempotence=false")
     cli("topic", "create", "t", "--partitions", PARTITIONS, "--replicas", 3)
-    with audited_producer(library, cluster):
+    with audited_producer(library, cluster, PARTITIONS):
         new_node(cluster).start()
         await_rest(cli, lambda report: loads(report).get(4))
         for replicas in ("1,2,3", "3,2,1", "2", "4"):
@@ -83,7 +55,7 @@ def test_a_throttled_replica_that_has_caught_up_delays_no_write(cluster, cli, mo
     cli("topic", "create", "t", *(PARTITIONS * ["--assign", "1,2"]))
     cli("perf", "produce", "t", "--records", 700 * PARTITIONS, "--size", 1000, "--partitioner", "round-robin")
     set_rate(cli, 10_000)
-    with audited_producer(LIBRDKAFKA, cluster) as producer:
+    with audited_producer(LIBRDKAFKA, cluster, PARTITIONS) as producer:
         if mover == "balancer":
             cli("config", "set", "broker", "default", "cairn.balancer.drain=2")
         else:
@@ -105,7 +77,7 @@ def values_of(cli, key):
 
 
 @pytest.mark.cluster(size=3, log_cleaner_backoff_ms=100, log_initial_task_delay_ms=100, **QUICK)
-def test_a_deleted_key_does_not_return_with_a_replica_that_was_away(cluster, cli):
+def test_a_deleted_key_does_not_return_with_a_replica_that_was_away(cluster, cli, library):
     cli("topic", "create", "t", "--assign", "1,2,3", *(word for one in COMPACTED for word in ("-c", one)))
     cli("produce", "t", "--key", "gone", stdin="old\n")
     cluster.nodes[2].stop()
@@ -117,3 +89,7 @@ def test_a_deleted_key_does_not_return_with_a_replica_that_was_away(cluster, cli
     cli("cluster", "reassign", "--topic", "t", "--partition", 0, "--replicas", "3,1,2", "--wait")
     cli("cluster", "elect", "preferred", "--topic", "t")
     wait_until(lambda: roll_and_compact(cli) or not values_of(cli, "gone"), 30, "the removal of the key")
+    cli("produce", "t", "--key", "other", stdin="last\n")
+    with SteadyConsumer(library, cluster.bootstrap, "t", 1) as consumer:
+        wait_until(lambda: "last" in consumer.values().values(), 20, "the end of the log")
+    assert set(consumer.values().values()) <= {"value", "last"}

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from kubernetes_cluster import Nodes, Release, await_state
+from pod_clients import PARTITIONS, PROGRAMS, Load, start_client_pod
 from protection import tls_secret
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(600)]
@@ -140,20 +141,27 @@ def test_the_metrics_require_the_token_of_a_secret(namespace, image):
     assert (status("wrong"), status("s3cret")) == ("401", "200")
 
 
-def test_a_rollout_waits_while_another_pod_is_down(namespace, image):
+def test_a_rollout_waits_while_another_pod_is_down(namespace, image, clients_image):
     release = Release(namespace, image, **QUICK).upgrade()
     release.await_ready()
     fill(release, "t")
-    release.upgrade(stopped=["cairn-0"])
-    release.refresh_volumes()
-    namespace("delete", "pod", "cairn-0")
-    before = release.incarnations()[2]
-    release.upgrade(podAnnotations={"changed": "yes"})
-    await_state(lambda: "the controller quorum would stop" in release.log(2), "the refusal of the stop")
-    assert release.incarnations()[2] == before
-    release.cairn("produce", "t", pod=1, stdin="during\n")
-    release.upgrade(stopped=[])
-    release.refresh_volumes()
-    release.await_ready()
+    for library in PROGRAMS:
+        release.cairn("topic", "create", library, "--partitions", PARTITIONS)
+    start_client_pod(namespace, clients_image)
+    with Load(namespace, release) as load:
+        release.upgrade(stopped=["cairn-0"])
+        release.refresh_volumes()
+        namespace("delete", "pod", "cairn-0")
+        before = release.incarnations()[2]
+        with load.during("the refused rollout"):
+            release.upgrade(podAnnotations={"changed": "yes"})
+            await_state(lambda: "the controller quorum would stop" in release.log(2), "the refusal of the stop")
+        assert release.incarnations()[2] == before
+        release.cairn("produce", "t", pod=1, stdin="during\n")
+        with load.during("the rollout"):
+            release.upgrade(stopped=[])
+            release.refresh_volumes()
+            release.await_ready()
+        load.finish_and_check()
     assert release.incarnations()[2] != before
     assert len(release.cairn("consume", "t", "--exit").split()) == 101
