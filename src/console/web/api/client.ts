@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests to the console's API, typed by their path.
-import type { Balance } from "./balance";
-import type { Diagnosis } from "./findings";
-import type { Records, TopicRecord } from "./records";
 import type * as api from "./types";
 
 export interface Reads {
   session: api.Session;
   overview: api.Overview;
-  findings: Diagnosis;
+  findings: api.Diagnosis;
   events: api.Page<api.ClusterEvent>;
   brokers: api.Brokers;
   broker: api.BrokerDetail;
-  balance: Balance;
+  balance: api.Balance;
   configs: api.Page<api.Config>;
   topics: api.Page<api.Topic>;
   topic: api.TopicDetail;
-  records: Records;
+  records: api.Records;
   /** With part=record. */
-  record: TopicRecord;
+  record: api.TopicRecord;
   groups: api.Page<api.Group>;
   group: api.GroupDetail;
   "group/members": api.Page<api.Member>;

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // The schemas of ../../openapi.json, which documents their fields.
-import type { Diagnosis } from "./findings";
-
-/** A 64-bit integer. Convert it with BigInt, because Number rounds it. */
-export type Int64 = string;
-/** Milliseconds since 1970. */
-export type Time = number;
+// scripts/console-types writes this file.
+/* eslint-disable max-len, max-lines */
 
 export interface Page<Item> {
   total: number;
   items: Item[];
 }
 
+export type Int64 = string;
+
+export type Time = number;
+
 export interface Failure {
-  error: { code: string; message: string };
+  error: {
+    code: string;
+    message: string;
+  };
 }
 
 export interface Session {
@@ -24,8 +27,46 @@ export interface Session {
   version: string;
 }
 
+export interface Finding {
+  code: string;
+  severity: "critical" | "warning" | "info";
+  subject: {
+    kind: "cluster" | "broker" | "topic" | "partition" | "group" | "client";
+    name: string;
+  };
+  summary: string;
+  cause: string;
+  evidence: string[];
+  since: Time | null;
+  next_command: string;
+  later_steps: {
+    purpose: string;
+    command: string;
+  }[];
+  record?: {
+    topic: string;
+    partition: number;
+    offset: Int64;
+  };
+}
+
+export interface Diagnosis {
+  findings: Finding[];
+  total: number;
+  unavailable: string[];
+  complete: boolean;
+  notes: string[];
+  tiers?: {
+    url: string;
+    local_bytes: number;
+    remote_bytes: number;
+    backlog_segments: number;
+    backlog_bytes: number;
+  };
+}
+
 export interface ClusterEvent {
-  kind: string;
+  kind: "isr_change" | "leader_change" | "rebalance" | "group" | "rejected_request" | "denial" | "failed_login" | "throttling" | "closed_connection" | "disconnection" | "producer_start" | "replication" | "reading" | "error_response" | "topic" | "node";
   code: string;
   first: Time;
   last: Time;
@@ -53,8 +94,6 @@ export interface Overview {
   as_of: Time;
   cluster_id: string;
   controller: number | null;
-  may_see_quorum: boolean;
-  may_see_history: boolean;
   brokers: number;
   brokers_down: number;
   topics: number;
@@ -65,6 +104,8 @@ export interface Overview {
   diagnosis: Diagnosis;
   traffic: TrafficPoint[];
   events: ClusterEvent[];
+  may_see_quorum: boolean;
+  may_see_history: boolean;
 }
 
 export interface Disk {
@@ -104,24 +145,96 @@ export interface Brokers {
   as_of: Time;
   items: Broker[];
   quorum: {
-    is_permitted: boolean;
     leader: number | null;
     epoch: number | null;
     members: QuorumMember[];
+    is_permitted: boolean;
   };
+}
+
+export interface Load {
+  replicas: number;
+  leaders: number;
+  bytes: number;
+  disk_percent: number | null;
+}
+
+export interface BrokerLoad {
+  id: number;
+  rack: string;
+  state: "live" | "down" | "lost" | "draining";
+  now: Load;
+  planned: Load;
+}
+
+export interface Copy {
+  topic: string;
+  partition: number;
+  from: number | null;
+  to: number;
+  bytes: number;
+  bytes_left: number;
+  reason: "drain" | "loss" | "full_disk" | "factor" | "racks" | "topic_replicas" | "replicas" | "bytes" | "leaders" | null;
+}
+
+export interface Move {
+  topic: string;
+  partition: number;
+  from: number[];
+  to: number[];
+  bytes: number;
+  reason: "drain" | "loss" | "full_disk" | "factor" | "racks" | "topic_replicas" | "replicas" | "bytes" | "leaders";
+  text: string;
+}
+
+export interface DirectoryMove {
+  topic: string;
+  partition: number;
+  broker: number;
+  from: string;
+  to: string;
+  bytes: number;
+  reason: "drain" | "loss" | "full_disk" | "factor" | "racks" | "topic_replicas" | "replicas" | "bytes" | "leaders";
+  text: string;
+}
+
+export interface Obstacle {
+  goal: "drain" | "loss" | "full_disk" | "factor" | "racks" | "topic_replicas" | "replicas" | "bytes" | "leaders";
+  cause: string;
+  broker: number | null;
+  partition: string | null;
+  partitions: number;
+  temporary: boolean;
+  text: string;
+}
+
+export interface Balance {
+  as_of: Time;
+  mode: "unavailable" | "proposing" | "paused" | "on";
+  explanation: string;
+  balancing: boolean;
+  drains: string[];
+  brokers: BrokerLoad[];
+  in_progress: Copy[];
+  moves: Move[];
+  directory_moves: DirectoryMove[];
+  total_in_progress: number;
+  total_planned: number;
+  bytes_left: number;
+  obstacles: Obstacle[];
 }
 
 export interface BrokerDetail {
   as_of: Time;
   broker: Broker;
-  may_see_history: boolean;
   traffic: TrafficPoint[];
+  may_see_history: boolean;
 }
 
 export interface Config {
   name: string;
   value: string | null;
-  source: string;
+  source: "topic" | "dynamic broker" | "dynamic cluster" | "file" | "default" | "other";
   sensitive: boolean;
   read_only: boolean;
   documentation: string;
@@ -135,10 +248,10 @@ export interface Topic {
   under_replicated: number;
   offline: number;
   size: Int64 | null;
-  records: Int64 | null;
   records_in: number | null;
   bytes_in: number | null;
   bytes_out: number | null;
+  records: Int64 | null;
   protected_by: string | null;
 }
 
@@ -152,7 +265,11 @@ export interface Partition {
   start: Int64 | null;
   end: Int64 | null;
   size: Int64 | null;
-  tiers?: { local_start: Int64; remote_size: Int64; backlog_size: Int64 };
+  tiers?: {
+    local_start: Int64;
+    remote_size: Int64;
+    backlog_size: Int64;
+  };
 }
 
 export interface Group {
@@ -164,17 +281,23 @@ export interface Group {
   topics: string[];
   lag: Int64 | null;
   lag_seconds: number | null;
-  wait_seconds: number | null;
   lag_rate: number | null;
+  wait_seconds: number | null;
 }
 
 export interface TopicDetail {
   as_of: Time;
   topic: Topic;
   brokers: number[];
-  tiers?: { remote_size: Int64; backlog_size: Int64 };
-  partitions: Page<Partition>;
   lost_on_deletion: string | null;
+  tiers?: {
+    remote_size: Int64;
+    backlog_size: Int64;
+  };
+  partitions: {
+    total: number;
+    items: Partition[];
+  };
 }
 
 export interface Member {
@@ -193,15 +316,54 @@ export interface GroupOffset {
   end: Int64 | null;
   lag: Int64 | null;
   lag_seconds: number | null;
-  wait_seconds: number | null;
   owner: string | null;
+  wait_seconds: number | null;
 }
 
 export interface GroupDetail {
   as_of: Time;
   group: Group;
   assignor: string;
-  trend: { time: Time; lag: Int64 }[];
+  trend: {
+    time: Time;
+    lag: Int64;
+  }[];
+}
+
+export interface Content {
+  size: number;
+  base64: string;
+  truncated: boolean;
+  schema?: {
+    id: string;
+    format?: "AVRO" | "PROTOBUF" | "JSON";
+    json?: string;
+    truncated?: boolean;
+    error?: string;
+  };
+}
+
+export interface TopicRecord {
+  partition: number;
+  offset: Int64;
+  timestamp: Int64;
+  key: Content | null;
+  value: Content | null;
+  headers: {
+    name: string;
+    value: Content | null;
+  }[];
+  transaction?: "committed" | "aborted" | "open" | "unknown";
+  truncated: boolean;
+}
+
+export interface Records {
+  items: TopicRecord[];
+  cursor: string;
+  at_end: boolean;
+  scanned: number;
+  remaining: Int64;
+  problems: string[];
 }
 
 export interface Connection {
@@ -265,5 +427,10 @@ export interface Change {
   applied: boolean;
   command: string;
   message: string;
-  offsets: { topic: string; partition: number; from: Int64 | null; to: Int64 }[];
+  offsets: {
+    topic: string;
+    partition: number;
+    from: Int64 | null;
+    to: Int64;
+  }[];
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The form and the request of each change to a topic or a group.
-import type { RecordPlace } from "../api/findings";
-import type { Config } from "../api/types";
+import type { Config, Finding } from "../api/types";
 import { h } from "../core/dom";
 import { href, navigate } from "../core/router";
 import {
@@ -138,7 +137,8 @@ export function resetOffsets(id: string): Proposal {
   };
 }
 
-export function skipRecord(id: string, { topic, partition, offset }: RecordPlace): Proposal {
+export function skipRecord(id: string, record: NonNullable<Finding["record"]>): Proposal {
+  const { topic, partition, offset } = record;
   return {
     title: "Skip the record",
     path: "group/reset",

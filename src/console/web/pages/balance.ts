@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Balance tab of the Brokers page: the distribution of the replicas, and the balancer's moves.
-import type { Balance, BrokerLoad, Load } from "../api/balance";
+import type { Balance, BrokerLoad, Load } from "../api/types";
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
 import { bytes, count, sentence, UNKNOWN } from "../core/format";

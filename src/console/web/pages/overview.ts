@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Overview page: findings first, then totals, traffic and recent events.
-import type { Diagnosis } from "../api/findings";
-import type { Overview } from "../api/types";
+import type { Diagnosis, Overview } from "../api/types";
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
 import { clock, count } from "../core/format";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Records tab of a topic: the controls, the progress of the reader, and the records.
-import type { TopicRecord } from "../api/records";
+import type { TopicRecord } from "../api/types";
 import { produced } from "../changes/proposals";
 import { type Child, h, patch } from "../core/dom";
 import { bytes, count, plural, timestamp } from "../core/format";

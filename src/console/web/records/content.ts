@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A key, value or header as decoded by its schema, as text, JSON, a number or a UUID, or in
 // hexadecimal.
-import type { Content } from "../api/records";
+import type { Content } from "../api/types";
 import { type Child, h } from "../core/dom";
 
 const HEX_BYTES_PER_LINE = 16;

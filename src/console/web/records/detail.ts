@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An expanded record: its key and value in a chosen format, its headers, and downloads.
 import { apiUrl } from "../api/client";
-import type { Content, TopicRecord } from "../api/records";
+import type { Content, TopicRecord } from "../api/types";
 import { type Child, h } from "../core/dom";
 import { bytes } from "../core/format";
 import { href, parameter } from "../core/router";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Saves the listed records as JSON lines.
 import { asApiError, get } from "../api/client";
-import type { Content, TopicRecord } from "../api/records";
+import type { Content, TopicRecord } from "../api/types";
 import { h } from "../core/dom";
 import { plural } from "../core/format";
 import { toast } from "../ui/toast";

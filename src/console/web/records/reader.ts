@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads, searches or tails a topic as a series of bounded requests that can be cancelled.
 import { type ApiError, asApiError, get, type Query } from "../api/client";
-import type { Records, TopicRecord } from "../api/records";
+import type { Records, TopicRecord } from "../api/types";
 import { Scope } from "../core/scope";
 
 export const MAX_LISTED = 500;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Findings: the symptom, its cause and the next command, with the evidence on request.
-import type { Diagnosis, Finding } from "../api/findings";
+import type { Diagnosis, Finding } from "../api/types";
 import { changeButton } from "../changes/confirm";
 import { skipRecord } from "../changes/proposals";
 import { type Child, h } from "../core/dom";
