@@ -30,11 +30,11 @@ target_compile_definitions(cairn_base INTERFACE "$<INSTALL_INTERFACE:${CAIRN_DEF
 target_compile_features(cairn_base INTERFACE $<INSTALL_INTERFACE:cxx_std_23>)
 
 # What the client's headers include, and they themselves.
-# The excluded headers belong to the server: they include libcurl, or the module `config`, whose headers are not installed.
+# The excluded headers belong to the server: they include libcurl, nlohmann/json, or the module `config`, whose headers are not installed.
 string(JOIN "|" server_headers group/consumer/cluster_view group/consumer/protocol group/consumer/server_assignor
   group/group_machine group/share/protocol group/streams/assignor group/streams/protocol group/streams/topology
   security/delegation_tokens security/image_variables security/node_settings
-  runtime/curl_library)
+  runtime/curl_library base/json_fields)
 foreach(module base protocol record machine group security runtime transport client)
   install(DIRECTORY include/cairn/${module} DESTINATION include/cairn REGEX "/(${server_headers})\\.hpp$" EXCLUDE)
 endforeach()

@@ -49,6 +49,17 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   }
 }
 
+std::string percent_decoded(std::string_view text) {
+  std::string decoded;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const bool may_escape = text[at] == '%' && at + 2 < text.size();
+    const auto byte = may_escape ? number<std::uint8_t>(text.substr(at + 1, 2), 16) : std::nullopt;
+    decoded += byte ? static_cast<char>(*byte) : text[at];
+    if (byte) at += 2;
+  }
+  return decoded;
+}
+
 std::optional<std::int64_t> parse_integer(std::string_view text) {
   return number<std::int64_t>(without_plus(text));
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The changes that the console can make to ACLs and SCRAM users.
 #include <cairn/base/ip_address.hpp>
+#include <cairn/base/required.hpp>
 
 #include "acl_words.hpp"
 #include "change.hpp"
@@ -77,7 +78,7 @@ Reply add_acl(Call call) {
   const AclChange acl = read_acl(call.arguments);
   const Change change{call.arguments.flag("preview"),
                       fmt::format("cairn acl {}{}", acl.allows ? "allow" : "deny", acl.options)};
-  if (acl.rule.host != "*" && !AddressRange::parse(*acl.rule.host))
+  if (acl.rule.host != "*" && !AddressRange::parse(required(acl.rule.host)))
     call.arguments.reject("host must be an IP address or a CIDR range");
   CO_TRY(call.arguments.check());
   CO_TRY(check_preview(call, change, AclOperation::alter, AclResource::cluster));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api.hpp"
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/config/protected_topics.hpp>
 
@@ -23,7 +24,8 @@ http::Response finish(Json& json) {
 }
 
 void write_exact(Json& json, const char* name, std::optional<std::int64_t> number) {
-  number.value_or(-1) < 0 ? json.key(name).null() : json.field(name, fmt::format("{}", *number));
+  number.value_or(-1) < 0 ? json.key(name).null()
+                          : json.field(name, fmt::format("{}", required(number)));
 }
 
 void write_exact(Json& json, const char* name, Offset offset) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The changes that the console can make to topics and their leaders.
 #include <cairn/base/display.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/client/producer.hpp>
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/protocol/messages/incremental_alter_configs.hpp>
@@ -210,7 +211,7 @@ Reply produce_record(Call call) {
   CO_TRY(const auto described, co_await describe_topic(call.workspace, topic));
   if (partition >= std::ssize(described.partitions))
     co_return not_found(ErrorCode::unknown_topic_or_partition, "partition",
-                        fmt::format("{}-{}", topic, *partition));
+                        fmt::format("{}-{}", topic, required(partition)));
   CO_TRY(check_preview(call, change, AclOperation::write, AclResource::topic, topic));
   if (change.is_preview)
     co_return change.conclude(call.workspace, fmt::format("Produces one record to {}.", topic), "");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The changes that the console can make to groups.
 #include <cairn/base/display.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/client/share_admin.hpp>
 #include <cairn/survey/group_reset.hpp>
 
@@ -69,7 +70,7 @@ Reply reset_group(Call call) {
     CO_TRY(const auto described, co_await describe_topic(call.workspace, topic));
     if (only >= std::ssize(described.partitions))
       co_return not_found(ErrorCode::unknown_topic_or_partition, "partition",
-                          fmt::format("{}-{}", topic, *only));
+                          fmt::format("{}-{}", topic, required(only)));
     for (const client::PartitionMetadata& partition : described.partitions) {
       if (!only || partition.index.value() == *only) partitions.push_back({topic, partition.index});
     }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 
 #include "core.hpp"
 
@@ -116,9 +117,9 @@ std::vector<BrokerId> DiskReporter::possible_controllers() const {
   };
   const bool knows_leader = !may_miss_elections();
   if (!knows_leader) add(responder_);
-  add(core_.node->leader().value_or(no_broker));
+  add(required(core_.node).leader().value_or(no_broker));
   if (knows_leader) return ids;
-  for (const raft::Voter& voter : core_.node->voters().voters()) add(voter.key.id);
+  for (const raft::Voter& voter : required(core_.node).voters().voters()) add(voter.key.id);
   return ids;
 }
 

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/log/names.hpp>
 
 #include "core.hpp"
@@ -72,7 +73,8 @@ std::string why_leaderless(const std::vector<VoterReply>& voters) {
 Task<std::string> Controller::why_leaderless() {
   if (!core_->node) co_return "no leader: this node has not found its quorum yet";
   std::vector<VoterReply> words;
-  for (const raft::Voter& voter : core_->node->voters().voters()) words.push_back({voter.key.id});
+  for (const raft::Voter& voter : required(core_->node).voters().voters())
+    words.push_back({voter.key.id});
   std::ranges::sort(words, {}, &VoterReply::id);
   const Instant deadline = core_->now() + voter_reply_timeout;
   std::vector<Task<>> queries;

@@ -2,6 +2,7 @@
 // A controller whose metadata was rolled back or corrupt. raft/recovery.hpp has the rule by
 // which it votes again.
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/features.hpp>
 
@@ -59,7 +60,7 @@ runtime::Task<> Controller::Core::drive_recovery() {
           "If too many have lost their metadata, stop all of them and run `cairn log rescue` on "
           "the one with the most complete copy (--from reads a stray directory)");
     }
-    if (node->caught_up() &&
+    if (required(node).caught_up() &&
         metadata::supports_controller_registration(committed()->metadata_version())) {
       auto request = own_controller_registration();
       (void)co_await call_active(Lane::heartbeats, std::move(request),

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/coordinator/regex_matches.hpp>
 
 namespace cairn::coordinator {
@@ -149,7 +150,8 @@ RegexMatches::Entry& RegexMatches::use(const std::string& regex, Duration kept_f
 
 const Result<group::RegexMatch>* RegexMatches::find(const std::string& regex) {
   const auto known = entries_.find(regex);
-  const bool is_invalid = known != entries_.end() && known->second.match && !*known->second.match;
+  const bool is_invalid =
+      known != entries_.end() && known->second.match && !required(known->second.match);
   const Entry& entry = use(regex, is_invalid ? kept_for_request : kept_for_group);
   return entry.match ? &*entry.match : nullptr;
 }

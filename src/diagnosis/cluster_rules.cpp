@@ -2,6 +2,8 @@
 // Findings about the controller quorum, brokers, coordinators and open transactions.
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
@@ -200,7 +202,7 @@ void examine_transaction_topic(Examination& exam) {
          .summary = "no transaction has a coordinator: __transaction_state cannot be created",
          .cause =
              fmt::format("transaction.state.log.replication.factor is {}, but the cluster has {}",
-                         *wanted, counted(registered, "registered broker")),
+                         required(wanted), counted(registered, "registered broker")),
          .evidence = {as_evidence(*event)},
          .next_command = "cairn cluster info",
          .related = client_subjects(*event)});
@@ -237,9 +239,9 @@ Finding about_transaction(const Facts& facts, const OpenTransaction& open, bool 
       .next_command = is_tracked ? command_on("cairn transaction describe", open.owner->id)
                                  : "cairn transaction find-hanging",
       .later = {{"end the transaction, if its producer will not", command_to_end(open)}}};
-  if (open.fate == OpenTransaction::Fate::awaited && open.owner->timeout > age) {
+  if (open.fate == OpenTransaction::Fate::awaited && required(open.owner).timeout > age) {
     finding.evidence.push_back("the coordinator aborts it when its timeout expires, in " +
-                               human_duration(open.owner->timeout - age));
+                               human_duration(required(open.owner).timeout - age));
   }
   return finding;
 }

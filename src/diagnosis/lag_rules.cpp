@@ -2,6 +2,8 @@
 // Finds the groups that lag, and explains those that make no progress.
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
+
 #include "group_lag.hpp"
 
 namespace cairn::diagnosis {
@@ -227,7 +229,7 @@ class LagRules : GroupLag {
               fmt::format("unknown: {}, but {}", owns, fetch.error().message())};
     if (!*fetch)
       return {Code::owner_not_fetching, owns + " and has not fetched it from its current leader"};
-    const auto& [reader, broker] = **fetch;
+    const auto& [reader, broker] = required(*fetch);
     if (reader->offset < facts.log(partition)->end &&
         facts.age(reader->time, broker) >= exam.question.stalled_after)
       return {Code::owner_not_fetching,

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/display.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/diagnosis/open_transaction.hpp>
 
 namespace cairn::diagnosis {
@@ -15,12 +16,13 @@ std::string describe_open(const OpenTransaction& open) {
                                      : fmt::format("producer {}", open.producer.id);
   switch (open.fate) {
     case Fate::awaited:
-      return fmt::format("{} has a transaction open since {}", who, utc_text(open.owner->started));
+      return fmt::format("{} has a transaction open since {}", who,
+                         utc_text(required(open.owner).started));
     case Fate::overdue:
       return fmt::format(
           "{} has a transaction open since {}, longer than its timeout of {} s", who,
-          utc_text(open.owner->started),
-          std::chrono::duration_cast<std::chrono::seconds>(open.owner->timeout).count());
+          utc_text(required(open.owner).started),
+          std::chrono::duration_cast<std::chrono::seconds>(required(open.owner).timeout).count());
     case Fate::hanging:
       if (open.outcome == machine::Outcome::commit) {
         return fmt::format(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Declares the functions that the broker must define for each API. A missing one fails at link
 // time.
+#include <cairn/base/required.hpp>
+
 #include "emitters.hpp"
 
 namespace cairn::protocol::generator {
@@ -16,7 +18,7 @@ bool has_own_authorization(const Api& api) {
 
 /// A request that names one group or transactional ID goes whole to its coordinator.
 bool has_own_split(const File& file) {
-  const Api& api = *file.api;
+  const Api& api = required(file.api);
   if (api.routing == "connection" || api.routing == "share_state" || api.parts == "none") {
     return false;
   }
@@ -29,7 +31,7 @@ bool has_own_split(const File& file) {
 }
 
 void emit_api_declarations(Output& out, const File& file) {
-  const Api& api = *file.api;
+  const Api& api = required(file.api);
   const std::string request = fmt::format("protocol::{}Request", api.name);
   const std::string response = fmt::format("protocol::{}Response", api.name);
   if (!api.controller_handles) {

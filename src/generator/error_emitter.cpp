@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // error_response(): a response with one result for each thing that the request names.
+#include <cairn/base/required.hpp>
+
 #include "emitters.hpp"
 #include "names.hpp"
 #include "schema_reader.hpp"
@@ -21,11 +23,11 @@ std::string error_signature(const Api& api) {
 
 const Field& source_of(const Field& field, const Struct* source) {
   if (source != nullptr) {
-    const auto found = std::ranges::find(source->fields, *field.from, &Field::name);
+    const auto found = std::ranges::find(source->fields, required(field.from), &Field::name);
     if (found != source->fields.end()) return *found;
   }
   throw SchemaError(fmt::format("field {}: 'from' is '{}', which the request does not have there",
-                                field.name, *field.from));
+                                field.name, required(field.from)));
 }
 
 /// Fills the variable toN from the variable fromN, where N is the depth. `source` is null for the
@@ -60,14 +62,14 @@ void emit_error_fields(Output& out, const Struct& result, const Struct* source, 
 void emit_error_declaration(Output& out, const File& file) {
   if (!repeats_request(file)) return;
   out.line("/// See cairn/protocol/error_response.hpp.");
-  out.line("{};", error_signature(*file.api));
+  out.line("{};", error_signature(required(file.api)));
   out.blank();
 }
 
 void emit_error_definition(Output& out, const File& file) {
   if (!repeats_request(file)) return;
-  out.open("{} {{", error_signature(*file.api));
-  out.line("{}Response to0;", file.api->name);
+  out.open("{} {{", error_signature(required(file.api)));
+  out.line("{}Response to0;", required(file.api).name);
   emit_error_fields(out, file.messages[1].body(), &file.messages[0].body(), 0);
   out.line("return to0;");
   out.close();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/base/assert.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/group/consumer/group.hpp>
 #include <cairn/group/streams/group.hpp>
 
@@ -55,7 +56,8 @@ template <class Records, class... Keyed>
 void ExclusiveGroup<Records, Keyed...>::index_profile(const Stored<Profile>& next) {
   const Profile* const old = this->members().find(next.member);
   const std::string* holder = old && old->instance_id ? static_member(*old->instance_id) : nullptr;
-  if (holder != nullptr && *holder == next.member) static_members_.erase(*old->instance_id);
+  if (holder != nullptr && *holder == next.member)
+    static_members_.erase(required(old->instance_id));
   if (!next.value) {
     index_holdings(next.member, Assignment());
   } else if (next.value->instance_id) {

@@ -2,6 +2,7 @@
 // Converts the records of consumer and streams groups from and to Kafka's schemas.
 #include <ranges>
 
+#include <cairn/base/required.hpp>
 #include <cairn/group/consumer/records.hpp>
 #include <cairn/group/streams/group.hpp>
 #include <cairn/protocol/records/group/consumer_group_current_member_assignment_value.hpp>
@@ -82,8 +83,8 @@ std::vector<StoredAssignment::TopicPartitions> held_to_rows(const HeldPartitions
   auto rows = to_rows<StoredAssignment::TopicPartitions>(std::views::keys(held));
   auto next = held.begin();
   for (auto& row : rows) {
-    while (row.assignment_epochs->size() < row.partitions.size()) {
-      row.assignment_epochs->push_back((next++)->second.since);
+    while (required(row.assignment_epochs).size() < row.partitions.size()) {
+      required(row.assignment_epochs).push_back((next++)->second.since);
     }
   }
   return rows;
@@ -97,7 +98,7 @@ HeldPartitions held_from_rows(const std::vector<StoredAssignment::TopicPartition
     const auto& epochs = row.assignment_epochs;
     const bool has_epochs = epochs && epochs->size() == row.partitions.size();
     for (std::size_t i = 0; i < row.partitions.size(); ++i) {
-      held[{row.topic_id, row.partitions[i]}].since = has_epochs ? (*epochs)[i] : otherwise;
+      held[{row.topic_id, row.partitions[i]}].since = has_epochs ? required(epochs)[i] : otherwise;
     }
   }
   return held;

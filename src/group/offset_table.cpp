@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/group/offset_table.hpp>
 
 namespace cairn::group {
@@ -48,9 +49,9 @@ std::vector<OffsetTable::Committed> OffsetTable::end_transaction(ProducerId prod
   for (OffsetCommitted& committed : pending_.take(producer)) {
     if (outcome == machine::Outcome::abort && !MUTANT("T9")) continue;
     if (groups.empty() || groups.back().first != committed.group) {
-      groups.emplace_back(committed.group, committed.offset->commit_timestamp);
+      groups.emplace_back(committed.group, required(committed.offset).commit_timestamp);
     }
-    const Offset logged_at = committed.offset->logged_at;
+    const Offset logged_at = required(committed.offset).logged_at;
     count(std::move(committed), logged_at, marker_at);
   }
   return groups;

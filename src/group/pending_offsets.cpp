@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/base/required.hpp>
 #include <cairn/group/pending_offsets.hpp>
 
 namespace cairn::group {
@@ -6,7 +7,7 @@ namespace cairn::group {
 void PendingOffsets::put(ProducerId producer, OffsetCommitted committed) {
   Key key{std::move(committed.group), std::move(committed.partition)};
   const auto [entry, fresh] =
-      by_producer_[producer].insert_or_assign(key, *std::move(committed.offset));
+      by_producer_[producer].insert_or_assign(key, required(std::move(committed.offset)));
   if (fresh) ++counts_[std::move(key)];
 }
 

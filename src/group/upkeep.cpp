@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The background work of a group machine: deadlines, offset retention and deleted topics.
+#include <cairn/base/required.hpp>
 #include <cairn/group/group_machine.hpp>
 
 namespace cairn::group {
@@ -35,7 +36,7 @@ void GroupMachine::expire_own(Decision& out, const DeadlineKey& due, Now now) {
   ClassicGroup* const group = find_classic(due.group);
   const auto stored = durable_.find(due.group);
   if (group == nullptr || stored == durable_.end() || !stored->second.metadata) return;
-  if (stored->second.metadata->leader) return classic_.loaded(out, due.group, *group, now);
+  if (required(stored->second.metadata).leader) return classic_.loaded(out, due.group, *group, now);
   classic_.adopt(out, due.group, *group, now);
 }
 

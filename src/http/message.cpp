@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <utility>
 
 #include <cairn/base/text.hpp>
 #include <cairn/http/message.hpp>
@@ -7,21 +8,14 @@
 namespace cairn::http {
 namespace {
 
-Result<std::string> percent_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      out += text[at] == '+' ? ' ' : text[at];
-      continue;
-    }
-    const std::string_view digits = text.substr(at + 1, 2);
-    const auto byte = text::number<unsigned char>(digits, 16);
-    if (!byte || digits.size() != 2)
-      return invalid("the query has a % that is not followed by two hexadecimal digits");
-    out += static_cast<char>(*byte);
-    at += 2;
-  }
-  return out;
+Result<std::string> form_decoded(std::string_view encoded) {
+  std::string spaced(encoded);
+  std::ranges::replace(spaced, '+', ' ');
+  std::string decoded = text::percent_decoded(spaced);
+  // Each valid escape shortens the text by two bytes.
+  if (std::cmp_not_equal(spaced.size() - decoded.size(), 2 * std::ranges::count(spaced, '%')))
+    return invalid("the query has a % that is not followed by two hexadecimal digits");
+  return decoded;
 }
 
 }  // namespace
@@ -38,8 +32,8 @@ Result<Fields> parse_query(std::string_view query) {
     query.remove_prefix(std::min(pair.size() + 1, query.size()));
     if (pair.empty()) continue;
     const std::size_t equals = std::min(pair.find('='), pair.size());
-    TRY(std::string name, percent_decoded(pair.substr(0, equals)));
-    TRY(std::string value, percent_decoded(pair.substr(std::min(equals + 1, pair.size()))));
+    TRY(std::string name, form_decoded(pair.substr(0, equals)));
+    TRY(std::string value, form_decoded(pair.substr(std::min(equals + 1, pair.size()))));
     parameters.emplace_back(std::move(name), std::move(value));
   }
   return parameters;

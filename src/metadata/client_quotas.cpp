@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/ip_address.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/metadata/client_quotas.hpp>
 
 #include "assignments.hpp"
@@ -68,8 +69,8 @@ ApiError read_entity(const std::vector<AlterClientQuotasRequest::EntityData>& pa
     return refuse(
         "Invalid quota entity combination, IP entity should not be combined with User or ClientId");
   }
-  if (address->second && !parse_address(*address->second)) {
-    return refuse(*address->second + " is not an IP address; host names are not resolved");
+  if (address->second && !parse_address(required(address->second))) {
+    return refuse(required(address->second) + " is not an IP address; host names are not resolved");
   }
   return {};
 }
@@ -173,10 +174,10 @@ ConnectionRates connection_rates(const Image& image) {
     if (part == entity.end() || limit == quotas.end()) continue;
     if (!part->second) {
       rates.of_others = limit->second;
-    } else if (const auto address = parse_address(*part->second)) {
+    } else if (const auto address = parse_address(required(part->second))) {
       rates.by_address[address_text(*address)] = limit->second;
     } else {
-      rates.host_names.push_back(*part->second);
+      rates.host_names.push_back(required(part->second));
     }
   }
   return rates;

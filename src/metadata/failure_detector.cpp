@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/metadata/failure_detector.hpp>
 
 namespace cairn::metadata {
@@ -140,7 +141,7 @@ bool FailureDetector::in_doubt(const Contact& contact, Instant now) const {
 /// partitions move to live nodes and not to another one that has exited.
 std::string_view FailureDetector::why_lost(const Contact& contact, bool others_missing,
                                            Instant now) const {
-  if (contact.ended && (!others_missing || now >= *contact.missed_until)) {
+  if (contact.ended && (!others_missing || now >= required(contact.missed_until))) {
     return "its process has exited";
   }
   if (contact.ended || now < judges_from_) return "";

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/partition/leadership_check.hpp>
 
 namespace cairn::partition {
@@ -40,7 +41,7 @@ Task<bool> LeadershipCheck::is_confirmed(Partition& partition) {
     co_return co_await partition.is_leader_for_controller();
   }
   partition.note_followers_at_rest();
-  const std::vector<BrokerId> silent = leader.not_following_since(*requested_at_);
+  const std::vector<BrokerId> silent = leader.not_following_since(required(requested_at_));
   for (const BrokerId follower : silent) partition.watchers().prompt(follower);
   co_return silent.empty() || (MUTANT("L42") && silent.size() + 1 < leader.isr_size());
 }

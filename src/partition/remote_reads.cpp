@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
 #include <cairn/runtime/until.hpp>
 #include <cairn/tiering/batches.hpp>
 
@@ -59,11 +60,12 @@ RemoteOffer RemoteReads::offer(Offset offset, std::size_t max_bytes, storage::Re
   if (const std::shared_ptr<Read> read = find(offset, bound)) {
     read->wanted_at = now;
     if (read->batches) {
-      const std::size_t bytes = *read->batches ? (*read->batches)->records.size() : 0;
+      const std::size_t bytes =
+          required(read->batches) ? required(read->batches)->records.size() : 0;
       return {ready, std::max<std::size_t>(bytes, 1)};
     }
     const bool is_recent =
-        read->downloads_since && now - *read->downloads_since < logs_.limits().fetch_wait;
+        read->downloads_since && now - required(read->downloads_since) < logs_.limits().fetch_wait;
     return {is_recent ? downloading : delayed};
   }
   if (max_bytes == 0 || reads_.size() >= most_reads_of_a_partition || logs_.tasks().stopping())
@@ -79,7 +81,8 @@ std::shared_ptr<RemoteReads::Read> RemoteReads::find(Offset offset,
   std::shared_ptr<Read> found;
   for (const std::shared_ptr<Read>& read : reads_) {
     if (read->bound != bound || offset < read->from || read->taken.is_set()) continue;
-    if (read->batches && *read->batches && offset < (*read->batches)->next) return read;
+    if (read->batches && required(read->batches) && offset < required(read->batches)->next)
+      return read;
     if (read->from == offset) found = read;
   }
   return found;
@@ -176,7 +179,7 @@ runtime::Task<Result<PartitionSlice>> RemoteReads::take(storage::LogRead request
   slice.last_stable = log.last_stable();
   slice.is_pending = read == nullptr || !read->batches;
   if (slice.is_pending) co_return slice;
-  const Result<remote::RemoteBatches>& batches = *read->batches;
+  const Result<remote::RemoteBatches>& batches = required(read->batches);
   if (batches) cut(*batches, request, slice);
   if (!batches || slice.next_offset >= batches->next) read->taken.set();
   if (!batches) co_return std::unexpected(batches.error());

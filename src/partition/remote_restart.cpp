@@ -3,6 +3,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 
 #include "segment_upload.hpp"
 
@@ -15,8 +16,8 @@ runtime::Task<Result<bool>> RemoteRestart::advance(LeaderOffsets& leader) {
   }
   if (!lookup_->point) co_return false;
   const std::shared_ptr<Lookup> lookup = std::exchange(lookup_, nullptr);
-  if (!*lookup->point) co_return false;  // download() has reported it
-  CO_TRY(co_await install(leader, lookup->first_needed, **std::move(lookup->point)));
+  if (!required(lookup->point)) co_return false;  // download() has reported it
+  CO_TRY(co_await install(leader, lookup->first_needed, *required(std::move(lookup->point))));
   co_return true;
 }
 

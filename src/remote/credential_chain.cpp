@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/security/url.hpp>
 #include <cairn/tiering/s3_responses.hpp>
@@ -87,7 +88,7 @@ runtime::Task<Result<FoundCredentials>> CredentialChain::find() {
     co_return from_source(co_await assume_role(), "the web identity");
   const auto profile = co_await read_profile();
   if (!profile) co_return from_source(std::unexpected(profile.error()), "the AWS profile");
-  if (*profile) co_return from_source(**profile, "the AWS profile");
+  if (*profile) co_return from_source(required(*profile), "the AWS profile");
   if (!variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").empty() ||
       !variable("AWS_CONTAINER_CREDENTIALS_FULL_URI").empty())
     co_return from_source(co_await ask_container(), "the container endpoint");

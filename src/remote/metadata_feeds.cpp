@@ -4,6 +4,7 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/metadata/implementation.hpp>
@@ -243,13 +244,14 @@ runtime::Task<Result<Offset>> MetadataFeeds::read_some(Feed& feed) {
 
 void MetadataFeeds::apply(Feed& feed, const record::RecordView& record) {
   if (!record.value) return;
-  auto event = tiering::decode_event(*record.value);
-  if (!event) {
+  auto decoded = tiering::decode_event(*record.value);
+  if (!decoded) {
     logging::warn("ignoring a record: partition={}-{} offset={}: {}", config::remote_metadata_topic,
-                  feed.index, record.offset, event.error().message());
+                  feed.index, record.offset, decoded.error().message());
   }
-  if (!event || !*event) return;
-  const tiering::PartitionKey& key = (*event)->partition;
+  if (!decoded || !*decoded) return;
+  auto& event = required(*decoded);
+  const tiering::PartitionKey& key = event.partition;
   if (!feed.entries.contains(key) && (feed.skipped.contains(key) || !keeps(feed, key))) {
     feed.skipped.insert(key);
     return;
@@ -257,11 +259,11 @@ void MetadataFeeds::apply(Feed& feed, const record::RecordView& record) {
   Entry& entry = feed.entries[key];
   if (record.offset < entry.applied) return;
   entry.applied = record.offset + 1;
-  (*event)->log_start = offset_in_header(record, log_start_header);
-  const Offset image = (*event)->decided_at = offset_in_header(record, image_header);
-  entry.catalog->apply(**event);
-  entry.first_event_ms = std::min(entry.first_event_ms, (*event)->timestamp);
-  if ((*event)->is_update) return;
+  event.log_start = offset_in_header(record, log_start_header);
+  const Offset image = event.decided_at = offset_in_header(record, image_header);
+  entry.catalog->apply(event);
+  entry.first_event_ms = std::min(entry.first_event_ms, event.timestamp);
+  if (event.is_update) return;
   // An event may be written just after its topic's deletion, so only a rescue replaces the first.
   if (image != no_offset && !tiering::proves_deletion(entry.present_at, image))
     entry.present_at = image;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/config/foreign_periods.hpp>
 #include <cairn/remote/remote_tier.hpp>
 #include <cairn/tiering/restoration.hpp>
@@ -18,7 +19,7 @@ void add_leader_figures(const tiering::Catalog& catalog, const InventoryQuery& q
   const tiering::ReplicaView& replica = query.replica;
   inventory.usage = tiering::remote_usage(catalog, replica);
   inventory.log_start = tiering::next_log_start(catalog, replica, query.local_segments,
-                                                *query.retention, query.retention_time_ms);
+                                                required(query.retention), query.retention_time_ms);
   inventory.unlisted = tiering::unlisted_records(catalog, replica);
   const std::vector<tiering::RemoteSegment> obsolete = tiering::obsolete_segments(catalog, replica);
   inventory.obsolete.segments = std::ssize(obsolete);

@@ -3,6 +3,7 @@
 
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 
 #include "stores.hpp"
 
@@ -35,7 +36,7 @@ bool StoreOwner::adopt(const metadata::Image& image, const std::string& cluster_
     if (id != claimant_.self.id || !is_first) continue;
     claimant_.self.incarnation = broker.incarnation;
     for (const metadata::Endpoint& one : broker.endpoints)
-      claimant_.self.site->addresses.push_back(fmt::format("{}:{}", one.host, one.port));
+      required(claimant_.self.site).addresses.push_back(fmt::format("{}:{}", one.host, one.port));
   }
   if (claim == claimant_.claim && registered == claimant_.registered) return false;
   claimant_.claim = claim;
@@ -69,10 +70,10 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
                     key_, read.error().message()));
   }
   if (!read && !is_missing && !may_replace) co_return std::unexpected(read.error());
-  if (is_missing || claimant_.self.site->mount.empty()) co_await find_mount();
-  if (const auto mount = tiering::missing_mount(claimant_.history, *claimant_.self.site);
+  if (is_missing || required(claimant_.self.site).mount.empty()) co_await find_mount();
+  if (const auto mount = tiering::missing_mount(claimant_.history, required(claimant_.self.site));
       mount && is_missing) {
-    claimant_.self.site->mount.clear();
+    required(claimant_.self.site).mount.clear();
     co_return store_failure(
         fmt::format("the folder has no owner mark, and {} is no longer mounted; mount it, or name "
                     "another folder "
@@ -84,7 +85,7 @@ runtime::Task<Result<Ownership>> StoreOwner::examine() {
     is_unfamiliar_ =
         is_unfamiliar_ || (starts.empty() ? !read
                                           : starts.back().site.value_or(tiering::Site()).folder !=
-                                                claimant_.self.site->folder);
+                                                required(claimant_.self.site).folder);
   }
   is_settled_ = true;
   renewal_ = {};
@@ -116,8 +117,8 @@ runtime::Task<Result<tiering::OwnerMark>> StoreOwner::read_mark() {
 runtime::Task<> StoreOwner::load_history() {
   if (seams_.identify_file) {
     runtime::FileFingerprint identity = seams_.identify_file(directory_ + "/meta.properties");
-    claimant_.self.site->birth = std::move(identity.birth);
-    claimant_.self.site->file = std::move(identity.place);
+    required(claimant_.self.site).birth = std::move(identity.birth);
+    required(claimant_.self.site).file = std::move(identity.place);
   }
   const Result<Bytes> file = co_await runtime::read_file(seams_.disk, directory_ + history_file);
   if (file) claimant_.history = tiering::decode_owner_mark(*file).value_or(tiering::OwnerMark());
@@ -125,14 +126,14 @@ runtime::Task<> StoreOwner::load_history() {
 
 /// A network file system may block the thread.
 runtime::Task<> StoreOwner::find_mount() {
-  const std::string folder = claimant_.self.site->folder;
+  const std::string folder = required(claimant_.self.site).folder;
   if (!folder.starts_with('/') || !seams_.identify_file) co_return;
   const auto mount = std::make_shared<std::string>();
   std::function<void()> find = [mount, folder, identify = seams_.identify_file] {
     *mount = identify(folder).mount;
   };
   co_await seams_.disk.compute(std::move(find));
-  claimant_.self.site->mount = *mount;
+  required(claimant_.self.site).mount = *mount;
 }
 
 /// A full disk must not stop the uploads that free it. The mark then keeps the earlier start.

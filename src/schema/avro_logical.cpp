@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 
 #include "avro.hpp"
@@ -198,7 +199,7 @@ Result<std::int64_t> parse_time(std::string_view text, const AvroType& type) {
   }
   if (reader.is_complete() && value >= INT64_MIN && value <= INT64_MAX)
     return static_cast<std::int64_t>(value);
-  return invalid(fmt::format("a number, or text of the form {}", *time_text(0, type)));
+  return invalid(fmt::format("a number, or text of the form {}", required(time_text(0, type))));
 }
 
 std::optional<Bytes> parse_uuid(std::string_view text) {

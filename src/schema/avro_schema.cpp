@@ -45,7 +45,7 @@ int count_member(const JsonValue& object, const std::string& name, int absent) {
 /// The specification has a logical type that is unknown or invalid ignored.
 void add_logical_type(const JsonValue& definition, AvroType& type) {
   constexpr std::size_t uuid_size = 16;
-  const std::string name = string_member(definition, "logicalType");
+  const std::string name = json_text(definition, "logicalType");
   for (const TimeType& time : time_types) {
     if (time.name == name && time.kind == type.kind)
       std::tie(type.logical, type.scale) = std::tie(time.logical, time.scale);
@@ -131,9 +131,8 @@ class AvroParser {
   Result<TypeIndex> parse_named(const JsonValue& definition, const std::string& kind,
                                 std::string space) {
     constexpr std::size_t longest_name = 500;
-    std::string name = string_member(definition, "name");
-    if (member_of(definition, "namespace") != nullptr)
-      space = string_member(definition, "namespace");
+    std::string name = json_text(definition, "name");
+    if (member_of(definition, "namespace") != nullptr) space = json_text(definition, "namespace");
     if (name.empty() || name.size() + space.size() > longest_name)
       return invalid(fmt::format("a type {} has no name, or one that is too long", kind));
     if (!name.contains('.') && !space.empty()) name = space + "." + name;
@@ -178,7 +177,7 @@ class AvroParser {
       return invalid(fmt::format("the record {} has no list of fields", type.name));
     std::set<std::string> names;
     for (const JsonValue& field : *fields) {
-      const std::string name = string_member(field, "name");
+      const std::string name = json_text(field, "name");
       if (name.empty() || member_of(field, "type") == nullptr || !names.insert(name).second)
         return invalid(fmt::format("a field of {} lacks a type or a name of its own", type.name));
       TRY(const TypeIndex index, parse(*member_of(field, "type"), space));

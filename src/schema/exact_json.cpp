@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/json.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/schema/schema.hpp>
 
@@ -115,7 +116,7 @@ class FieldSearch final : public JsonReader {
       open_.push_back(rest_);
     } else if (rest_ && rest_->empty()) {
       has_found_ = accepts_(value.is_string()   ? value.get_ref<const std::string&>()
-                            : value.is_binary() ? *number_text(value)
+                            : value.is_binary() ? required(number_text(value))
                                                 : value.dump());
     }
     return !has_found_;
@@ -157,17 +158,12 @@ const JsonValue* member_of(const JsonValue& object, const std::string& name) {
   return found == object.end() ? nullptr : &*found;
 }
 
-std::string string_member(const JsonValue& object, const std::string& name) {
-  const JsonValue* const member = member_of(object, name);
-  return member != nullptr && member->is_string() ? member->get<std::string>() : "";
-}
-
 std::string describe_value(const JsonValue& value) {
   constexpr std::size_t longest = 60;
   if (value.is_structured()) return value.is_array() ? "an array" : "an object";
   if (value.is_string())
     return Json().value(value.get_ref<const std::string&>().substr(0, longest)).text();
-  return (value.is_binary() ? *number_text(value) : value.dump()).substr(0, longest);
+  return (value.is_binary() ? required(number_text(value)) : value.dump()).substr(0, longest);
 }
 
 Result<std::string> on_one_line(std::string_view text) {

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <cairn/base/json_fields.hpp>
 #include <cairn/base/result.hpp>
 
 namespace cairn::schema {
@@ -22,8 +23,6 @@ Result<JsonValue> parse_exact(std::string_view text);
 std::optional<std::string> number_text(const JsonValue& value);
 /// Null unless `object` is an object with that member.
 const JsonValue* member_of(const JsonValue& object, const std::string& name);
-/// Empty unless that member is a string.
-std::string string_member(const JsonValue& object, const std::string& name);
 /// For errors: a scalar's text, shortened, or the kind of a container.
 std::string describe_value(const JsonValue& value);
 

@@ -54,7 +54,7 @@ Result<> check_message(const pb::Descriptor& type, const JsonValue& value,
   if (!name.starts_with("google.protobuf.")) return check_fields(type, value, path);
   if (name.ends_with("Int64Value")) return check_integer(value, path);
   if (name.ends_with(".Any")) {
-    const std::string url = string_member(value, "@type");
+    const std::string url = json_text(value, "@type");
     const pb::Descriptor* const inner =
         type.file()->pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
     const JsonValue* const content =

@@ -29,18 +29,6 @@ bool has_control_character(std::string_view text) {
   return std::ranges::any_of(text, [](char c) { return static_cast<unsigned char>(c) < ' '; });
 }
 
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const bool is_escape = text[at] == '%' && at + 2 < text.size();
-    const auto byte =
-        is_escape ? text::number<std::uint8_t>(text.substr(at + 1, 2), 16) : std::nullopt;
-    decoded += byte ? static_cast<char>(*byte) : text[at];
-    if (byte) at += 2;
-  }
-  return decoded;
-}
-
 security::Secret basic_authorization(std::string_view user_info) {
   return {"Basic " + security::to_base64(as_bytes(user_info))};
 }
@@ -55,7 +43,7 @@ Result<std::string> read_url(std::string url, std::string& user_info) {
   const std::size_t start = std::min(url.find("://"), url.size()) + 3;
   const std::size_t at = url.substr(0, url.find('/', start)).rfind('@');
   if (at != std::string::npos && at >= start) {
-    user_info = percent_decoded(url.substr(start, at - start));
+    user_info = text::percent_decoded(url.substr(start, at - start));
     url.erase(start, at + 1 - start);
   }
   while (url.ends_with('/')) url.pop_back();
@@ -169,10 +157,9 @@ std::span<const std::string_view> registry_keys() { return all_registry_keys; }
 
 Result<RegisteredSchema> parse_registered_schema(std::string_view body) {
   const JsonValue object = parse_exact(body).value_or(JsonValue());
-  RegisteredSchema schema{.id = number_member(object, "id"),
-                          .text = string_member(object, "schema")};
+  RegisteredSchema schema{.id = number_member(object, "id"), .text = json_text(object, "schema")};
   if (schema.text.empty()) return invalid("the response has no schema");
-  const std::string type = string_member(object, "schemaType");
+  const std::string type = json_text(object, "schemaType");
   for (const Format format : {Format::protobuf, Format::json}) {
     if (type == to_string(format)) schema.format = format;
   }
@@ -183,7 +170,7 @@ Result<RegisteredSchema> parse_registered_schema(std::string_view body) {
   if (references == nullptr || !references->is_array()) return schema;
   for (const JsonValue& one : *references) {
     schema.references.push_back(
-        {string_member(one, "name"), string_member(one, "subject"), number_member(one, "version")});
+        {json_text(one, "name"), json_text(one, "subject"), number_member(one, "version")});
   }
   return schema;
 }
@@ -192,11 +179,11 @@ RegistryError parse_registry_error(std::string_view body) {
   constexpr std::size_t longest_message = 200;
   const JsonValue object = parse_exact(body).value_or(JsonValue());
   return {number_member(object, "error_code"),
-          string_member(object, "message").substr(0, longest_message)};
+          json_text(object, "message").substr(0, longest_message)};
 }
 
 security::Secret parse_access_token(std::string_view body) {
-  std::string token = string_member(parse_exact(body).value_or(JsonValue()), "access_token");
+  std::string token = json_text(parse_exact(body).value_or(JsonValue()), "access_token");
   return {has_control_character(token) ? "" : std::move(token)};
 }
 

@@ -6,6 +6,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/storage/environment.hpp>
 
 namespace cairn::server {
@@ -253,7 +254,7 @@ void DiskMonitor::report() {
         with_metadata_disk(watched.health.condition(), metadata_disk);
     if (condition != log::DiskCondition{}) conditions.emplace(watched.directory.id, condition);
   }
-  cluster_->report_disk_conditions(std::move(conditions), metadata_disk);
+  required(cluster_).report_disk_conditions(std::move(conditions), metadata_disk);
 }
 
 void DiskMonitor::avoid_unhealthy() {
@@ -273,7 +274,7 @@ void DiskMonitor::avoid_unhealthy() {
 /// Clients wait 30 to 60 s for a broker that does not respond, but leave a closed connection at
 /// once.
 void DiskMonitor::follow_withdrawal() {
-  const bool withdrawn = cluster_->is_withdrawn() && !MUTANT("D10");
+  const bool withdrawn = required(cluster_).is_withdrawn() && !MUTANT("D10");
   if (withdrawn && !withdrawn_) {
     logging::warn(
         "closing all client connections, and new ones: a disk is stalled, and this broker cannot "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vitals.hpp"
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/version.hpp>
 #include <cairn/controller/controller.hpp>
 
@@ -150,8 +151,9 @@ runtime::Task<> Vitals::describe(status::Report& report) {
     const auto tls = security_.tls_of(listener.name);
     if (tls == nullptr || !tls->own_certificate()) continue;
     WallTime& expires =
-        certificates.try_emplace(tls->own_certificate()->subject, WallTime::max()).first->second;
-    expires = std::min(expires, tls->own_certificate()->expires);
+        certificates.try_emplace(required(tls->own_certificate()).subject, WallTime::max())
+            .first->second;
+    expires = std::min(expires, required(tls->own_certificate()).expires);
   }
   for (const auto& [subject, expires] : certificates)
     report.certificates.push_back({subject, to_timestamp(expires)});

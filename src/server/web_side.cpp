@@ -2,6 +2,7 @@
 #include "web_side.hpp"
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 
 namespace cairn::server {
 
@@ -75,7 +76,8 @@ Task<std::expected<void, std::string>> WebSide::start() {
         exposed_.data, exposed_.shards.front()->seams.network, std::move(routes));
     if (settings_.requires_tls)
       separate_->offer_tls([this] { return security_.tls_of(settings_.listener); });
-    const runtime::Endpoint at{settings_.own_address->host, settings_.own_address->port};
+    const runtime::Endpoint at{required(settings_.own_address).host,
+                               required(settings_.own_address).port};
     const Result<> listening = co_await separate_->listen(at);
     if (!listening)
       co_return std::unexpected(
@@ -122,10 +124,11 @@ Task<> WebSide::stop() {
   if (exposure_ != nullptr) co_await runtime::call_on(exposed_.data, exposed_.control, stop_server);
   if (separate_ != nullptr) co_await separate_->stop();
   auto stop_console = [this] { return console_->stop(); };
-  if (console_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_console);
+  if (console_ != nullptr)
+    co_await runtime::call_on(exposed_.data, required(seams_).shard, stop_console);
   co_await data_tasks_.join();
   auto stop_lag = [this] { return lag_->stop(); };
-  if (lag_ != nullptr) co_await runtime::call_on(exposed_.data, seams_->shard, stop_lag);
+  if (lag_ != nullptr) co_await runtime::call_on(exposed_.data, required(seams_).shard, stop_lag);
 }
 
 std::shared_ptr<const metadata::Image> WebSide::running_image() const {
@@ -145,7 +148,7 @@ Task<http::Response> WebSide::serve_console(http::Request request) {
                                                  tls.error().message())};
   const console::NodeState node{running_image(), *tls, security_.mechanisms_of(settings_.listener)};
   auto serve = [this, &request, &node] { return console_->serve(std::move(request), node); };
-  co_return co_await runtime::call_on(exposed_.data, seams_->shard, serve);
+  co_return co_await runtime::call_on(exposed_.data, required(seams_).shard, serve);
 }
 
 Task<> WebSide::write_lag(http::MetricsText& text) {
@@ -158,7 +161,7 @@ Task<> WebSide::write_lag(http::MetricsText& text) {
   client::ClientOptions options;
   options.bootstrap = {{address->host, address->port}};
   options.client_id = fmt::format("broker-{}-lag", config.node_id);
-  options.security = security_.towards(security::Towards::brokers, seams_->disk);
+  options.security = security_.towards(security::Towards::brokers, required(seams_).disk);
   const bool is_new = lag_query_ == nullptr;
   if (is_new) lag_query_ = std::make_shared<LagQuery>();
   const std::shared_ptr<LagQuery> query = lag_query_;
@@ -170,7 +173,7 @@ Task<> WebSide::write_lag(http::MetricsText& text) {
 
 Task<> WebSide::query_lag(client::ClientOptions options) {
   auto query = [this, &options] { return lag_->text(std::move(options)); };
-  std::string families = co_await runtime::call_on(exposed_.data, seams_->shard, query);
+  std::string families = co_await runtime::call_on(exposed_.data, required(seams_).shard, query);
   lag_query_->families = std::move(families);
   std::exchange(lag_query_, nullptr)->done.set();
 }

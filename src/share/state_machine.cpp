@@ -4,6 +4,7 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/machine/prefixed.hpp>
 #include <cairn/protocol/records/share/share_snapshot_key.hpp>
 #include <cairn/protocol/records/share/share_snapshot_value.hpp>
@@ -241,7 +242,7 @@ std::optional<Offset> ShareStateMachine::committed(Offset end, machine::Now) {
   if (!pruning_ || pruning_->once_committed >= end) return std::nullopt;
   ASSERT(pruned_below_ < pruning_->below && pruning_->below <= end,
          "pruning advances, and only over committed records");
-  pruned_below_ = std::exchange(pruning_, std::nullopt)->below;
+  pruned_below_ = required(std::exchange(pruning_, std::nullopt)).below;
   return pruned_below_;
 }
 

@@ -54,6 +54,7 @@ Task<std::map<PartitionIndex, status::TieredPartition>> query_tiers(
   leaders.erase(no_broker);
   std::map<PartitionIndex, status::TieredPartition> tiers;
   if (!co_await cluster.refresh(cluster.api_deadline())) co_return tiers;  // for the addresses
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): awaited below
   const auto ask = [&](BrokerId leader) -> Task<> {
     std::vector<std::string> keys = {std::string(config::status_topic_prefix) + topic.name};
     const Result<status::Report> report = co_await query_report(cluster, leader, std::move(keys));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
 #include <cairn/survey/transaction_search.hpp>
 #include <cairn/transaction/hanging.hpp>
 
@@ -59,8 +60,8 @@ std::optional<machine::Outcome> end_of(const OpenTransaction& open) {
 
 Fate fate_of(const OpenTransaction& open, std::int64_t now_ms, bool is_judged) {
   if (end_of(open)) return is_judged ? Fate::hanging : Fate::unknown;
-  const std::int64_t started = open.owner->started;
-  const std::int64_t timeout = (open.owner->timeout + grace).count();
+  const std::int64_t started = required(open.owner).started;
+  const std::int64_t timeout = (required(open.owner).timeout + grace).count();
   return started != no_timestamp && now_ms - started > timeout ? Fate::overdue : Fate::awaited;
 }
 

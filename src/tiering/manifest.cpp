@@ -7,13 +7,12 @@
 
 #include <cairn/base/crc32c.hpp>
 #include <cairn/base/json.hpp>
+#include <cairn/base/json_fields.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/base/varint.hpp>
 #include <cairn/record/compression.hpp>
 #include <cairn/security/digests.hpp>
 #include <cairn/tiering/manifest.hpp>
-
-#include "json_fields.hpp"
 
 namespace cairn::tiering {
 namespace {

@@ -6,10 +6,9 @@
 
 #include <cairn/base/crc32c.hpp>
 #include <cairn/base/json.hpp>
+#include <cairn/base/json_fields.hpp>
 #include <cairn/base/mutant.hpp>
 #include <cairn/tiering/ownership.hpp>
-
-#include "json_fields.hpp"
 
 namespace cairn::tiering {
 namespace {

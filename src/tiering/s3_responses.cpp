@@ -5,12 +5,11 @@
 #include <fmt/format.h>
 #include <pugixml.hpp>
 
+#include <cairn/base/json_fields.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/tiering/s3_responses.hpp>
-
-#include "json_fields.hpp"
 
 namespace cairn::tiering {
 namespace {

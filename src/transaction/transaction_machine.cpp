@@ -5,6 +5,7 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/transaction/transaction_machine.hpp>
 
 namespace cairn::transaction {
@@ -191,7 +192,7 @@ TransactionMachine::Decision TransactionMachine::refused(const Decision& decisio
   for (const Record& record : decision.records) {
     const auto stored = parse_record(record.key, std::nullopt);
     if (!stored || !*stored) continue;
-    const std::string& id = (*stored)->id;
+    const std::string& id = required(*stored).id;
     if (!record.value) {
       deadlines_.arm("", now.instant + pause_of_sweep);
     } else if (live_.contains(id) || find(id)) {

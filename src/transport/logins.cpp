@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/transport/kerberos.hpp>
 
 namespace cairn::transport {
@@ -21,27 +22,28 @@ Task<Result<Instant>> Logins::log_in_at(std::string host, ConnectionSecurity sec
                                         LoginCall call) {
   CO_TRY(const auto client, co_await begin(host, security));
   const Instant began = shard_.clock().now();
-  const auto holds = co_await log_in(std::move(call), mechanism_of(*security.login), *client);
+  const auto holds =
+      co_await log_in(std::move(call), mechanism_of(required(security.login)), *client);
   if (!holds) {
     // The provider may have revoked its signing key, so the next attempt requests a new token.
     if (holds.error().code == ErrorCode::sasl_authentication_failed) held_.reset();
     co_return std::unexpected(holds.error());
   }
   if (!*holds) co_return Instant::max();
-  co_return began + std::chrono::duration_cast<Duration>(**holds * logs_in_again_after);
+  co_return began + std::chrono::duration_cast<Duration>(required(*holds) * logs_in_again_after);
 }
 
 Task<Logins::Begun> Logins::begin(const std::string& host, const ConnectionSecurity& security) {
-  if (const auto* credentials = std::get_if<security::Credentials>(&*security.login)) {
+  if (const auto* credentials = std::get_if<security::Credentials>(&required(security.login))) {
     co_return security::log_in_as(*credentials, security::random_nonce());
   }
   ASSERT(security.disk != nullptr, "a login by token or ticket comes with a disk");
-  if (const auto* oauth = std::get_if<security::OAuthLogin>(&*security.login)) {
+  if (const auto* oauth = std::get_if<security::OAuthLogin>(&required(security.login))) {
     CO_TRY(security::Secret token, co_await token_for(*oauth, *security.disk));
     co_return security::log_in_by_token(std::move(token), oauth->extensions);
   }
   Result<std::unique_ptr<security::SaslClient>> client;
-  const auto& kerberos = std::get<security::KerberosLogin>(*security.login);
+  const auto& kerberos = std::get<security::KerberosLogin>(required(security.login));
   co_await security.disk->compute([&] { client = log_in_by_kerberos(kerberos, host); });
   if (!client) {
     co_return fail(ErrorCode::sasl_authentication_failed, "the Kerberos login failed",
@@ -62,9 +64,9 @@ Task<Result<security::Secret>> Logins::token_for(const security::OAuthLogin& log
   }
   // A token file is read each time, because its writer decides when the token changes.
   if (issued->ends && login.tokens.url.scheme != security::Url::Scheme::file) {
-    const auto kept = (*issued->ends - now) * login.renewed_after;
+    const auto kept = (required(issued->ends) - now) * login.renewed_after;
     held_ = {issued->token, now + std::chrono::duration_cast<std::chrono::milliseconds>(kept),
-             *issued->ends};
+             required(issued->ends)};
   }
   co_return std::move(issued->token);
 }

@@ -39,6 +39,7 @@ OUTSIDE_WORLD = re.compile(
     r'nanosleep|gettimeofday|clock_gettime|getenv|rand|srand)\s*\(|\bstd::(ifstream|ofstream|fstream)\b|'
     r'\bstd::filesystem\b)')
 OWN_REACTOR = re.compile(r'\b(epoll|timerfd)_\w+\s*\(')
+LOCAL_LOG = re.compile(r'(\.|->)log\(\)')
 POINTER_KEY = re.compile(r'\b(unordered_)?(map|set)<\s*(const\s+)?[\w:]+\s*\*')
 MACRO = re.compile(r'#\s*define\s+(\w+)')
 MACROS = {"ASSERT", "TRY", "CO_TRY", "MUTANT"}
@@ -112,6 +113,8 @@ def bans(file):
     for number, line in file.code():
         if file.module and OWN_REACTOR.search(line):
             yield number, "sockets and timers are Asio's (ADR 0010)"
+        if file.module == "broker" and LOCAL_LOG.search(line):
+            yield number, "use Partition::records(): the log_start() of Partition::log() is only the first local offset"
     if file.name.startswith(BACKEND):
         return
     for number, line in file.code():

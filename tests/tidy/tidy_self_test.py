@@ -32,6 +32,12 @@ def test_no_reactor_beside_asio():
     assert "Asio's" in findings(src__runtime__asio__a_cpp=SOURCE + "int set = epoll_create1(0);\n")
 
 
+def test_the_broker_reads_both_tiers():
+    line = SOURCE + "auto start = partition->log().log_start();\n"
+    assert "Partition::records()" in findings(src__broker__a_cpp=line)
+    assert findings(src__partition__a_cpp=line) == ""
+
+
 def test_the_asio_backend_is_chosen_by_main_only():
     assert "main functions" in findings(src__broker__a_cpp=SOURCE + "#include <cairn/runtime/asio.hpp>\n")
 

@@ -21,6 +21,9 @@ std::string upper(std::string_view text);
 /// Parts between separators, not trimmed; empty text has one empty part.
 std::vector<std::string_view> split(std::string_view text, char separator);
 
+/// Replaces each %XX of a URL with its byte. A % without two hexadecimal digits stays as it is.
+std::string percent_decoded(std::string_view text);
+
 /// Removes the number at the start of `text`. Without one, `text` stays as it is.
 template <class Number>
 std::optional<Number> take_number(std::string_view& text, int base = 10) {

@@ -73,6 +73,8 @@ class PartitionRecords {
   bool is_tiered() const { return remote_ != nullptr && log_.options().tiering.is_enabled; }
   /// Behind the last uploaded record; no_offset if none is known by the deadline.
   runtime::Task<Offset> uploaded_end(Instant deadline) const;
+  /// For the state of the local files. Its log_start() is local_start() here.
+  const storage::PartitionLog& local_log() const { return log_; }
 
  private:
   storage::PartitionLog& log_;

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include <cairn/base/required.hpp>
+
 #include "access.hpp"
 
 namespace cairn::broker {
@@ -135,7 +137,7 @@ PermitFor<Request> need_on_cluster(const Access& access) {
   if (access.may_on_cluster(on_cluster<Request>)) return {};
   auto refused = refuse_whole<Request>(cluster_denied);
   if constexpr (requires { refused.rejection->error_message; }) {
-    refused.rejection->error_message = cluster_denial_text<Request>();
+    required(refused.rejection).error_message = cluster_denial_text<Request>();
   }
   return refused;
 }

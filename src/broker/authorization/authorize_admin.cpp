@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/protocol/api_table.hpp>
 
@@ -323,7 +324,7 @@ PermitFor<DescribeUserScramCredentialsRequest> authorize(
   auto refused = refuse_whole<DescribeUserScramCredentialsRequest>(cluster_denied);
   if (!request.users) return refused;
   for (const auto& user : *request.users) {
-    auto& result = refused.rejection->results.emplace_back();
+    auto& result = required(refused.rejection).results.emplace_back();
     result.user = user.name;
     result.error_code = cluster_denied;
   }

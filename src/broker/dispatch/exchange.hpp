@@ -8,6 +8,8 @@
 #include <memory>
 #include <optional>
 
+#include <cairn/base/required.hpp>
+
 #include "repetitions.hpp"
 #include "route.hpp"
 
@@ -81,7 +83,7 @@ class ExchangeOf final : public Exchange {
   runtime::TaskEnd start(Broker& broker, const RequestContext& context) override {
     if constexpr (PermittedByBroker<Request>) {
       if (detail::open_limited_access(access_, broker, context)) {
-        PermitFor<Request> permit = authorize(*access_, request_, context.version);
+        PermitFor<Request> permit = authorize(required(access_), request_, context.version);
         if (permit.rejection) {
           response_ = *std::move(permit.rejection);
           return {};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client_session.hpp"
 
+#include <cairn/base/required.hpp>
 #include <cairn/broker/shares.hpp>
 
 #include "frame_key.hpp"
@@ -142,15 +143,15 @@ runtime::Task<Reply> ClientSession::log_in(SaslSession::Step step) {
     audit_failed_login(context_of({}).caller, step.user, step.why);
     service_->broker().shard.record({.kind = EventKind::failed_login,
                                      .code = event_code::login_failed,
-                                     .client_id = login_->client_id(),
+                                     .client_id = required(login_).client_id(),
                                      .principal = step.user.empty() ? "" : "User:" + step.user,
                                      .host = peer_.host,
                                      .detail = step.why});
     service_->count_login(false);
   }
   if (step.then == respond) {
-    if (login_->is_done()) {
-      principal_ = login_->principal();
+    if (required(login_).is_done()) {
+      principal_ = required(login_).principal();
       service_->count_login(true);
       if (on_first_login_) std::exchange(on_first_login_, nullptr)();
     }
@@ -208,7 +209,7 @@ runtime::Task<Reply> ClientSession::serve_request(transport::Frame request,
   Result<Served> served =
       co_await serve_route(*route, service_->broker(), context, software_, reader.rest());
   if (!served) co_return refuse(&*header, served.error().why);
-  const std::size_t response_bytes = served->frame ? served->frame->size() : 0;
+  const std::size_t response_bytes = served->frame ? required(served->frame).size() : 0;
   responded_at_ = service_->broker().now();
   times.total = responded_at_ - request.received;
   const CountedApi counted{api, served->from_follower};

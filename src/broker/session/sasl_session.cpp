@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
 #include <cairn/metadata/delegation_tokens.hpp>
 #include <cairn/metadata/scram_users.hpp>
 #include <cairn/protocol/message.hpp>
@@ -137,12 +138,12 @@ SaslSession::Step SaslSession::choose_mechanism(const protocol::RequestHeader& h
 }
 
 std::unique_ptr<security::SaslServer> SaslSession::begin_exchange() const {
-  if (const auto own = rules_->servers.find(*mechanism_); own != rules_->servers.end()) {
+  if (const auto own = rules_->servers.find(required(mechanism_)); own != rules_->servers.end()) {
     return own->second(opened_wall_);
   }
   // The connection may change shards before a function is called, so each reads rules_ then.
   const auto users = [this] { return ListenerUsers(*rules_, *image_, *mechanism_); };
-  if (*mechanism_ == Mechanism::plain) {
+  if (required(mechanism_) == Mechanism::plain) {
     return security::serve_plain(
         rules_->plain_users, [users](const std::string& user, const security::Secret& password) {
           return users().has_stored_password(user, password);
@@ -193,14 +194,15 @@ security::SaslStep SaslSession::exchange(BytesView token, Instant now) {
                             principal_, principal)};
   }
   principal_ = std::move(principal);
-  const auto longest = rules_->longest_session.find(*mechanism_);
+  const auto longest = rules_->longest_session.find(required(mechanism_));
   if (longest != rules_->longest_session.end()) {
     end = std::min(end.value_or(Instant::max()), now + longest->second);
   }
   expires_ = end;
   by_token_ = step.by_token;
   const bool is_stored =
-      by_token_ || ListenerUsers(*rules_, *image_, *mechanism_).depends_on_metadata(step.user);
+      by_token_ ||
+      ListenerUsers(*rules_, *image_, required(mechanism_)).depends_on_metadata(step.user);
   stored_as_ = is_stored ? step.user : "";
   seen_at_ = image_->offset;
   state_ = State::done;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "share_exchange.hpp"
 
+#include <cairn/base/required.hpp>
+
 namespace cairn::broker {
 namespace {
 
@@ -42,7 +44,7 @@ class ShareFetchPart final : public ReadSource {
       if (!wanted_[index].partition->check()) readable.is_urgent = true;
       replication::ReadOffer offer = wanted_[index].partition->offer(member_, limit_.records);
       if (offer.records == 0) continue;
-      offer.rank.position = *wanted_[index].entry->rank;
+      offer.rank.position = required(wanted_[index].entry->rank);
       offer.index = index;
       // More bytes would not add to the response, so min_bytes is not waited for.
       readable.is_urgent |= offer.available > offer.limit;

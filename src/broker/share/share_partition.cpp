@@ -2,6 +2,7 @@
 // The life of a share partition: loading, storing, acknowledgements, locks and dead letters.
 #include "share_partition.hpp"
 
+#include <cairn/base/required.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/group_features.hpp>
 #include <cairn/partition/repairs.hpp>
@@ -60,7 +61,7 @@ void SharePartition::end(const Error& error) {
 
 void SharePartition::on_move() {
   if (!partition_->leads() || partition_->leader_epoch() != leader_epoch_ ||
-      !partition_->log().healthy()) {
+      !partition_->records().local_log().healthy()) {
     has_work_.set();
     stored_.set();
   } else if (watchers_.empty() || acquirable() == 0) {
@@ -70,7 +71,7 @@ void SharePartition::on_move() {
 }
 
 void SharePartition::on_change() {
-  if (window_->version() > stored_version_) has_work_.set();
+  if (required(window_).version() > stored_version_) has_work_.set();
   if (watchers_.empty() || acquirable() == 0) return;
   for (Doorbell* watcher : watchers_) watcher->ring();
 }
@@ -104,7 +105,8 @@ runtime::Task<> SharePartition::run(std::shared_ptr<SharePartition> self) {
       co_await share.has_work_.wait_until(clock, std::min(expiry.value_or(at_latest), at_latest));
     }
     if (co_await runtime::cancelled()) break;
-    if (share.is_active_ && !share.sends_dead_letters_ && share.window_->next_dead_letters()) {
+    if (share.is_active_ && !share.sends_dead_letters_ &&
+        required(share.window_).next_dead_letters()) {
       share.sends_dead_letters_ = true;
       share.broker_.shares->spawn(send_dead_letters(self));
     }
@@ -182,9 +184,9 @@ runtime::Task<Result<Offset>> SharePartition::initial_offset() {
 }
 
 runtime::Task<> SharePartition::store() {
-  const std::uint64_t version = window_->version();
+  const std::uint64_t version = required(window_).version();
   share::StateRequest request{share::StateOperation::write, key_,
-                              window_->changes_since(stored_version_)};
+                              required(window_).changes_since(stored_version_)};
   request.state.state_epoch = state_epoch_;
   request.state.leader_epoch = leader_epoch_;
   const auto written =
@@ -201,13 +203,13 @@ runtime::Task<> SharePartition::store() {
 
 /// A range is stored as archiving first, so that a new leader sends it again if this one stops.
 runtime::Task<> SharePartition::send_dead_letters(std::shared_ptr<SharePartition> self) {
-  while (const auto range = self->window_->next_dead_letters()) {
+  while (const auto range = required(self->window_).next_dead_letters()) {
     const auto stored = co_await self->wait_stored(self->broker_.now() + state_call_timeout);
     if (!stored) break;
     const auto last = co_await broker::send_dead_letters(self->broker_, self->key_.group,
                                                          self->partition_, *range);
     if (!last) break;
-    self->window_->archive(range->first, *last);
+    required(self->window_).archive(range->first, *last);
     self->on_change();
   }
   self->sends_dead_letters_ = false;
@@ -223,7 +225,7 @@ Result<> SharePartition::acknowledge(const std::string& member,
     return fail(ErrorCode::invalid_record_state, "No record of the partition is acquired.");
   }
   expire();
-  TRY(window_->acknowledge(member, acknowledgements, broker_.now()));
+  TRY(required(window_).acknowledge(member, acknowledgements, broker_.now()));
   for (const share::Acknowledgement& one : acknowledgements) {
     if (one.type == share::AcknowledgeType::gap) continue;
     const auto type = static_cast<std::size_t>(one.type) - 1;
@@ -235,7 +237,7 @@ Result<> SharePartition::acknowledge(const std::string& member,
 }
 
 runtime::Task<Result<>> SharePartition::wait_stored(Instant deadline) {
-  const std::uint64_t version = window_->version();
+  const std::uint64_t version = required(window_).version();
   while (stored_version_ < version) {
     CO_TRY(check());
     if (!co_await stored_.wait_until(broker_.shard.clock(), deadline)) {
@@ -255,7 +257,7 @@ void SharePartition::forget_member(const std::string& member) {
 void SharePartition::release(const std::string& member) {
   forget_member(member);
   if (!is_active_) return;
-  window_->release_all(member);
+  required(window_).release_all(member);
   on_change();
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a share partition reads the log and acquires records for a member.
+#include <cairn/base/required.hpp>
 #include <cairn/partition/repairs.hpp>
 #include <cairn/record/legacy.hpp>
 
@@ -29,8 +30,8 @@ storage::ReadBound SharePartition::bound() const {
 
 std::int64_t SharePartition::acquirable(std::string_view member) const {
   if (!is_active_) return 0;
-  return window_->acquirable(partition_->records().bound_of(bound()),
-                             settings_.is_fair ? members_.size() : 1, member);
+  return required(window_).acquirable(partition_->records().bound_of(bound()),
+                                      settings_.is_fair ? members_.size() : 1, member);
 }
 
 /// A read of max_bytes would mostly return records that cannot be acquired.
@@ -43,7 +44,7 @@ replication::ReadOffer SharePartition::offer(std::string_view member,
   const std::int64_t records = std::min(acquirable(member), max_records);
   if (records <= 0) return {};
   const partition::PartitionRecords log = partition_->records();
-  const Offset from = std::max(window_->next_offset(member), log.log_start());
+  const Offset from = std::max(required(window_).next_offset(member), log.log_start());
   // One download serves the next fetches of all members.
   constexpr std::size_t download_bytes = std::size_t{1} << 20;
   const std::uint64_t bytes = log.is_remote(from)
@@ -66,7 +67,7 @@ runtime::Task<Result<AcquiredBatches>> SharePartition::fetch(std::string member,
   limit.records = std::min(read.max_records, acquirable(member));
   if (limit.records <= 0) co_return AcquiredBatches{};
   limit.is_strict = limit.is_strict || (settings_.is_fair && members_.size() > 1);
-  const Offset from = window_->next_offset(member);
+  const Offset from = required(window_).next_offset(member);
   const storage::LogRead request{
       .offset = from,
       .max_bytes = std::clamp<std::size_t>(read.max_bytes, 1, bytes_for(limit.records)),

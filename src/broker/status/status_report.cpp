@@ -96,7 +96,7 @@ void add_topic_traffic(const Broker& broker, status::Report& report) {
 }
 
 void add_if_damaged(const partition::Partition& partition, status::Report& report) {
-  const auto& damage = partition.log().damage();
+  const auto& damage = partition.records().local_log().damage();
   const bool is_ahead = partition.is_ahead_of_metadata();
   if (!damage.first_corrupt() && !damage.loss() && !is_ahead) return;
   report.damaged_replicas.push_back({.partition = partition.id(),
@@ -145,7 +145,7 @@ void add_replicas(Broker& broker, const metadata::Topic& topic, status::Report& 
     add_if_damaged(*partition, report);
     if (partition->leads() && partition->records().is_tiered())
       report.tiered_partitions.push_back(broker.partitions.tiered_logs()->describe(*partition));
-    const storage::PartitionLog& log = partition->log();
+    const storage::PartitionLog& log = partition->records().local_log();
     const partition::ThrottledAs throttled = partition->throttled();
     report.replicas.push_back(
         {.partition = partition->id(),
@@ -186,7 +186,7 @@ void add_log_histories(Broker& broker, const Wanted& wanted, status::Report& rep
       report.arrivals.push_back({partition.id(), partition.arrivals()});
   });
   for_each_led(broker, wanted.cleanups, [&](const partition::Partition& partition) {
-    status::Cleanup cleanup = partition.log().files().describe_cleanup();
+    status::Cleanup cleanup = partition.records().local_log().files().describe_cleanup();
     cleanup.partition = partition.id();
     cleanup.has_cleaner = broker.config.cleaner.enable;
     cleanup.check_interval_ms = broker.config.log.retention_check_interval.count();

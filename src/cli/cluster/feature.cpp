@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 
 #include "core/output.hpp"
@@ -56,7 +57,7 @@ Task<int> list_features(Session& /*session*/, Globals globals, NoArguments /*arg
 
 std::map<std::string, std::int16_t> read_levels(const std::vector<std::string>& texts) {
   std::map<std::string, std::int16_t> levels;
-  for (const std::string& text : texts) levels.insert(*read_level(text));
+  for (const std::string& text : texts) levels.insert(required(read_level(text)));
   return levels;
 }
 

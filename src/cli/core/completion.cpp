@@ -102,6 +102,7 @@ int complete_line(const CLI::App& app, Program& program, std::string_view line) 
   if (place.names != Names::none && place.names != Names::files && reachable) {
     constexpr double lookup_seconds = 0.8;  // seconds; the user is waiting after Tab
     program.globals.timeout_seconds = lookup_seconds;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): run() waits
     program.machine.run([&](Session& session) -> Task<int> {
       const auto names = co_await look_up(session, program.globals, place.names);
       for (const auto& name : names) {

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
+
 namespace cairn::cli {
 namespace {
 
@@ -44,7 +46,7 @@ std::string summary_as_text(const client::GroupDescription& group, std::int64_t 
                   group.assignor.empty() ? "" : "  assignor ", group.assignor);
   if (!group.epoch) return text;
   return text + fmt::format("type {}  group epoch {}  assignment epoch {}\n", group.protocol_type,
-                            *group.epoch, *group.assignment_epoch);
+                            *group.epoch, required(group.assignment_epoch));
 }
 
 std::string members_as_text(const client::GroupDescription& group) {
@@ -52,9 +54,10 @@ std::string members_as_text(const client::GroupDescription& group) {
   for (const auto& member : group.members) {
     const auto excess = partitions_missing_in(member.partitions, member.target);
     const auto awaited = partitions_missing_in(member.target, member.partitions);
-    table.add({member.instance_id.value_or(member.member_id), fmt::to_string(*member.epoch),
-               fmt::to_string(member.partitions.size()), fmt::to_string(member.target.size()),
-               partitions_as_text(excess), partitions_as_text(awaited)});
+    table.add({member.instance_id.value_or(member.member_id),
+               fmt::to_string(required(member.epoch)), fmt::to_string(member.partitions.size()),
+               fmt::to_string(member.target.size()), partitions_as_text(excess),
+               partitions_as_text(awaited)});
   }
   return table.text();
 }
@@ -64,14 +67,14 @@ void begin_group(Json& json, const client::GroupDescription& group) {
   json.field("protocol_type", group.protocol_type).field("assignor", group.assignor);
   json.field("type", group.epoch ? group.protocol_type : std::string("classic"));
   if (group.epoch)
-    json.field("epoch", *group.epoch).field("assignment_epoch", *group.assignment_epoch);
+    json.field("epoch", *group.epoch).field("assignment_epoch", required(group.assignment_epoch));
   json.field("coordinator", group.coordinator.value()).key("members").begin_array();
   for (const auto& member : group.members) {
     json.begin_object().field("member_id", member.member_id).key("instance_id");
     member.instance_id ? json.value(*member.instance_id) : json.null();
     json.field("client_id", member.client_id).field("host", member.host);
     if (group.epoch) {
-      json.field("epoch", *member.epoch);
+      json.field("epoch", required(member.epoch));
       add_partition_list(json, "to_release",
                          partitions_missing_in(member.partitions, member.target));
       add_partition_list(json, "to_receive",

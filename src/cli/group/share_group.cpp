@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
+
 #include "consumer_group.hpp"
 
 namespace cairn::cli {
@@ -40,7 +42,7 @@ std::string share_group_as_text(const client::GroupDescription& group,
   }
   Table members({"MEMBER", ">EPOCH", ">ASSIGNED", "CLIENT", "HOST"});
   for (const auto& member : group.members) {
-    members.add({member.member_id, fmt::to_string(*member.epoch),
+    members.add({member.member_id, fmt::to_string(required(member.epoch)),
                  fmt::to_string(member.partitions.size()), member.client_id, member.host});
   }
   return summary_as_text(group, total) + (partitions.empty() ? "" : partitions.text()) +

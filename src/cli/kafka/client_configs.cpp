@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/client/access_admin.hpp>
 
@@ -101,11 +102,11 @@ std::string quota_line(const ClientQuota& quota) {
   for (const Kind& kind : kinds) {
     const auto part = quota.entity.find(kind.type);
     if (part == quota.entity.end()) continue;
-    whose.push_back(part->second ? fmt::format("{} '{}'", kind.shown, *part->second)
+    whose.push_back(part->second ? fmt::format("{} '{}'", kind.shown, required(part->second))
                                  : fmt::format("the default {}", kind.shown));
   }
   for (const auto& [key, limit] : quota.limits) {
-    limits.push_back(fmt::format("{}={}", key, java_number(*limit)));
+    limits.push_back(fmt::format("{}={}", key, java_number(required(limit))));
   }
   return fmt::format("Quota configs for {} are {}", fmt::join(whose, ", "),
                      fmt::join(limits, ", "));
@@ -125,7 +126,7 @@ Task<Result<>> describe(AccessAdmin& admin, std::vector<Part> parts) {
   if (!logins) co_return invalid(exception_text(logins.error().code));
   std::map<std::string, std::vector<std::string>> by_user;
   for (const client::ScramUser& user : *logins) {
-    if (parts.front().name && user.name != *parts.front().name) continue;
+    if (parts.front().name && user.name != required(parts.front().name)) continue;
     by_user[user.name].push_back(
         fmt::format("{}=iterations={}", mechanisms[user.mechanism == 1 ? 1 : 2], user.iterations));
   }
@@ -235,13 +236,13 @@ Task<Result<>> alter(Session& session, AccessAdmin& admin, Given given, std::vec
   const Part first = parts.front();
   if (of_logins && !first.name) co_return invalid("A SCRAM credential needs the name of its user");
   const Result<> done = of_logins
-                            ? co_await alter_logins(admin, std::move(changes), *first.name)
+                            ? co_await alter_logins(admin, std::move(changes), required(first.name))
                             : co_await alter_quota(admin, std::move(changes), std::move(parts));
   if (!done) co_return done;
   if (first.is_default) {
     say("Completed updating default config for {} in the cluster.\n", first.kind->plural);
   } else {
-    say("Completed updating config for {} {}.\n", first.kind->singular, *first.name);
+    say("Completed updating config for {} {}.\n", first.kind->singular, required(first.name));
   }
   co_return done;
 }

@@ -2,6 +2,8 @@
 // kafka-cluster
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
+
 #include "clients.hpp"
 #include "columns.hpp"
 #include "core/output.hpp"
@@ -65,7 +67,8 @@ Task<int> run_cluster_tool(Session& session, Admin& admin, Given given) {
     co_return co_await broker_api_versions_tool.run_with_admin(session, admin, given);
   }
   if (command == "unregister") {
-    co_return co_await unregister(admin, BrokerId(static_cast<std::int32_t>(*given.number("id"))));
+    co_return co_await unregister(
+        admin, BrokerId(static_cast<std::int32_t>(required(given.number("id")))));
   }
   const auto cluster = co_await admin.describe_cluster();
   if (!cluster) co_return complain(exception_text(cluster.error().code));

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/config/settings.hpp>
 #include <cairn/protocol/messages/list_config_resources.hpp>
@@ -133,7 +134,7 @@ Task<int> alter_entity(Session& session, Admin& admin, Given given, Chosen chose
   auto changes = co_await requested_changes(session, given);
   if (!changes) co_return configs_failed(changes.error().message());
   const auto result =
-      co_await admin.alter_configs(chosen.entity->kind, *chosen.name, *std::move(changes));
+      co_await admin.alter_configs(chosen.entity->kind, required(chosen.name), *std::move(changes));
   if (!result) co_return configs_failed(exception_text(result.error().code));
   if (result->error != ErrorCode::none) {
     co_return configs_failed(exception_text(result->error, result->message));
@@ -141,7 +142,7 @@ Task<int> alter_entity(Session& session, Admin& admin, Given given, Chosen chose
   if (chosen.of_all_brokers) {
     say("Completed updating default config for {} in the cluster.\n", chosen.entity->type);
   } else {
-    say("Completed updating config for {} {}.\n", chosen.entity->singular, *chosen.name);
+    say("Completed updating config for {} {}.\n", chosen.entity->singular, required(chosen.name));
   }
   co_return 0;
 }
@@ -233,7 +234,7 @@ Task<int> run_configs_tool(Session& session, Admin& admin, Given given) {
   if (given.has("alter")) co_return co_await alter_entity(session, admin, given, *chosen);
   std::vector<std::string> names;
   if (chosen->name) {
-    names.push_back(*chosen->name);
+    names.push_back(required(chosen->name));
   } else {
     auto all = co_await names_of(admin, chosen->entity->kind);
     if (!all) co_return configs_failed(all.error().message());

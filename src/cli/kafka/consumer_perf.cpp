@@ -3,6 +3,8 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "exceptions.hpp"
@@ -78,7 +80,7 @@ Task<int> run_consumer_perf(Session& session, Given given) {
   if (!options) co_return complain(options.error());
   PerfArguments arguments;
   arguments.topic = given.text("topic");
-  arguments.records = static_cast<std::uint64_t>(*given.number("num-records"));
+  arguments.records = static_cast<std::uint64_t>(required(given.number("num-records")));
   arguments.group = given.text("group", options->group_id);
   options->group_id = arguments.group;
   options->offset_reset = client::OffsetReset::earliest;

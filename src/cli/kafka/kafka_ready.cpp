@@ -2,6 +2,7 @@
 // kafka-ready, as in Confluent's images (cub kafka-ready): waits for a number of live brokers.
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 
 #include "clients.hpp"
@@ -29,8 +30,8 @@ std::string check_ready(const Given& given) {
 }
 
 Task<int> run_ready(Session& session, Given given) {
-  const std::int64_t wanted = *text::parse_integer(given.words()[0]);
-  const std::chrono::seconds timeout(*text::parse_integer(given.words()[1]));
+  const std::int64_t wanted = required(text::parse_integer(given.words()[0]));
+  const std::chrono::seconds timeout(required(text::parse_integer(given.words()[1])));
   Properties over = {{"bootstrap.servers", given.text("bootstrap-server")}};
   if (given.has("security-protocol")) over["security.protocol"] = given.text("security-protocol");
   const auto properties = co_await load_properties(session, given.text("config"), std::move(over));

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 
 #include "clients.hpp"
@@ -74,7 +75,7 @@ Result<client::Partitions> read_partitions(std::string_view text) {
 Task<Result<std::optional<client::Partitions>>> partitions_to_elect(Session& session, Given given) {
   if (given.has("all-topic-partitions")) co_return std::nullopt;
   if (given.has("topic")) {
-    const PartitionIndex index(static_cast<std::int32_t>(*given.number("partition")));
+    const PartitionIndex index(static_cast<std::int32_t>(required(given.number("partition"))));
     co_return client::Partitions{{given.text("topic"), index}};
   }
   const std::string file = given.text("path-to-json-file");

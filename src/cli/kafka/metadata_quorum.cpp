@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
 
 #include "clients.hpp"
@@ -175,7 +176,7 @@ Task<int> remove_controller(Admin& admin, Given given) {
     co_return complain(fmt::format("Failed to parse --controller-directory-id: {}",
                                    given.text("controller-directory-id")));
   }
-  const BrokerId id(static_cast<std::int32_t>(*given.number("controller-id")));
+  const BrokerId id(static_cast<std::int32_t>(required(given.number("controller-id"))));
   const bool dry = given.has("dry-run");
   if (!dry && conclude(co_await admin.remove_voter(id, *directory)) != 0) co_return 1;
   say("{} KRaft controller {} with directory id {}\n", dry ? "DRY RUN of removing" : "Removed", id,

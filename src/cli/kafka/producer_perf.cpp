@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <cairn/base/required.hpp>
+
 #include "clients.hpp"
 #include "core/output.hpp"
 #include "core/text_file.hpp"
@@ -102,7 +104,7 @@ Task<int> run_producer_perf(Session& session, Given given) {
   if (!options) co_return complain(options.error());
   PerfArguments arguments;
   arguments.topic = given.text("topic");
-  arguments.records = static_cast<std::uint64_t>(*given.number("num-records"));
+  arguments.records = static_cast<std::uint64_t>(required(given.number("num-records")));
   arguments.size = static_cast<std::size_t>(given.number("record-size").value_or(0));
   if (given.has("payload-file")) {
     auto payloads = co_await read_payloads(session, given);
@@ -117,8 +119,9 @@ Task<int> run_producer_perf(Session& session, Given given) {
   if (!measured) co_return complain(exception_text(measured.error().code));
   print_produced(*measured);
   if (measured->failed == 0) co_return 0;
-  co_return complain(fmt::format("{} records were not delivered: {}", measured->failed,
-                                 exception_text(measured->why->code, measured->why->message())));
+  co_return complain(
+      fmt::format("{} records were not delivered: {}", measured->failed,
+                  exception_text(required(measured->why).code, required(measured->why).message())));
 }
 
 }  // namespace

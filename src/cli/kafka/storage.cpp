@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/random.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/features.hpp>
@@ -119,7 +120,7 @@ int print_storage(const std::vector<Storage>& all) {
   const auto known =
       std::ranges::find_if(all, [](const Storage& one) { return one.meta.has_value(); });
   if (known != all.end()) {
-    const auto& meta = *known->meta;
+    const auto& meta = required(known->meta);
     const std::string directory =
         meta.directory_id ? fmt::format("directory.id={}, ", *meta.directory_id) : "";
     out.line(fmt::format("Found metadata: {{cluster.id={}, {}node.id={}, version={}}}",

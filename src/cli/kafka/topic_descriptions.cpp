@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
 #include <cairn/protocol/messages/describe_topic_partitions.hpp>
 
 namespace cairn::cli::kafka {
@@ -85,8 +86,8 @@ Task<Result<std::vector<DescribedTopic>>> describe_topics(Admin& admin,
     take_in(*response, topics);
     if (!response->next_cursor) co_return topics;
     auto& cursor = request.cursor.emplace();
-    cursor.topic_name = response->next_cursor->topic_name;
-    cursor.partition_index = response->next_cursor->partition_index;
+    cursor.topic_name = required(response->next_cursor).topic_name;
+    cursor.partition_index = required(response->next_cursor).partition_index;
     std::erase_if(request.topics,
                   [&](const auto& topic) { return topic.name < cursor.topic_name; });
   }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 
 #include "clients.hpp"
@@ -188,7 +189,7 @@ Task<Result<std::vector<std::string>>> chosen_topics(Admin& admin, Given given) 
 Task<int> add_partitions(Admin& admin, Given given, std::vector<std::string> names) {
   const auto assignment = read_replica_assignment(given);
   if (!assignment) co_return topics_failed(assignment.error().message());
-  const auto total = static_cast<std::int32_t>(*given.number("partitions"));
+  const auto total = static_cast<std::int32_t>(required(given.number("partitions")));
   for (const auto& name : names) {
     std::vector<std::vector<BrokerId>> added;
     if (!assignment->empty()) {

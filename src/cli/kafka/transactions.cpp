@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
+
 #include "clients.hpp"
 #include "columns.hpp"
 #include "core/output.hpp"
@@ -246,9 +248,10 @@ Task<int> abort_transaction(Admin& admin, Given given) {
     }
     producer = *found;
   } else {
-    producer.id = ProducerId(*given.number("producer-id"));
-    producer.epoch = static_cast<std::int32_t>(*given.number("producer-epoch"));
-    producer.coordinator_epoch = static_cast<std::int32_t>(*given.number("coordinator-epoch"));
+    producer.id = ProducerId(required(given.number("producer-id")));
+    producer.epoch = static_cast<std::int32_t>(required(given.number("producer-epoch")));
+    producer.coordinator_epoch =
+        static_cast<std::int32_t>(required(given.number("coordinator-epoch")));
   }
   const auto done = co_await admin.end_hanging(partition, producer, machine::Outcome::abort);
   if (done) co_return 0;

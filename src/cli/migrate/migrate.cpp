@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn migrate check, cairn migrate status (docs/MIGRATION.md)
+#include <cairn/base/required.hpp>
+
 #include "core/output.hpp"
 #include "migration_report.hpp"
 #include "take_survey.hpp"
@@ -45,8 +47,8 @@ runtime::Task<int> check_migration(Session& session, Globals globals, MigrateArg
 runtime::Task<int> show_migration(Session& session, Globals globals, MigrateArguments arguments) {
   const auto survey = co_await take_survey(session, globals, arguments.config_file);
   if (!survey) co_return report(globals, "describe the cluster", survey.error());
-  if (survey->file && !survey->file->problems.empty())
-    co_return refuse(survey->file->problems.front());
+  if (survey->file && !required(survey->file).problems.empty())
+    co_return refuse(required(survey->file).problems.front());
   const Printer out(globals.json ? migration_status_as_json(*survey)
                                  : migration_status_as_text(*survey));
   co_return 0;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/config/unsupported.hpp>
 #include <cairn/security/node_settings.hpp>
 
@@ -80,8 +81,8 @@ void check_for_cairn(const SurveyedNode& node, const NodeSettings& settings, Fin
 
 /// Kafka has no defaults for what a Cairn node derives.
 void check_file_for_kafka(const ConfigFile& file, Findings& findings) {
-  const config::StaticConfig& settings = file.config->settings;
-  const std::vector<BrokerId> nodes{file.config->node_id};
+  const config::StaticConfig& settings = required(file.config).settings;
+  const std::vector<BrokerId> nodes{required(file.config).node_id};
   const auto is_given = [&](std::string_view key) {
     const config::Setting* setting = settings.find(key);
     return setting != nullptr && setting->origin != config::Origin::derived;
@@ -119,7 +120,7 @@ void check_file_for_kafka(const ConfigFile& file, Findings& findings) {
 }
 
 void check_file(const Survey& survey, Implementation target, Findings& findings) {
-  const ConfigFile& file = *survey.file;
+  const ConfigFile& file = required(survey.file);
   add_rejections(file.problems, {}, findings);
   if (!file.config) return;
   const BrokerId id = file.config->node_id;

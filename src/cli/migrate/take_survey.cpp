@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/config/status_keys.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
@@ -232,16 +233,16 @@ Task<> try_login(Session& session, ConnectionSecurity security, runtime::Endpoin
 }
 
 Task<> try_logins(Session& session, const setup::Preflight& own, Survey& survey) {
-  if (own.config->broker_role) {
-    if (const auto at = inter_broker_address(survey, *own.config)) {
-      co_await try_login(session, own.to_brokers, *at, "broker", *survey.file);
+  if (required(own.config).broker_role) {
+    if (const auto at = inter_broker_address(survey, required(own.config))) {
+      co_await try_login(session, own.to_brokers, *at, "broker", required(survey.file));
     }
   }
-  if (!survey.status.quorum || own.config->is_whole_quorum()) co_return;
+  if (!survey.status.quorum || required(own.config).is_whole_quorum()) co_return;
   for (const auto& [id, listeners] : survey.status.quorum->listeners) {
     if (listeners.empty()) continue;
     co_await try_login(session, own.to_controllers, listeners.front().endpoint, "controller",
-                       *survey.file);
+                       required(survey.file));
   }
 }
 

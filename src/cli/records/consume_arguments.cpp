@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <cairn/base/required.hpp>
+
 #include "core/program.hpp"
 #include "with_schemas.hpp"
 
@@ -55,7 +57,7 @@ client::ConsumerOptions options_of(const ConsumeArguments& arguments, const Star
   }
   if (!arguments.assignors.empty()) options.assignors.clear();
   for (const auto& name : arguments.assignors) {
-    options.assignors.push_back(*group::assignor_named(name));
+    options.assignors.push_back(required(group::assignor_named(name)));
   }
   return options;
 }

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
+
 namespace cairn::cli {
 
 runtime::Task<Result<>> LineSource::open(std::string path) {
@@ -82,8 +84,8 @@ runtime::Task<Result<bool>> LineSource::fill() {
 void LineSource::decode_from(std::size_t at) {
   const std::string bytes = buffer_.substr(at);
   buffer_.resize(at);
-  decoder_->append(bytes, buffer_);
-  if (ended_) decoder_->finish(buffer_);
+  required(decoder_).append(bytes, buffer_);
+  if (ended_) required(decoder_).finish(buffer_);
 }
 
 /// Detects the encoding once enough bytes have arrived.

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/result.hpp>
 #include <cairn/base/time.hpp>
 
@@ -59,7 +60,7 @@ struct Missed {
   void print(std::uint64_t of, const char* what) const {
     if (records == 0) return;
     fmt::print(stderr, "cairn: {} of {} records were {}: {}: {}{} ({} {})\n", records, of, what,
-               to_string(why->code), why->message(), advice,
+               to_string(required(why).code), required(why).message(), advice,
                records == 1 ? "line" : "first at line", first);
   }
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "producer_arguments.hpp"
 
+#include <cairn/base/required.hpp>
+
 #include "core/program.hpp"
 
 namespace cairn::cli {
@@ -60,9 +62,9 @@ Result<client::ProducerOptions> ProducerArguments::options() const {
              : acks == "1" ? client::Acks::leader
                            : client::Acks::all;
   out.idempotent = !no_idempotence && out.acks == client::Acks::all;
-  out.codec = *record::parse_codec(compression);
+  out.codec = required(record::parse_codec(compression));
   if (level) out.level = *level;
-  out.partitioner = *client::parse_partitioner(partitioner);
+  out.partitioner = required(client::parse_partitioner(partitioner));
   out.linger = duration_of(linger_ms / 1000);
   out.batch_size = batch_size;
   out.max_request_size = max_request_size;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
 
 #include "core/output.hpp"
@@ -105,8 +106,8 @@ void RecordDecoding::append(std::string& to, const TopicPartition& partition,
     return;
   }
   record::RecordView shown = record;
-  const std::string key_line = key ? line_of(*key, *record.key) : "";
-  const std::string value_line = value ? line_of(*value, *record.value) : "";
+  const std::string key_line = key ? line_of(*key, required(record.key)) : "";
+  const std::string value_line = value ? line_of(*value, required(record.value)) : "";
   if (key) shown.key = as_bytes(key_line);
   if (value) shown.value = as_bytes(value_line);
   format_->append(to, partition, shown);

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/ip_address.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/client/access_admin.hpp>
 #include <cairn/metadata/authorizer.hpp>
 #include <cairn/metadata/replay.hpp>
@@ -100,7 +101,7 @@ std::vector<AccessRule> rules_of(const AclArguments& arguments, AclPermission pe
   AccessRule rule = rule_of(arguments);
   rule.permission = static_cast<std::int8_t>(permission);
   for (const std::string& text : arguments.operations) {
-    rule.operation = static_cast<std::int8_t>(*operation_named(text));
+    rule.operation = static_cast<std::int8_t>(required(operation_named(text)));
     rules.push_back(rule);
   }
   if (rules.empty()) rules.push_back(rule);
@@ -192,18 +193,18 @@ Task<int> explain(Session& session, Globals globals, AclArguments arguments, Acc
   const metadata::Image image = image_with(*rules, session.shard.random());
   const AccessRule requested = rule_of(arguments);
   const std::string host = arguments.host.empty() ? "any host" : arguments.host;
-  const metadata::AclCaller caller{.principal = *requested.principal, .host = host};
+  const metadata::AclCaller caller{.principal = required(requested.principal), .host = host};
   config::AuthorizerConfig authorizer;
   authorizer.enabled = true;
   bool all = true;
   Printer out;
   for (const std::string& text : arguments.operations) {
-    const AclOperation operation = *operation_named(text);
+    const AclOperation operation = required(operation_named(text));
     const auto type = AclResource(requested.resource_type);
     const auto verdict =
-        metadata::judge(authorizer, image, caller, operation, type, *requested.name);
+        metadata::judge(authorizer, image, caller, operation, type, required(requested.name));
     all = all && verdict.allowed;
-    out.line(metadata::explain(verdict, caller, operation, type, *requested.name));
+    out.line(metadata::explain(verdict, caller, operation, type, required(requested.name)));
   }
   if (!all) out.line("(principals in the brokers' super.users are authorized regardless of ACLs)");
   co_return all ? 0 : 1;

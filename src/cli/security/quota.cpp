@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/client/access_admin.hpp>
 #include <cairn/metadata/client_quotas.hpp>
 
@@ -87,7 +88,7 @@ std::string as_json(const std::vector<ClientQuota>& quotas) {
         json.null();
       }
     }
-    for (const auto& [key, limit] : quota.limits) json.field(key, *limit);
+    for (const auto& [key, limit] : quota.limits) json.field(key, required(limit));
     json.end_object();
   }
   json.end_array();
@@ -102,7 +103,7 @@ Task<int> list_quotas(Session& /*session*/, Globals globals, QuotaArguments /*ar
   for (const ClientQuota& quota : *quotas) {
     for (const auto& [key, limit] : quota.limits) {
       table.add({shown(quota, "user"), shown(quota, "client-id"), shown(quota, "ip"), key,
-                 fmt::format("{}", *limit)});
+                 fmt::format("{}", required(limit))});
     }
   }
   Printer out(globals.json ? as_json(*quotas) : table.text());
@@ -114,7 +115,7 @@ std::string entity_text(const ClientQuota& quota) {
   for (const Part& part : parts) {
     const auto found = quota.entity.find(part.type);
     if (found == quota.entity.end()) continue;
-    names.push_back(found->second ? fmt::format("{} {}", part.what, *found->second)
+    names.push_back(found->second ? fmt::format("{} {}", part.what, required(found->second))
                                   : fmt::format("default {}", part.what));
   }
   return fmt::format("{}", fmt::join(names, ", "));

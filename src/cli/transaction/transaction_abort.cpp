@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
+
 #include "core/output.hpp"
 #include "core/shared_logic.hpp"
 #include "transaction_commands.hpp"
@@ -95,7 +97,7 @@ Result<OpenTransaction> choose_open(const OpenTransactions& found, const TopicPa
 }
 
 Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments arguments) {
-  const TopicPartition partition{arguments.topic, PartitionIndex(*arguments.partition)};
+  const TopicPartition partition{arguments.topic, PartitionIndex(required(arguments.partition))};
   const std::string doing = fmt::format("abort a transaction on {}", partition);
   const auto topics = co_await admin.describe_topics({arguments.topic});
   if (!topics) co_return report(globals, doing, topics.error());
@@ -114,7 +116,7 @@ Task<int> abort_at_offset(Admin& admin, Globals globals, AbortArguments argument
   const auto found = co_await find_open_transactions(admin, std::move(where));
   if (!found) co_return report(globals, doing, found.error());
   warn_of_unlisted_brokers(found->untold);
-  const auto chosen = choose_open(*found, partition, Offset(*arguments.start_offset));
+  const auto chosen = choose_open(*found, partition, Offset(required(arguments.start_offset)));
   if (!chosen) co_return decline(chosen.error().message());
   const bool commits = chosen->outcome == machine::Outcome::commit;
   const std::string_view ended = commits ? "committed" : "aborted";

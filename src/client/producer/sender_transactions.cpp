@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include <cairn/base/assert.hpp>
+#include <cairn/base/required.hpp>
 
 #include "errors.hpp"
 #include "sender.hpp"
@@ -27,7 +28,7 @@ runtime::Task<Result<>> Producer::Sender::init_transactions() {
 
 runtime::Task<Result<>> Producer::Sender::begin() {
   CO_TRY(co_await init_transactions());
-  CO_TRY(transactions_->transaction().begin());
+  CO_TRY(required(transactions_).transaction().begin());
   adopt_identity();
   co_return Result<>{};
 }
@@ -35,7 +36,7 @@ runtime::Task<Result<>> Producer::Sender::begin() {
 /// No batches remain between transactions. Queues with a sequence gap are reset here; the others
 /// detect the new identity themselves.
 void Producer::Sender::adopt_identity() {
-  const Identity& identity = transactions_->transaction().identity();
+  const Identity& identity = required(transactions_).transaction().identity();
   if (std::exchange(identity_, identity) == identity) return;
   forget_idle_topics();
   if (!std::exchange(gave_up_, false)) return;
@@ -97,7 +98,7 @@ runtime::Task<bool> Producer::Sender::settle(Instant deadline) {
 /// Called by close(): an open transaction would block read_committed consumers until it times out.
 runtime::Task<Result<>> Producer::Sender::leave_transaction(Instant deadline) {
   using enum Transaction::State;
-  const auto state = transactions_->transaction().state();
+  const auto state = required(transactions_).transaction().state();
   if (state == open || state == spoiled || state == aborting) {
     co_return co_await end(Transaction::End::abort, deadline);
   }
@@ -106,7 +107,7 @@ runtime::Task<Result<>> Producer::Sender::leave_transaction(Instant deadline) {
 }
 
 runtime::Task<> Producer::Sender::add_partitions() {
-  const auto added = co_await transactions_->add_partitions(cluster_.api_deadline());
+  const auto added = co_await required(transactions_).add_partitions(cluster_.api_deadline());
   adding_partitions_ = false;
   if (!added && !may_send()) drop_waiting(added.error());
   wake_.set();
@@ -135,7 +136,7 @@ void Producer::Sender::on_error_in_transaction(const SentBatch& sent, Error erro
   const bool lost_track =
       error.code == out_of_order_sequence_number || error.code == unknown_producer_id;
   const bool is_later = lost_track && !sent.queue->sequence_broken(*sent.batch);
-  const auto version = transactions_->transaction().version();
+  const auto version = required(transactions_).transaction().version();
   if (is_later || remedy_of(error.code, TransactionStep::produce, version) == Remedy::retry) {
     retry(sent, error, Outcome::unknown);
   } else {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/protocol/messages/add_offsets_to_txn.hpp>
 #include <cairn/protocol/messages/add_partitions_to_txn.hpp>
 #include <cairn/protocol/messages/end_txn.hpp>
@@ -88,7 +89,7 @@ std::int32_t timeout_ms(Duration duration) {
 TransactionLink::TransactionLink(Cluster& cluster, const ProducerOptions& options)
     : cluster_(cluster),
       options_(options),
-      coordinator_(cluster, *options.transactional_id, CoordinatorKind::transaction) {}
+      coordinator_(cluster, required(options.transactional_id), CoordinatorKind::transaction) {}
 
 /// Retries until success, a non-retriable error or the deadline.
 template <class Request>

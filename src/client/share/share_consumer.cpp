@@ -2,6 +2,7 @@
 // A share consumer fetches only while poll() waits, so that it holds no locks on records that the
 // application has not requested yet. Fetches from other brokers that return later are kept for the
 // next poll().
+#include <cairn/base/required.hpp>
 #include <cairn/client/share_consumer.hpp>
 
 #include "consumer/record_stream.hpp"
@@ -203,7 +204,7 @@ runtime::Task<Result<std::vector<SharedRecords>>> ShareConsumer::Member::poll(In
   while (true) {
     if (!fetched_.empty()) co_return std::exchange(fetched_, {});
     if (auto failure = membership.take_failure()) co_return std::unexpected(*std::move(failure));
-    if (failure_) co_return std::unexpected(*std::exchange(failure_, std::nullopt));
+    if (failure_) co_return std::unexpected(required(std::exchange(failure_, std::nullopt)));
     const bool is_cancelled = co_await runtime::cancelled();
     if (std::exchange(is_woken_, false) || is_cancelled) break;
     start_fetches();

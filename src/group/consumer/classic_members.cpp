@@ -4,6 +4,7 @@
 // generation is their member epoch, and the group has no leader.
 #include <ranges>
 
+#include <cairn/base/required.hpp>
 #include <cairn/group/consumer/protocol.hpp>
 
 #include "classic/replies.hpp"
@@ -158,7 +159,7 @@ Result<protocol::SyncGroupResponse> ConsumerProtocol::sync(
     Draft& draft, const protocol::SyncGroupRequest& request) {
   const ConsumerGroup group = draft.group();
   TRY(const MemberProfile* member, classic_member(group, request));
-  const std::string& name = member->classic->protocols.front().name;
+  const std::string& name = required(member->classic).protocols.front().name;
   if ((request.protocol_type && *request.protocol_type != consumer_protocol_type) ||
       (request.protocol_name && *request.protocol_name != name)) {
     return fail(ErrorCode::inconsistent_group_protocol, "the member joined with another protocol");
@@ -175,7 +176,7 @@ Result<protocol::SyncGroupResponse> ConsumerProtocol::sync(
   response.protocol_type = request.protocol_type;
   response.protocol_name = request.protocol_name;
   response.assignment =
-      classic_assignment(std::views::keys(current.assigned), *member->classic, *cluster_);
+      classic_assignment(std::views::keys(current.assigned), required(member->classic), *cluster_);
   return response;
 }
 

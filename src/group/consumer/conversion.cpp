@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/group/consumer/protocol.hpp>
 #include <cairn/group/records.hpp>
 
@@ -39,7 +40,7 @@ Result<ConvertedMember> convert_member(std::string_view group_id, const ClassicG
   if (!subscription || !assignment) {
     return not_convertible(group_id, "a member's subscription or assignment is malformed");
   }
-  if (assignment->user_data && !assignment->user_data->empty()) {
+  if (assignment->user_data && !required(assignment->user_data).empty()) {
     return not_convertible(group_id, "its assignor sends user data, which would be lost");
   }
   ConvertedMember to{member.id, {}, by_topic_id(assignment->partitions, cluster), {}};
@@ -68,7 +69,8 @@ void give_each_partition_one_owner(std::vector<ConvertedMember>& members) {
 
 /// Null if the classic members have no protocol in common. REQUIRES: all members are classic.
 const std::string* common_protocol(const ConsumerGroup& group) {
-  for (const MemberProtocol& offered : group.members().begin()->second.classic->protocols) {
+  for (const MemberProtocol& offered :
+       required(group.members().begin()->second.classic).protocols) {
     if (*group.classic_protocols().find(offered.name) == group.classic_members()) {
       return &offered.name;
     }
@@ -134,12 +136,13 @@ bool ConsumerProtocol::downgrade(Draft& draft, std::optional<std::string> leader
     to.client_id = member.client_id;
     to.client_host = member.client_host;
     to.rebalance_timeout = member.rebalance_timeout_ms;
-    to.session_timeout = static_cast<std::int32_t>(member.classic->session_timeout.count());
+    to.session_timeout =
+        static_cast<std::int32_t>(required(member.classic).session_timeout.count());
     to.subscription =
-        std::ranges::find(member.classic->protocols, *protocol_name, &MemberProtocol::name)
+        std::ranges::find(required(member.classic).protocols, *protocol_name, &MemberProtocol::name)
             ->metadata;
     to.assignment = classic_assignment(std::views::keys(group.assignment(id).assigned),
-                                       *member.classic, *cluster_);
+                                       required(member.classic), *cluster_);
   }
   std::vector<machine::Record> tombstones;
   group.remove(draft.id(), tombstones);

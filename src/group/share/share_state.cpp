@@ -4,6 +4,7 @@
 #include <ranges>
 #include <set>
 
+#include <cairn/base/required.hpp>
 #include <cairn/group/share/protocol.hpp>
 
 #include "recorded_draft.hpp"
@@ -82,7 +83,7 @@ std::int64_t ShareProtocol::metadata_hash(const ShareGroup& group) const {
   constexpr int shift = 24;
   std::uint64_t sum = 0;
   for (const auto& [name, initialized] : assignable(group)) {
-    const TopicSize topic = *cluster_->topic(name);
+    const TopicSize topic = required(cluster_->topic(name));
     const auto counts =
         (static_cast<std::uint64_t>(topic.partitions) << shift) + initialized.size();
     sum += topic.id.high + (topic.id.low | 1) * counts;
@@ -93,7 +94,7 @@ std::int64_t ShareProtocol::metadata_hash(const ShareGroup& group) const {
 ShareStateWork ShareProtocol::begin_initialization(ShareDraft& draft) {
   ShareStateWork::Offsets missing;
   for (const auto& [name, initialized] : assignable(draft.group())) {
-    const TopicSize topic = *cluster_->topic(name);
+    const TopicSize topic = required(cluster_->topic(name));
     for (std::int32_t index = 0; index < topic.partitions; ++index) {
       if (std::ranges::binary_search(initialized, PartitionId{topic.id, index})) continue;
       // A partition that was added later starts at 0, so that none of its records is skipped.

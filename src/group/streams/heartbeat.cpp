@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/group/streams/protocol.hpp>
 
 #include "membership.hpp"
@@ -63,8 +64,8 @@ std::optional<Tasks> owned_tasks(const StreamsRequest& request) {
   if (!request.active_tasks) return std::nullopt;
   Tasks tasks;
   add_task_rows(tasks, *request.active_tasks, Role::active);
-  add_task_rows(tasks, *request.standby_tasks, Role::standby);
-  add_task_rows(tasks, *request.warmup_tasks, Role::warmup);
+  add_task_rows(tasks, required(request.standby_tasks), Role::standby);
+  add_task_rows(tasks, required(request.warmup_tasks), Role::warmup);
   return tasks;
 }
 
@@ -327,7 +328,7 @@ StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
     response.partitions_by_user_endpoint = endpoints_of(group, *beat.configured);
   }
 
-  std::vector<StatusEntry>& status = *response.status;
+  std::vector<StatusEntry>& status = required(response.status);
   if (profile.topology_epoch < group.topology().epoch) {
     status.push_back(
         status_entry(StreamsStatus::stale_topology,
@@ -341,7 +342,7 @@ StreamsHeartbeat StreamsProtocol::respond(Heartbeat& beat) {
         fmt::format("The assignment waits for streams.{}.",
                     is_initial ? "initial.rebalance.delay.ms" : "assignment.interval.ms")));
   }
-  if (beat.configured->problem) status.push_back(*beat.configured->problem);
+  if (beat.configured->problem) status.push_back(required(beat.configured->problem));
   if (soft.shutdown_requester) {
     status.push_back(status_entry(
         StreamsStatus::shutdown_application,

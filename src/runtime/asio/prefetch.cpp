@@ -50,6 +50,7 @@ void prefetch_path(const std::string& path, bool (*wanted)(std::string_view)) {
 
 /// In two halves, because the pool has two threads for such reads.
 Task<> Disk::prefetch(std::vector<std::string> paths, bool (*wanted)(std::string_view)) {
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): awaited below
   auto prefetch_part = [&](std::span<const std::string> part) -> Task<> {
     auto call = [&] {
       for (const std::string& path : part) prefetch_path(path, wanted);

@@ -54,7 +54,7 @@ std::expected<void, TokenRefusal> check_signature(const TokenParts& parts, const
   const auto header = decode_part(parts.header);
   const auto signature = from_base64url(parts.signature);
   if (!header || !signature) return refuse_token("it is not a JSON Web Token");
-  const std::string algorithm = text_in(*header, "alg"), id = text_in(*header, "kid");
+  const std::string algorithm = json_text(*header, "alg"), id = json_text(*header, "kid");
   if (!is_signing_algorithm(algorithm)) {
     return refuse_token("its algorithm '{:.40}' is not RSA, ECDSA or EdDSA", algorithm);
   }
@@ -88,7 +88,8 @@ std::expected<Bearer, TokenRefusal> verify_token(std::string_view token, const K
   if (auto sound = check_signature(*parts, keys); !sound) return Unverified(sound.error());
   const auto claims = decode_part(parts->claims);
   if (!claims) return refuse_token("its claims are not a JSON object");
-  if (const std::string issuer = text_in(*claims, "iss"); rules.issuer && issuer != *rules.issuer) {
+  if (const std::string issuer = json_text(*claims, "iss");
+      rules.issuer && issuer != *rules.issuer) {
     return refuse_token("its issuer is '{:.200}', not '{}'", issuer, *rules.issuer);
   }
   if (!rules.audiences.empty() && !is_for_one_of(*claims, rules.audiences)) {
@@ -101,7 +102,7 @@ std::expected<Bearer, TokenRefusal> verify_token(std::string_view token, const K
   if (claims->contains("nbf") && (!begins || *begins > now + skew)) {
     return refuse_token("it is not valid yet (nbf)");
   }
-  std::string subject = text_in(*claims, rules.subject_claim);
+  std::string subject = json_text(*claims, rules.subject_claim);
   const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
   if (subject.empty() || std::ranges::any_of(subject, is_control)) {
     return refuse_token("its claim '{}' is not a valid user name", rules.subject_claim);

@@ -129,11 +129,11 @@ Result<IssuedToken> token_in_file(std::string_view text) {
 Result<IssuedToken> token_in_answer(std::string_view json, WallTime now) {
   const auto response = parse_object(json);
   if (!response) return invalid("the response is not a JSON object");
-  if (const std::string error = text_in(*response, "error"); !error.empty()) {
+  if (const std::string error = json_text(*response, "error"); !error.empty()) {
     return invalid(fmt::format("the provider returned the error {:.100}", error));
   }
-  IssuedToken issued{{text_in(*response, "access_token")}, std::nullopt};
-  if (issued.token.empty()) issued.token = {text_in(*response, "id_token")};
+  IssuedToken issued{{json_text(*response, "access_token")}, std::nullopt};
+  if (issued.token.empty()) issued.token = {json_text(*response, "id_token")};
   if (!is_token_text(issued.token.value)) return invalid("the response has no access_token");
   issued.ends = claimed_end(issued.token.value);
   if (const auto life = number_in(*response, "expires_in"); life && !issued.ends) {

@@ -49,7 +49,7 @@ NumberPtr big_number(BytesView bytes) {
 
 /// Some providers encode key members with padding, or in the standard base64 alphabet.
 Bytes bytes_in(const Json& key, const std::string& name) {
-  std::string text = text_in(key, name);
+  std::string text = json_text(key, name);
   std::erase(text, '=');
   std::ranges::replace(text, '+', '-');
   std::ranges::replace(text, '/', '_');
@@ -97,7 +97,7 @@ KeyPtr ecdsa_key(const Json& key, const std::string& curve) {
 }
 
 bool is_for_signatures(const Json& key) {
-  if (key.contains("use") && text_in(key, "use") != "sig") return false;
+  if (key.contains("use") && json_text(key, "use") != "sig") return false;
   const auto operations = key.find("key_ops");
   if (operations == key.end()) return true;
   return std::ranges::any_of(*operations, [](const Json& one) { return one == "verify"; });
@@ -105,10 +105,10 @@ bool is_for_signatures(const Json& key) {
 
 /// The result's `key` is null if the key is unusable.
 KeySet::Key read_signing_key(const Json& json) {
-  const std::string type = text_in(json, "kty");
-  KeySet::Key key{.id = text_in(json, "kid"),
-                  .kind = type == "RSA" ? type : text_in(json, "crv"),
-                  .algorithm = text_in(json, "alg"),
+  const std::string type = json_text(json, "kty");
+  KeySet::Key key{.id = json_text(json, "kid"),
+                  .kind = type == "RSA" ? type : json_text(json, "crv"),
+                  .algorithm = json_text(json, "alg"),
                   .key = nullptr};
   if (!is_for_signatures(json)) return key;
   if (type == "RSA") key.key = rsa_key(json);

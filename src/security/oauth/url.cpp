@@ -11,18 +11,6 @@ namespace {
 
 constexpr std::uint16_t http_port = 80, https_port = 443;
 
-std::string url_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const bool may_escape = text[at] == '%' && at + 2 < text.size();
-    const auto byte =
-        may_escape ? text::number<unsigned char>(text.substr(at + 1, 2), 16) : std::nullopt;
-    decoded += byte ? static_cast<char>(*byte) : text[at];
-    if (byte) at += 2;
-  }
-  return decoded;
-}
-
 /// "host", "host:port" or "[::1]:port".
 bool take_authority(Url& url) {
   std::string_view host = url.authority;
@@ -49,7 +37,7 @@ std::expected<Url, std::string> Url::parse(std::string_view text) {
     return there;
   };
   if (take("file://") || take("file:")) {
-    url.path = url_decoded(rest);
+    url.path = text::percent_decoded(rest);
     if (url.path.empty()) return std::unexpected("the URL has no file path; use file:/PATH");
     return url;
   }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include <cairn/base/required.hpp>
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/storage/environment.hpp>
 #include <cairn/storage/journal_replay.hpp>
@@ -50,7 +51,7 @@ class DirectoryRoot {
     std::string_view what;
   };
   const std::optional<Fault>& fault() const { return fault_; }
-  void go_offline() { health_.fail(fault_->error, fault_->what); }
+  void go_offline() { health_.fail(required(fault_).error, required(fault_).what); }
 
   /// The broker epoch in the marker; empty if there is no marker.
   runtime::Task<Result<std::optional<BrokerEpoch>>> read_clean_marker() const;

@@ -6,12 +6,15 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
+
 namespace cairn::storage {
 
 namespace {
 
 std::string cause(const DirectoryRoot& root) {
-  return fmt::format("{} {}: {}", root.path(), root.fault()->what, root.fault()->error.why);
+  return fmt::format("{} {}: {}", root.path(), required(root.fault()).what,
+                     required(root.fault()).error.why);
 }
 
 }  // namespace
@@ -48,9 +51,10 @@ runtime::Task<> DirectoryRoots::read_previous_epoch() {
   for (const auto& root : of_logs()) {
     if (!root->online()) continue;
     const auto marked = co_await root->read_clean_marker();
-    const bool fits = root->meta() && marked && *marked && (!common || *common == **marked);
+    const bool fits =
+        root->meta() && marked && *marked && (!common || *common == required(*marked));
     if (!fits) co_return;
-    common = **marked;
+    common = required(*marked);
   }
   previous_broker_epoch_ = common.value_or(no_broker_epoch);
 }
@@ -60,15 +64,15 @@ StartResult<> DirectoryRoots::check_identities() const {
   std::map<DirectoryId, std::string> seen;
   for (const auto& root : roots_) {
     if (!root->meta()) continue;
-    const MetaProperties& meta = *root->meta();
-    if (!first || first->meta()->cluster_id.empty()) first = root.get();
+    const MetaProperties& meta = required(root->meta());
+    if (!first || required(first->meta()).cluster_id.empty()) first = root.get();
     const bool open = meta.cluster_id.empty();  // formatting was interrupted by a crash
-    if ((!open && meta.cluster_id != first->meta()->cluster_id) ||
-        meta.node_id != first->meta()->node_id) {
+    if ((!open && meta.cluster_id != required(first->meta()).cluster_id) ||
+        meta.node_id != required(first->meta()).node_id) {
       return cannot_start(
           "{} belongs to node {} of cluster {}, but {} belongs to node {} of cluster {}",
-          root->path(), meta.node_id, meta.cluster_id, first->path(), first->meta()->node_id,
-          first->meta()->cluster_id);
+          root->path(), meta.node_id, meta.cluster_id, first->path(),
+          required(first->meta()).node_id, required(first->meta()).cluster_id);
     }
     if (!meta.directory_id) continue;
     const auto [other, fresh] = seen.emplace(*meta.directory_id, root->path());

@@ -7,6 +7,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/storage/log_directories.hpp>
 #include <cairn/storage/strays.hpp>
@@ -22,7 +23,7 @@ std::vector<DirectoryId> ids_of(const std::vector<std::unique_ptr<LogDirectory>>
                                 bool (*is_wanted)(const LogDirectory&)) {
   std::vector<DirectoryId> ids;
   for (const auto& directory : directories) {
-    if (is_wanted(*directory) && directory->id) ids.push_back(*directory->id);
+    if (is_wanted(*directory) && directory->id) ids.push_back(required(directory->id));
   }
   return ids;
 }
@@ -103,7 +104,8 @@ void LogDirectories::configure(const config::ServerConfig& config) {
   cleaner_.configure(options_.cleaner);
   moves_throttle_.set_rate(double(config.log.move_bytes_per_second));
   for (const auto& directory : directories_) {
-    if (!listed_) directory->recovery_threads->set_limit(config.log.recovery_threads_per_dir);
+    if (!listed_)
+      required(directory->recovery_threads).set_limit(config.log.recovery_threads_per_dir);
     directory->cordoned = std::ranges::count(config.log.cordoned_dirs, directory->path) > 0;
     directory->configure(config.log, options_.file_delete_delay);
   }
@@ -117,7 +119,8 @@ void LogDirectories::on_full(std::function<void(const std::string& path)> tell) 
 
 void LogDirectories::avoid(std::vector<DirectoryId> unhealthy) {
   for (const auto& directory : directories_) {
-    directory->avoided = directory->id && std::ranges::count(unhealthy, *directory->id) > 0;
+    directory->avoided =
+        directory->id && std::ranges::count(unhealthy, required(directory->id)) > 0;
     if (directory->avoided) {
       directory->scrubber.pause();
     } else {

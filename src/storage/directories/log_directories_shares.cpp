@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 
 #include "directory_roots.hpp"
 #include "log_directories_recovery.hpp"
@@ -102,7 +103,8 @@ runtime::Task<LogDirectories::Closed> LogDirectories::close() {
   co_await stop_recovery();
   for (const auto& directory : directories_) {
     // A remaining journal must be replayed, so no clean marker may be written.
-    if (directory->journal && !co_await directory->journal->close()) directory->loaded = false;
+    if (directory->journal && !co_await required(directory->journal).close())
+      directory->loaded = false;
   }
   std::vector<std::pair<LogDirectory*, Error>> unsound;
   for (const auto& directory : directories_) {

@@ -64,6 +64,7 @@ runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known,
       options_.metadata_path + "/" + std::string(log::metadata_log_directory);
   DeletedTopics deleted(environment_, {std::move(metadata_log), std::move(image)});
   std::vector<StartResult<>> results(directories_.size());
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): awaited below
   auto load_one = [&](std::size_t index) {
     return load_directory(*directories_[index], known, deleted, results[index]);
   };

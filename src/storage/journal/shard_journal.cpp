@@ -5,6 +5,8 @@
 #include <functional>
 #include <iterator>
 
+#include <cairn/base/required.hpp>
+
 #include "journal.hpp"
 
 namespace cairn::storage {
@@ -195,15 +197,15 @@ CheckpointFlush::Progress ShardJournal::begin_checkpoint(std::uint64_t last_reco
 
 runtime::Task<CheckpointFlush::Progress> ShardJournal::continue_checkpoint(
     CheckpointFlush::Urgency urgency) {
-  co_await checkpoint_->step(urgency);
-  co_return checkpoint_->progress();
+  co_await required(checkpoint_).step(urgency);
+  co_return required(checkpoint_).progress();
 }
 
 void ShardJournal::end_checkpoint(const Result<>& outcome) {
   if (outcome) {
     numbers_.released = numbers_.releasing;
   } else {
-    std::ranges::copy(checkpoint_->logs(), std::back_inserter(dirty_));
+    std::ranges::copy(required(checkpoint_).logs(), std::back_inserter(dirty_));
   }
   checkpoint_.reset();
 }

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/storage/log_verification.hpp>
 
 #include "log_truncation.hpp"
@@ -91,7 +92,7 @@ runtime::Task<> undo_discard(PartitionLog& log, std::string copy, Offset loss) {
 
 runtime::Task<Result<>> remove_loss_from_disk(PartitionLog& log) {
   if (!log.on_disk()) co_return Result<>();
-  if (const Offset loss = *log.damage().loss(); log.log_end() < loss) {
+  if (const Offset loss = required(log.damage().loss()); log.log_end() < loss) {
     CO_TRY(co_await save_unreplaced(log, loss));
   }
   co_return co_await remove_loss_files(log.environment().disk, log.files().directory());

@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 
 #include "log_reader.hpp"
 
@@ -30,7 +31,7 @@ struct LogReader::Walk {
                                batch.base_offset() < span.end && batch.last_offset_delta() >= 0 &&
                                batch.next_offset() <= span.end && *size <= span.to - position;
       if (!is_in_place) co_return false;
-      if (indexed && batch.last_offset() != *std::exchange(indexed, {})) co_return false;
+      if (indexed && batch.last_offset() != required(std::exchange(indexed, {}))) co_return false;
       if (!passes(batch, position + *size)) break;
       position += *size;
       next_offset = batch.next_offset();

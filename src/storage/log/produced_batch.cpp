@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "produced_batch.hpp"
 
+#include <cairn/base/required.hpp>
 #include <cairn/record/builder.hpp>
 
 namespace cairn::storage {
@@ -25,7 +26,7 @@ runtime::Task<Result<record::Produced>> validate_compressed(
     validation.reset();
     if (yields) co_await runtime::let_others();
     CO_TRY(produced);
-    co_return **produced;
+    co_return required(*produced);
   }
   // A codec's window can take 128 MiB, so only one batch per shard is paused at a time.
   if (environment.long_validation.is_taken()) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/storage/log_verification.hpp>
 
 #include "log_reader.hpp"
@@ -199,7 +200,7 @@ void SegmentInspection::accept(const Stored& batch) {
     open_->to = batch.position;
     open_->next = batch.base;
     log_.damage().forget(valid_from_, valid_to_);
-    record(*std::exchange(open_, std::nullopt));
+    record(required(std::exchange(open_, std::nullopt)));
     valid_from_ = batch.base;
   } else if (batch.base > valid_to_ && !log_.damage().was_compacted()) {
     log_.damage().note_compacted();

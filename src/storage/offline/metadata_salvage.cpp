@@ -2,6 +2,7 @@
 // Salvages a metadata log: the newest intact snapshot, and every intact batch after it.
 #include <algorithm>
 
+#include <cairn/base/required.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/log/recovery.hpp>
 #include <cairn/metadata/replay.hpp>
@@ -65,7 +66,7 @@ class Salvager {
     } else if (std::holds_alternative<protocol::EndTransactionRecord>(record.body)) {
       before_.reset();
     } else if (std::holds_alternative<protocol::AbortTransactionRecord>(record.body)) {
-      if (before_) image_ = *std::exchange(before_, std::nullopt);
+      if (before_) image_ = required(std::exchange(before_, std::nullopt));
     } else if (!metadata::apply(image_, record)) {
       found_.unusable_records++;
     }

@@ -5,6 +5,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/log/checkpoint.hpp>
 
 #include "cleaner/cleaner_recovery.hpp"
@@ -250,7 +251,7 @@ runtime::Task<Result<>> LogRecovery::read_partition_metadata() {
 
 runtime::Task<Result<>> LogRecovery::write_partition_metadata() {
   std::string name = files_.path(log::file_names::partition_metadata);
-  Bytes content = log::encode_partition_metadata(*found_.topic_id);
+  Bytes content = log::encode_partition_metadata(required(found_.topic_id));
   made_ = true;  // it is synced with the first flush
   co_return co_await runtime::write_file(environment_.disk, std::move(name), std::move(content),
                                          Durability::written);
@@ -300,7 +301,7 @@ Offset LogRecovery::report_missing(const std::vector<std::string>& orphans) cons
   if (!files_.segments().empty()) known = std::max(known, files_.segments().back()->base_offset);
   std::set<Offset> missing;
   for (const std::string& name : orphans) {
-    const Offset base = log::parse_file_name(name)->offset;
+    const Offset base = required(log::parse_file_name(name)).offset;
     if ((request_.clean_shutdown || base < known) && !let_go_.contains(base)) missing.insert(base);
   }
   for (const Offset base : missing) {

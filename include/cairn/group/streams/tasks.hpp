@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <cairn/base/required.hpp>
 #include <cairn/group/member_assignment.hpp>
 
 namespace cairn::group {
@@ -46,7 +47,7 @@ std::vector<Row> to_task_rows(const Tasks& tasks, Role role) {
     }
     rows.back().partitions.push_back(task.partition);
     if constexpr (requires { rows.back().assignment_epochs; }) {
-      if (role == Role::active) rows.back().assignment_epochs->push_back(use.since);
+      if (role == Role::active) required(rows.back().assignment_epochs).push_back(use.since);
     }
   }
   return rows;

@@ -257,7 +257,7 @@ void FetchPart::note_reading(const FetchedPartition& one, std::size_t bytes) {
     if (is_consumer && bytes > 0 && fetch.note_records() >= least_repetitions)
       record(event_code::reread, "");
   } else if (is_consumer && one.error.code == ErrorCode::offset_out_of_range) {
-    const Offset start = partition.log().earliest(), end = partition.log().log_end();
+    const Offset start = partition.records().log_start(), end = partition.records().log_end();
     if (offset < start) record(event_code::offset_below_start, fmt::format("{}", start));
     if (offset > end) record(event_code::offset_beyond_end, fmt::format("{}", end));
   }

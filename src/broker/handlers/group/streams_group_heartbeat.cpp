@@ -3,6 +3,7 @@
 // missing client tags. The broker creates the topology's internal topics as the client.
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/coordinator/group_coordinator.hpp>
 #include <cairn/coordinator/group_features.hpp>
 #include <cairn/metadata/topics.hpp>
@@ -93,7 +94,7 @@ runtime::Task<protocol::StreamsGroupHeartbeatResponse> handle(
   protocol::CreateTopicsRequest creation{.topics = std::move(reply->missing_topics)};
   const std::string why = co_await create_as_client(broker, context, std::move(creation));
   if (!why.empty()) response.heartbeat_interval_ms = reply->interval_after_failure_ms;
-  for (group::StatusEntry& status : *response.status) {
+  for (group::StatusEntry& status : required(response.status)) {
     if (group::StreamsStatus(status.status_code) == group::StreamsStatus::missing_internal_topics) {
       status.status_detail += why;
     }

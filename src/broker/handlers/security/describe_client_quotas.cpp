@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
+
 #include "handlers/admin/admin.hpp"
 
 namespace cairn::broker {
@@ -87,7 +89,7 @@ runtime::Task<DescribeClientQuotasResponse> handle(Broker& broker, const Request
     if (request.strict && entity.size() != request.components.size()) continue;
     const auto holds = [&](const Component& component) { return matches(entity, component); };
     if (!std::ranges::all_of(request.components, holds)) continue;
-    auto& entry = response.entries->emplace_back();
+    auto& entry = required(response.entries).emplace_back();
     for (const auto& [type, name] : entity) {
       auto& part = entry.entity.emplace_back();
       part.entity_type = type;

@@ -3,6 +3,8 @@
 // producer gets a new producer ID. A transactional producer gets the ID of its transactional ID,
 // with a new epoch that fences all earlier ones. 3: the producer may present its current ID and
 // epoch (KIP-360); 4: PRODUCER_FENCED.
+#include <cairn/base/required.hpp>
+
 #include "apis.hpp"
 #include "status/client_events.hpp"
 #include "transactions.hpp"
@@ -16,7 +18,8 @@ using protocol::InitProducerIdResponse;
 ErrorCode why_invalid(const Broker& broker, const InitProducerIdRequest& request) {
   const bool one_is_missing = (request.producer_id == no_producer.value()) !=
                               (request.producer_epoch == no_producer_epoch.value());
-  if (one_is_missing || request.transactional_id->empty()) return ErrorCode::invalid_request;
+  if (one_is_missing || required(request.transactional_id).empty())
+    return ErrorCode::invalid_request;
   const std::int64_t longest = broker.config.transaction.max_timeout.count();
   const bool has_time =
       request.transaction_timeout_ms > 0 && request.transaction_timeout_ms <= longest;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transaction_batches.hpp"
 
+#include <cairn/base/required.hpp>
 #include <cairn/record/batch.hpp>
 
 #include "transaction_errors.hpp"
@@ -65,7 +66,7 @@ void TransactionBatches::note(std::size_t place, partition::Partition& partition
 
 runtime::Task<> TransactionBatches::confirm() {
   if (enquiry_.partitions.empty()) co_return;
-  enquiry_.transactional_id = *request_.transactional_id;
+  enquiry_.transactional_id = required(request_.transactional_id);
   const Instant began = broker_.now();
   const std::vector<ErrorCode> errors =
       co_await broker_.enquiries.verify_partitions(broker_.image(), std::move(enquiry_));
@@ -78,7 +79,7 @@ runtime::Task<> TransactionBatches::confirm() {
 }
 
 Result<log::Admission> TransactionBatches::admission(std::size_t place, BytesView records) const {
-  if (place < known_.size() && known_[place]) return *known_[place];
+  if (place < known_.size() && known_[place]) return required(known_[place]);
   if (!transactional_batch(records)) return log::Admission{};
   if (!request_.transactional_id) {
     return fail(ErrorCode::transactional_id_authorization_failed,

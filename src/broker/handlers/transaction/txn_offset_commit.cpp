@@ -56,6 +56,7 @@ runtime::Task<TxnOffsetCommitResponse> handle(Broker& broker, const RequestConte
       .partitions = {}};
   const bool needs_verification = enquiry.rule == record::EpochRule::raised ||
                                   broker.effective_config()->transaction.verifies_partitions;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): awaited below
   auto confirm = [&broker, &enquiry, &image,
                   needs_verification](TopicPartition partition) -> runtime::Task<ErrorCode> {
     if (!needs_verification) co_return ErrorCode::none;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads JSON from a store without exceptions: whatever is missing or has another type is null or
-// empty. Private to this module.
+// Reads untrusted JSON without exceptions: whatever is missing or has another type is null or
+// empty. Pure. It is not installed with the client library.
 #pragma once
 
 #include <cstdint>
@@ -10,19 +10,19 @@
 
 #include <nlohmann/json.hpp>
 
-namespace cairn::tiering {
+namespace cairn {
 
 inline nlohmann::json parse_json(std::string_view text) {
   return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
 }
 
-inline const nlohmann::json& json_field(const nlohmann::json& object, const char* name) {
+inline const nlohmann::json& json_field(const nlohmann::json& object, std::string_view name) {
   static const nlohmann::json missing;
   const auto found = object.find(name);
   return found == object.end() ? missing : *found;
 }
 
-inline std::string json_text(const nlohmann::json& object, const char* name) {
+inline std::string json_text(const nlohmann::json& object, std::string_view name) {
   const nlohmann::json& value = json_field(object, name);
   return value.is_string() ? value.get<std::string>() : std::string();
 }
@@ -32,4 +32,4 @@ inline std::optional<std::int64_t> json_number(const nlohmann::json& value) {
   return value.get<std::int64_t>();
 }
 
-}  // namespace cairn::tiering
+}  // namespace cairn
