@@ -2,6 +2,10 @@
 # The lint (tidy.py), and one tiny source a header: a header must compile alone. scripts/lint compiles those that changed.
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(tidy PROPERTIES LABELS tidy)
+add_test(NAME console_types COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/console-types --check)
+set_tests_properties(console_types PROPERTIES LABELS tidy)
+add_test(NAME format COMMAND nice -n 10 ${PROJECT_SOURCE_DIR}/scripts/format --check)
+set_tests_properties(format PROPERTIES LABELS "tidy;with-clients")
 # scripts/test --all runs the tests of the preset `dev`, and lints everything.
 add_test(NAME lint COMMAND nice -n 10 ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint $<$<CONFIG:Dev>:--all>
   COMMAND_EXPAND_LISTS)
