@@ -25,7 +25,8 @@ if(PROJECT_IS_TOP_LEVEL)
     # assertions contain an else.
     add_compile_options(-Wno-missing-field-initializers -Wno-subobject-linkage -Wno-dangling-else)
   endif()
-  if(CAIRN_TESTS)  # a new warning of a newer compiler must not stop a user's release build
+  # A new warning of a newer compiler must not stop a user's release build, whose objects the tests share.
+  if(CAIRN_TESTS AND (CAIRN_MUTANTS OR NOT CMAKE_BUILD_TYPE STREQUAL "Release"))
     add_compile_options(-Werror)
   endif()
 endif()

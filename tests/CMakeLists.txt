@@ -42,6 +42,15 @@ function(cairn_test_program name)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${CAIRN_UNIT_TIMEOUT} LABELS unit)
 endfunction()
 
+# NAME.asan runs the tests that the CTest arguments select in the build of the preset `dev`.
+function(cairn_sanitized_test name)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
+    add_test(NAME ${name}.asan COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${PROJECT_SOURCE_DIR}/build/dev
+      --output-on-failure --no-tests=error ${ARGN})
+    set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 100)
+  endif()
+endfunction()
+
 get_property(modules GLOBAL PROPERTY CAIRN_MODULES)
 foreach(module ${modules})
   string(REPLACE "/" "_" name ${module})
@@ -81,15 +90,21 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Dev")
   add_custom_target(cairn_fuzzers)  # only Clang has libFuzzer
 endif()
 
-# The C++ tests that scripts/test --with-clients also runs with sanitizers, from the build of the preset `dev`.
-function(cairn_sanitized_tests label)
-  add_test(NAME ${label}.asan COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${PROJECT_SOURCE_DIR}/build/dev
-    --output-on-failure --no-tests=error -L ^${label}$ -LE ^all$ ${ARGN})
-  set_tests_properties(${label}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300)
-endfunction()
-if(CMAKE_BUILD_TYPE STREQUAL "Test")
-  cairn_sanitized_tests(simulation -E mutants)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    cairn_sanitized_tests(fuzz)
-  endif()
+# The unit tests that scripts/test --with-clients also runs with sanitizers. They have cases that can fail only by a
+# crash, or that disable a guard.
+set(sanitized_units log record runtime storage protocol_golden)
+# The other modules of tests/features/project/guards_test.py.
+set(guarded_units balance broker config controller group metadata partition quorum raft replication server share tiering)
+if(CMAKE_BUILD_TYPE STREQUAL "Dev")
+  add_custom_target(cairn_sanitized)
+  add_dependencies(cairn_sanitized cairnd cairn_simulate cairn_fuzzers)
+  foreach(unit ${sanitized_units} ${guarded_units})
+    add_dependencies(cairn_sanitized cairn_${unit}_tests)
+  endforeach()
+endif()
+foreach(unit ${sanitized_units})
+  cairn_sanitized_test(cairn_${unit}_tests -R ^cairn_${unit}_tests$)
+endforeach()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  cairn_sanitized_test(fuzz -L ^fuzz$)
 endif()

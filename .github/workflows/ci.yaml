@@ -36,13 +36,21 @@ jobs:
           key: cairn-${{ github.sha }}
           restore-keys: cairn-
       - name: Build and test
+        env:
+          # clang-tidy checks everything since this commit, whatever tests/tidy/linted_commit says.
+          CAIRN_LINT_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
         run: |
           git config --global --add safe.directory '*'
           .ci/run
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 360
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, units, processes, clients, threads, seeds, mutants, long, kafka, kafka-suite, upgrades, packages,
+                kubernetes]
     container:
       image: debian:12
       # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.
@@ -60,11 +68,11 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: /var/cache/cairn
-          key: nightly-${{ github.sha }}
-          restore-keys: nightly-
-      - name: Run all tests with fresh seeds
+          key: nightly-${{ matrix.stage }}.${{ github.sha }}
+          restore-keys: nightly-${{ matrix.stage }}.
+      - name: Run the stage with fresh seeds
         run: |
           git config --global --add safe.directory '*'
           seed=$(date +%s)
           echo "CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed"
-          CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed scripts/test --all
+          CAIRN_FIRST_SEED=$seed CAIRN_SEED=$seed scripts/release-check ${{ matrix.stage }}

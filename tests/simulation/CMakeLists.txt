@@ -26,6 +26,9 @@ target_link_libraries(cairn_simulate PRIVATE cairn_world cairn_server cairn_clie
 target_include_directories(cairn_simulate PRIVATE ${PROJECT_SOURCE_DIR})
 cairn_precompile(cairn_simulate ON)
 cairn_unite(cairn_simulate 8)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CAIRN_MUTANTS)  # this simulator runs only a few seeds
+  target_compile_options(cairn_simulate PRIVATE ${CAIRN_LESS_INLINING} ${CAIRN_LESS_OPTIMISED})
+endif()
 
 # Simulations yield the CPU to the tests with real processes, which have timeouts.
 function(cairn_simulation name)
@@ -35,36 +38,55 @@ function(cairn_simulation name)
     ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3")
 endfunction()
 
-# A few seeds of each kind, with the simulator of this build. The first seed runs twice, to check determinism.
-set(simulate $<TARGET_FILE:cairn_simulate>)
-foreach(kind cluster transactions quorum replicas silence node)
-  cairn_simulation(${kind} ${simulate} --kind ${kind} --seeds 12 --seconds 15 --twice 12)
+# With the simulator of this build, and for scripts/test --with-clients also with that of the preset `dev`.
+function(cairn_short_simulation name)
+  cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> ${ARGN})
+  cairn_sanitized_test(simulation_${name} -R ^simulation_${name}$)
+endfunction()
+
+# The first seed runs twice, to check determinism. The release runs a third of the seeds that run with sanitizers.
+function(cairn_simulate_kind kind seeds)
+  if(NOT CAIRN_MUTANTS)
+    math(EXPR seeds "(${seeds} + 2) / 3")
+  endif()
+  cairn_short_simulation(${kind} --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
+endfunction()
+
+# Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
+function(cairn_find_mutants name mutants)
+  if(CAIRN_MUTANTS)
+    cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> --most 100 --mutants ${mutants})
+  else()
+    cairn_sanitized_test(simulation_${name} -R ^simulation_${name}$)
+  endif()
+endfunction()
+
+foreach(kind cluster transactions quorum replicas silence node operator)
+  cairn_simulate_kind(${kind} 12)
 endforeach()
 set(group_kinds consumer-groups share-groups streams-groups)
 foreach(kind ${group_kinds})
-  cairn_simulation(${kind} ${simulate} --kind ${kind} --seeds 20 --seconds 15 --twice 20)
+  cairn_simulate_kind(${kind} 20)
 endforeach()
-cairn_simulation(disks ${simulate} --kind disks --seeds 6 --seconds 15 --twice 6)
-cairn_simulation(balancer ${simulate} --kind balancer --seeds 4 --seconds 15 --twice 4)
-cairn_simulation(tiering ${simulate} --kind tiering --seeds 4 --seconds 15 --twice 4)
+cairn_simulate_kind(disks 6)
+cairn_simulate_kind(balancer 4)
+cairn_simulate_kind(tiering 4)
+cairn_simulate_kind(twins 8 --twice 2)
 # A follower joins a leader whose local retention deletes a segment every second.
-cairn_simulation(tiering_follower ${simulate} --kind tiering --first 2301 --seeds 1 --seconds 8 --twice 0)
-cairn_simulation(twins ${simulate} --kind twins --seeds 8 --seconds 15 --twice 2)
-cairn_simulation(operator ${simulate} --kind operator --seeds 12 --seconds 15 --twice 12)
-cairn_simulation(storage ${simulate} --kind storage --seeds 60)
+cairn_short_simulation(tiering_follower --kind tiering --first 2301 --seeds 1 --seconds 8 --twice 0)
+cairn_short_simulation(storage --kind storage --seeds 60)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
-cairn_simulation(storage_races ${simulate} --kind storage --first 4461 --seeds 8)
-# Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
-cairn_simulation(mutants ${simulate} --most 100 --mutants J1,J6,J7,J10,L27,L28,L29,L32)
-cairn_simulation(file_race_mutants ${simulate} --most 100 --mutants F1)
-cairn_simulation(operator_mutants ${simulate} --most 100 --mutants P1,P2,U20,U22)
-cairn_simulation(group_mutants ${simulate} --most 100 --mutants G1,G3,G4,G5,G7,Q1,Q2,Q3,Q4)
+cairn_short_simulation(storage_races --kind storage --first 4461 --seeds 8)
+cairn_find_mutants(mutants J1,J6,J7,J10,L27,L28,L29,L32)
+cairn_find_mutants(file_race_mutants F1)
+cairn_find_mutants(operator_mutants P1,P2,U20,U22)
+cairn_find_mutants(group_mutants G1,G3,G4,G5,G7,Q1,Q2,Q3,Q4)
 
-# Many seeds at full speed, in a build of their own (preset simulation). Each call may build it, so one runs at a time.
+# Many seeds at full speed, with the simulator of the preset `simulation`, which scripts/test --all builds.
 # CAIRN_FIRST_SEED in the environment chooses the first seed, except in the search for mutants.
 function(cairn_long_simulation name)
   cairn_simulation(${name}_long ${PROJECT_SOURCE_DIR}/scripts/simulate ${ARGN})
-  set_tests_properties(simulation_${name}_long PROPERTIES LABELS "simulation;all" RESOURCE_LOCK simulation COST 1000)
+  set_tests_properties(simulation_${name}_long PROPERTIES LABELS "simulation;all" TIMEOUT 7200 COST 1000)
 endfunction()
 
 cairn_long_simulation(cluster 500 --kind cluster --seconds 15 --twice 50)

@@ -15,7 +15,9 @@ import time
 from waiting import TimedOut
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("CAIRN_BUILD", ROOT / "build/test")).resolve()
+LATEST_BUILD = max((ROOT / "build/release", ROOT / "build/test"),
+                   key=lambda build: max((log.stat().st_mtime for log in build.glob(".ninja_log")), default=0))
+BUILD = pathlib.Path(os.environ.get("CAIRN_BUILD", LATEST_BUILD)).resolve()
 CAIRND = pathlib.Path(os.environ.get("CAIRND", BUILD / "bin/cairnd"))
 CAIRN = pathlib.Path(os.environ.get("CAIRN", BUILD / "bin/cairn"))
 CACHE = pathlib.Path(os.environ.get("CAIRN_TEST_CACHE",

@@ -33,6 +33,7 @@ def leads_preferred(cluster, topic):
     return found and all(one.leader == one.replicas[0] for one in found)
 
 
+@pytest.mark.tsan
 def test_a_new_broker_receives_its_share_of_single_partition_topics(cluster, cli):
     topics = [f"topic-{i}" for i in range(40)]
     for topic in topics:
@@ -60,6 +61,7 @@ def test_a_rolling_restart_returns_the_leaders_and_moves_no_data(cluster, cli):
     assert placement(cluster, "t") == before
 
 
+@pytest.mark.tsan
 def test_the_replicas_of_a_lost_broker_are_rebuilt(cluster, cli):
     (lost := new_node(cluster)).start()
     fill(cli, "t", 12, 3)
@@ -162,6 +164,7 @@ def test_replicas_leave_a_disk_that_passes_the_limit(cluster, cli):
 
 
 @pytest.mark.cluster(size=1, **QUICK)
+@pytest.mark.tsan
 def test_a_new_directory_receives_its_share(node, cli):
     fill(cli, "t", 12, 24)
     await_rest(cli)

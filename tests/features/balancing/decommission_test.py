@@ -30,6 +30,7 @@ def refusal(cli, *words):
     return done.stderr
 
 
+@pytest.mark.tsan
 def test_a_running_broker_is_drained_and_unregistered(cli, fourth):
     fill(cli, "t", 12, 3)
     plan = cli.json(*DECOMMISSION, 4, "--dry-run")

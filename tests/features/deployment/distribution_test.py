@@ -8,7 +8,7 @@ import pytest
 from cairn_process import ROOT, run
 from debian_root import RELEASES, debian
 
-WITH_GCC = "apt-get -y -qq --no-install-recommends install g++ && rm -r build/test && CXX=g++ scripts/test -L unit"
+WITH_GCC = "apt-get -y -qq --no-install-recommends install g++ && rm -r build/release && CXX=g++ scripts/test -L unit"
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(7200), pytest.mark.usefixtures("debootstrap")]
 

@@ -11,10 +11,15 @@ from typing import NamedTuple
 import pytest
 
 from cairn_process import BUILD, ROOT
+from cmake_projects import cached
 
-pytestmark = pytest.mark.seconds(20)
+pytestmark = pytest.mark.seconds(200)
 
 PAGE = ROOT / "docs/GUARDS.md"
+# The release programs cannot disable a guard, so scripts/test --with-clients takes those of the sanitizer build.
+HAS_MUTANTS = cached("CAIRN_MUTANTS") == "ON"
+MUTANT_BUILD = BUILD if HAS_MUTANTS else ROOT / "build/dev"
+MARKS = () if HAS_MUTANTS else pytest.mark.with_clients
 
 
 class Guard(NamedTuple):
@@ -326,21 +331,21 @@ def test_the_page_lists_the_guards():
 
 @pytest.fixture(scope="module")
 def programs():
-    return {path.name: path for path in (BUILD / "tests").rglob("cairn_*_tests")}
+    return {path.name: path for path in (MUTANT_BUILD / "tests").rglob("cairn_*_tests")}
 
 
 SIMULATED = [name for name, guard in GUARDS.items() if guard.module == "simulation"]
 
 
-@pytest.mark.parametrize("guard", SIMULATED)
+@pytest.mark.parametrize("guard", [pytest.param(name, marks=MARKS) for name in SIMULATED])
 def test_a_simulated_run_fails_without_the_guard(guard):
-    command = [BUILD / "tests/simulation/cairn_simulate", "--kind", GUARDS[guard].tests, "--seeds", "40", "--seconds", "15",
+    command = [MUTANT_BUILD / "tests/simulation/cairn_simulate", "--kind", GUARDS[guard].tests, "--seeds", "40", "--seconds", "15",
                "--twice", "0", "--until-found", "--mutant", guard]
     done = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
     assert done.returncode == 1 and " broke (" in done.stdout + done.stderr, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("guard", [name for name in GUARDS if name not in SIMULATED])
+@pytest.mark.parametrize("guard", [pytest.param(name, marks=MARKS) for name in GUARDS if name not in SIMULATED])
 def test_the_listed_tests_fail_without_the_guard(programs, guard):
     _, module, tests = GUARDS[guard]
     program = programs[f"cairn_{module}_tests"]

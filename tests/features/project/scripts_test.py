@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The scripts and CMake files around the build: what run-tests counts as failed or flaky, which files lint selects, what
+"""The scripts and CMake files around the build: what run-tests counts as failed or flaky, what
 install-packages does on another system, and which compilers are accepted."""
 import json
 import os
-import shutil
+import signal
 import subprocess
 
-import pytest
-
-from cairn_process import ROOT, run
-from needs import NO_CLIENTS, skip
+from cairn_process import ROOT
+from needs import NO_CLIENTS
+from waiting import wait_until
 
 PASSES, FAILS, FAILS_ONCE = "true", "false", "test -e {name}.ran || ! touch {name}.ran"
 TIMED_OUT = {"timeouts": ["a leader did not appear"]}
@@ -89,42 +88,35 @@ def test_the_remaining_tests_are_those_that_were_not_passed_completely(folder):
     assert {mark.stem for mark in folder.glob("*.ran")} == {"failed", "incomplete", "passed.asan"}
 
 
-@pytest.fixture
-def clone(folder):
-    """A clone with this work tree's lint script, whose last commit is recorded as linted."""
-    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", "ac03813"], capture_output=True).returncode != 0:
-        skip("no git history")
-    run("git", "clone", "--quiet", "--shared", ROOT, folder / "clone")
-    shutil.copy(ROOT / "scripts/lint", folder / "clone/scripts")
-    commit(folder / "clone")
-    (folder / "clone/tests/tidy/linted_commit").write_text(run("git", "-C", folder / "clone", "rev-parse", "HEAD"))
-    return folder / "clone"
+def test_a_resumed_run_repeats_only_what_has_not_passed(folder):
+    marks = "touch {name}.ran"
+    tests = {"a": marks, "b": "test -e {name}.before || ! touch {name}.before", "unselected": marks}
+    resume = ("--resume", folder / "passed.txt", "-R", "^[ab]$")
+    assert summary(folder, tests, *resume) == (1, ["FAILED b"])
+    (folder / "a.ran").unlink()
+    assert summary(folder, tests, *resume) == (0, [])
+    assert run_tests(folder, tests, *resume) == (0, "All 2 tests have passed before.\n")
+    assert not list(folder.glob("*.ran"))
 
 
-def commit(clone, date="2030-01-01T00:00:00"):
-    run("git", "-C", clone, "add", "--all")
-    run("git", "-C", clone, "-c", "user.name=test", "-c", "user.email=test@example.invalid", "commit", "--allow-empty", "-qm", "Change",
-        env=os.environ | {"GIT_COMMITTER_DATE": date})
+def test_an_interrupted_run_keeps_what_has_passed(folder):
+    (folder / "CTestTestfile.cmake").write_text("add_test(quick true)\nadd_test(slow sleep 100)\n")
+    passed = folder / "passed.txt"
+    with subprocess.Popen([ROOT / "scripts/run-tests", folder, "--resume", passed], start_new_session=True) as running:
+        try:
+            wait_until(lambda: passed.exists() and passed.read_text(), 30, "the record of the first test")
+        finally:
+            os.killpg(running.pid, signal.SIGTERM)
+    assert passed.read_text() == "quick\n"
 
 
-def selected_by_lint(clone):
-    return run(clone / "scripts/lint", "--list").splitlines()
-
-
-def test_lint_selects_every_change_since_the_recorded_commit(clone):
-    assert selected_by_lint(clone) == []
-    (clone / "tests/unit/base/added_test.cpp").write_text("int added;\n")
-    commit(clone, "2030-01-02T00:00:00")
-    (clone / "bench/added.py").write_text("added = 1\n")
-    commit(clone, "2031-01-01T00:00:00")
-    assert selected_by_lint(clone) == ["ruff bench/added.py", "mypy bench/added.py", "clang-tidy tests/unit/base/added_test.cpp"]
-
-
-@pytest.mark.parametrize("file, text", [(".clang-tidy", "Checks: '*'\n"), ("tests/tidy/linted_commit", "0" * 40)])
-def test_lint_selects_all_new_code_if_the_record_proves_nothing(clone, file, text):
-    (clone / file).write_text(text)
-    selected = selected_by_lint(clone)
-    assert "clang-tidy src/share/delivery_window.cpp" in selected and "clang-tidy tests/unit/share/delivery_window_test.cpp" in selected
+def test_only_listed_skips_are_permitted(folder):
+    (folder / "skips.tsv").write_text("# A comment\nno disk\tthe reason\n")
+    tests = {"listed": (PASSES, {"skips": ["no disk"]}), "other": (PASSES, {"skips": ["no disk", "needs root"]}),
+             "unit_tests": "echo '[  SKIPPED ] Suite.case'"}
+    options = ("--permitted-skips", folder / "skips.tsv", "--resume", folder / "passed.txt")
+    for _ in range(2):
+        assert summary(folder, tests, *options) == (1, ["FAILED other", "FAILED unit_tests"])
 
 
 def test_another_system_gets_the_requirements_and_the_docker_route(folder):

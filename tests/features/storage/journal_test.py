@@ -62,6 +62,7 @@ def fill_and_lose_power(node, disk, topic):
 
 
 @pytest.mark.asan
+@pytest.mark.tsan
 def test_replay_by_a_start(node, disk):
     written = fill_and_lose_power(node, disk, "started")
     assert journals(disk) and segment_bytes(disk, "started") < written

@@ -13,6 +13,7 @@ pytestmark = pytest.mark.seconds(15)
 
 
 @pytest.mark.cluster(log_segment_bytes=1 << 20, log_retention_check_interval_ms=1000)
+@pytest.mark.tsan
 def test_acknowledged_records_survive_kills(node):
     seed_random()
     load = Load(node)

@@ -59,6 +59,7 @@ def test_instance_metadata_is_not_used_unless_it_is_enabled(s3, cluster, node, f
 
 
 @pytest.mark.asan
+@pytest.mark.tsan
 def test_while_the_store_is_down_producers_continue_and_nothing_is_deleted(s3, cluster, node, cli):
     use_store(cluster, s3.url)
     topic = TieredTopic(cluster, cli).fill(250)
@@ -76,6 +77,7 @@ def test_while_the_store_is_down_producers_continue_and_nothing_is_deleted(s3, c
     wait_until(lambda: len(s3.keys()) == 3 * 5, 30, "a bucket without leftovers")
 
 
+@pytest.mark.tsan
 def test_a_download_outlasts_the_fetch_and_serves_all_readers(s3, cluster, node, cli):
     use_store(cluster, s3.url)
     TieredTopic(cluster, cli).fill(150)

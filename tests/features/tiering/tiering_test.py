@@ -30,6 +30,7 @@ def is_empty(store):
 
 
 @pytest.mark.asan
+@pytest.mark.tsan
 def test_records_leave_the_disk_and_stay_readable_after_a_crash(store, cluster, node, cli):
     topic = TieredTopic(cluster, cli).fill()
     assert segments(store) == [0, 100, 200, 300]
@@ -53,6 +54,7 @@ def test_records_leave_the_disk_and_stay_readable_after_a_crash(store, cluster, 
         topic.expect_records()
 
 
+@pytest.mark.tsan
 def test_delete_records_retention_and_topic_deletion_free_the_store(store, cluster, node, cli):
     topic = TieredTopic(cluster, cli).fill()
     delete_records(topic.leader, "t", 150)
@@ -108,6 +110,7 @@ def test_a_share_group_reads_both_tiers(store, cluster, cli):
 
 
 @pytest.mark.cluster(size=3)
+@pytest.mark.tsan
 def test_a_follower_that_is_behind_copies_only_the_tail_and_then_leads(store, cluster, cli):
     topic = TieredTopic(cluster, cli).fill(50)
     first, second, third = (cluster.nodes[id_ - 1] for id_ in topic.partition()["replicas"])

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""scripts/release-check: its stages cover every test, and their results belong to one commit."""
+import collections
+import re
+import runpy
+
+import pytest
+
+from cairn_process import BUILD, ROOT, run
+
+STAGES = runpy.run_path(str(ROOT / "scripts/release-check"))["STAGES"]
+
+
+def test_each_test_is_in_one_stage(folder):
+    def listed(*selection):
+        names = re.findall(r"Test +#\d+: (\S+)", run("ctest", "--test-dir", folder, "-N", *selection))
+        return [name for name in names if not name.endswith(".asan")]
+    (folder / "CTestTestfile.cmake").write_text(f'subdirs("{BUILD}")\n')
+    # The stages run the originals of the .asan tests with sanitizers. Stages with `cases` share a file.
+    selections = {stage.selection for stage in STAGES}
+    counts = collections.Counter(name for one in selections for name in listed(*one.split()))
+    assert counts == collections.Counter(listed())
+
+
+def test_the_nightly_workflow_runs_every_stage():
+    matrix = re.search(r"stage: \[(.*?)\]", (ROOT / ".github/workflows/ci.yaml").read_text(), re.DOTALL)[1]
+    assert re.findall(r"[\w-]+", matrix) == [stage.name for stage in STAGES if not stage.is_platform]
+
+
+@pytest.fixture
+def mocked(clone, folder):
+    """A clone whose scripts only log their calls. Its tests fail while the file `failing` exists."""
+    for name in ("install-packages", "build"):
+        (clone.path / "scripts" / name).write_text("#!/bin/sh\n")
+    (clone.path / "scripts/run-tests").write_text(f'#!/bin/sh\necho "$3" >>{folder}/calls\ntest ! -e {folder}/failing\n')
+    clone.commit()
+    return clone
+
+
+def states(clone, *stages):
+    done = clone.script("release-check", "--status", *stages)
+    return done.returncode, re.findall(r"^\S+ +(passed|failed|not run|interrupted) ", done.stdout, re.MULTILINE)
+
+
+def test_only_the_stages_that_have_not_passed_on_this_commit_run(mocked, folder):
+    both = ("seeds", "mutants")
+    assert mocked.script("release-check", "seeds").returncode == 0
+    assert states(mocked, *both) == (1, ["passed", "not run"])
+    (folder / "failing").touch()
+    assert mocked.script("release-check", *both).returncode == 1
+    assert states(mocked, *both) == (1, ["passed", "failed"])
+    (folder / "failing").unlink()
+    assert mocked.script("release-check", *both).returncode == 0
+    assert states(mocked, *both) == (0, ["passed", "passed"])
+    assert [line.split("/")[-2] for line in (folder / "calls").read_text().split()] == ["seeds", "mutants", "mutants"]
+    mocked.commit()
+    assert states(mocked, *both) == (1, ["not run", "not run"])
+
+
+def test_a_work_tree_with_changes_records_nothing(mocked):
+    (mocked.path / "added").touch()
+    assert mocked.script("release-check", "seeds").returncode == 0
+    (mocked.path / "added").unlink()
+    assert states(mocked, "seeds") == (1, ["not run"])
+
+
+def test_an_unknown_stage_is_rejected(mocked):
+    done = mocked.script("release-check", "seed")
+    assert done.returncode == 2 and "there is no stage seed" in done.stderr
