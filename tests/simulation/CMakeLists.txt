@@ -53,9 +53,10 @@ function(cairn_simulate_kind kind seeds)
 endfunction()
 
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
+# About one seed in 30 finds G4, and any change of the code draws the seeds anew.
 function(cairn_find_mutants name mutants)
   if(CAIRN_MUTANTS)
-    cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> --most 100 --mutants ${mutants})
+    cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> --most 300 --mutants ${mutants})
   else()
     cairn_sanitized_test(simulation_${name} -R ^simulation_${name}$)
   endif()

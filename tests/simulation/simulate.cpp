@@ -85,7 +85,7 @@ auto kind_names() {
 }
 
 /// Empty if the guard can be disabled.
-std::string why_no_mutant(std::string_view id) {
+[[maybe_unused]] std::string why_no_mutant(std::string_view id) {
   const auto all = cairn::simulation::mutants();
   if (std::ranges::find(all, id, &cairn::simulation::Mutant::id) == all.end()) {
     return fmt::format("unknown mutant \"{}\"; docs/GUARDS.md lists the IDs", id);
