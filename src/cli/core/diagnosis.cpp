@@ -14,9 +14,10 @@ using runtime::Task;
 namespace {
 
 constexpr Duration probe_timeout = std::chrono::seconds(1);
-/// Most commands finish within this time. With the search below, a diagnosis takes at most 5 s.
+/// Most commands finish within this time.
 constexpr Duration diagnosis_delay = std::chrono::milliseconds(1500);
-constexpr double search_seconds = 2.5;
+/// A broker waits a second for a quorum leader, and up to another for the voters.
+constexpr double search_seconds = 3;
 
 Task<> probe_broker(Session& session, runtime::Network& network, client::BrokerNode broker,
                     Silent& silent) {
