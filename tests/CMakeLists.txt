@@ -42,12 +42,18 @@ function(cairn_test_program name)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${CAIRN_UNIT_TIMEOUT} LABELS unit)
 endfunction()
 
-# NAME.asan runs the tests that the CTest arguments select in the build of the preset `dev`.
+# NAME.asan runs the tests that the CTest arguments select in the build of the preset `dev`. Each keeps a core busy,
+# so at most one for each core runs at a time, beside the process tests, which mostly wait.
+cmake_host_system_information(RESULT CAIRN_CORES QUERY NUMBER_OF_LOGICAL_CORES)
 function(cairn_sanitized_test name)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
+    set_property(GLOBAL APPEND PROPERTY CAIRN_SANITIZED_TESTS ${name})
+    get_property(earlier GLOBAL PROPERTY CAIRN_SANITIZED_TESTS)
+    list(LENGTH earlier count)
+    math(EXPR core "${count} % ${CAIRN_CORES}")
     add_test(NAME ${name}.asan COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${PROJECT_SOURCE_DIR}/build/dev
       --output-on-failure --no-tests=error ${ARGN})
-    set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 100)
+    set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300 RESOURCE_LOCK core_${core})
   endif()
 endfunction()
 

@@ -84,13 +84,22 @@ auto kind_names() {
   return std::views::transform(cairn::simulation::simulated_kinds(), &SimulatedKind::name);
 }
 
-/// Empty if the guard can be disabled.
-[[maybe_unused]] std::string why_no_mutant(std::string_view id) {
+#ifdef CAIRN_MUTANTS
+constexpr std::string_view why_no_mutants;
+#else
+constexpr std::string_view why_no_mutants =
+    "this build cannot disable guards; use scripts/simulate";
+#endif
+
+bool is_mutant_id(std::string_view id) {
   const auto all = cairn::simulation::mutants();
-  if (std::ranges::find(all, id, &cairn::simulation::Mutant::id) == all.end()) {
-    return fmt::format("unknown mutant \"{}\"; docs/GUARDS.md lists the IDs", id);
-  }
-  return "";
+  return std::ranges::find(all, id, &cairn::simulation::Mutant::id) != all.end();
+}
+
+/// Empty if the guard can be disabled.
+std::string why_no_mutant(std::string_view id) {
+  if (is_mutant_id(id)) return std::string(why_no_mutants);
+  return fmt::format("unknown mutant \"{}\"; docs/GUARDS.md lists the IDs", id);
 }
 
 /// Empty if the kind and the mutants exist.
@@ -101,21 +110,16 @@ std::string why_invalid(const Arguments& arguments) {
   }
   const bool has_one = arguments.given.contains("--mutant");
   if (!has_one && !arguments.given.contains("--mutants")) return "";
-#ifndef CAIRN_MUTANTS
-  return "this build cannot disable guards; configure it with -DCAIRN_MUTANTS=ON";
-#else
   if (has_one && arguments.given.contains("--mutants")) {
     return "--mutant and --mutants cannot be combined";
   }
-  if (has_one) return why_no_mutant(arguments.text("--mutant", ""));
-  const std::string list = arguments.text("--mutants", "");
-  if (list == "all") return "";
-  if (list.empty()) return why_no_mutant(list);
+  const std::string list = arguments.text(has_one ? "--mutant" : "--mutants", "");
+  if (has_one || list.empty()) return why_no_mutant(list);
+  if (list == "all") return std::string(why_no_mutants);
   for (const auto id : std::views::split(list, ',')) {
-    if (std::string why = why_no_mutant(std::string_view(id)); !why.empty()) return why;
+    if (!is_mutant_id(std::string_view(id))) return why_no_mutant(std::string_view(id));
   }
-  return "";
-#endif
+  return std::string(why_no_mutants);
 }
 
 std::expected<Arguments, std::string> parse_arguments(std::span<char*> words) {

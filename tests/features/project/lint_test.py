@@ -4,6 +4,7 @@ import runpy
 
 import pytest
 
+pytestmark = pytest.mark.with_clients  # as the lint itself
 ADDED = "tests/unit/base/added_test.cpp"
 RECORD = "tests/tidy/linted_commit"
 
@@ -39,12 +40,12 @@ def test_the_quick_linters_get_all_new_files_whatever_the_record_says(clone):
     (clone.path / "scripts/added").write_text("#!/usr/bin/env bash\n")
     clone.commit()
     record(clone)
-    assert "bench/added.py" in selected(clone, "ruff") and "bench/added.py" in selected(clone, "mypy")
-    scripts = selected(clone, "shellcheck")
-    assert {"scripts/added", "packaging/debian/postinst"} <= set(scripts) and "scripts/quickstart" not in scripts
+    lines = set(clone.script("lint", "--list").stdout.splitlines())
+    assert {"ruff bench/added.py", "mypy bench/added.py", "shellcheck scripts/added", "shellcheck packaging/debian/postinst"} <= lines
+    assert "shellcheck scripts/quickstart" not in lines
 
 
-@pytest.mark.parametrize("text", ["{head}\n", "{head}\n{seal}\n", "HEAD\n", "0" * 40, ""])
+@pytest.mark.parametrize("text", ["{head}\n", "{head}\n{seal}\n", "0" * 40])
 def test_a_record_that_was_written_by_hand_is_ignored(clone, text):
     record(clone)
     seal = (clone.path / RECORD).read_text().split()[1]

@@ -28,6 +28,7 @@ const TopicPartition partition{FakeCluster::topic, PartitionIndex(0)};
 
 /// Runs the function with an Admin connected to a scripted cluster.
 void run_with_admin(FakeCluster::Script script, const std::function<Task<>(Admin&)>& run) {
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
   runtime::asio::run_until_done([&](Shard& shard) -> Task<> {
     FakeCluster cluster(shard, 2);
     cluster.script = script;

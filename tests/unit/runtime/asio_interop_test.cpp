@@ -42,6 +42,7 @@ Task<> failing() {
 }
 
 net::awaitable<NoDefault> boxed(int value) {
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
   auto make = [value]() -> Task<NoDefault> { co_return NoDefault(co_await number(value)); };
   co_return co_await make();
 }
@@ -49,6 +50,7 @@ net::awaitable<NoDefault> boxed(int value) {
 TEST(AsioInterop, co_spawn_takes_a_task_or_a_callable_on_a_context_or_an_executor) {
   Context context;
   EXPECT_EQ(run(context, number(1)), 1);
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
   EXPECT_EQ(run(context, [two = 2]() -> Task<int> { co_return co_await number(two); }), 2);
   int sum = 0;
   const auto add = [&sum](const std::exception_ptr&, int value) { sum += value; };
@@ -76,6 +78,7 @@ TEST(AsioInterop, tasks_and_awaitables_await_each_other) {
 TEST(AsioInterop, an_exception_crosses_tasks_and_awaitables) {
   Context context;
   const auto through_awaitable = []() -> net::awaitable<void> { co_await failing(); };
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
   const auto catching = [&]() -> Task<std::string> {
     try {
       co_await through_awaitable();
@@ -130,6 +133,7 @@ TEST(AsioInterop, a_cancellation_slot_cancels_a_task) {
   Event never;
   net::cancellation_signal signal;
   bool aborted = false;
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
   const auto work = [&]() -> Task<> {
     co_await net::this_coro::reset_cancellation_state(net::enable_total_cancellation());
     EXPECT_FALSE(co_await never.wait()) << "Cairn's operations report it";
@@ -169,6 +173,7 @@ TEST(AsioInterop, a_context_destroys_the_tasks_that_asio_started) {
   {
     Context context;
     const auto inner = [&]() -> net::awaitable<void> { co_await never.wait(); };
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
     net::co_spawn(context, [held, inner]() -> Task<> { co_await inner(); }, net::detached);
     context.poll();
     EXPECT_TRUE(never.has_waiters());

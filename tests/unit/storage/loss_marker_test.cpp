@@ -167,6 +167,7 @@ TEST_F(LossMarkerTest, a_clean_shutdown_does_not_vouch_for_a_wrong_last_epoch) {
 TEST_F(LossMarkerTest, a_gap_that_a_follower_has_copied_before_a_crash_is_no_loss) {
   fill();
   OpenLog request = checkpointed(24);
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
   stage.health().save_clean_points = [&]() -> runtime::Task<Result<>> {
     EXPECT_EQ(log().log_end(), Offset(24));
     request.clean_point = log().clean_point();
