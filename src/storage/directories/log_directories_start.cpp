@@ -64,7 +64,6 @@ runtime::Task<StartResult<>> LogDirectories::load(KnownLogs known,
       options_.metadata_path + "/" + std::string(log::metadata_log_directory);
   DeletedTopics deleted(environment_, {std::move(metadata_log), std::move(image)});
   std::vector<StartResult<>> results(directories_.size());
-  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): awaited below
   auto load_one = [&](std::size_t index) {
     return load_directory(*directories_[index], known, deleted, results[index]);
   };
@@ -114,6 +113,7 @@ runtime::Task<> LogDirectories::load_directory(LogDirectory& directory, const Kn
     start_recovery(directory, *std::move(found));
     co_return;
   }
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): awaited below
   auto load_one = [&](std::size_t index) -> runtime::Task<> {
     (void)co_await load_log(directory, (*found)[index], nullptr);
   };

@@ -172,6 +172,7 @@ TEST(AsioInterop, a_context_destroys_the_tasks_that_asio_started) {
   const auto held = std::make_shared<int>();
   {
     Context context;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
     const auto inner = [&]() -> net::awaitable<void> { co_await never.wait(); };
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): it outlives the task
     net::co_spawn(context, [held, inner]() -> Task<> { co_await inner(); }, net::detached);
