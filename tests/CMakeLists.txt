@@ -42,8 +42,10 @@ function(cairn_test_program name)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${CAIRN_UNIT_TIMEOUT} LABELS unit)
 endfunction()
 
-# NAME.asan runs the tests that the CTest arguments select in the build of the preset `dev`. Each keeps a core busy,
-# so at most one for each core runs at a time, beside the process tests, which mostly wait.
+# NAME.asan runs a command with programs of the preset `dev`. Each keeps a core busy, so at most one for each core
+# runs at a time, beside the process tests, which mostly wait.
+set(CAIRN_DEV_BUILD ${PROJECT_SOURCE_DIR}/build/dev)
+set(CAIRN_DEV_CTEST ${CMAKE_CTEST_COMMAND} --test-dir ${CAIRN_DEV_BUILD} --output-on-failure --no-tests=error)
 cmake_host_system_information(RESULT CAIRN_CORES QUERY NUMBER_OF_LOGICAL_CORES)
 function(cairn_sanitized_test name)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
@@ -51,8 +53,7 @@ function(cairn_sanitized_test name)
     get_property(earlier GLOBAL PROPERTY CAIRN_SANITIZED_TESTS)
     list(LENGTH earlier count)
     math(EXPR core "${count} % ${CAIRN_CORES}")
-    add_test(NAME ${name}.asan COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${PROJECT_SOURCE_DIR}/build/dev
-      --output-on-failure --no-tests=error ${ARGN})
+    add_test(NAME ${name}.asan COMMAND ${ARGN})
     set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300 RESOURCE_LOCK core_${core})
   endif()
 endfunction()
@@ -100,7 +101,8 @@ endif()
 # crash, or that disable a guard.
 set(sanitized_units log record runtime storage protocol_golden)
 # The other modules of tests/features/project/guards_test.py.
-set(guarded_units balance broker config controller group metadata partition quorum raft replication server share tiering)
+set(guarded_units balance broker config controller coordinator group metadata partition quorum raft replication server
+  share tiering transaction)
 if(CMAKE_BUILD_TYPE STREQUAL "Dev")
   add_custom_target(cairn_sanitized)
   add_dependencies(cairn_sanitized cairnd cairn_simulate cairn_fuzzers)
@@ -109,8 +111,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Dev")
   endforeach()
 endif()
 foreach(unit ${sanitized_units})
-  cairn_sanitized_test(cairn_${unit}_tests -R ^cairn_${unit}_tests$)
+  cairn_sanitized_test(cairn_${unit}_tests ${CAIRN_DEV_CTEST} -R ^cairn_${unit}_tests$)
 endforeach()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  cairn_sanitized_test(fuzz -L ^fuzz$)
+  cairn_sanitized_test(fuzz ${CAIRN_DEV_CTEST} -L ^fuzz$)
 endif()

@@ -38,18 +38,23 @@ function(cairn_simulation name)
     ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3")
 endfunction()
 
+function(cairn_sanitized_simulation name)
+  cairn_sanitized_test(simulation_${name} ${CMAKE_COMMAND} -E env ASAN_OPTIONS=malloc_context_size=3
+    nice -n 10 ${CAIRN_DEV_BUILD}/tests/simulation/cairn_simulate ${ARGN})
+endfunction()
+
 # With the simulator of this build, and for scripts/test --with-clients also with that of the preset `dev`.
 function(cairn_short_simulation name)
   cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> ${ARGN})
-  cairn_sanitized_test(simulation_${name} -R ^simulation_${name}$)
+  cairn_sanitized_simulation(${name} ${ARGN})
 endfunction()
 
-# The first seed runs twice, to check determinism. The release runs a third of the seeds that run with sanitizers.
+# The first seed runs twice, to check determinism. Sanitizers make a seed several times as slow, so
+# scripts/test --with-clients repeats a third of the seeds with them, and the release check all.
 function(cairn_simulate_kind kind seeds)
-  if(NOT CAIRN_MUTANTS)
-    math(EXPR seeds "(${seeds} + 2) / 3")
-  endif()
-  cairn_short_simulation(${kind} --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
+  cairn_simulation(${kind} $<TARGET_FILE:cairn_simulate> --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
+  math(EXPR third "(${seeds} + 2) / 3")
+  cairn_sanitized_simulation(${kind} --kind ${kind} --seeds ${third} --seconds 15 --twice 0)
 endfunction()
 
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
@@ -58,7 +63,7 @@ function(cairn_find_mutants name mutants)
   if(CAIRN_MUTANTS)
     cairn_simulation(${name} $<TARGET_FILE:cairn_simulate> --most 300 --mutants ${mutants})
   else()
-    cairn_sanitized_test(simulation_${name} -R ^simulation_${name}$)
+    cairn_sanitized_simulation(${name} --most 300 --mutants ${mutants})
   endif()
 endfunction()
 
