@@ -89,9 +89,8 @@ runtime::Task<Result<>> RemoteUpkeep::take_inventory(Depth depth) {
   auto ask = [&query](remote::RemoteTier& tier) { return tier.inventory(query); };
   CO_TRY(remote::Inventory found, co_await logs_.call(ask));
   // A new leader of the metadata topic may not have restored its high watermark yet.
-  for (int waits = 0; waits < 10 && !found.unlisted.empty() && inventory_.unlisted.empty();
-       ++waits) {
-    co_await logs_.shard().clock().sleep_for(std::chrono::milliseconds(100));
+  if (!found.unlisted.empty() && inventory_.unlisted.empty()) {
+    co_await logs_.shard().clock().sleep_for(std::chrono::seconds(1));
     CO_TRY(found, co_await logs_.call(ask));
   }
   if (generation != log.generation()) {
