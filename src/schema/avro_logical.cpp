@@ -6,6 +6,7 @@
 
 #include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
+#include <cairn/base/time_reader.hpp>
 
 #include "avro.hpp"
 
@@ -60,70 +61,11 @@ std::optional<std::string> date_text(std::int64_t days) {
                      static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()));
 }
 
-/// Reads RFC 3339 from the front of a text. After a mismatch, it is never complete.
-class TimeReader {
- public:
-  explicit TimeReader(std::string_view text) : rest_(text) {}
-
-  bool is_complete() const { return is_good_ && rest_.empty(); }
-
-  bool skip(std::string_view any_of) {
-    const bool found = !rest_.empty() && any_of.contains(rest_.front());
-    if (found) rest_.remove_prefix(1);
-    return found;
-  }
-  void require(std::string_view any_of) { is_good_ &= skip(any_of); }
-
-  std::int64_t days() {
-    const int year = number(4, 9'999);
-    require("-");
-    const auto month = static_cast<unsigned>(number(2, 12));
-    require("-");
-    const auto day = static_cast<unsigned>(number(2, 31));
-    const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
-                                           std::chrono::day(day)};
-    is_good_ &= date.ok();
-    return is_good_ ? std::chrono::sys_days(date).time_since_epoch().count() : 0;
-  }
-
-  /// In units of 10 to the minus `scale` seconds.
-  std::int64_t time_of_day(int scale) {
-    const std::int64_t minutes = hours_and_minutes();
-    require(":");
-    const std::int64_t whole = (minutes * 60 + number(2, 59)) * power_of_ten(scale);
-    if (!skip(".")) return whole;
-    const std::size_t size = std::min(rest_.find_first_not_of("0123456789"), rest_.size());
-    const auto digits = unscaled_digits(fmt::format(".{}", rest_.substr(0, size)), scale);
-    rest_.remove_prefix(size);
-    is_good_ &= digits.has_value();
-    return whole + text::number<std::int64_t>(digits.value_or("")).value_or(0);
-  }
-
-  std::int64_t zone_seconds() {
-    if (skip("Zz")) return 0;
-    const bool is_behind = skip("-");
-    if (!is_behind) require("+");
-    return hours_and_minutes() * (is_behind ? -60 : 60);
-  }
-
- private:
-  std::int64_t hours_and_minutes() {
-    const std::int64_t hours = number(2, 23);
-    require(":");
-    return hours * 60 + number(2, 59);
-  }
-
-  int number(std::size_t digits, int highest) {
-    const std::string_view text = rest_.substr(0, digits);
-    rest_.remove_prefix(text.size());
-    const int value = text::number<int>(text).value_or(0);
-    is_good_ &= text.size() == digits && is_all_digits(text) && value <= highest;
-    return is_good_ ? value : 0;
-  }
-
-  std::string_view rest_;
-  bool is_good_ = true;
-};
+/// In units of 10 to the minus `scale` seconds.
+std::int64_t time_of_day(TimeReader& reader, int scale) {
+  const std::int64_t whole = reader.seconds() * power_of_ten(scale);
+  return whole + reader.fraction(scale);
+}
 
 }  // namespace
 
@@ -191,10 +133,10 @@ std::optional<std::string> time_text(std::int64_t value, const AvroType& type) {
 Result<std::int64_t> parse_time(std::string_view text, const AvroType& type) {
   TimeReader reader(text);
   const Wide unit = power_of_ten(type.scale);
-  Wide value = type.logical == Logical::time ? reader.time_of_day(type.scale) : reader.days();
+  Wide value = type.logical == Logical::time ? time_of_day(reader, type.scale) : reader.days();
   if (type.logical == Logical::timestamp || type.logical == Logical::local_timestamp) {
     reader.require("Tt ");
-    value = value * seconds_per_day * unit + reader.time_of_day(type.scale);
+    value = value * seconds_per_day * unit + time_of_day(reader, type.scale);
     if (type.logical == Logical::timestamp) value -= reader.zone_seconds() * unit;
   }
   if (reader.is_complete() && value >= INT64_MIN && value <= INT64_MAX)

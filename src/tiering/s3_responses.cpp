@@ -8,6 +8,7 @@
 #include <cairn/base/json_fields.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/base/text_encoding.hpp>
+#include <cairn/base/time_reader.hpp>
 #include <cairn/config/remote_storage.hpp>
 #include <cairn/tiering/s3_responses.hpp>
 
@@ -24,29 +25,13 @@ std::string plain_word(std::string_view text) {
   return is_plain && text.size() <= longest ? std::string(text) : std::string();
 }
 
-/// `time` begins with "12:00:00".
-std::optional<WallTime> utc_time(std::optional<int> year, std::optional<unsigned> month,
-                                 std::optional<unsigned> day, std::string_view time) {
-  using namespace std::chrono;
-  if (!year || !month || !day || time.size() < 8) return std::nullopt;
-  const year_month_day date{std::chrono::year(*year), std::chrono::month(*month),
-                            std::chrono::day(*day)};
-  WallTime moment = sys_days(date);
-  seconds unit = hours(1);
-  for (std::size_t at = 0; at < 8; at += 3, unit /= 60) {
-    const auto count = text::number<int>(time.substr(at, 2));
-    if (!count) return std::nullopt;
-    moment += *count * unit;
-  }
-  return date.ok() ? std::optional(moment) : std::nullopt;
-}
-
-/// "2026-12-29T12:00:00Z".
+/// "2026-12-29T12:00:00Z". Stores send UTC, and a fraction of a second does not matter.
 std::optional<WallTime> parse_iso_time(std::string_view text) {
-  constexpr std::size_t time_at = 11;
-  if (text.size() < time_at) return std::nullopt;
-  return utc_time(text::number<int>(text.substr(0, 4)), text::number<unsigned>(text.substr(5, 2)),
-                  text::number<unsigned>(text.substr(8, 2)), text.substr(time_at));
+  TimeReader reader(text);
+  const std::chrono::sys_days day{std::chrono::days(reader.days())};
+  reader.require("Tt ");
+  const std::chrono::seconds time(reader.seconds());
+  return reader.is_good() ? std::optional<WallTime>(day + time) : std::nullopt;
 }
 
 Result<security::AwsCredentials> checked(security::AwsCredentials credentials) {
@@ -126,8 +111,8 @@ std::optional<WallTime> parse_http_date(std::string_view text) {
   if (words.size() != 6 || words[2].size() != 3) return std::nullopt;
   const std::size_t month = std::string_view("JanFebMarAprMayJunJulAugSepOctNovDec").find(words[2]);
   if (month == std::string_view::npos) return std::nullopt;
-  return utc_time(text::number<std::int16_t>(words[3]), static_cast<unsigned>(month / 3 + 1),
-                  text::number<std::uint8_t>(words[1]), words[4]);
+  return parse_iso_time(
+      fmt::format("{}-{:02}-{:0>2}T{}", words[3], month / 3 + 1, words[1], words[4]));
 }
 
 std::string aws_endpoint(std::string_view service, std::string_view region) {

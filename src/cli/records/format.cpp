@@ -5,6 +5,7 @@
 
 #include <cairn/base/format.hpp>
 #include <cairn/base/text.hpp>
+#include <cairn/base/time_reader.hpp>
 
 #include "core/output.hpp"
 
@@ -62,37 +63,13 @@ bool read_number(std::string_view text, T& into) {
 /// 2026-01-31, 2026-01-31T12:00:00, 2026-01-31T12:00:00.123, each with or without Z.
 std::optional<std::int64_t> read_date(std::string_view text) {
   if (text.ends_with('Z')) text.remove_suffix(1);
-  int year = 0;
-  unsigned month = 0;
-  unsigned day = 0;
-  if (text.size() < 10 || !read_number(text.substr(0, 4), year) ||
-      !read_number(text.substr(5, 2), month) || !read_number(text.substr(8, 2), day)) {
-    return std::nullopt;
-  }
-  const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
-                                         std::chrono::day(day)};
-  if (!date.ok() || text[4] != '-' || text[7] != '-') return std::nullopt;
-  std::int64_t ms = std::chrono::duration_cast<std::chrono::milliseconds>(
-                        std::chrono::sys_days(date).time_since_epoch())
-                        .count();
-  text.remove_prefix(10);
-  if (text.empty()) return ms;
-  unsigned hours = 0;
-  unsigned minutes = 0;
-  unsigned seconds = 0;
-  unsigned fraction = 0;
-  if (text.size() < 9 || (text[0] != 'T' && text[0] != ' ') ||
-      !read_number(text.substr(1, 2), hours) || !read_number(text.substr(4, 2), minutes) ||
-      !read_number(text.substr(7, 2), seconds) || text[3] != ':' || text[6] != ':' || hours > 23 ||
-      minutes > 59 || seconds > 59) {
-    return std::nullopt;
-  }
-  if (text.size() > 9 &&
-      (text.size() != 13 || text[9] != '.' || !read_number(text.substr(10), fraction))) {
-    return std::nullopt;
-  }
-  ms += ((hours * 60LL + minutes) * 60 + seconds) * 1000 + fraction;
-  return ms;
+  TimeReader reader(text);
+  const std::int64_t midnight = reader.days() * 86'400'000;
+  if (reader.is_complete()) return midnight;
+  reader.require("T ");
+  const std::int64_t second = midnight + reader.seconds() * 1000;
+  const std::int64_t ms = second + reader.fraction(3);
+  return reader.is_complete() ? std::optional(ms) : std::nullopt;
 }
 
 /// A year alone, and seconds or microseconds since 1970, would be read as another time than meant.
