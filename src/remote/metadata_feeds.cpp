@@ -15,8 +15,8 @@
 namespace cairn::remote {
 namespace {
 
-/// SegmentEvent::decided_at and log_start. Kafka ignores these headers. The image of an event that
-/// starts an upload has the event's topic.
+/// SegmentEvent::decided_at and log_start. The image of an event that starts an upload has the
+/// event's topic.
 constexpr std::string_view image_header = "cairn.metadata.offset";
 constexpr std::string_view log_start_header = "cairn.log.start";
 /// How long a call is repeated without progress, and how often.

@@ -7,6 +7,7 @@
 #include <cairn/record/builder.hpp>
 
 #include "metadata_feeds.hpp"
+#include "run_task.hpp"
 #include "simulation/world/world.hpp"
 
 namespace cairn::remote::extensions_test {
@@ -43,15 +44,8 @@ class Extensions : public ::testing::Test {
     EXPECT_TRUE(apply(image, metadata::Record{partition, 0}));
   }
   template <class T>
-  static runtime::Task<> keep(runtime::Task<Result<T>> task, std::optional<Result<T>>& result) {
-    result = co_await std::move(task);
-  }
-  template <class T>
   Result<T> run(runtime::Task<Result<T>> task) {
-    std::optional<Result<T>> result;
-    process.shard().tasks().spawn(keep(std::move(task), result));
-    EXPECT_TRUE(simulation.run_until([&result] { return result.has_value(); }));
-    return result.value_or(fail(ErrorCode::request_timed_out));
+    return run_task(simulation, process, std::move(task));
   }
 
   world::World simulation{1};

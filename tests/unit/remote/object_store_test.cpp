@@ -8,6 +8,7 @@
 
 #include <cairn/remote/object_store.hpp>
 
+#include "run_task.hpp"
 #include "simulation/world/world.hpp"
 
 namespace cairn::remote::object_store_test {
@@ -42,15 +43,8 @@ class Stores : public ::testing::Test {
   Stores() { EXPECT_TRUE(run(process.disk().create_directory("/data"))); }
 
   template <class T>
-  static runtime::Task<> keep(runtime::Task<Result<T>> task, std::optional<Result<T>>& result) {
-    result = co_await std::move(task);
-  }
-  template <class T>
   Result<T> run(runtime::Task<Result<T>> task) {
-    std::optional<Result<T>> result;
-    process.shard().tasks().spawn(keep(std::move(task), result));
-    EXPECT_TRUE(simulation.run_until([&result] { return result.has_value(); }));
-    return result.value_or(fail(ErrorCode::request_timed_out));
+    return run_task(simulation, process, std::move(task));
   }
   std::unique_ptr<ObjectStore> bucket() const { return open_store({.location = s3}, seams); }
   std::unique_ptr<ObjectStore> folder(std::string root) const {

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs one task of a test to its end in the simulator.
+#pragma once
+
+#include <optional>
+
+#include <gtest/gtest.h>
+
+#include "simulation/world/world.hpp"
+
+namespace cairn::remote {
+
+template <class T>
+runtime::Task<> keep_result(runtime::Task<Result<T>> task, std::optional<Result<T>>& result) {
+  result = co_await std::move(task);
+}
+
+template <class T>
+Result<T> run_task(world::World& simulation, world::Process& process,
+                   runtime::Task<Result<T>> task) {
+  std::optional<Result<T>> result;
+  process.shard().tasks().spawn(keep_result(std::move(task), result));
+  EXPECT_TRUE(simulation.run_until([&result] { return result.has_value(); }));
+  return result.value_or(fail(ErrorCode::request_timed_out));
+}
+
+}  // namespace cairn::remote
