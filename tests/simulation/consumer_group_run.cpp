@@ -114,7 +114,7 @@ class ConsumerGroupRun : private ConsumerChoices, public GroupRun {
       }
       note_records(member, listener.session(), *polled);
       // A stall between the poll and the commit is what makes a removed member commit.
-      if (plan_.sessions_may_expire && !is_healed_ && random.chance(0.05)) stall(member);
+      if (plan_.sessions_may_expire && !is_healed_ && random.chance(0.2)) stall(member);
       if (!co_await process.clock().sleep_for(1ms * random.between(0, 300))) co_return;
       if (!commits_automatically && random.chance(0.7)) co_await commit(member, consumer);
     }
