@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs one task of a test to its end in the simulator.
+// Runs one task of a test to its end in the simulator. A task that does not end within the
+// simulator's limit fails the test. The caller owns the world and the process.
 #pragma once
 
 #include <optional>
