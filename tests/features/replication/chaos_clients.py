@@ -12,6 +12,7 @@ import time
 import confluent_kafka
 
 import kafka_process
+from committed_offsets import assign_at_committed
 
 NATIVE = {"reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 200, "retry.backoff.ms": 50,
           "socket.timeout.ms": 6000, "topic.metadata.refresh.interval.ms": 3000,
@@ -176,8 +177,12 @@ class NativeMember(Member, threading.Thread):
         self.client = confluent_kafka.Consumer({
             **NATIVE, "bootstrap.servers": cluster.bootstrap, "group.id": group, "auto.offset.reset": "earliest",
             "auto.commit.interval.ms": 500, "session.timeout.ms": 8000, "heartbeat.interval.ms": 500})
-        self.client.subscribe([cluster.topic], on_assign=self.changed, on_revoke=self.changed, on_lost=self.changed)
+        self.client.subscribe([cluster.topic], on_assign=self.assigned, on_revoke=self.changed, on_lost=self.changed)
         self.ending = False
+
+    def assigned(self, client, partitions):
+        self.begin_assignment()
+        assign_at_committed(client, partitions)
 
     def changed(self, _, partitions):
         self.begin_assignment()

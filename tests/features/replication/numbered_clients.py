@@ -5,6 +5,8 @@ import time
 
 import confluent_kafka
 
+from committed_offsets import assign_at_committed
+
 GROUP_PARTITIONS = 6
 READ_SECONDS = 60
 
@@ -74,7 +76,7 @@ class Consumer(ClientThread):
         self.client = confluent_kafka.Consumer({**client_settings(nodes), "group.id": group, "auto.offset.reset": "earliest",
                                                 "auto.commit.interval.ms": 500, "session.timeout.ms": 10000,
                                                 "heartbeat.interval.ms": 500})
-        self.client.subscribe([topic])
+        self.client.subscribe([topic], on_assign=assign_at_committed)
         self.read = []  # (number, time)
 
     def run(self):
