@@ -62,6 +62,7 @@ class BatchReader {
   std::uint64_t position() const { return position_; }
   /// The next batch; nothing at the end. Fails where something else stands.
   Task<Result<std::optional<StoredBatch>>> next() {
+    if (position_ == size_) co_return std::nullopt;  // a running node may have appended more
     Bytes front(record::batch_front_size);
     CO_TRY(const auto read, co_await file_.read_at(position_, front));
     if (read == 0) co_return std::nullopt;
