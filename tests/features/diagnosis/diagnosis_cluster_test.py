@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`cairn why` and `cairn doctor` on three nodes: a healthy cluster has no finding, and each injected cause is the first."""
+import time
+
 import pytest
 
 from findings import Operator, repeating
@@ -48,6 +50,7 @@ def test_a_follower_is_throttled(cluster, operator):
     operator("config", "set", "broker", 1, "leader.replication.throttled.rate=1000")
     cluster.nodes[2].stop()
     operator("produce", "throttled", stdin=("x" * 100_000 + "\n") * 40)
+    time.sleep(1.5)  # a follower that was caught up within the last second is not throttled
     cluster.nodes[2].start()
     operator.expect("topic throttled", "follower_throttled", "broker 3", "throttle")
     operator("cluster", "reassign", "--unthrottle")

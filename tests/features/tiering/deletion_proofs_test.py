@@ -79,7 +79,7 @@ def test_a_rebuild_names_the_records_that_the_store_lacks(cluster, node, cli, fo
 
 
 def test_a_metadata_topic_whose_only_broker_is_lost_is_replaced(s3, cluster, cli):
-    use_store(cluster, s3.url)
+    use_store(cluster, s3.url, **{"rlmm.config.remote.log.metadata.topic.replication.factor": 1})  # or the controller adds a replica
     (second := new_node(cluster)).start()
     cli("topic", "create", METADATA, "--assign", "2", "-c", "retention.ms=-1")
     cli("topic", "create", "t", "--assign", "1")
