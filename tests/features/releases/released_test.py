@@ -19,6 +19,8 @@ PYTEST_FILE = "tests/features/cli/command_test.py"
 # Checks that today's command fails deliberately: it accepts --partition for --partitions, and its completion scripts
 # request their words from it.
 CHANGED = {"ac03813": ("a_mistyped_command_or_option_is_told", "shells_complete")}
+# This check applies only once the node has written the index, which a slow run reaches. No release prints the word that it expects.
+CORRECTED = {"ac03813": ('("places-0/*.index", "index")', '("places-0/*.index", "position")')}
 # The released test prints one line for each failed check. This adds the statement that failed.
 WITH_STATEMENTS = """
 import sys, traceback
@@ -61,6 +63,9 @@ def linked_build(folder):
 
 
 def check_as_script(folder, commit):
+    if commit in CORRECTED:
+        source = folder / "tests/integration/command_test.py"
+        source.write_text(source.read_text().replace(*CORRECTED[commit]))
     left_out = "".join(f"test.{name} = None\n" for name in CHANGED.get(commit, ()))
     script = f"{WITH_STATEMENTS}{left_out}test.main()\n"
     done = subprocess.run([sys.executable, "-c", script], cwd=folder / "tests/integration", text=True, capture_output=True, timeout=600,
