@@ -49,8 +49,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, units, processes, clients, threads, seeds, mutants, long, kafka, kafka-suite, upgrades, packages,
-                kubernetes]
+        stage: [lint, units, processes, clients, threads, seeds, mutants, long, kafka, migration, kafka-suite, upgrades,
+                packages, kubernetes]
     container:
       image: debian:12
       # Tests create mount namespaces and small file systems, and the sanitizers need ptrace.
