@@ -23,7 +23,7 @@ RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq 
     busybox ca-certificates curl jq libcurl4 libfmt9 libgssapi-krb5-2 libisal2 liblz4-1 libpcre2-8-0 libpugixml1v5 libre2-9 \
     libsnappy1v5 libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzstd1 netcat-openbsd openssl zlib1g \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/lib/dpkg/*-old /var/log/apt/* /var/log/dpkg.log \
-    /usr/share/man/* /usr/share/bash-completion /usr/share/zsh \
+    /var/lib/dpkg/info/*.symbols /usr/share/man/* /usr/share/bash-completion /usr/share/zsh \
     && find /usr/share/doc -type f ! -name copyright -delete
 COPY --from=build /source/build/release/bin/cairnd /source/build/release/bin/cairn /usr/local/bin/
 COPY docker/single.properties /etc/cairn/
