@@ -89,7 +89,9 @@ class DiskNode(Cairn):
         return {}
 
     def segments(self, partition=0, topic=TOPIC):
-        return sorted(self.root.glob(f"{topic}-{partition}/*.log"))
+        with contextlib.suppress(FileNotFoundError):  # the node may delete the folder at any moment
+            return sorted(self.root.glob(f"{topic}-{partition}/*.log"))
+        return []
 
     def journals(self):
         return sorted(self.root.glob("cairn-journal-[0-9]*"))
