@@ -147,17 +147,6 @@ class Console:
     def items(self, path, **arguments):
         return self.get(path, **arguments)["items"]
 
-    def all_records(self, topic):
-        """A call stops after a quarter of a second, so a busy machine needs several."""
-        page = self.get("/records", topic=topic, from_="oldest")
-        records = page["items"]
-        for _ in range(100):
-            if page["at_end"]:
-                return records
-            page = self.get("/records", topic=topic, cursor=page["cursor"])
-            records += page["items"]
-        raise AssertionError(f"the console does not reach the end of {topic}: {page}")
-
     def rejection(self, method, path, arguments=None, headers=None):
         response = self.call(method, path, arguments, headers)
         assert response.status >= 400, (method, path, arguments, headers, response.status, response.body)

@@ -79,7 +79,8 @@ def test_every_format_is_printed_as_json_with_its_id_in_either_place(site):
     assert (done.returncode, done.stderr, done.stdout.splitlines()) == (0, "", [line for _, line in cases])
     first, *_, last = map(json.loads, site.consume("formats", "--json").stdout.splitlines())
     assert (first["value"], first["value_schema_id"], last["value"]) == ({"n": 5, "s": "a"}, avro, None)
-    shown = [(one["value"] or {}).get("schema", {}).get("json") for one in site.console.all_records("formats")]
+    pages = site.console.browse("formats", from_="oldest")
+    shown = [(one["value"] or {}).get("schema", {}).get("json") for page in pages for one in page["items"]]
     assert shown == [line for _, line in cases[:-2]] + [None, None]
     shared = site.cairn("consume", "formats", "--share", "formats", "--count", 1, "--schema-registry", site.registry.url)
     assert shared == cases[0][1] + "\n"
