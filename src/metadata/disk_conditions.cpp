@@ -159,10 +159,11 @@ bool is_excluded_from_isr(const Image& image, const Partition& partition,
                           const std::vector<BrokerId>& isr, BrokerId replica,
                           std::int32_t min_isr) {
   if (is_healthy(disk_condition(image, partition, replica)) || MUTANT("D4")) return false;
-  const auto healthy = std::ranges::count_if(isr, [&](BrokerId id) {
+  std::vector<BrokerId> healthy;
+  std::ranges::copy_if(isr, std::back_inserter(healthy), [&](BrokerId id) {
     return image.is_active(id) && is_healthy(disk_condition(image, partition, id));
   });
-  return std::cmp_greater_equal(healthy, required_in_sync(partition, min_isr)) || MUTANT("D5");
+  return are_enough_in_sync(partition, healthy, min_isr) || MUTANT("D5");
 }
 
 protocol::BrokerRegistrationRequest condition_report(const Broker& broker,
@@ -220,7 +221,7 @@ std::vector<Record> leave_unhealthy_disks(const Image& image, const config::Serv
     const BrokerId leader = partition.leader == id ? better.front() : partition.leader;
     PartitionChange change(topic.id, index, partition, rules());
     change.set_leader(leader);
-    const bool has_enough = better.size() >= required_in_sync(partition, rules().min_isr);
+    const bool has_enough = are_enough_in_sync(partition, better, rules().min_isr);
     // A leader that does not know the conditions would add the replica again at once.
     if ((has_enough || MUTANT("D5")) && reports_disks(image, leader)) {
       change.set_target_isr(without(partition.isr, {id}));

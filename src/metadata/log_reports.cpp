@@ -3,6 +3,7 @@
 
 #include <cairn/log/names.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
+#include <cairn/metadata/handovers.hpp>
 #include <cairn/metadata/log_reports.hpp>
 #include <cairn/metadata/partitions.hpp>
 
@@ -59,8 +60,7 @@ std::optional<Record> remove_damaged(const Image& image, const config::ServerCon
   if (others.empty()) {
     const auto is_active = [&image](BrokerId id) { return image.is_active(id); };
     if (std::ranges::any_of(partition.elr, is_active)) change.set_target_isr({});
-  } else if (others.size() >=
-             required_in_sync(partition, effective_min_isr(image, topic, server))) {
+  } else if (are_enough_in_sync(partition, others, effective_min_isr(image, topic, server))) {
     change.set_target_isr(others).set_new_leader_epoch();
   } else if (partition.leader == replica) {
     change.set_leader(others.front());
@@ -124,8 +124,13 @@ const std::vector<BrokerId>& eligible_replicas(const Partition& partition) {
   return partition.elr.empty() ? partition.last_known_elr : partition.elr;
 }
 
-std::size_t required_in_sync(const Partition& partition, std::int32_t min_isr) {
-  return std::min(static_cast<std::size_t>(std::max(min_isr, 1)), partition.replicas.size());
+bool are_enough_in_sync(const Partition& partition, const std::vector<BrokerId>& members,
+                        std::int32_t min_isr) {
+  const std::vector<BrokerId> leaving =
+      awaits_removal_of_leader(partition) ? partition.removing_replicas : std::vector<BrokerId>();
+  const std::size_t factor = partition.replicas.size() - leaving.size();
+  return without(members, leaving).size() >=
+         std::min(static_cast<std::size_t>(std::max(min_isr, 1)), factor);
 }
 
 Decision<protocol::FetchResponse> LogReports::decide(const Image& image,

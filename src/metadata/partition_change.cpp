@@ -127,7 +127,8 @@ void PartitionChange::complete_reassignment() {
 /// A leader that is replaced for a failure cannot hand over.
 bool PartitionChange::awaits_handover() const {
   const BrokerId leader = partition_.leader;
-  if (is_handed_over_ || chosen_ != no_broker || !contains(removing_, leader)) return false;
+  const bool is_replaced = chosen_ != no_broker && chosen_ != leader;
+  if (is_handed_over_ || is_replaced || !contains(removing_, leader)) return false;
   return may_lead(leader) && rules_.hands_over && rules_.hands_over(leader);
 }
 

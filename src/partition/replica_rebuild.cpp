@@ -24,8 +24,9 @@ bool is_listed(const std::vector<BrokerId>& ids, BrokerId id) {
 }
 
 bool has_enough_others(const metadata::Partition& state, BrokerId self, std::int32_t min_isr) {
-  const std::size_t others = state.isr.size() - (state.in_isr(self) ? 1 : 0);
-  return state.leader != no_broker && others >= metadata::required_in_sync(state, min_isr);
+  std::vector<BrokerId> others = state.isr;
+  std::erase(others, self);
+  return state.leader != no_broker && metadata::are_enough_in_sync(state, others, min_isr);
 }
 
 }  // namespace

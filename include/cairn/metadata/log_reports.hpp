@@ -46,8 +46,10 @@ inline constexpr std::string_view clean_start_feature = "cairn.clean.start";
 /// known leader. REQUIRES: the partition has no leader.
 const std::vector<BrokerId>& eligible_replicas(const Partition& partition);
 
-/// How many other replicas must be in sync for one to leave the ISR of its own accord.
-std::size_t required_in_sync(const Partition& partition, std::int32_t min_isr);
+/// Whether an ISR of `members` meets the minimum, so that other replicas may leave it of their own
+/// accord. A leader that only waits for its handover to be removed does not count.
+bool are_enough_in_sync(const Partition& partition, const std::vector<BrokerId>& members,
+                        std::int32_t min_isr);
 
 class LogReports {
  public:

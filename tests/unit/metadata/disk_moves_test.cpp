@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/metadata/handovers.hpp>
+#include <cairn/metadata/reassignments.hpp>
+
 #include "reporting_cluster.hpp"
 
 namespace cairn::metadata::disk_moves_test {
@@ -167,6 +170,43 @@ TEST_F(UnhealthyDisks, the_peer_latency_is_the_median_of_the_other_active_broker
   stop(2);
   stop(3);
   EXPECT_EQ(peer_latency(cluster.image, BrokerId(1)), std::nullopt);
+}
+
+/// Broker 4 has caught up to replace the leader, broker 1, which has not handed over yet.
+struct BeforeHandover : UnhealthyDisks {
+  BeforeHandover() {
+    start(4);
+    Broker leading = broker(1);
+    leading.features[std::string(handover_feature.name)] = {};
+    commit({to_record(leading, cluster.image.metadata_version())});
+    protocol::AlterPartitionReassignmentsRequest request;
+    request.topics.push_back(
+        {.name = "t", .partitions = {{.partition_index = 0, .replicas = {{4, 2, 3}}}}});
+    commit(alter_partition_reassignments(cluster.image, cluster.server, request).records);
+    rejoin(4);
+  }
+};
+
+TEST_F(BeforeHandover, an_unhealthy_follower_leaves_and_the_leader_stays) {
+  report(2, full, 0);
+  EXPECT_EQ(partition().isr, ids({4, 1, 3}));
+  EXPECT_EQ(leader(), 1);
+  EXPECT_TRUE(awaits_removal_of_leader(partition()));
+}
+
+TEST_F(BeforeHandover, an_unhealthy_leader_is_replaced_at_once) {
+  report(1, full, 0);
+  EXPECT_EQ(partition().replicas, ids({4, 2, 3}));
+  EXPECT_EQ(leader(), 4);
+}
+
+TEST_F(BeforeHandover, the_leader_does_not_count_for_the_minimum) {
+  stop(3);
+  report(2, full, 0);
+  EXPECT_EQ(partition().isr, ids({4, 1, 2}));
+  EXPECT_FALSE(is_excluded(2));
+  report(2, LogReport{.evidence = LogEvidence::loss});
+  EXPECT_EQ(partition().isr, ids({4, 1, 2}));
 }
 
 }  // namespace cairn::metadata::disk_moves_test
