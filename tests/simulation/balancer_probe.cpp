@@ -72,8 +72,11 @@ void BalancerProbe::check_end(const metadata::Image& image, const balance::Parti
   }
   if (before->leader == no_broker) return;  // the election sets a new ISR
   // Before a handover, the ISR holds the new replica besides the one that it replaces.
-  if (std::ssize(after->isr) >= std::ssize(before->isr) - std::ranges::count(before->isr, move.to))
-    return;
+  // The record that fences another member also ends the move, if the leader has failed with it.
+  const auto remaining = std::ranges::count_if(before->isr, [&](BrokerId id) {
+    return id != move.to && (id == move.from || image.is_active(id));
+  });
+  if (std::ssize(after->isr) >= remaining) return;
   violations_.push_back(
       {"I47", fmt::format("the end of the move of {}-{} from {} to {} shrinks the ISR {} to {}",
                           image.topic(key.first)->name, key.second, move.from, move.to,

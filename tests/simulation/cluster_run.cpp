@@ -359,9 +359,26 @@ class ClusterRun {
         files, [](const std::string& file) { return file.ends_with(".log"); }));
   }
 
+  std::int64_t sum_of_partition_epochs() const {
+    std::int64_t sum = 0;
+    for (const auto& [id, topic] : cluster_.newest_image()->topics) {
+      for (const auto& [index, partition] : topic->partitions) sum += partition.partition_epoch;
+    }
+    return sum;
+  }
+
+  /// A late return to the preferred leaders opens connections, which then need their time to close.
+  void wait_until_idle() {
+    for (int round = 0; round < 3; ++round) {
+      const std::int64_t before = sum_of_partition_epochs();
+      cluster_.run_for(idle_limit + 5s);
+      if (sum_of_partition_epochs() == before) return;
+    }
+  }
+
   /// I30: once all clients have gone, a node holds little: what its partitions and peers need.
   void check_resources() {
-    cluster_.run_for(idle_limit + 5s);
+    wait_until_idle();
     const auto nodes = static_cast<std::size_t>(plan_.size());
     const std::size_t fetchers = plan_.settings.contains("num.replica.fetchers") ? 2 : 1;
     std::size_t shards = 1;  // the most of any node, since each shard of a peer connects
