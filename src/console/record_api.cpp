@@ -109,7 +109,7 @@ Task<Result<std::optional<std::string>>> content_of(const survey::FetchedLog& lo
   constexpr int schemas_per_record = 2;
   std::optional<std::string> content;
   for (int loaded = 0;; ++loaded) {
-    std::optional<schema::SchemaId> missing;
+    std::optional<registry::Missing> missing;
     std::size_t one_batch_only = 1;
     const survey::Scanned scanned = survey::scan(log, one_batch_only, [&](const auto& record) {
       if (record.offset != log.from) return false;
@@ -118,10 +118,11 @@ Task<Result<std::optional<std::string>>> content_of(const survey::FetchedLog& lo
             as_text((part == Download::key ? record.key : record.value).value_or(BytesView()));
         return false;
       }
-      if (loaded < schemas_per_record) missing = missing_schema(registry, record);
+      if (loaded < schemas_per_record)
+        missing = missing_schema(registry, log.partition.topic, record);
       const survey::Outcome outcome = survey::TransactionOutcomes(log).of(record.offset);
       if (!missing)
-        content = ShownRecord(record, registry, outcome)
+        content = ShownRecord(log.partition.topic, record, registry, outcome)
                       .json(log.partition.partition, ShownRecord::Extent::whole);
       return false;
     });

@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include <cairn/base/display.hpp>
 #include <cairn/base/text.hpp>
 
 #include "record_merge.hpp"
@@ -136,21 +137,22 @@ class Round {
   }
 
   /// Stops before a record whose schema is not loaded, and returns that schema.
-  std::optional<schema::SchemaId> scan_records(const survey::FetchedLog& log,
-                                               const survey::TransactionOutcomes& outcomes,
-                                               Scan& scan) {
+  std::optional<registry::Missing> scan_records(const survey::FetchedLog& log,
+                                                const survey::TransactionOutcomes& outcomes,
+                                                Scan& scan) {
     const PartitionIndex index = log.partition.partition;
     const Instant deadline = cluster_.now() + time_left_;
     const std::size_t wanted = browsing_.limit - browsing_.records.size();
     const Offset end = browsing_.is_backward ? browsing_.cursor.at(index) : Offset(INT64_MAX);
-    std::optional<schema::SchemaId> missing;
+    std::optional<registry::Missing> missing;
     const survey::Scanned scanned =
         survey::scan(log, budget_, [&](const record::RecordView& record) {
           if (record.offset >= end) return false;
-          missing = missing_schema(browsing_.registry, record);
+          missing = missing_schema(browsing_.registry, log.partition.topic, record);
           if (missing) return false;
           if (++scan.records == 1) scan.first_timestamp = record.timestamp;
-          const ShownRecord shown(record, browsing_.registry, outcomes.of(record.offset));
+          const ShownRecord shown(log.partition.topic, record, browsing_.registry,
+                                  outcomes.of(record.offset));
           note_if_unsearchable(shown);
           if (browsing_.filter.matches(shown)) {
             scan.matches.push_back({index, record.offset, record.timestamp,
@@ -170,6 +172,12 @@ class Round {
   }
 
   void note_if_unsearchable(const ShownRecord& shown) {
+    if (!browsing_.filter.reads_whole(shown)) {
+      browsing_.problems.insert(
+          fmt::format("this expression searches only the first {} of a key or value: use a simpler "
+                      "one for larger records",
+                      human_bytes(static_cast<double>(browsing_.filter.longest_searched()))));
+    }
     for (const auto* part : {&shown.key, &shown.value}) {
       if (browsing_.filter.matches_all() || !*part ||
           code_of((*part)->json) != ErrorCode::network_exception)

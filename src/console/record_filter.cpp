@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "record_filter.hpp"
 
+#include <algorithm>
+
 #include <re2/re2.h>
 
 namespace cairn::console {
@@ -27,11 +29,29 @@ Result<RecordFilter> RecordFilter::make(std::string text, Syntax syntax, Part pa
   constexpr int largest_program = 2'000;
   if (filter.expression_->ProgramSize() > largest_program)
     return invalid("search is too complex: use smaller repetition counts");
+  constexpr std::size_t most_steps = std::size_t{64} << 20;  // about a third of a second
+  if (syntax == Syntax::regex)
+    filter.longest_searched_ =
+        most_steps / static_cast<std::size_t>(std::max(filter.expression_->ProgramSize(), 1));
   return filter;
 }
 
 bool RecordFilter::is_in(std::string_view text) const {
-  return re2::RE2::PartialMatch({text.data(), text.size()}, *expression_);
+  return expression_->Match({text.data(), text.size()}, 0, std::min(text.size(), longest_searched_),
+                            re2::RE2::UNANCHORED, nullptr, 0);
+}
+
+bool RecordFilter::reads_whole(const ShownRecord& shown) const {
+  if (longest_searched_ == SIZE_MAX) return true;
+  const auto fits = [this](record::OptionalBytes bytes,
+                           const std::optional<registry::Decoded>& decoded) {
+    const std::size_t decoded_size = decoded && decoded->json ? decoded->json->size() : 0;
+    return std::max(bytes.value_or(BytesView()).size(), decoded_size) <= longest_searched_;
+  };
+  for (const record::Header header : shown.record.headers) {
+    if (!fits(header.value, std::nullopt)) return false;
+  }
+  return fits(shown.record.key, shown.key) && fits(shown.record.value, shown.value);
 }
 
 bool RecordFilter::is_in(record::OptionalBytes bytes,

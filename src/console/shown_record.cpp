@@ -16,10 +16,10 @@ struct ShownLimits {
 };
 constexpr ShownLimits limits_of_list{std::size_t{16} << 10, 1'024, 100};
 
-std::optional<registry::Decoded> decode_part(const record::RecordView& record, Part part,
+std::optional<registry::Decoded> decode_part(const registry::Content& content,
                                              const registry::Registry* registry) {
-  if (registry != nullptr) return registry->decode(record, part, largest_decoded);
-  const auto framed = schema::find_framing(record, part);
+  if (registry != nullptr) return registry->decode(content, largest_decoded);
+  const auto framed = schema::find_framing(content.record, content.part);
   if (!framed || (framed->id.guid.empty() && framed->id.number <= 0)) return std::nullopt;
   return registry::Decoded{
       .id = framed->id,
@@ -88,11 +88,11 @@ class RecordWriter {
 
 }  // namespace
 
-ShownRecord::ShownRecord(const record::RecordView& record, const registry::Registry* registry,
-                         survey::Outcome outcome)
+ShownRecord::ShownRecord(std::string_view topic, const record::RecordView& record,
+                         const registry::Registry* registry, survey::Outcome outcome)
     : record(record),
-      key(decode_part(record, Part::key, registry)),
-      value(decode_part(record, Part::value, registry)),
+      key(decode_part({record, topic, Part::key}, registry)),
+      value(decode_part({record, topic, Part::value}, registry)),
       outcome(outcome) {}
 
 std::string ShownRecord::json(PartitionIndex partition, Extent extent) const {
@@ -100,11 +100,12 @@ std::string ShownRecord::json(PartitionIndex partition, Extent extent) const {
       .write(partition, *this);
 }
 
-std::optional<schema::SchemaId> missing_schema(const registry::Registry* registry,
-                                               const record::RecordView& record) {
+std::optional<registry::Missing> missing_schema(const registry::Registry* registry,
+                                                std::string_view topic,
+                                                const record::RecordView& record) {
   if (registry == nullptr) return std::nullopt;
-  const auto of_key = registry->missing_for(record, Part::key);
-  return of_key ? of_key : registry->missing_for(record, Part::value);
+  const auto of_key = registry->missing_for({record, topic, Part::key});
+  return of_key ? of_key : registry->missing_for({record, topic, Part::value});
 }
 
 }  // namespace cairn::console

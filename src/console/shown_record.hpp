@@ -10,8 +10,8 @@ namespace cairn::console {
 
 struct ShownRecord {
   /// `registry` may be null. It sends no request.
-  ShownRecord(const record::RecordView& record, const registry::Registry* registry,
-              survey::Outcome outcome);
+  ShownRecord(std::string_view topic, const record::RecordView& record,
+              const registry::Registry* registry, survey::Outcome outcome);
 
   enum class Extent : std::uint8_t { start, whole };
   /// The Record object of the API.
@@ -23,7 +23,8 @@ struct ShownRecord {
 };
 
 /// A schema that the registry must load before the record can be shown. `registry` may be null.
-std::optional<schema::SchemaId> missing_schema(const registry::Registry* registry,
-                                               const record::RecordView& record);
+std::optional<registry::Missing> missing_schema(const registry::Registry* registry,
+                                                std::string_view topic,
+                                                const record::RecordView& record);
 
 }  // namespace cairn::console

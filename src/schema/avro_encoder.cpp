@@ -14,6 +14,20 @@
 namespace cairn::schema {
 namespace {
 
+/// Some producers leave the hyphens out, and their records must be accepted as they are printed.
+bool is_uuid_text(std::string_view text) {
+  constexpr std::size_t digits = 32;
+  return parse_uuid(text) ||
+         (text.size() == digits &&
+          text.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos);
+}
+
+/// Avro's own JSON encoding names a union's branch, and writes a decimal as its bytes.
+bool may_be_bytes_of_decimal(const AvroType& type, const JsonValue& named) {
+  return type.logical == Logical::decimal && type.scale > 0 && named.is_string() &&
+         !named.get_ref<const std::string&>().contains('.');
+}
+
 class AvroEncoder {
  public:
   explicit AvroEncoder(const AvroTypes& types) : types_(types) {}
@@ -134,7 +148,7 @@ class AvroEncoder {
   bool write_string(const AvroType& type, const Input& input) {
     if (!input.value.is_string()) return expect("a string", input.value);
     const auto& text = input.value.get_ref<const std::string&>();
-    if (type.logical == Logical::uuid && !input.is_default && !parse_uuid(text))
+    if (type.logical == Logical::uuid && !input.is_default && !is_uuid_text(text))
       return expect("a UUID", input.value);
     write_sized(as_bytes(text));
     return true;
@@ -279,6 +293,9 @@ class AvroEncoder {
     steps_ += type.members.size();
     std::optional<FaultPlace> closest;
     for (const auto& [place, value] : readings) {
+      if (value != &input.value && may_be_bytes_of_decimal(types_.all[type.members[place]], *value))
+        return expect("a decimal with a point, and not its bytes as in Avro's JSON encoding",
+                      *value);
       append_varint(out_, static_cast<std::int64_t>(place));
       if (write(type.members[place], {*value, input.depth, input.is_default})) return true;
       out_.resize(start);

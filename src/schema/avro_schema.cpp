@@ -64,7 +64,8 @@ void add_logical_type(const JsonValue& definition, AvroType& type) {
 class AvroParser {
  public:
   Result<> add_source(const Source& source) {
-    TRY(const JsonValue definition, parse_exact(source.text));
+    TRY(const JsonValue definition,
+        parse_exact(as_strict_json(source.text), RepeatedNames::last_counts));
     defined_here_.clear();
     TRY(types_.root, parse(definition, ""));
     return {};

@@ -66,10 +66,12 @@ class JsonReader : public nlohmann::json_sax<JsonValue> {
 
 class TreeBuilder final : public JsonReader {
  public:
+  explicit TreeBuilder(RepeatedNames repeated) : repeated_(repeated) {}
+
   JsonValue take() { return std::move(root_); }
 
   bool key(string_t& name) override {
-    if (open_.back()->contains(name))
+    if (repeated_ == RepeatedNames::rejected && open_.back()->contains(name))
       return reject(fmt::format("the JSON has the name {:.100} twice", name));
     name_ = std::move(name);
     return true;
@@ -86,6 +88,7 @@ class TreeBuilder final : public JsonReader {
   }
   void on_close() override { open_.pop_back(); }
 
+  RepeatedNames repeated_;
   JsonValue root_;
   std::vector<JsonValue*> open_;
   std::string name_;
@@ -135,8 +138,8 @@ class FieldSearch final : public JsonReader {
 
 }  // namespace
 
-Result<JsonValue> parse_exact(std::string_view text) {
-  TreeBuilder builder;
+Result<JsonValue> parse_exact(std::string_view text, RepeatedNames repeated) {
+  TreeBuilder builder(repeated);
   TRY(builder.read(text));
   return builder.take();
 }

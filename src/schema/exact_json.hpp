@@ -17,8 +17,13 @@ using JsonValue = nlohmann::json;
 /// Of JSON, of schemas and of decoded records.
 inline constexpr std::size_t deepest_nesting = 200;
 
-/// Rejects repeated names. A number with a fraction or an exponent becomes a binary value.
-Result<JsonValue> parse_exact(std::string_view text);
+enum class RepeatedNames : std::uint8_t { rejected, last_counts };
+/// A number with a fraction or an exponent becomes a binary value.
+Result<JsonValue> parse_exact(std::string_view text,
+                              RepeatedNames repeated = RepeatedNames::rejected);
+/// Removes comments, trailing commas and what follows the first value. NaN and Infinity become
+/// strings. Strings may have single quotes, control characters and unpaired surrogates.
+std::string as_strict_json(std::string_view text);
 /// Nothing if the value is not a number.
 std::optional<std::string> number_text(const JsonValue& value);
 /// Null unless `object` is an object with that member.

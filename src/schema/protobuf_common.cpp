@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "protobuf_files.hpp"
@@ -10,8 +12,13 @@ struct CommonFile {
   std::string_view name, definitions;
 };
 
-// The numbers and types of the fields of the packages google.type and confluent.type.
+// The numbers and types of the fields of the packages google.type and confluent.
 constexpr CommonFile common_files[] = {
+    {"confluent/meta",
+     "message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; "
+     "repeated Rule rules = 4; } "
+     "message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4; }"},
+    {"confluent/type/variant", "message Variant { bytes metadata = 1; bytes value = 2; }"},
     {"confluent/type/decimal",
      "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }"},
     {"google/type/calendar_period",
@@ -67,8 +74,9 @@ constexpr CommonFile common_files[] = {
 std::string common_file(std::string_view name) {
   for (const CommonFile& file : common_files) {
     if (name != fmt::format("{}.proto", file.name)) continue;
-    return fmt::format("syntax = 'proto3'; package {}.type; {}", name.substr(0, name.find('/')),
-                       file.definitions);
+    std::string package(name.substr(0, name.rfind('/')));
+    std::ranges::replace(package, '/', '.');
+    return fmt::format("syntax = 'proto3'; package {}; {}", package, file.definitions);
   }
   return "";
 }

@@ -36,6 +36,7 @@ class CostMeter {
       if (Wire::GetTagWireType(tag) == Wire::WIRETYPE_START_GROUP)
         return invalid("it has a Protobuf group, which has no JSON form");
       TRY(const std::string_view content, take_field(input, tag, bytes));
+      fit_.has_unknown_field |= field == nullptr;
       if (field == nullptr) continue;
       TRY(check_wire_type(*field, tag));
       if (field->message_type() != nullptr && !field->is_repeated())
@@ -46,17 +47,16 @@ class CostMeter {
     }
     if (type.full_name() != "google.protobuf.Any") return {};
     has_any_ = true;
-    const pb::Descriptor* const inner =
-        type.file()->pool()->FindMessageTypeByName(std::string(url.substr(url.rfind('/') + 1)));
-    if (inner != nullptr) return add_message(*inner, packed, depth + 1);
-    if (url.empty() && packed.empty()) return {};
-    return invalid(fmt::format("it has an Any of the type {:.200}, which the schema lacks", url));
+    if (const pb::Descriptor* const inner = type_of_url(type, url))
+      return add_message(*inner, packed, depth + 1);
+    fit_.has_unknown_type = true;
+    return {};
   }
 
   /// The parser merges the parts of a message, which can give an Any a type that was not measured.
-  Result<> check_merges() const {
+  Result<MessageFit> finish() const {
     if (has_merge_ && has_any_) return invalid("it has an Any, and a message in several parts");
-    return {};
+    return fit_;
   }
 
  private:
@@ -104,17 +104,19 @@ class CostMeter {
   }
 
   std::size_t most_bytes_, cost_ = 0;
+  MessageFit fit_;
   bool has_merge_ = false, has_any_ = false;
   std::map<std::string, std::size_t> enum_costs_;
 };
 
 }  // namespace
 
-Result<> check_message_cost(const pb::Descriptor& type, BytesView bytes, std::size_t most_bytes) {
+Result<MessageFit> check_message_cost(const pb::Descriptor& type, BytesView bytes,
+                                      std::size_t most_bytes) {
   if (bytes.size() > most_bytes) return too_much_output(most_bytes);
   CostMeter meter(most_bytes);
   TRY(meter.add_message(type, as_text(bytes), 0));
-  return meter.check_merges();
+  return meter.finish();
 }
 
 }  // namespace cairn::schema

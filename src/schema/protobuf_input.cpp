@@ -55,8 +55,8 @@ Result<> check_message(const pb::Descriptor& type, const JsonValue& value,
   if (name.ends_with("Int64Value")) return check_integer(value, path);
   if (name.ends_with(".Any")) {
     const std::string url = json_text(value, "@type");
-    const pb::Descriptor* const inner =
-        type.file()->pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
+    if (url == unknown_type_url) return wrong_at(path, "the schema lacks the type of this Any");
+    const pb::Descriptor* const inner = type_of_url(type, url);
     const JsonValue* const content =
         url.contains("/google.protobuf.") ? member_of(value, "value") : &value;
     if (inner == nullptr || content == nullptr || (inner == &type && content == &value)) return {};

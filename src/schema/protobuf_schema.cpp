@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include <fmt/format.h>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <cairn/base/text.hpp>
-#include <cairn/base/varint.hpp>
 
 #include "exact_json.hpp"
 #include "formats.hpp"
@@ -43,7 +45,7 @@ std::unexpected<Error> library_error(const auto& status) {
 class ProtobufSchema final : public Schema {
  public:
   Result<> build(std::span<const Source> sources) {
-    TRY(file_, build_files(sources, pool_));
+    TRY(files_, build_files(sources, pool_));
     return {};
   }
 
@@ -51,13 +53,15 @@ class ProtobufSchema final : public Schema {
 
   Result<std::string> decode(const Framed& framed, std::size_t most_bytes) const override {
     BytesView payload = framed.payload, header = framed.rest_of_header.value_or(BytesView());
-    TRY(const pb::Descriptor* type, take_type(framed.rest_of_header ? header : payload));
-    TRY(check_message_cost(*type, payload, most_bytes));
+    TRY(const auto types, take_message_types(files_, framed.rest_of_header ? header : payload));
+    const pb::Descriptor* const type = best_fitting(types, payload, most_bytes);
+    TRY(const MessageFit fit, check_message_cost(*type, payload, most_bytes));
     return calling_protobuf([&]() -> Result<std::string> {
       const std::unique_ptr<pb::Message> message(factory_.GetPrototype(type)->New());
       if (!message->ParsePartialFromArray(payload.data(), static_cast<int>(payload.size())))
         return invalid(fmt::format("it is not a valid message {}", std::string(type->full_name())));
       if (!message->IsInitialized()) return invalid("it lacks a required field");
+      if (fit.has_unknown_type) wrap_unknown_types(*message, factory_);
       pb::util::JsonPrintOptions options;
       options.preserve_proto_field_names = true;
       std::string json;
@@ -82,55 +86,40 @@ class ProtobufSchema final : public Schema {
       const std::unique_ptr<pb::Message> message(factory_.GetPrototype(type)->New());
       const auto status = pb::util::JsonStringToMessage(std::string(json), message.get());
       if (!status.ok()) return library_error(status);
-      Bytes bytes = indexes_of(*type);
+      Bytes bytes = message_indexes(files_, *type);
       append(bytes, as_bytes(message->SerializeAsString()));
       return bytes;
     });
   }
 
  private:
-  /// The indexes are a count, and then the path through the nested messages. A count of 0 stands
-  /// for the first message.
-  Result<const pb::Descriptor*> take_type(BytesView& bytes) const {
-    const auto count = read_varint32(bytes);
-    if (!count || *count < 0) return invalid("its message indexes are invalid");
-    const pb::Descriptor* type = nullptr;
-    for (std::int32_t left = std::max(*count, 1); left > 0; --left) {
-      const std::int32_t index = *count == 0 ? 0 : read_varint32(bytes).value_or(-1);
-      const int size = type == nullptr ? file_->message_type_count() : type->nested_type_count();
-      if (index < 0 || index >= size)
-        return invalid("its message indexes name no message of the schema");
-      type = type == nullptr ? file_->message_type(index) : type->nested_type(index);
-    }
-    return type;
-  }
-
-  static Bytes indexes_of(const pb::Descriptor& type) {
-    std::vector<int> path;
-    for (const pb::Descriptor* one = &type; one != nullptr; one = one->containing_type())
-      path.insert(path.begin(), one->index());
-    if (path == std::vector{0}) path.clear();
-    Bytes bytes;
-    append_varint(bytes, std::ssize(path));
-    for (const int index : path) append_varint(bytes, index);
-    return bytes;
+  /// The first type that has all fields of the payload, or else the first.
+  static const pb::Descriptor* best_fitting(const std::vector<const pb::Descriptor*>& types,
+                                            BytesView payload, std::size_t most_bytes) {
+    if (types.size() == 1) return types.front();
+    const auto found = std::ranges::find_if(types, [&](const pb::Descriptor* type) {
+      const auto fit = check_message_cost(*type, payload, most_bytes);
+      return fit && !fit->has_unknown_field;
+    });
+    return found == types.end() ? types.front() : *found;
   }
 
   Result<const pb::Descriptor*> find_type(std::string_view name) const {
-    if (file_->message_type_count() == 0) return invalid("it defines no message");
-    if (name.empty()) return file_->message_type(0);
+    const pb::FileDescriptor* const file = files_.file;
+    if (file->message_type_count() == 0) return invalid("it defines no message");
+    if (name.empty()) return file->message_type(0);
     for (const std::string& full :
-         {fmt::format("{}.{}", std::string(file_->package()), name), std::string(name)}) {
+         {fmt::format("{}.{}", std::string(file->package()), name), std::string(name)}) {
       const pb::Descriptor* const type = pool_.FindMessageTypeByName(full);
-      if (type != nullptr && type->file() == file_) return type;
+      if (type != nullptr && type->file() == file && !type->options().map_entry()) return type;
     }
     return invalid(fmt::format("it has no message {:.200}; its first one is {}", name,
-                               std::string(file_->message_type(0)->name())));
+                               std::string(file->message_type(0)->name())));
   }
 
   pb::DescriptorPool pool_;
   mutable pb::DynamicMessageFactory factory_{&pool_};  // it caches the prototypes
-  const pb::FileDescriptor* file_ = nullptr;
+  BuiltFiles files_;
 };
 
 }  // namespace

@@ -127,7 +127,7 @@ class SettingsReader {
     const auto is_plain = [](const std::string& url) {
       return !text::lower(url).starts_with("https:");
     };
-    if (std::ranges::none_of(settings_.urls, is_plain)) return {};
+    if (std::ranges::none_of(settings_.urls, is_plain) || !is_plain(settings_.token_url)) return {};
     for (const char* key : {"ssl.ca.location", "ssl.certificate.location"}) {
       if (!value(key).empty())
         return wrong(key, "is set, but the registry's URL does not use https");
@@ -146,6 +146,22 @@ std::int32_t number_member(const JsonValue& object, const std::string& name) {
   return text::number<std::int32_t>(member->dump()).value_or(0);
 }
 
+std::string encoded_subject(std::string_view subject) {
+  std::string encoded;
+  for (const char c : subject) {
+    const bool is_plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+                          (c >= 'A' && c <= 'Z') || c == '-' || c == '_' ||
+                          (c == '.' && subject != "." && subject != "..");
+    encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return encoded;
+}
+
+/// ":.eu:" of ":.eu:orders-value"; empty if the subject names no context.
+std::string_view context_of(std::string_view subject) {
+  return subject.starts_with(":.") ? subject.substr(0, subject.find(':', 1) + 1) : "";
+}
+
 }  // namespace
 
 Result<RegistrySettings> RegistrySettings::read(std::string_view urls, Properties properties,
@@ -157,7 +173,9 @@ std::span<const std::string_view> registry_keys() { return all_registry_keys; }
 
 Result<RegisteredSchema> parse_registered_schema(std::string_view body) {
   const JsonValue object = parse_exact(body).value_or(JsonValue());
-  RegisteredSchema schema{.id = number_member(object, "id"), .text = json_text(object, "schema")};
+  RegisteredSchema schema{.id = number_member(object, "id"),
+                          .text = json_text(object, "schema"),
+                          .subject = json_text(object, "subject")};
   if (schema.text.empty()) return invalid("the response has no schema");
   const std::string type = json_text(object, "schemaType");
   for (const Format format : {Format::protobuf, Format::json}) {
@@ -175,6 +193,30 @@ Result<RegisteredSchema> parse_registered_schema(std::string_view body) {
   return schema;
 }
 
+Result<std::vector<std::string>> parse_schema_uses(std::string_view body) {
+  const JsonValue uses = parse_exact(body).value_or(JsonValue());
+  if (!uses.is_array()) return invalid("the response has no list of subjects");
+  std::vector<std::string> subjects;
+  for (const JsonValue& one : uses) subjects.push_back(json_text(one, "subject"));
+  return subjects;
+}
+
+std::string default_subject(std::string_view topic, Part part) {
+  return fmt::format("{}-{}", topic, part == Part::key ? "key" : "value");
+}
+
+bool is_subject_of(std::string_view subject, std::string_view topic, Part part) {
+  subject.remove_prefix(context_of(subject).size());
+  if (subject.ends_with("-key") || subject.ends_with("-value"))
+    return subject == default_subject(topic, part);
+  // TOPIC-RECORD does not say which part it is for, and the name of a record has no hyphen.
+  return subject.contains('-') && subject.substr(0, subject.rfind('-')) == topic;
+}
+
+std::string in_context_of(std::string_view referring, std::string_view subject) {
+  return fmt::format("{}{}", context_of(subject).empty() ? context_of(referring) : "", subject);
+}
+
 RegistryError parse_registry_error(std::string_view body) {
   constexpr std::size_t longest_message = 200;
   const JsonValue object = parse_exact(body).value_or(JsonValue());
@@ -187,19 +229,18 @@ security::Secret parse_access_token(std::string_view body) {
   return {has_control_character(token) ? "" : std::move(token)};
 }
 
-std::string path_of_schema(const SchemaId& id) {
-  return fmt::format("/schemas/{}/{}", id.guid.empty() ? "ids" : "guids", id.text());
+std::string path_of_schema(const SchemaId& id, std::string_view subject) {
+  if (!id.guid.empty()) return "/schemas/guids/" + id.guid;
+  return fmt::format("/schemas/ids/{}?subject={}", id.number, encoded_subject(subject));
+}
+
+std::string path_of_uses(const SchemaId& id, std::string_view subject) {
+  return fmt::format("/schemas/ids/{}/versions?deleted=true&subject={}", id.number,
+                     encoded_subject(subject));
 }
 
 std::string path_of_version(std::string_view subject, std::string_view version) {
-  std::string encoded;
-  for (const char c : subject) {
-    const bool is_plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
-                          (c >= 'A' && c <= 'Z') || c == '-' || c == '_' ||
-                          (c == '.' && subject != "." && subject != "..");
-    encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return fmt::format("/subjects/{}/versions/{}", encoded, version);
+  return fmt::format("/subjects/{}/versions/{}", encoded_subject(subject), version);
 }
 
 }  // namespace cairn::schema

@@ -14,11 +14,16 @@ def framed(id_, payload):
     return b"\0" + struct.pack(">i", id_) + payload
 
 
+def context_of(subject):
+    return re.match(r"(:\.[^:]*:)?", subject)[0]
+
+
 class Registry:
     def __init__(self, url):
         self.url, self.schemas, self.subjects, self.requests = url, [], {}, []
         self.authorization = None  # the value that the header must have
         self.token_authorization = None  # the same for /token, which returns a token for `authorization`
+        self.faults = []  # (path prefix, status, headers); each replaces one response
         self.lock = threading.Lock()
 
     def register(self, subject, schema, kind="AVRO", references=()):
@@ -32,21 +37,39 @@ class Registry:
             versions = self.subjects.setdefault(subject, [])
             if found := [one for one in versions if one["schema"] == body["schema"]]:
                 return found[0]
-            entry = body | {"id": len(self.schemas) + 1, "guid": str(uuid.uuid4()), "subject": subject, "version": len(versions) + 1}
+            id_ = 1 + sum(context_of(one["subject"]) == context_of(subject) for one in self.schemas)
+            entry = body | {"id": id_, "guid": str(uuid.uuid4()), "subject": subject, "version": len(versions) + 1}
             self.schemas.append(entry)
             versions.append(entry)
             return entry
 
-    def respond(self, method, path, headers, body):
+    def with_id(self, id_, subject):
+        """An ID is unique in a context. As Confluent's registry does, this prefers a context that has the subject."""
+        found = [one for one in self.schemas if str(one["id"]) == id_]
+        return ([one for one in found if one["subject"].removeprefix(context_of(one["subject"])) == subject]
+                or [one for one in found if not context_of(one["subject"])])
+
+    def take_fault(self, path):
+        with self.lock:
+            fault = next((one for one in self.faults if path.startswith(one[0])), None)
+            if fault:
+                self.faults.remove(fault)
+            return fault
+
+    def respond(self, method, target, headers, body):
+        path, _, query = target.partition("?")
         self.requests.append(path)
         if path == "/token" and headers["Authorization"] == self.token_authorization and b"client_credentials" in body:
             return 200, {"access_token": self.authorization.removeprefix("Bearer "), "expires_in": 60}
         if self.authorization and headers["Authorization"] != self.authorization:
             return 401, {"error_code": 401, "message": "Unauthorized"}
-        if match := re.fullmatch(r"/schemas/(id|guid)s/([^/]+)", path):
-            found = [one for one in self.schemas if str(one[match[1]]) == match[2]]
-            absent = 40403 if match[1] == "id" else 404  # as from a registry that knows no GUIDs
-            return (200, found[0]) if found else (404, {"error_code": absent, "message": "Schema not found"})
+        if match := re.fullmatch(r"/schemas/guids/([^/]+)", path):
+            found = [one for one in self.schemas if one["guid"] == match[1]]
+            return (200, found[0]) if found else (404, {"error_code": 404, "message": "Not Found"})  # as without GUIDs
+        if match := re.fullmatch(r"/schemas/ids/([^/]+)(/versions)?", path):
+            if not (found := self.with_id(match[1], dict(urllib.parse.parse_qsl(query)).get("subject"))):
+                return 404, {"error_code": 40403, "message": "Schema not found"}
+            return 200, [{"subject": one["subject"], "version": one["version"]} for one in found] if match[2] else found[0]
         if not (match := re.fullmatch(r"/subjects/([^/]+)(/versions)?(?:/([^/]+))?", path)):
             return 404, {"error_code": 404, "message": "Not Found"}
         subject = urllib.parse.unquote(match[1])
@@ -70,9 +93,12 @@ def schema_registry(tls=None):
 
         def serve(self):
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            status, document = registry.respond(self.command, self.path.partition("?")[0], self.headers, body)
+            fault = registry.take_fault(self.path)
+            status, document = (fault[1], {}) if fault else registry.respond(self.command, self.path, self.headers, body)
             content = json.dumps(document).encode()
             self.send_response_only(status)
+            for name, value in (fault[2] if fault else {}).items():
+                self.send_header(name, value)
             self.send_header("Content-Type", "application/vnd.schemaregistry.v1+json")
             self.send_header("Content-Length", str(len(content)))
             self.end_headers()

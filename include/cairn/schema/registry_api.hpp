@@ -41,9 +41,20 @@ struct RegisteredSchema {
   Format format = Format::avro;
   std::string text = {};
   std::vector<SchemaReference> references = {};
+  std::string subject = {};  // empty if the response names none
 };
 
 Result<RegisteredSchema> parse_registered_schema(std::string_view body);
+
+/// The subjects in the response to path_of_uses().
+Result<std::vector<std::string>> parse_schema_uses(std::string_view body);
+
+/// As Confluent's serializers name it by default: TOPIC-key or TOPIC-value.
+std::string default_subject(std::string_view topic, Part part);
+/// Whether a naming strategy derives the subject from this topic. The context does not matter.
+bool is_subject_of(std::string_view subject, std::string_view topic, Part part);
+/// A subject without a context of its own, such as ":.eu:", has that of the one that refers to it.
+std::string in_context_of(std::string_view referring, std::string_view subject);
 
 struct RegistryError {
   std::int32_t code = 0;  // such as 40403; 0 if the body is not the registry's
@@ -54,7 +65,9 @@ RegistryError parse_registry_error(std::string_view body);
 /// The access token in an OAuth token response; empty if there is none.
 security::Secret parse_access_token(std::string_view body);
 
-std::string path_of_schema(const SchemaId& id);
+/// An ID is unique only in a context, which the registry finds by the subject.
+std::string path_of_schema(const SchemaId& id, std::string_view subject);
+std::string path_of_uses(const SchemaId& id, std::string_view subject);
 /// `version` is a number or "latest".
 std::string path_of_version(std::string_view subject, std::string_view version);
 

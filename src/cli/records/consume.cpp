@@ -13,6 +13,7 @@
 #include "core/program.hpp"
 #include "end_of_reading.hpp"
 #include "kafka/clients.hpp"
+#include "record_decoding.hpp"
 #include "with_schemas.hpp"
 
 namespace cairn::cli {
@@ -252,7 +253,7 @@ Task<Result<>> Consuming::print(std::vector<client::PolledRecords> polled) {
   constexpr std::size_t large = 64 * 1024;
   const auto offsets = take_wanted(polled);
   for (std::size_t i = 0; plan_.prepare && i < polled.size(); ++i) {
-    const Result<> prepared = co_await plan_.prepare(polled[i].records);
+    const Result<> prepared = co_await plan_.prepare(polled[i]);
     if (!prepared) doing_ = "decode the records";
     CO_TRY(prepared);
   }
@@ -410,11 +411,15 @@ namespace {
 
 Result<> add_decoding(Session& session, const Globals& globals, const ConsumeArguments& arguments,
                       ConsumePlan& plan) {
-  TRY(auto registry, open_registry(session, globals, arguments.registry_url));
+  std::unique_ptr<registry::Registry> registry;
+  if (!arguments.registry_url.empty()) {
+    TRY(registry, open_registry(session, globals, arguments.registry_url));
+  }
   std::string unused;
   std::optional<RecordFormat> format;
   if (!globals.json) format = *RecordFormat::parse(arguments.format, unused);
-  const auto decoding = std::make_shared<RecordDecoding>(std::move(registry), std::move(format));
+  const auto decoding =
+      std::make_shared<RecordDecoding>(std::move(registry), arguments.forms, std::move(format));
   plan.prepare = [decoding](const auto& records) { return decoding->prepare(records); };
   plan.print = [decoding](std::string& to, const client::PolledRecords& among,
                           const record::RecordView& record) {
@@ -428,7 +433,8 @@ Task<int> start_consuming(Session& session, Globals globals, ConsumeArguments ar
   auto options = kafka::consumer_options(globals.properties, plan.options);
   if (!options) co_return refuse(options.error().message());
   plan.options = *std::move(options);
-  if (!arguments.registry_url.empty()) {
+  if (!arguments.registry_url.empty() || is_converted(arguments.forms.key) ||
+      is_converted(arguments.forms.value)) {
     const Result<> added = add_decoding(session, globals, arguments, plan);
     if (!added) co_return refuse(added.error().message());
   }

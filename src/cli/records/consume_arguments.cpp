@@ -97,6 +97,8 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
                                              const record::RecordView& record) {
     format.append(to, among.partition, record);
   };
+  if (registry_url.empty() && (forms.key == Form::schema || forms.value == Form::schema))
+    return std::unexpected("the form schema needs --schema-registry");
   if (idle_seconds) plan.idle_limit = duration_of(*idle_seconds);
   if (regex) {
     auto any = any_of(topics);
@@ -189,6 +191,7 @@ void ConsumeArguments::declare(CLI::App& command) {
       ->capture_default_str();
   add_registry_option(command, registry_url,
                       "Print the keys and values that name a schema of this registry as JSON");
+  forms.declare(command, Forms::Use::consume);
   declare_share_options(command, *this);
 }
 

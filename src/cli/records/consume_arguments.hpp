@@ -11,6 +11,7 @@
 #include <cairn/client/share_consumer.hpp>
 
 #include "format.hpp"
+#include "forms.hpp"
 
 namespace cairn::cli {
 
@@ -24,7 +25,7 @@ struct ConsumePlan {
   StartPoint start;
   Print print;
   /// Runs before records are printed; may be empty.
-  std::function<runtime::Task<Result<>>(const std::vector<record::RecordView>&)> prepare;
+  std::function<runtime::Task<Result<>>(const client::PolledRecords&)> prepare;
   std::string pattern;  // of whole names (RE2); empty: the topics are named
   CommitWhen commit = CommitWhen::never;
   client::ConsumerOptions options;
@@ -42,6 +43,7 @@ struct ConsumeArguments {
   std::optional<double> idle_seconds;
   std::string format = "%s\\n";
   std::string registry_url;
+  Forms forms;
   std::string isolation = "uncommitted";
   std::string group;
   std::optional<std::string> instance_id;

@@ -122,7 +122,7 @@ class ShareConsuming {
     std::vector<std::pair<const TopicPartition*, Offset>> printed;
     for (const client::SharedRecords& part : polled) {
       if (plan_.prepare) {
-        CO_TRY(co_await plan_.prepare(part.records));
+        CO_TRY(co_await plan_.prepare(part));
       }
       for (const record::RecordView& record : part.records) {
         if (!wants_more()) break;

@@ -249,7 +249,7 @@ Task<Result<>> Producing::send(std::string_view line) {
   if (lines_.is_whole(line)) {
     if (!format_.read(line, record, headers_)) without_separator_++;
     if (const Result<> fits = encoding_ ? encoding_->encode(record) : Result<>(); !fits) {
-      co_return fail(ErrorCode::invalid_record, "a record does not fit its schema",
+      co_return fail(ErrorCode::invalid_record, "a record does not fit its schema or form",
                      fmt::format("line {} of {}: {}", sent_ + 1, arguments_.source(),
                                  printable(fits.error().message())));
     }
@@ -403,10 +403,13 @@ Task<int> produce(Session& session, Globals globals, ProduceArguments arguments,
   auto options = kafka::producer_options(globals.properties, plan.options);
   if (!options) co_return refuse(options.error().message());
   plan.options = *std::move(options);
-  if (!arguments.schemas.url.empty()) {
-    const auto registry = open_registry(session, globals, arguments.schemas.url);
+  if (arguments.schemas.is_needed()) {
+    Result<std::unique_ptr<registry::Registry>> registry;
+    if (!arguments.schemas.url.empty())
+      registry = open_registry(session, globals, arguments.schemas.url);
     if (!registry) co_return refuse(registry.error().message());
-    auto encoding = co_await RecordEncoding::create(**registry, arguments.schemas, arguments.topic);
+    auto encoding =
+        co_await RecordEncoding::create(registry->get(), arguments.schemas, arguments.topic);
     if (!encoding) {
       fmt::print(stderr, "cairn: cannot encode with {}\n", printable(encoding.error().message()));
       co_return 1;

@@ -3,10 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
-
-#include "core/output.hpp"
 
 namespace cairn::cli {
 namespace {
@@ -16,28 +13,6 @@ using runtime::Task;
 std::string check_version(const std::string& version) {
   const bool is_valid = version == "latest" || text::number<std::int32_t>(version) > 0;
   return is_valid ? "" : "expected a version number or latest, found " + version;
-}
-
-/// The text for a format's %k or %s.
-std::string line_of(const registry::Decoded& decoded, BytesView bytes) {
-  if (decoded.json) return *decoded.json;
-  std::string hex;
-  for (const std::byte byte : bytes) hex += fmt::format("{:02x}", std::to_integer<unsigned>(byte));
-  Json json;
-  json.begin_object().field("undecodable", decoded.json.error().message()).field("hex", hex);
-  return std::move(json.end_object().text());
-}
-
-void write_part(Json& json, const std::string& name, const record::OptionalBytes& bytes,
-                const std::optional<registry::Decoded>& decoded) {
-  if (!decoded || !decoded->json) json.bytes(name, bytes);
-  if (!decoded) return;
-  if (!decoded->json)
-    return static_cast<void>(json.field(name + "_error", decoded->json.error().message()));
-  json.key(name).raw(*decoded->json);
-  const schema::SchemaId& id = decoded->id;
-  id.guid.empty() ? json.field(name + "_schema_id", id.number)
-                  : json.field(name + "_schema_guid", id.guid);
 }
 
 }  // namespace
@@ -60,57 +35,6 @@ Result<std::unique_ptr<registry::Registry>> open_registry(Session& session, cons
   if (session.http == nullptr) return invalid("--schema-registry: HTTP is not available here");
   return std::make_unique<registry::Registry>(*session.http, session.shard.clock(),
                                               *std::move(settings));
-}
-
-bool RecordDecoding::shows(schema::Part part) const {
-  return !format_ || format_->has_field(part == schema::Part::key ? 'k' : 's');
-}
-
-Task<Result<>> RecordDecoding::prepare(const std::vector<record::RecordView>& records) {
-  for (const schema::Part part : {schema::Part::key, schema::Part::value}) {
-    if (!shows(part)) continue;
-    for (const record::RecordView& record : records) {
-      auto id = registry_->missing_for(record, part);
-      if (!id) continue;
-      // A network error would be taken for one of the cluster.
-      const Result<> loaded = co_await registry_->load(*std::move(id));
-      if (!loaded) co_return invalid(printable(loaded.error().message()));
-    }
-  }
-  co_return Result<>{};
-}
-
-std::optional<registry::Decoded> RecordDecoding::decode(const TopicPartition& partition,
-                                                        const record::RecordView& record,
-                                                        schema::Part part) {
-  constexpr std::size_t largest_json = std::size_t{64} << 20, most_reported = 10;
-  auto decoded = shows(part) ? registry_->decode(record, part, largest_json) : std::nullopt;
-  if (!decoded || decoded->json || reported_.size() == most_reported) return decoded;
-  if (reported_.emplace(decoded->json.error().message()).second) {
-    fmt::print(stderr, "cairn: warning: cannot decode the {} at offset {} of {}: {}\n",
-               part == schema::Part::key ? "key" : "value", record.offset, partition,
-               printable(decoded->json.error().message()));
-  }
-  return decoded;
-}
-
-void RecordDecoding::append(std::string& to, const TopicPartition& partition,
-                            const record::RecordView& record) {
-  const auto key = decode(partition, record, schema::Part::key);
-  const auto value = decode(partition, record, schema::Part::value);
-  if (!format_) {
-    Json json = begin_json(partition, record);
-    write_part(json, "key", record.key, key);
-    write_part(json, "value", record.value, value);
-    to += json.end_object().text() + '\n';
-    return;
-  }
-  record::RecordView shown = record;
-  const std::string key_line = key ? line_of(*key, required(record.key)) : "";
-  const std::string value_line = value ? line_of(*value, required(record.value)) : "";
-  if (key) shown.key = as_bytes(key_line);
-  if (value) shown.value = as_bytes(value_line);
-  format_->append(to, partition, shown);
 }
 
 void EncodingArguments::declare(CLI::App& command) {
@@ -140,6 +64,10 @@ void EncodingArguments::declare(CLI::App& command) {
       .add_option("--key-message", key_message,
                   "Protobuf message of the keys; default: the schema's first")
       ->needs(keys);
+  forms.declare(command, Forms::Use::produce);
+  command.get_option("--key-form")->excludes(keys);
+  for (const char* of_schema : {"--subject", "--schema-version", "--message"})
+    command.get_option("--value-form")->excludes(of_schema);
 }
 
 Task<Result<RecordEncoding::Encoder>> RecordEncoding::find(registry::Registry& registry,
@@ -148,24 +76,48 @@ Task<Result<RecordEncoding::Encoder>> RecordEncoding::find(registry::Registry& r
   auto found = co_await registry.find_version(subject, version);
   const Result<> usable =
       found ? found->schema->check_encoding(message) : std::unexpected(found.error());
-  if (usable) co_return Encoder{*std::move(found), std::move(subject), std::move(message)};
+  if (usable)
+    co_return Encoder{Form::schema, *std::move(found), std::move(subject), std::move(message)};
   const bool is_absent = usable.error().code == ErrorCode::resource_not_found;
   co_return invalid(
       fmt::format("version {} of subject {}: {}{}", version, subject, usable.error().message(),
                   is_absent ? "; register the schema first, or choose another subject" : ""));
 }
 
-Task<Result<RecordEncoding>> RecordEncoding::create(registry::Registry& registry,
+Task<Result<RecordEncoding>> RecordEncoding::create(registry::Registry* registry,
                                                     EncodingArguments arguments,
                                                     std::string topic) {
   RecordEncoding encoding;
-  if (arguments.subject.empty()) arguments.subject = topic + "-value";
-  CO_TRY(encoding.value_,
-         co_await find(registry, arguments.subject, arguments.version, arguments.message));
+  if (is_converted(arguments.forms.key)) encoding.key_ = Encoder{.form = arguments.forms.key};
+  if (is_converted(arguments.forms.value)) encoding.value_ = Encoder{.form = arguments.forms.value};
+  if (registry == nullptr) co_return encoding;
+  if (arguments.subject.empty())
+    arguments.subject = schema::default_subject(topic, schema::Part::value);
+  if (arguments.forms.value == Form::guessed) {
+    CO_TRY(encoding.value_,
+           co_await find(*registry, arguments.subject, arguments.version, arguments.message));
+  }
   if (arguments.key_subject.empty()) co_return encoding;
-  CO_TRY(encoding.key_, co_await find(registry, arguments.key_subject, arguments.key_version,
+  CO_TRY(encoding.key_, co_await find(*registry, arguments.key_subject, arguments.key_version,
                                       arguments.key_message));
   co_return encoding;
+}
+
+Result<> RecordEncoding::Encoder::encode(std::string_view part, std::string_view text) {
+  if (form != Form::schema) {
+    auto converted = bytes_in_form(form, text);
+    if (!converted) return invalid(fmt::format("the {} {}", part, converted.error().message()));
+    bytes = *std::move(converted);
+    return {};
+  }
+  const auto payload = version.schema->encode(text, message);
+  if (!payload) {
+    return invalid(fmt::format("the {} does not fit schema {} of subject {}: {}", part, version.id,
+                               subject, payload.error().message()));
+  }
+  bytes = schema::prefix_for(version.id);
+  cairn::append(bytes, *payload);
+  return {};
 }
 
 Result<> RecordEncoding::encode(client::ProducerRecord& record) {
@@ -173,13 +125,7 @@ Result<> RecordEncoding::encode(client::ProducerRecord& record) {
        {std::tuple("key", &key_, &record.key), std::tuple("value", &value_, &record.value)}) {
     if (!*encoder || !*content) continue;
     Encoder& own = **encoder;
-    const auto payload = own.version.schema->encode(as_text(**content), own.message);
-    if (!payload) {
-      return invalid(fmt::format("the {} does not fit schema {} of subject {}: {}", name,
-                                 own.version.id, own.subject, payload.error().message()));
-    }
-    own.bytes = schema::prefix_for(own.version.id);
-    cairn::append(own.bytes, *payload);
+    TRY(own.encode(name, as_text(**content)));
     *content = BytesView(own.bytes);
   }
   return {};

@@ -2,66 +2,29 @@
 """`cairn consume`, `cairn produce` and the console with a schema registry: the wire formats, records that do not fit, and a
 registry that fails. serializers_test.py compares the encodings with those of other implementations."""
 import base64
-import contextlib
 import json
 import socket
 import ssl
 import uuid
 
 import pytest
-from confluent_kafka import Producer
+from schema_site import ORDER, Site, site_with_mock
 
 import wire
-from command_line import Cli
-from console_client import Console
 from findings import ALONE
-from module_cluster import module_cluster
 from protection import issue
 from schema_registry import framed, schema_registry
 
 pytestmark = [pytest.mark.asan, pytest.mark.seconds(15)]
 
-ORDER = {"type": "record", "name": "Order", "fields": [
-    {"name": "n", "type": "int"}, {"name": "s", "type": ["null", "string"], "default": None}]}
 NESTED = """syntax = "proto3"; package shop; message First { int32 n = 1; }
             message Second { message Inner { int64 n = 1; repeated First items = 2; } }"""
-CREDENTIALS = "reader:p@ss/word"
-
-
-class Site:
-    def __init__(self, node, registry):
-        self.node, self.registry, self.console = node, registry, Console(node.http_port)
-        self.cairn = Cli(node.bootstrap, "-X", f"basic.auth.user.info={CREDENTIALS}")
-        self.plain = Cli(node.bootstrap)
-
-    def write(self, topic, *records):
-        """A record is a value, or the arguments of produce()."""
-        self.plain("topic", "create", topic)
-        producer = Producer({"bootstrap.servers": self.node.bootstrap, "message.max.bytes": 2_000_000})
-        for record in records:
-            producer.produce(topic, **(record if isinstance(record, dict) else {"value": record}))
-        assert producer.flush(60) == 0
-
-    def consume(self, topic, *options):
-        return self.cairn.attempt("consume", topic, "--exit", "--schema-registry", self.registry.url, *options)
-
-    def produce(self, topic, lines, *options):
-        return self.cairn.attempt("produce", topic, "--schema-registry", self.registry.url, *options, stdin=lines)
-
-    def stored(self, topic):
-        with contextlib.closing(wire.Client(self.node.bootstrap)) as client:
-            return [value for _, value in client.read_all(topic)]
 
 
 @pytest.fixture(scope="module")
 def site(request):
-    with schema_registry() as registry, module_cluster(request, 1, stops=1, **ALONE, cairn_console_schema_registry_url=registry.url,
-                                                       cairn_console_schema_registry_basic_auth_user_info=CREDENTIALS) as cluster:
-        registry.authorization = "Basic " + base64.b64encode(CREDENTIALS.encode()).decode()
-        node = cluster.nodes[0]
-        node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
-        cluster.start()
-        yield Site(node, registry)
+    with site_with_mock(request) as running:
+        yield running
 
 
 def test_every_format_is_printed_as_json_with_its_id_in_either_place(site):
@@ -216,3 +179,17 @@ def test_tokens_and_client_certificates_authenticate(site, folder):
         assert "not trusted" in consume(identity, "bearer.auth.token=t0ken").stderr
         assert consume(trust, "bearer.auth.token=t0ken").returncode == 1
         assert "returns no token" in consume(trust, identity, *client, "bearer.auth.client.secret=wrong").stderr
+
+
+def test_the_identity_provider_may_have_the_private_ca(site, folder):
+    stores = issue(folder, "issuer", "127.0.0.1")
+    tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    tls.load_cert_chain(stores["ssl.keystore.location"])
+    with schema_registry() as registry, schema_registry(tls) as issuer:
+        registry.authorization = issuer.authorization = "Bearer t0ken"
+        issuer.token_authorization = "Basic " + base64.b64encode(b"app:s3cret").decode()
+        site.write("private-ca", framed(registry.register("private-ca-value", ORDER), b"\x0a\0"))
+        settings = (f"ssl.ca.location={stores['ssl.truststore.location']}", f"bearer.auth.issuer.endpoint.url={issuer.url}/token",
+                    "bearer.auth.client.id=app", "bearer.auth.client.secret=s3cret")
+        options = [word for setting in settings for word in ("-X", f"schema.registry.{setting}")]
+        assert site.plain(*options, "consume", "private-ca", "--exit", "--schema-registry", registry.url) == '{"n":5,"s":null}\n'
