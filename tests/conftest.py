@@ -37,6 +37,10 @@ def pytest_configure(config):
 
 def pytest_collection_finish(session):
     if path := session.config.getoption("--write-ctest"):
+        folders = [session.config.rootpath / folder for folder in session.config.getini("testpaths")]
+        if not session.testsfailed and (empty := ctest_bridge.files_without_cases(session.items, folders)):
+            pytest.exit(f"no case was collected from {', '.join(map(str, empty))}: name the file *_test.py and its cases test_*, "
+                        "and skip inside the cases", returncode=pytest.ExitCode.USAGE_ERROR)
         path.write_text("".join(ctest_bridge.ctest_entries(session.items)))
 
 

@@ -47,6 +47,12 @@ def ctest_entries(items):
                 yield ctest_entry(f"{path.stem}.{marker}", chosen, f"{marker} and not long", (marker, label), environment)
 
 
+def files_without_cases(items, folders):
+    """CTest would never hear of these: a misspelled name, or a skip of the whole module, leaves no case."""
+    files = {path for folder in folders for pattern in ("*_test.py", "test_*.py") for path in folder.rglob(pattern)}
+    return sorted(files - {item.path for item in items})
+
+
 def is_only_a_timeout(error):
     """A cleanup that times out must not hide the failure that preceded it."""
     while error is not None:

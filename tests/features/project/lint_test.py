@@ -59,6 +59,7 @@ def test_the_base_of_a_ci_system_overrides_a_later_record(clone):
     add_source(clone)
     record(clone)
     assert selected(clone, "clang-tidy", CAIRN_LINT_BASE=before) == [ADDED]
+    assert {ADDED, "src/share/delivery_window.cpp"} <= set(selected(clone, "clang-tidy", CAIRN_LINT_BASE="0" * 40))
 
 
 def test_new_rules_apply_to_all_new_code(clone):

@@ -39,7 +39,7 @@ def mocked(clone, folder):
 
 def states(clone, *stages):
     done = clone.script("release-check", "--status", *stages)
-    return done.returncode, re.findall(r"^\S+ +(passed|failed|not run|interrupted) ", done.stdout, re.MULTILINE)
+    return done.returncode, re.findall(r"^\S+ +(passed|failed|not run|interrupted|running) ", done.stdout, re.MULTILINE)
 
 
 def test_only_the_stages_that_have_not_passed_on_this_commit_run(mocked, folder):
@@ -61,6 +61,40 @@ def test_a_work_tree_with_changes_records_nothing(mocked):
     (mocked.path / "added").touch()
     assert mocked.script("release-check", "seeds").returncode == 0
     (mocked.path / "added").unlink()
+    assert states(mocked, "seeds") == (1, ["not run"])
+
+
+def replace_tests(clone, commands):
+    """The commands get the file of passed tests as $3."""
+    (clone.path / "scripts/run-tests").write_text(f"#!/bin/sh\n{commands}\n")
+    clone.commit()
+
+
+def test_a_change_that_is_undone_while_a_stage_runs_fails_it(mocked):
+    replace_tests(mocked, "echo >>README.md && git checkout -q README.md")
+    assert "do not count" in mocked.script("release-check", "seeds").stdout
+    assert states(mocked, "seeds") == (1, ["failed"])
+
+
+@pytest.mark.parametrize(("change", "kept"), [("true", True), ("echo >>README.md", False)])
+def test_a_killed_stage_keeps_its_passes_only_from_an_unchanged_tree(mocked, folder, change, kept):
+    replace_tests(mocked, f'[ ! -e {folder}/killed ] || exec test -e "$3"\n{change}; echo a >"$3"; touch {folder}/killed; kill -9 $PPID')
+    mocked.script("release-check", "seeds")
+    if not kept:
+        mocked.git("checkout", "README.md")
+    assert states(mocked, "seeds") == (1, ["interrupted"])
+    assert (mocked.script("release-check", "seeds").returncode == 0) == kept
+
+
+def test_a_running_stage_is_shown_and_not_started_again(mocked):
+    replace_tests(mocked, "scripts/release-check --status seeds; ! scripts/release-check --again seeds")
+    done = mocked.script("release-check", "seeds")
+    assert done.returncode == 0 and re.search("^seeds +running", done.stdout, re.MULTILINE) and "already running" in done.stderr, done
+
+
+def test_a_corrupt_result_counts_as_not_run(mocked):
+    mocked.script("release-check", "seeds")
+    next(mocked.path.glob("build/release-check/*/seeds/progress.json")).write_text("")
     assert states(mocked, "seeds") == (1, ["not run"])
 
 

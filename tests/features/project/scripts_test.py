@@ -110,6 +110,52 @@ def test_an_interrupted_run_keeps_what_has_passed(folder):
     assert passed.read_text() == "quick\n"
 
 
+def test_a_second_run_on_the_same_build_is_refused(folder):
+    (folder / "CTestTestfile.cmake").write_text('add_test(slow sh -c "touch began; sleep 100")\n')
+    with subprocess.Popen([ROOT / "scripts/run-tests", folder], start_new_session=True) as running:
+        try:
+            wait_until((folder / "began").exists, 30, "the start of the test")
+            code, output = call(ROOT / "scripts/run-tests", folder)
+        finally:
+            os.killpg(running.pid, signal.SIGTERM)
+    assert code == 1 and "another run" in output, output
+
+
+def test_a_process_test_that_reports_nothing_fails(folder):
+    (folder / "process_tests.cmake").write_text('add_test("silent" x)\nadd_test("empty" x)\nadd_test("whole" x)\n')
+    tests = {"silent": PASSES, "empty": (PASSES, {"cases": 0}), "whole": (PASSES, {"cases": 1})}
+    assert summary(folder, tests, "--resume", folder / "passed.txt") == (1, ["FAILED empty", "FAILED silent"])
+    assert (folder / "passed.txt").read_text() == "whole\n"
+
+
+def test_a_filter_that_matches_no_unit_test_fails(folder):
+    for count, code in ((0, 1), (1, 0)):
+        run_tests(folder, {"a_tests": f"echo '[==========] {count} tests from 1 test suite ran.'"})
+        assert call(ROOT / "scripts/run-tests", folder, GTEST_FILTER="Some.*")[0] == code
+
+
+def test_every_exclusion_applies(folder):
+    (folder / "CTestTestfile.cmake").write_text("add_test(kept true)\n" + "".join(
+        f"add_test({name} false)\nset_tests_properties({name} PROPERTIES LABELS {name})\n" for name in "wxyz"))
+    code, output = call(ROOT / "scripts/run-tests", folder, "-LE", "w", "--label-exclude", "x", "-E", "y", "-E", "z")
+    assert code == 0 and "1 of 1 tests" in output, output
+
+
+def test_arguments_that_ctest_would_ignore_are_refused(folder):
+    for arguments in (("--with-client",), ("a",), ("-V", "a"), ("-R", "a", "b")):
+        code, output = run_tests(folder, {"a": PASSES}, *arguments)
+        assert code == 2 and f"unknown argument {arguments[-1]}" in output, output
+    assert run_tests(folder, {"a": PASSES}, "-j2", "--repeat", "until-fail:2", "-R", "a", "--no-tests=error", "--test-load", "999")[0] == 0
+
+
+def test_help_does_nothing_else(clone):
+    for script in sorted((clone.path / "scripts").iterdir()):
+        if script.is_file() and script.name != "pytest":  # which passes the option on
+            done = clone.script(script.name, "--help")
+            assert done.returncode == 0 and done.stdout and not done.stderr, done
+    assert not (clone.path / "build").exists() and not clone.git("status", "--porcelain")
+
+
 def test_only_listed_skips_are_permitted(folder):
     (folder / "skips.tsv").write_text("# A comment\nno disk\tthe reason\n")
     tests = {"listed": (PASSES, {"skips": ["no disk"]}), "other": (PASSES, {"skips": ["no disk", "needs root"]}),
