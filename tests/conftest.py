@@ -35,12 +35,19 @@ def pytest_configure(config):
         config.pluginmanager.register(ctest_bridge.Results(path), "results")
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(session, config, items):
+    """Runs before -k deselects cases."""
+    if not config.getoption("--write-ctest") or session.testsfailed:
+        return
+    if empty := ctest_bridge.files_without_cases(items, [config.rootpath / folder for folder in config.getini("testpaths")]):
+        items.clear()  # pytest would print them all
+        pytest.exit(f"no case was collected from {', '.join(map(str, empty))}: name the file *_test.py and its cases test_*, "
+                    "and skip inside the cases", returncode=pytest.ExitCode.USAGE_ERROR)
+
+
 def pytest_collection_finish(session):
     if path := session.config.getoption("--write-ctest"):
-        folders = [session.config.rootpath / folder for folder in session.config.getini("testpaths")]
-        if not session.testsfailed and (empty := ctest_bridge.files_without_cases(session.items, folders)):
-            pytest.exit(f"no case was collected from {', '.join(map(str, empty))}: name the file *_test.py and its cases test_*, "
-                        "and skip inside the cases", returncode=pytest.ExitCode.USAGE_ERROR)
         path.write_text("".join(ctest_bridge.ctest_entries(session.items)))
 
 
@@ -76,7 +83,7 @@ def pytest_sessionfinish(session):
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
     watch.close()
     if results := session.config.pluginmanager.get_plugin("results"):
-        results.write(faults)
+        results.write(faults, session)
     return result
 
 

@@ -67,11 +67,13 @@ class Results:
 
     def __init__(self, path):
         self.path, self.timeouts, self.failures, self.skips, self.cases = path, [], [], [], 0
+        self.finished = 0
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self, item, call):
         report = yield
         self.cases += call.when == "call"
+        self.finished += call.when == "teardown"
         if report.skipped:
             self.skips.append(str(call.excinfo.value))
         elif report.failed and call.excinfo and call.excinfo.errisinstance(TimedOut) and is_only_a_timeout(call.excinfo.value):
@@ -81,7 +83,9 @@ class Results:
             self.failures.append(item.name)
         return report
 
-    def write(self, faults):
+    def write(self, faults, session):
+        if session.exitstatus == pytest.ExitCode.OK and self.finished < len(session.items):
+            self.failures.append("it ended before its last case")
         self.path.parent.mkdir(parents=True, exist_ok=True)
         self.path.write_text(json.dumps({"timeouts": self.timeouts, "failures": self.failures + faults,
                                          "skips": self.skips + needs.skipped_parts, "cases": self.cases}))

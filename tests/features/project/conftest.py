@@ -23,7 +23,8 @@ class Clone:
         return self.git("rev-parse", "HEAD")
 
     def script(self, name, *words, **variables):
-        environment = {name: value for name, value in os.environ.items() if name != "CAIRN_LINT_BASE"} | variables
+        omitted = ("CAIRN_LINT_BASE", "CAIRN_FIRST_SEED", "CAIRN_SEED")
+        environment = {name: value for name, value in os.environ.items() if name not in omitted} | variables
         return subprocess.run([self.path / "scripts" / name, *words], env=environment, capture_output=True, text=True, timeout=120,
                               check=False)
 

@@ -70,14 +70,19 @@ def test_a_missing_client_fails_only_where_clients_are_required(folder):
     assert not passed and report["failures"]
 
 
+def test_a_file_that_ends_early_reports_a_failure(folder):
+    assert outcome(folder, "pytest.exit('early', returncode=0)")[1]["failures"]
+
+
 def test_a_file_without_cases_fails_the_listing(folder):
     files = {"skipped_test.py": "import pytest\npytest.importorskip('absent')", "typo_test.py": "def tset_a(): pass",
              "test_named.py": "def test_a(): pass", "whole_test.py": "def test_a(): pass"}
     for name, text in files.items():
         (folder / name).write_text(text)
     done = subprocess.run([sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "-p", "conftest", "-o", f"testpaths={folder}",
-                           "--collect-only", f"--write-ctest={folder}/tests.cmake", folder], cwd=folder, capture_output=True, text=True,
-                          env=os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support"}, timeout=120, check=False)
+                           "--collect-only", "-k", "none", f"--write-ctest={folder}/tests.cmake", folder],
+                          cwd=folder, capture_output=True, text=True, timeout=120, check=False,
+                          env=os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support"})
     (message,) = [line for line in (done.stdout + done.stderr).splitlines() if "no case was collected" in line][:1]
     assert done.returncode != 0 and [name for name in files if name in message] == list(files)[:3]
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """scripts/release-check: its stages cover every test, and their results belong to one commit."""
 import collections
+import fcntl
 import re
 import runpy
 
@@ -90,6 +91,28 @@ def test_a_running_stage_is_shown_and_not_started_again(mocked):
     replace_tests(mocked, "scripts/release-check --status seeds; ! scripts/release-check --again seeds")
     done = mocked.script("release-check", "seeds")
     assert done.returncode == 0 and re.search("^seeds +running", done.stdout, re.MULTILINE) and "already running" in done.stderr, done
+
+
+def test_a_stage_ignores_selections_and_keeps_its_seed(mocked):
+    replace_tests(mocked, 'echo "[$PYTEST_ADDOPTS$GTEST_FILTER$CAIRN_ROUNDS$CAIRND] $CAIRN_FIRST_SEED"; false')
+    first = mocked.script("release-check", "seeds", PYTEST_ADDOPTS="-k a", GTEST_FILTER="a", CAIRN_ROUNDS="1", CAIRND="a",
+                          CAIRN_FIRST_SEED="5000")
+    assert "[] 5000" in first.stdout and "Ignoring the variable CAIRN_ROUNDS" in first.stdout
+    assert "[] 5000" in mocked.script("release-check", "seeds").stdout
+    assert "add --again" in mocked.script("release-check", "seeds", CAIRN_FIRST_SEED="1").stderr
+
+
+def test_a_stage_runs_until_its_tests_have_ended(mocked):
+    replace_tests(mocked, "kill -9 $PPID; sleep 1; scripts/release-check --status seeds")
+    assert re.search("^seeds +running", mocked.script("release-check", "seeds").stdout, re.MULTILINE)
+
+
+def test_a_stage_is_not_started_in_a_build_under_test(mocked):
+    (mocked.path / "build/release/Testing").mkdir(parents=True)
+    with (mocked.path / "build/release/Testing/lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert "Another run" in mocked.script("release-check", "seeds").stderr
+    assert states(mocked, "seeds") == (1, ["not run"])
 
 
 def test_a_corrupt_result_counts_as_not_run(mocked):

@@ -121,6 +121,14 @@ def test_a_second_run_on_the_same_build_is_refused(folder):
     assert code == 1 and "another run" in output, output
 
 
+def test_sigterm_also_ends_the_tests(folder):
+    (folder / "CTestTestfile.cmake").write_text('add_test(slow flock held sh -c "touch began; exec sleep 600")\n')
+    with subprocess.Popen([ROOT / "scripts/run-tests", folder]) as running:
+        wait_until((folder / "began").exists, 30, "the start of the test")
+        running.terminate()
+    assert call("flock", "--wait", "60", folder / "held", "true")[0] == 0
+
+
 def test_a_process_test_that_reports_nothing_fails(folder):
     (folder / "process_tests.cmake").write_text('add_test("silent" x)\nadd_test("empty" x)\nadd_test("whole" x)\n')
     tests = {"silent": PASSES, "empty": (PASSES, {"cases": 0}), "whole": (PASSES, {"cases": 1})}
