@@ -60,7 +60,8 @@ def test_only_the_stages_that_have_not_passed_on_this_commit_run(mocked, folder)
 
 def test_a_work_tree_with_changes_records_nothing(mocked):
     (mocked.path / "added").touch()
-    assert mocked.script("release-check", "seeds").returncode == 0
+    done = mocked.script("release-check", "seeds")
+    assert done.returncode == 0 and done.stdout.endswith("the work tree has changes: added.\n"), done
     (mocked.path / "added").unlink()
     assert states(mocked, "seeds") == (1, ["not run"])
 
@@ -94,9 +95,9 @@ def test_a_running_stage_is_shown_and_not_started_again(mocked):
 
 
 def test_a_stage_ignores_selections_and_keeps_its_seed(mocked):
-    replace_tests(mocked, 'echo "[$PYTEST_ADDOPTS$GTEST_FILTER$CAIRN_ROUNDS$CAIRND] $CAIRN_FIRST_SEED"; false')
+    replace_tests(mocked, 'echo "[$PYTEST_ADDOPTS$GTEST_FILTER$CAIRN_ROUNDS$CAIRND$ASAN_OPTIONS] $CAIRN_FIRST_SEED"; false')
     first = mocked.script("release-check", "seeds", PYTEST_ADDOPTS="-k a", GTEST_FILTER="a", CAIRN_ROUNDS="1", CAIRND="a",
-                          CAIRN_FIRST_SEED="5000")
+                          ASAN_OPTIONS="detect_leaks=0", CAIRN_FIRST_SEED="5000")
     assert "[] 5000" in first.stdout and "Ignoring the variable CAIRN_ROUNDS" in first.stdout
     assert "[] 5000" in mocked.script("release-check", "seeds").stdout
     assert "add --again" in mocked.script("release-check", "seeds", CAIRN_FIRST_SEED="1").stderr
@@ -108,11 +109,28 @@ def test_a_stage_runs_until_its_tests_have_ended(mocked):
 
 
 def test_a_stage_is_not_started_in_a_build_under_test(mocked):
+    mocked.script("release-check", "mutants")
     (mocked.path / "build/release/Testing").mkdir(parents=True)
     with (mocked.path / "build/release/Testing/lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         assert "Another run" in mocked.script("release-check", "seeds").stderr
-    assert states(mocked, "seeds") == (1, ["not run"])
+        assert "Another run" in mocked.script("release-check", "--again", "mutants").stderr
+    assert states(mocked, "seeds", "mutants") == (1, ["not run", "passed"])
+
+
+def test_again_discards_the_results_of_all_named_stages_at_once(mocked, folder):
+    replace_tests(mocked, f"[ ! -e {folder}/stop ] || kill $PPID")
+    assert mocked.script("release-check", "seeds", "mutants").returncode == 0
+    (folder / "stop").touch()
+    mocked.script("release-check", "--again", "seeds", "mutants")
+    assert states(mocked, "mutants") == (1, ["not run"])
+
+
+def test_a_change_voids_only_the_passes_of_its_own_run(mocked):
+    replace_tests(mocked, 'if [ -e "$3" ]; then touch notes; fi; echo a >>"$3"; false')
+    mocked.script("release-check", "seeds")
+    assert "changed meanwhile: notes" in mocked.script("release-check", "seeds").stdout
+    assert next(mocked.path.glob("build/release-check/*/seeds/passed.txt")).read_text() == "a\n"
 
 
 def test_a_corrupt_result_counts_as_not_run(mocked):
@@ -124,3 +142,4 @@ def test_a_corrupt_result_counts_as_not_run(mocked):
 def test_an_unknown_stage_is_rejected(mocked):
     done = mocked.script("release-check", "seed")
     assert done.returncode == 2 and "there is no stage seed" in done.stderr
+    assert mocked.script("release-check", "--status", "arm64", "--no-platforms").returncode == 2

@@ -139,7 +139,8 @@ def test_a_process_test_that_reports_nothing_fails(folder):
 def test_a_filter_that_matches_no_unit_test_fails(folder):
     for count, code in ((0, 1), (1, 0)):
         run_tests(folder, {"a_tests": f"echo '[==========] {count} tests from 1 test suite ran.'"})
-        assert call(ROOT / "scripts/run-tests", folder, GTEST_FILTER="Some.*")[0] == code
+        found, output = call(ROOT / "scripts/run-tests", folder, GTEST_FILTER="Some.*")
+        assert found == code and "GTEST_FILTER=Some.*" in output, output
 
 
 def test_every_exclusion_applies(folder):
