@@ -107,6 +107,8 @@ def test_every_codec_goes_both_ways(node, file):
 @pytest.mark.with_clients
 def test_every_partitioner_and_acks_write_all(node, file):
     cairn(node, "topic", "create", "in-turn", "-p", PARTITIONS)
+    # Kafka names a new partition's leader before its log exists, and drops what arrives with acks=0 until then.
+    assert consumed(node, "in-turn") == []
     cairn(node, "produce", "in-turn", file, "-K", ":", "--partitioner", "round-robin", "--acks", 0)
     cairn(node, "topic", "create", "by-batch", "-p", PARTITIONS)
     cairn(node, "produce", "by-batch", file, "-K", ":", "--partitioner", "sticky", "--acks", 1)
