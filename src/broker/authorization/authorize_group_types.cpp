@@ -127,6 +127,11 @@ PermitFor<StreamsGroupHeartbeatRequest> authorize(const Access& access,
   return permit_heartbeat(access, request, topics);
 }
 
+PermitFor<StreamsGroupTopologyDescriptionUpdateRequest> authorize(
+    const Access& access, StreamsGroupTopologyDescriptionUpdateRequest& request, std::int16_t) {
+  return permit_heartbeat(access, request, {});
+}
+
 PermitFor<ConsumerGroupDescribeRequest> authorize(const Access& access,
                                                   ConsumerGroupDescribeRequest& request,
                                                   std::int16_t) {

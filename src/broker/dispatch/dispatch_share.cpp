@@ -7,12 +7,14 @@ namespace cairn::broker {
 
 std::span<const Route> share_and_streams_routes() {
   using namespace protocol;
-  static constexpr auto slice = routes_of<
-      ShareGroupHeartbeatRequest, ShareGroupDescribeRequest, ShareFetchRequest,
-      ShareAcknowledgeRequest, InitializeShareGroupStateRequest, ReadShareGroupStateRequest,
-      WriteShareGroupStateRequest, DeleteShareGroupStateRequest, ReadShareGroupStateSummaryRequest,
-      DescribeShareGroupOffsetsRequest, AlterShareGroupOffsetsRequest,
-      DeleteShareGroupOffsetsRequest, StreamsGroupHeartbeatRequest, StreamsGroupDescribeRequest>();
+  static constexpr auto slice =
+      routes_of<ShareGroupHeartbeatRequest, ShareGroupDescribeRequest, ShareFetchRequest,
+                ShareAcknowledgeRequest, InitializeShareGroupStateRequest,
+                ReadShareGroupStateRequest, WriteShareGroupStateRequest,
+                DeleteShareGroupStateRequest, ReadShareGroupStateSummaryRequest,
+                DescribeShareGroupOffsetsRequest, AlterShareGroupOffsetsRequest,
+                DeleteShareGroupOffsetsRequest, StreamsGroupHeartbeatRequest,
+                StreamsGroupDescribeRequest, StreamsGroupTopologyDescriptionUpdateRequest>();
   return slice;
 }
 

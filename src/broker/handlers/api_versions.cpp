@@ -67,6 +67,7 @@ bool is_disabled(const Broker& broker, protocol::ApiKey key) {
       return !coordinator::has_consumer_groups(broker.config, *broker.image());
     case streams_group_heartbeat:
     case streams_group_describe:
+    case streams_group_topology_description_update:
       return !coordinator::has_streams_groups(broker.config, *broker.image());
     case share_group_heartbeat:
     case share_group_describe:
