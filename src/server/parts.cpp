@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include <cairn/base/cluster_id.hpp>
 #include <cairn/base/log.hpp>
 
 #include "vitals.hpp"
@@ -120,7 +121,7 @@ Task<StartResult> Node::Parts::lock_and_format() {
   const std::optional<storage::MetaProperties> found = data.directories.found();
   const std::string& wanted = config.quorum.cluster_id;
   if (found && !found->cluster_id.empty()) {
-    if (!wanted.empty() && wanted != found->cluster_id) {
+    if (!wanted.empty() && !is_same_cluster_id(wanted, found->cluster_id)) {
       co_return std::unexpected(
           fmt::format("cairn.cluster.id is {}, but {} belongs to cluster {}: correct log.dirs or "
                       "the cluster ID",

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/cluster_id.hpp>
 #include <cairn/base/random.hpp>
 #include <cairn/base/required.hpp>
 #include <cairn/base/text.hpp>
@@ -235,7 +236,7 @@ Task<int> format_storage(Session& session, Given given, config::ServerConfig ser
   for (const Storage& found : all) {
     if (!found.meta && !found.is_new) co_return complain(found.problem);
     if (!found.meta) continue;
-    if (found.meta->cluster_id != cluster) {
+    if (!is_same_cluster_id(found.meta->cluster_id, cluster)) {
       co_return complain(fmt::format("Invalid cluster.id in: {}. Expected {}, but read {}",
                                      found.file(), cluster, found.meta->cluster_id));
     }

@@ -97,9 +97,14 @@ Result<std::vector<CertificatePtr>> read_pem_certificates(std::string_view text)
 Result<KeyPtr> read_pem_key(std::string_view text, const Secret& password) {
   for (const PemBlock& block : pem_blocks(text)) {
     if (!block.label.ends_with("PRIVATE KEY")) continue;
-    const BioPtr bio = reading(as_bytes(block.text));
-    KeyPtr key(
-        PEM_read_bio_PrivateKey(bio.get(), nullptr, give_password, const_cast<Secret*>(&password)));
+    const auto decrypt = [&] {
+      ERR_clear_error();
+      const BioPtr bio = reading(as_bytes(block.text));
+      return KeyPtr(PEM_read_bio_PrivateKey(bio.get(), nullptr, give_password,
+                                            const_cast<Secret*>(&password)));
+    };
+    KeyPtr key = decrypt();
+    if (key == nullptr && load_old_ciphers()) key = decrypt();
     if (key != nullptr) return key;
     const std::string why = take_openssl_error("");
     return invalid(fmt::format("the private key cannot be read{}{}; check ssl.key.password",

@@ -17,13 +17,6 @@ void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) {
   sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
 }
 
-/// Stores of older Java are encrypted with ciphers that OpenSSL 3 keeps in a separate module.
-bool load_old_ciphers() {
-  using Provider = std::unique_ptr<OSSL_PROVIDER, FreeBy<OSSL_PROVIDER_unload>>;
-  static const Provider legacy(OSSL_PROVIDER_try_load(nullptr, "legacy", /*retain_fallbacks=*/1));
-  return legacy != nullptr;
-}
-
 /// Returns decrypt(password, length), or null. An empty password has two encodings.
 template <class Decrypt>
 auto with_password(const Secret& password, Decrypt decrypt) {
@@ -136,6 +129,12 @@ class Pkcs12Reader {
 };
 
 }  // namespace
+
+bool load_old_ciphers() {
+  using Provider = std::unique_ptr<OSSL_PROVIDER, FreeBy<OSSL_PROVIDER_unload>>;
+  static const Provider legacy(OSSL_PROVIDER_try_load(nullptr, "legacy", /*retain_fallbacks=*/1));
+  return legacy != nullptr;
+}
 
 ReadStore read_pkcs12(BytesView file, const Secret& password, const Secret* key_password) {
   const auto unusable = [](const char* why) {

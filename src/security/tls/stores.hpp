@@ -31,6 +31,9 @@ struct StoreContent {
 };
 using ReadStore = Result<StoreContent>;
 
+/// Older stores and keys are encrypted with ciphers that OpenSSL 3 keeps in a separate module.
+bool load_old_ciphers();
+
 /// In each reader, `key_password` decrypts the private keys; if it is null, they are skipped.
 bool is_jks(BytesView file);
 ReadStore read_jks(BytesView file, const Secret& password, const Secret* key_password);

@@ -129,6 +129,14 @@ def test_a_foreign_directory_is_refused(node):
     assert "7" in line and "node.id" in line, line
 
 
+@pytest.mark.cluster(cairn_cluster_id="abcdefghijklmnopqrstug")
+def test_another_spelling_of_the_stored_cluster_id_is_the_same_id(node, cli):
+    node.stop()
+    node.settings["cairn.cluster.id"] = "abcdefghijklmnopqrstuv"
+    node.start()
+    assert "abcdefghijklmnopqrstug" in cli("cluster", "info")
+
+
 @pytest.mark.cluster(cairn_cluster_id="4L6g3nShT-eMCtK--X86sw")
 def test_a_cluster_id_that_is_asked_for_is_taken_and_another_refused(node, folder):
     assert "cluster.id=4L6g3nShT-eMCtK--X86sw" in (node.directory / "data/meta.properties").read_text()

@@ -2,7 +2,7 @@
 """A private key and a certificate in separate files, as in a Kubernetes Secret, are loaded again when they are renewed."""
 import pytest
 
-from cairn_process import free_port
+from cairn_process import free_port, run
 from command_line import Cli
 from protection import PEM_FROM_DIRECTORY, client_settings, tls_secret, write_properties
 from waiting import wait_until
@@ -37,3 +37,18 @@ def test_a_renewed_pair_is_loaded_and_half_a_pair_is_not(cluster, node, folder, 
     assert is_trusted_by(first)
     mount(second, "tls.key")
     wait_until(lambda: is_trusted_by(second), 60, "the use of the new certificate")
+
+
+@pytest.mark.cluster(start=False)
+@pytest.mark.parametrize("cipher", ["PBE-SHA1-RC4-128", "PBE-MD5-DES"])
+def test_a_key_with_an_old_cipher_is_loaded(node, folder, cipher):
+    address, secret = f"127.0.0.1:{free_port()}", tls_secret(folder / "pair", "127.0.0.1")
+    for name in ("tls.crt", "ca.crt"):
+        (folder / name).write_text(secret[name])
+    run("openssl", "pkcs8", "-topk8", "-v1", cipher, "-provider", "legacy", "-provider", "default", "-passout", "pass:sealed",
+        "-out", folder / "tls.key", stdin=secret["tls.key"])
+    node.settings |= {key: value.format(folder) for key, value in BY_LOCATION.items()} | {"ssl.key.password": "sealed"}
+    node.settings["listeners"] += f",SSL://{address}"
+    node.start()
+    trust = client_settings("SSL", ssl={"ssl.truststore.location": folder / "ca.crt"})
+    assert Cli(address, "--command-config", write_properties(folder / "client.properties", trust)).json("topic", "list") == []
