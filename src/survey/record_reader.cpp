@@ -15,7 +15,7 @@ runtime::Task<Result<std::vector<FetchedLog>>> fetch_once(client::Cluster& clust
   constexpr std::int16_t last_version_with_names = 12;
   protocol::FetchRequest request;
   request.max_wait_ms = static_cast<std::int32_t>(limits.wait.count());
-  request.min_bytes = 1;
+  request.min_bytes = limits.is_probe ? 0 : 1;
   request.isolation_level = limits.wants_outcomes ? 1 : 0;
   request.max_bytes = limits.total_bytes;
   for (const auto& [partition, offset] : from) {

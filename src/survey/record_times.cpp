@@ -6,7 +6,7 @@
 namespace cairn::survey {
 namespace {
 
-/// Of one leader in one survey. These fetches count as the broker's outgoing traffic.
+/// Of one leader in one survey.
 constexpr std::size_t most_fetched_bytes = std::size_t{16} << 20;
 constexpr std::size_t partitions_per_fetch = 16;
 
@@ -71,7 +71,10 @@ runtime::Task<> RecordTimes::fill_in(Inquiry& inquiry) {
 
 runtime::Task<> RecordTimes::fetch_missing(Inquiry& inquiry, BrokerId leader, Missing missing,
                                            Instant deadline) {
-  const FetchLimits limits{.partition_bytes = 16 << 10, .channel = client::Channel::control};
+  // One batch is enough. Only the first of a response may exceed the limit, so it grows on demand.
+  constexpr std::int32_t small_batch = 1 << 10, usual_batch = 16 << 10;
+  FetchLimits limits{
+      .partition_bytes = small_batch, .channel = client::Channel::control, .is_probe = true};
   std::size_t budget = most_fetched_bytes;
   while (!missing.empty() && budget > 0 && inquiry.cluster.now() < deadline) {
     std::map<TopicPartition, Offset> from;
@@ -103,6 +106,7 @@ runtime::Task<> RecordTimes::fetch_missing(Inquiry& inquiry, BrokerId leader, Mi
       }
       // A partition that returned nothing lost to a larger batch of another, and is fetched again.
       if (log.error != ErrorCode::none || !log.batches.empty()) offsets.erase(log.from);
+      if (log.batches.empty()) limits.partition_bytes = usual_batch;
       budget -= std::min(budget, log.batches.size());
       has_advanced |= offsets.size() < before;
       if (offsets.empty()) missing.erase(log.partition);

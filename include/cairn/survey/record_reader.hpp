@@ -16,6 +16,7 @@ struct FetchLimits {
   std::int32_t total_bytes = 4 << 20;
   std::chrono::milliseconds wait{0};  // for records, if there are none
   client::Channel channel = client::Channel::data;
+  bool is_probe = false;  // the broker does not count it as a consumer's traffic; needs no `wait`
   bool wants_outcomes = false;  // for TransactionOutcomes
 };
 

@@ -223,9 +223,10 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
       one.data.emplace(co_await reader_.read(one, static_cast<std::int64_t>(max_bytes), is_first));
   if (one.error.code != ErrorCode::none) fail_partition(one, data);
   const std::size_t size = data.records ? data.records->size() : 0;
+  bytes_in_turn_ += size;
+  if (is_probe()) co_return size;
   if (!reader_.is_follower() && one.partition != nullptr) note_reading(one, size);
   if (size == 0) co_return size;
-  bytes_in_turn_ += size;
   if (reader_.is_follower()) {
     one.partition->count_sent(reader_.replica(), size);
     broker_.traffic.replication_bytes_out.add(static_cast<double>(size));
@@ -234,6 +235,14 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
     one.partition->traffic().bytes_out.add(static_cast<double>(size));
   }
   co_return size;
+}
+
+/// Monitoring reads one record to learn the age of a lag. Such a fetch asks for no bytes, no wait
+/// and no session, and is not a consumer's traffic.
+bool FetchPart::is_probe() const {
+  const auto& request = call_.request;
+  return !reader_.is_follower() && request.min_bytes == 0 && request.max_wait_ms == 0 &&
+         request.session_epoch == -1;
 }
 
 /// Consumers let a fetch wait for records. Tools that look at one place, such as the diagnosis,
