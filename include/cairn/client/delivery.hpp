@@ -4,6 +4,7 @@
 // last piece is. Owner: shared between the producer's queue and whoever keeps the Delivery.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct Fate {
   std::int32_t unsettled = 1;  // pieces under way
   Instant settled_at{};        // valid once settled
   runtime::Latch settled;
+  std::map<std::int32_t, Error> invalid = {};  // by index: the records that a broker has named
 };
 
 class Delivery {
@@ -43,6 +45,8 @@ class Delivery {
   bool settled() const { return fate_->settled.is_set(); }
   /// REQUIRES: settled().
   Result<Delivered> result() const;
+  /// Whether the broker named this record as the reason for rejecting its batch.
+  bool is_invalid() const { return fate_->invalid.contains(index_); }
   Instant settled_at() const { return fate_->settled_at; }
   /// Waits for it; request_timed_out ("cancelled") if the calling task is cancelled first.
   runtime::Task<Result<Delivered>> wait() const;

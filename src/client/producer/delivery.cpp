@@ -13,6 +13,7 @@ Result<Delivered> Delivery::result() const {
     }
   }
   ASSERT(mine, "every record of a settled batch lies in one of its pieces");
+  if (!mine->base_offset && is_invalid()) return std::unexpected(fate_->invalid.at(index_));
   if (!mine->base_offset) return std::unexpected(mine->base_offset.error());
   const auto base = *mine->base_offset;
   return Delivered{

@@ -33,6 +33,16 @@ Outcome outcome_of(ErrorCode code) {
   return refused ? Outcome::refused : Outcome::unknown;
 }
 
+void note_invalid_records(PendingBatch& batch, const auto& answer) {
+  for (const auto& one : answer.record_errors) {
+    if (one.batch_index < 0 || one.batch_index >= batch.builder.record_count()) continue;
+    const auto& why = one.batch_index_error_message;
+    batch.fate->invalid.insert_or_assign(
+        batch.first_index + one.batch_index,
+        error_of(answer.error_code, why ? why : answer.error_message));
+  }
+}
+
 }  // namespace
 
 runtime::Task<> Producer::Sender::run() {
@@ -273,6 +283,7 @@ void Producer::Sender::on_response(const Shipment& shipment,
       on_success(sent, Offset(answer.base_offset), answer.log_append_time_ms);
     } else {
       heed_leader(sent.queue->partition(), answer, response);
+      note_invalid_records(*sent.batch, answer);
       on_error(sent, error_of(answer.error_code, answer.error_message));
     }
   }
