@@ -73,7 +73,7 @@ foreach(module ${modules})
     target_include_directories(cairn_${name}_tests PRIVATE ${PROJECT_SOURCE_DIR}/src/${module})
   endif()
 endforeach()
-target_compile_definitions(cairn_diagnosis_tests PRIVATE CAIRN_DIAGNOSIS_MANUAL="${PROJECT_SOURCE_DIR}/docs/DIAGNOSIS.md")
+target_compile_definitions(cairn_diagnosis_tests PRIVATE CAIRN_DIAGNOSIS_MANUAL="${PROJECT_SOURCE_DIR}/docs/FINDINGS.md")
 
 # A disk that fails: preloaded, and never instrumented (ASan's interceptors call it, not it them).
 add_library(cairn_fault_shim MODULE support/fault_shim.cpp)

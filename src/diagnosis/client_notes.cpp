@@ -52,6 +52,23 @@ std::string describe_producer(const ClientActivity& activity) {
           : "");
 }
 
+void note_closed_connections(Examination& exam) {
+  constexpr std::int64_t least_closed = 10;
+  std::int64_t closed = 0;
+  WallTime first = WallTime::max(), last = WallTime::min();
+  for (const ReportedEvent* event : exam.events(EventKind::disconnection)) {
+    if (!exam.is_about(*event)) continue;
+    closed += event->count;
+    first = std::min(first, event->first);
+    last = std::max(last, event->last);
+  }
+  if (closed < least_closed || last - first < exam.shortest_loop()) return;
+  exam.notes.push_back(
+      fmt::format("it has opened and closed {} within {}, which is {:.1f} per second",
+                  counted(closed, "connection"), human_duration(last - first),
+                  static_cast<double>(closed) / std::max(to_seconds(last - first), 1.0)));
+}
+
 bool has_got_errors(const Examination& exam) {
   return std::ranges::any_of(exam.events(EventKind::error_response),
                              [&](const ReportedEvent* event) { return exam.is_about(*event); });
@@ -114,6 +131,7 @@ void note_client_activity(Examination& exam) {
                              : "no broker lists a connection with this client ID, user or address; "
                                "check the name, and the client's bootstrap.servers");
   }
+  note_closed_connections(exam);
   if (activity.produces > 0) exam.notes.push_back(describe_producer(activity));
   if (activity.connections == 0) note_nameless_failures(exam);
   if (activity.has_read_metadata && !activity.has_worked && !has_got_errors(exam)) {

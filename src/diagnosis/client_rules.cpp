@@ -63,8 +63,9 @@ std::optional<Finding> explain_departure(const Examination& exam, const Reported
     if (std::ranges::any_of(broker.report.connections, works)) return std::nullopt;
   }
   return about_client(Code::advertised_loopback_address, event, "leaves after reading the metadata",
-                      fmt::format("it is told the loopback address {}, which it probably cannot "
-                                  "reach; set advertised.listeners to an address that it can",
+                      fmt::format("it is told the loopback address {}. It only needs the metadata, "
+                                  "or it cannot reach that address; in that case, set "
+                                  "advertised.listeners to one that it can",
                                   event.detail),
                       show_broker(event));
 }
@@ -125,7 +126,7 @@ std::optional<Finding> explain_throttling(const Examination& exam, const Reporte
   return finding;
 }
 
-Finding explain_fencing(const Examination& exam, const ReportedEvent& event) {
+std::optional<Finding> explain_fencing(const Examination& exam, const ReportedEvent& event) {
   Finding finding =
       about_client(Code::producer_fenced, event, "is fenced as a producer",
                    "unknown: its epoch is outdated, and the brokers remember no newer producer; "
@@ -136,7 +137,8 @@ Finding explain_fencing(const Examination& exam, const ReportedEvent& event) {
   std::int64_t starts = 0;
   const ReportedEvent* latest = nullptr;
   for (const ReportedEvent& start : exam.facts.events) {
-    if (start.kind != EventKind::producer_start || start.transactional_id != event.transactional_id)
+    if (start.code != event_code::producer_started ||
+        start.transactional_id != event.transactional_id)
       continue;
     // A fenced producer that restarts takes the ID back, so the latest start may be its own.
     if (latest == nullptr || client_name(*latest) == client_name(event)) latest = &start;
@@ -144,6 +146,8 @@ Finding explain_fencing(const Examination& exam, const ReportedEvent& event) {
   }
   if (latest == nullptr || (starts == 1 && client_name(*latest) == client_name(event)))
     return finding;
+  // A deployment fences the old instance once. Two that keep running take turns.
+  if (starts <= 2 && exam.question.subject.kind == Subject::Kind::cluster) return std::nullopt;
   finding.cause = fmt::format("{} started a producer with the same transactional.id, {}",
                               client_name(*latest), event.transactional_id);
   finding.evidence.push_back(as_evidence(*latest));

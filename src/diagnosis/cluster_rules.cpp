@@ -148,6 +148,24 @@ void examine_identities(Examination& exam) {
   }
 }
 
+void examine_addresses(Examination& exam) {
+  std::map<std::string, std::vector<BrokerId>> by_address;
+  for (const client::BrokerNode& broker : exam.facts.status.cluster.brokers)
+    by_address[to_string(broker.endpoint)].push_back(broker.id);
+  for (const auto& [address, ids] : by_address) {
+    if (ids.size() < 2) continue;
+    Finding finding{.code = Code::advertised_address_shared,
+                    .summary = fmt::format("{} advertise the same address, {}",
+                                           name_all("broker", ids), address),
+                    .cause =
+                        "clients reach only one of them there; give each broker its own "
+                        "address in advertised.listeners",
+                    .next_command = "cairn cluster info"};
+    for (const BrokerId id : ids) finding.related.push_back(broker_subject(id));
+    exam.add(std::move(finding));
+  }
+}
+
 /// A fenced broker can be given a replica too.
 std::int64_t count_registered(const Facts& facts) {
   return std::ssize(facts.status.cluster.brokers) + std::ssize(facts.status.cluster.fenced);
@@ -218,14 +236,19 @@ bool has_waiting_reader(const Facts& facts, const OpenTransaction& open) {
   });
 }
 
-Finding about_transaction(const Facts& facts, const OpenTransaction& open, bool blocks_group) {
+Finding about_transaction(const Examination& exam, const OpenTransaction& open, bool blocks_group) {
+  const Facts& facts = exam.facts;
   const Duration age = open_for(facts, open);
+  // Stream processors write in one transaction until their next checkpoint.
+  const bool is_in_use =
+      open.fate == OpenTransaction::Fate::awaited &&
+      facts.age(open.producer.last_write, no_broker) < exam.question.stalled_after;
   const bool blocks = blocks_group || has_waiting_reader(facts, open);
   const bool is_tracked = open.owner && open.fate != OpenTransaction::Fate::hanging;
   Finding finding{
-      .code = open.needs_operator() ? Code::transaction_hanging
-              : blocks              ? Code::transaction_blocks_readers
-                                    : Code::transaction_open,
+      .code = open.needs_operator()  ? Code::transaction_hanging
+              : blocks && !is_in_use ? Code::transaction_blocks_readers
+                                     : Code::transaction_open,
       .subject = partition_subject(open.partition),
       .summary =
           blocks
@@ -237,8 +260,10 @@ Finding about_transaction(const Facts& facts, const OpenTransaction& open, bool 
       .cause = describe_open(open),
       .since = std::chrono::floor<std::chrono::milliseconds>(facts.taken - age),
       .next_command = is_tracked ? command_on("cairn transaction describe", open.owner->id)
-                                 : "cairn transaction find-hanging",
-      .later = {{"end the transaction, if its producer will not", command_to_end(open)}}};
+                                 : "cairn transaction find-hanging"};
+  if (finding.code != Code::transaction_open)
+    finding.later = {{"end the transaction, if its producer will not", command_to_end(open)}};
+  if (is_in_use) finding.evidence.emplace_back("its producer is still writing to it");
   if (open.fate == OpenTransaction::Fate::awaited && required(open.owner).timeout > age) {
     finding.evidence.push_back("the coordinator aborts it when its timeout expires, in " +
                                human_duration(required(open.owner).timeout - age));
@@ -254,14 +279,14 @@ void examine_transactions(Examination& exam) {
       continue;
     if (!exam.covers(open.partition) || ++examined > most_examined) continue;
     const std::vector<std::string> blocked = exam.facts.groups_blocked_by(open);
-    Finding finding = about_transaction(exam.facts, open, !blocked.empty());
+    Finding finding = about_transaction(exam, open, !blocked.empty());
     for (const std::string& group : blocked) {
       finding.related.push_back(group_subject(group));
       if (finding.evidence.size() < 5)
         finding.evidence.push_back(fmt::format("group {} waits at that offset", group));
     }
     for (const ReportedEvent& start : exam.facts.events) {
-      if (start.kind != EventKind::producer_start || !open.owner ||
+      if (start.code != event_code::producer_started || !open.owner ||
           start.transactional_id != open.owner->id)
         continue;
       finding.evidence.push_back(as_evidence(start));
@@ -283,6 +308,7 @@ Duration open_for(const Facts& facts, const OpenTransaction& open) {
 void examine_cluster(Examination& exam) {
   examine_nodes(exam);
   examine_identities(exam);
+  examine_addresses(exam);
   examine_coordinators(exam);
   examine_transaction_topic(exam);
   examine_transactions(exam);

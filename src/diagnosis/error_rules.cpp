@@ -3,7 +3,7 @@
 // finding explains them.
 #include <algorithm>
 
-#include <cairn/base/edit_distance.hpp>
+#include <cairn/base/similar_name.hpp>
 
 #include "examination.hpp"
 
@@ -102,15 +102,9 @@ bool is_connected(const Facts& facts, const HistoryEvent& event) {
 }
 
 std::string similar_topic(const Facts& facts, std::string_view name) {
-  constexpr std::size_t most_edits = 2;
-  std::pair<std::size_t, std::string_view> best{std::min(most_edits, name.size() / 3) + 1, ""};
-  for (const client::TopicMetadata& topic : facts.status.topics) {
-    if (topic.name.size() + most_edits < name.size() ||
-        name.size() + most_edits < topic.name.size())
-      continue;
-    best = std::min(best, {edit_distance(name, topic.name), topic.name});
-  }
-  return std::string(best.second);
+  SimilarName similar(name);
+  for (const client::TopicMetadata& topic : facts.status.topics) similar.consider(topic.name);
+  return similar.best();
 }
 
 /// Errors with the same key share a finding.
@@ -141,9 +135,11 @@ std::optional<Finding> explain_unknown_topic(const Examination& exam, const Repo
   const std::string similar = similar_topic(exam.facts, event.topic);
   Finding finding = about_client(
       Code::unknown_topic, event, fmt::format("uses topic {}, which does not exist", event.topic),
-      similar.empty() ? "its name is misspelled, or the topic was deleted or never created; the "
-                        "broker or the client does not allow automatic creation"
-                      : "its name is probably misspelled: there is a topic " + similar,
+      similar.empty()
+          ? "its name is misspelled, or the topic was deleted or never created; the "
+            "broker or the client does not allow automatic creation"
+          : "its name is misspelled, or the topic is still to be created: there is a topic " +
+                similar,
       "cairn topic list");
   if (!similar.empty()) finding.related.push_back({Subject::Kind::topic, similar});
   relate_to_groups(exam.facts, event, finding);

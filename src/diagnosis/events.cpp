@@ -96,7 +96,9 @@ std::string describe_topic_event(const ReportedEvent& event) {
   if (event.code == event_code::partitions_added) {
     return fmt::format(
         "the partitions of topic {} were increased {}, so a key may now go to another one; "
-        "clients notice that within their metadata.max.age.ms",
+        "producers and subscribers notice that within their metadata.max.age.ms, but consumers "
+        "that "
+        "assign partitions themselves do not",
         event.topic, event.detail);
   }
   if (event.code == event_code::topic_auto_created) {
@@ -173,6 +175,8 @@ std::string describe(const ReportedEvent& event) {
     case EventKind::disconnection:
       return describe_disconnection(event);
     case EventKind::producer_start:
+      if (event.code == event_code::producer_id_issued)
+        return fmt::format("{} got a new producer ID from broker {}", client, broker);
       return fmt::format("{} took over transactional ID {} in {}", client, event.transactional_id,
                          event.detail);
     case EventKind::replication:

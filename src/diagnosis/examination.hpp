@@ -33,6 +33,8 @@ struct Examination {
   Duration shortest_loop() const {
     return std::min<Duration>(question.stalled_after, std::chrono::seconds(10));
   }
+  /// No consumer is taken to commit less often.
+  Duration longest_commit_interval() const { return 15 * question.stalled_after; }
   /// False if the question is about another topic or partition, or a group that does not read it.
   bool covers(const TopicPartition& partition) const;
   /// The newest first.
@@ -89,6 +91,8 @@ std::optional<BrokerId> hot_broker(const Facts& facts);
 bool is_late(const Facts& facts, const GroupOffset& offset, const Question& question);
 /// The topics on which a stable group has offsets, while its members read only others.
 std::set<std::string_view> dropped_topics(const GroupFacts& group);
+/// The topics on which a group that assigns partitions itself has offsets, but not on all.
+std::set<std::string_view> partly_committed_topics(const Facts& facts, const GroupFacts& group);
 bool is_same_client(const client::GroupMember& member, const HistoryEvent& event);
 /// The settings in a fetch_waited event.
 struct FetchWait {

@@ -172,6 +172,15 @@ std::vector<std::string> groups_to_examine(const Facts& facts, const Question& q
       if (is_rebalancing(group) || has_late_offset(facts, group, question)) groups.add(group.id());
     }
   }
+  std::set<std::string_view> grown = {question.subject.topic()};
+  for (const ReportedEvent& event : facts.events) {
+    if (event.code == event_code::partitions_added) grown.insert(event.topic);
+  }
+  for (const GroupFacts& group : facts.groups) {
+    const auto has_grown = [&grown](std::string_view topic) { return grown.contains(topic); };
+    if (std::ranges::any_of(partly_committed_topics(facts, group), has_grown))
+      groups.add(group.id());
+  }
   return std::move(groups.names);
 }
 
@@ -186,6 +195,8 @@ std::vector<std::string> topics_to_examine(const Facts& facts, const Question& q
     for (const GroupOffset& offset : group->offsets) {
       if (is_late(facts, offset, question)) topics.add(offset.partition.topic);
     }
+    for (const std::string_view name : partly_committed_topics(facts, *group))
+      topics.add(std::string(name));
     if (std::ranges::count(named_groups, id) == 0) continue;
     for (const auto& [partition, owner] : group->owners()) topics.add(partition.topic);
   }

@@ -78,33 +78,101 @@ Result<std::optional<LagIndex::Fetch>> GroupLag::last_fetch(const client::GroupM
   return latest;
 }
 
+std::optional<Duration> GroupLag::commit_interval(const GroupOffset& offset) const {
+  const status::Progress* const known = progress(offset);
+  if (known == nullptr) return std::nullopt;
+  std::vector<OffsetHistory::Sample> commits = known->commits.samples();
+  const auto repeated = std::ranges::unique(commits, {}, &OffsetHistory::Sample::offset);
+  commits.erase(repeated.begin(), repeated.end());
+  if (commits.size() < 3) return std::nullopt;
+  const OffsetHistory& arrivals = facts.log(offset.partition)->arrivals;
+  const auto interval_before = [&](std::size_t i) {
+    const OffsetHistory::Sample& previous = commits[i - 1];
+    const std::int64_t from =
+        std::max(previous.time, arrivals.time_of(previous.offset + 1).value_or(0));
+    return Duration(std::chrono::milliseconds(commits[i].time - from));
+  };
+  return std::max(interval_before(commits.size() - 1), interval_before(commits.size() - 2));
+}
+
+void GroupLag::add_stall_evidence(Finding& finding, const GroupOffset& first) const {
+  if (const status::Progress* known = progress(first)) {
+    finding.since = from_timestamp(known->changed);
+    finding.evidence = {fmt::format("its offset on {} has been {} since {}", first.partition,
+                                    first.committed, utc_text(known->changed))};
+  } else if (earlier(first) != nullptr && earlier(first)->committed == first.committed) {
+    finding.evidence = {fmt::format("its offset on {} has been {} for at least {}", first.partition,
+                                    first.committed,
+                                    human_duration(facts.taken - facts.earlier->taken))};
+  }
+}
+
+GroupLag::Backlog GroupLag::uncommitted_backlog() const {
+  Backlog backlog;
+  const bool is_about_topic = !exam.question.subject.topic().empty();
+  for (const auto& [partition, member] : owners) {
+    const LogFacts* const log = facts.log(partition);
+    if (log == nullptr || log->end == no_offset || group.offset(partition) != nullptr) continue;
+    if (is_about_topic && !exam.covers(partition)) continue;
+    const auto fetch = last_fetch(*member, partition).value_or(std::nullopt);
+    const Offset from = std::max(log->start, fetch ? fetch->reader->first_offset : no_offset);
+    if (from >= log->end) continue;
+    ++backlog.partitions;
+    backlog.records += log->end - from;
+  }
+  return backlog;
+}
+
 Finding GroupLag::about(Code code, const GroupOffsets& offsets, std::string_view symptom) const {
   Lag all, known;
+  const Subject& subject = exam.question.subject;
+  bool has_others = false;
   for (const GroupOffset& offset : group.offsets) {
-    if (!dropped.contains(offset.partition.topic)) all.add(offset, facts.taken);
+    if (dropped.contains(offset.partition.topic)) continue;
+    const bool is_other = !subject.topic().empty() && !exam.covers(offset.partition);
+    has_others |= is_other;
+    if (!is_other) all.add(offset, facts.taken);
   }
   for (const GroupOffset* offset : offsets) known.add(*offset, facts.taken);
   const auto seconds =
       std::chrono::duration<double>(std::min(all.waited.value_or(known.waited.value_or(0)), 3e9));
-  Finding finding = about_group(
-      code, group.id(),
-      fmt::format("lags by {} ({}) and {}",
-                  counted(all.records.value_or(known.records.value_or(0)), "record"),
-                  human_duration(std::chrono::duration_cast<Duration>(seconds)), symptom),
-      "");
+  std::string amount =
+      fmt::format("{} ({})", counted(all.records.value_or(known.records.value_or(0)), "record"),
+                  human_duration(std::chrono::duration_cast<Duration>(seconds)));
+  if (has_others) amount += " on " + subject.name;
+  if (const Backlog backlog = uncommitted_backlog(); backlog.partitions > 0) {
+    amount += fmt::format(", and by up to {} more on {} without a committed offset,",
+                          human_count(backlog.records), counted(backlog.partitions, "partition"));
+  }
+  Finding finding =
+      about_group(code, group.id(), fmt::format("lags by {} and {}", amount, symptom), "");
   for (const GroupOffset* offset : offsets)
     finding.related.push_back(partition_subject(offset->partition));
   return finding;
 }
 
-void GroupLag::point_at(Finding& finding, const RecordPlace& record) const {
-  const auto& [partition, offset] = record;
-  finding.record = record;
+void GroupLag::point_at(Finding& finding, const RecordPlace& first, Offset end) const {
+  const auto& [partition, offset] = first;
+  finding.record = first;
+  const std::string limit = end - offset > 1 ? fmt::format("--until {}", end) : "--count 1";
   finding.next_command =
-      command_on(fmt::format("cairn consume --partition {} --offset {} --count 1 --json",
-                             partition.partition, offset),
+      command_on(fmt::format("cairn consume --partition {} --offset {} {} --json",
+                             partition.partition, offset, limit),
                  partition.topic);
-  finding.later = {{"skip that record, after stopping the consumers",
+}
+
+bool GroupLag::progresses_beside(const TopicPartition& partition) const {
+  return std::ranges::any_of(group.offsets, [&](const GroupOffset& other) {
+    const status::Progress* const known = progress(other);
+    return other.partition != partition && known != nullptr && !known->commits.empty() &&
+           unchanged_for(*known) < exam.question.stalled_after / 2;
+  });
+}
+
+void GroupLag::offer_skip(Finding& finding) const {
+  if (!finding.record) return;
+  const auto& [partition, offset] = *finding.record;
+  finding.later = {{"skip that record, if the application's log names it; stop the consumers first",
                     reset_command(group.id(), partition, fmt::format("{}", offset + 1))}};
 }
 

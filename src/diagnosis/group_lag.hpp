@@ -43,13 +43,33 @@ struct GroupLag {
   const GroupOffset* earlier(const GroupOffset& offset) const;
   const client::GroupMember* owner(const TopicPartition& partition) const;
 
+  bool assigns_itself() const { return group.description.protocol_type.empty(); }
+  Duration unchanged_for(const status::Progress& progress) const {
+    return facts.age(progress.changed, group.description.coordinator);
+  }
+  /// The longer of the last two intervals between commits, while records were waiting. Nothing
+  /// until there are two, because many consumers commit once soon after their start.
+  std::optional<Duration> commit_interval(const GroupOffset& offset) const;
+  void add_stall_evidence(Finding& finding, const GroupOffset& first) const;
+
   /// Nothing if the member has not fetched. Fails if the reports do not tell.
   Result<std::optional<LagIndex::Fetch>> last_fetch(const client::GroupMember& member,
                                                     const TopicPartition& partition) const;
-  /// The summary is "group ID lags by AMOUNT and SYMPTOM".
+  /// Of the partitions that members own without a committed offset. It is an upper bound, unless
+  /// the leaders know where the owners began.
+  struct Backlog {
+    std::int64_t partitions = 0, records = 0;
+  };
+  Backlog uncommitted_backlog() const;
+  /// The summary is "group ID lags by AMOUNT and SYMPTOM". In a question about a topic or a
+  /// partition, the amount is the lag there.
   Finding about(Code code, const GroupOffsets& offsets, std::string_view symptom) const;
-  /// Adds the commands that show the record, and then skip it.
-  void point_at(Finding& finding, const RecordPlace& record) const;
+  /// Adds the command that shows the records from `first` up to, but excluding, `end`.
+  void point_at(Finding& finding, const RecordPlace& first, Offset end) const;
+  /// Whether the group still commits on another partition, long after this one has stopped.
+  bool progresses_beside(const TopicPartition& partition) const;
+  /// Adds the command that skips the record at which the finding points.
+  void offer_skip(Finding& finding) const;
 };
 
 /// False unless the group's consumer restarts again and again without progress.
@@ -57,6 +77,12 @@ bool explain_crash_loop(const GroupLag& lag);
 /// Null unless the member returns again and again to one offset that it has not committed.
 const ReportedEvent* find_reread(const GroupLag& lag, const client::GroupMember& member,
                                  const GroupOffset& offset);
+/// Consumers that assign partitions themselves read only some partitions of a topic.
+void explain_unread_partitions(const GroupLag& lag);
+/// Why a group with members makes no progress on these partitions.
+void explain_stalls(const GroupLag& lag, const GroupOffsets& stalled);
+/// Owners that have stopped, or read in circles, on partitions without a committed offset.
+void explain_uncommitted(const GroupLag& lag);
 /// For the group of the question: members that began at the end of a log, or never commit.
 void explain_start(const GroupLag& lag);
 /// Compares the rates of a group that lags and makes progress with those of the producers.

@@ -125,7 +125,8 @@ std::string skewed_keys(const GroupLag& lag, const GroupOffsets& late) {
 void add_falling_behind(const GroupLag& lag, const GroupOffsets& late, const Flow& flow) {
   Finding finding = lag.about(Code::lag_slow_consumer, late, "is falling behind");
   finding.cause = rates_text(flow);
-  finding.evidence = {"the rates are those of the last " + human_duration(flow.span)};
+  finding.evidence = {"the rates are those of the last " + human_duration(flow.span) +
+                      "; a burst of the producers looks the same as consumers that are too slow"};
   const std::pair<Code, std::string> deeper_causes[] = {
       {Code::lag_uneven_assignment, uneven_assignment(lag, late)},
       {Code::lag_skewed_keys, skewed_keys(lag, late)}};
@@ -140,12 +141,14 @@ void add_falling_behind(const GroupLag& lag, const GroupOffsets& late, const Flo
 
 void note_catching_up(const GroupLag& lag, const GroupOffsets& late, const Flow& flow) {
   constexpr double longest_s = 1e9;
-  double records = 0;
+  const GroupLag::Backlog backlog = lag.uncommitted_backlog();
+  auto records = static_cast<double>(backlog.records);
   for (const GroupOffset* offset : late) records += static_cast<double>(offset->lag.value_or(0));
   const double seconds = std::min(records / (flow.read - flow.written), longest_s);
-  lag.exam.notes.push_back(fmt::format(
-      "{}: {}, so it needs about {} more", lag.about({}, late, "is catching up").summary,
-      rates_text(flow), human_duration(std::chrono::seconds(static_cast<std::int64_t>(seconds)))));
+  lag.exam.notes.push_back(
+      fmt::format("{}: {}, so it needs {} {} more", lag.about({}, late, "is catching up").summary,
+                  rates_text(flow), backlog.partitions > 0 ? "up to about" : "about",
+                  human_duration(std::chrono::seconds(static_cast<std::int64_t>(seconds)))));
 }
 
 }  // namespace

@@ -296,7 +296,8 @@ std::vector<Problem> judge(const ClusterStatus& status) {
   }
   for (const auto& open : status.open) judge_open(open, problems);
   std::ranges::sort(problems, {}, [](const Problem& problem) {
-    return std::tuple(problem.kind, problem.node, problem.partition, problem.subject);
+    const bool is_internal = problem.subject.starts_with("__");  // users look for their own topics
+    return std::tuple(problem.kind, problem.node, is_internal, problem.partition, problem.subject);
   });
   return problems;
 }

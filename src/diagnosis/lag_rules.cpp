@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the groups that lag, and explains those that make no progress.
+// Finds the groups that lag, and decides which rules explain them.
 #include <algorithm>
-
-#include <cairn/base/required.hpp>
 
 #include "group_lag.hpp"
 
@@ -18,6 +16,7 @@ class LagRules : GroupLag {
 
   void run() {
     if (explain_crash_loop(*this)) return;
+    explain_unread_partitions(*this);
     GroupOffsets late, unused;
     for (const GroupOffset& offset : group.offsets) {
       if (!is_late(facts, offset, exam.question) || !exam.covers(offset.partition)) continue;
@@ -29,7 +28,7 @@ class LagRules : GroupLag {
     if (!unused.empty()) explain_unused(unused);
     if (late.empty()) {
       explain_start(*this);
-      return explain_uncommitted();
+      return explain_uncommitted(*this);
     }
     if (explain_quota(late)) return;
     const GroupOffsets stalled = stalled_among(late);
@@ -39,23 +38,10 @@ class LagRules : GroupLag {
     if (group.description.state != "Stable" || index.rebalanced.contains(group.id())) {
       return exam.notes.push_back(about({}, stalled, "has just rebalanced").summary);
     }
-    std::map<Code, Finding> by_cause;
-    for (const GroupOffset* offset : stalled) {
-      Finding finding = explain_stall(*offset, by_cause);
-      const auto [first, is_new] = by_cause.emplace(finding.code, finding);
-      first->second.related.insert(first->second.related.end(), finding.related.begin(),
-                                   finding.related.end());
-      if (!is_new && first->second.evidence.size() < 5)
-        first->second.evidence.push_back(finding.cause);
-    }
-    for (auto& [code, finding] : by_cause) exam.add(std::move(finding));
+    explain_stalls(*this, stalled);
   }
 
  private:
-  Duration unchanged_for(const status::Progress& progress) const {
-    return facts.age(progress.changed, group.description.coordinator);
-  }
-
   bool is_stalled(const GroupOffset& offset) const {
     if (const status::Progress* known = progress(offset))
       return unchanged_for(*known) >= exam.question.stalled_after;
@@ -102,27 +88,17 @@ class LagRules : GroupLag {
     });
   }
 
-  bool assigns_itself() const { return group.description.protocol_type.empty(); }
-
-  /// How long the latest commit came after the one before, while records were waiting.
-  Duration commit_interval(const GroupOffset& offset, const OffsetHistory& commits) const {
-    if (commits.samples().size() < 2) return {};
-    const Offset previous = commits.samples()[commits.samples().size() - 2].offset;
-    const std::int64_t from =
-        std::max(commits.time_of(previous).value_or(0),
-                 facts.log(offset.partition)->arrivals.time_of(previous + 1).value_or(0));
-    return facts.age(from, no_broker) - facts.age(commits.samples().back().time, no_broker);
-  }
-
-  /// A consumer that keeps reading is not overdue until twice its usual interval has passed. Those
-  /// that assign partitions themselves, such as stream processors, commit at checkpoints.
+  /// A consumer is not overdue until twice its usual interval has passed. Those that assign
+  /// partitions themselves, such as stream processors, commit at checkpoints.
   bool commits_rarely(const GroupOffset& offset) const {
     const status::Progress* const known = progress(offset);
     const Duration stall = exam.question.stalled_after;
-    if (known == nullptr || unchanged_for(*known) < stall || !is_being_read(offset)) return false;
-    Duration allowed = std::min(2 * commit_interval(offset, known->commits), 15 * stall);
-    if (assigns_itself()) allowed = std::max(allowed, 5 * stall);
     const GroupMember* const member = owner(offset.partition);
+    if (known == nullptr || unchanged_for(*known) < stall) return false;
+    if (member == nullptr && !is_being_read(offset)) return false;
+    Duration allowed =
+        std::min(2 * commit_interval(offset).value_or(Duration()), exam.longest_commit_interval());
+    if (assigns_itself()) allowed = std::max(allowed, 5 * stall);
     return unchanged_for(*known) < allowed &&
            (member == nullptr || find_reread(*this, *member, offset) == nullptr);
   }
@@ -135,18 +111,6 @@ class LagRules : GroupLag {
              return is_same_client(*member, *event) &&
                     waited < exam.question.stalled_after + 2 * FetchWait(*event).longest;
            });
-  }
-
-  void add_stall_evidence(Finding& finding, const GroupOffset& first) const {
-    if (const status::Progress* known = progress(first)) {
-      finding.since = from_timestamp(known->changed);
-      finding.evidence = {fmt::format("its offset on {} has been {} since {}", first.partition,
-                                      first.committed, utc_text(known->changed))};
-    } else if (earlier(first) != nullptr && earlier(first)->committed == first.committed) {
-      finding.evidence = {fmt::format("its offset on {} has been {} for at least {}",
-                                      first.partition, first.committed,
-                                      human_duration(facts.taken - facts.earlier->taken))};
-    }
   }
 
   void explain_unused(const GroupOffsets& unused) {
@@ -177,11 +141,14 @@ class LagRules : GroupLag {
   void explain_absence(const GroupOffsets& stalled) {
     Finding finding = about(Code::group_without_members, stalled, "is not progressing");
     add_stall_evidence(finding, *stalled.front());
-    finding.cause = "it has no members: start its consumers";
+    finding.cause =
+        "it has no members: its consumers have stopped or failed, run only at times, or are no "
+        "longer used";
     if (assigns_itself()) {
       finding.cause = fmt::format(
           "it has no members, and its consumers, which assign partitions themselves, {}",
-          is_being_read(*stalled.front()) ? "do not commit" : "have stopped committing");
+          is_being_read(*stalled.front()) ? "are blocked or do not commit"
+                                          : "have stopped committing");
     }
     const auto last = std::ranges::find_if(facts.events, [&](const ReportedEvent& event) {
       return event.kind == EventKind::rebalance && event.group == group.id();
@@ -193,101 +160,7 @@ class LagRules : GroupLag {
           "its last member left after it had read everything, as a scheduled job does; if the "
           "group should run all the time, start its consumers";
     }
-    finding.later = {{"delete the group, if nothing uses it any more",
-                      command_on("cairn group delete", group.id())}};
     exam.add(std::move(finding));
-  }
-
-  struct Stall {
-    Code code;
-    std::string cause;
-    const ReportedEvent* reread = nullptr;
-  };
-
-  Stall cause_of_stall(const GroupOffset& offset) const {
-    const TopicPartition& partition = offset.partition;
-    const GroupMember* const member = owner(partition);
-    if (member == nullptr) {
-      const auto next = owners.lower_bound({partition.topic, PartitionIndex(0)});
-      const bool reads_topic = next != owners.end() && next->first.topic == partition.topic;
-      return {Code::partition_unassigned,
-              fmt::format("no member owns {}{}", partition,
-                          reads_topic ? "" : " or any other partition of its topic")};
-    }
-    const std::string owns =
-        fmt::format("member {} owns {}", member_name(member->client_id, member->host), partition);
-    if (const ReportedEvent* reread = find_reread(*this, *member, offset)) {
-      return {Code::owner_rereads,
-              fmt::format("{} and rereads offset {} again and again; it probably retries a record "
-                          "that it cannot process",
-                          owns, reread->offset),
-              reread};
-    }
-    const auto fetch = last_fetch(*member, partition);
-    if (!fetch)
-      return {Code::group_stalled,
-              fmt::format("unknown: {}, but {}", owns, fetch.error().message())};
-    if (!*fetch)
-      return {Code::owner_not_fetching, owns + " and has not fetched it from its current leader"};
-    const auto& [reader, broker] = required(*fetch);
-    if (reader->offset < facts.log(partition)->end &&
-        facts.age(reader->time, broker) >= exam.question.stalled_after)
-      return {Code::owner_not_fetching,
-              fmt::format("{} and has not fetched since {}", owns, utc_text(reader->time))};
-    if (reader->offset == facts.log(partition)->end && reader->offset == offset.committed + 1) {
-      return {Code::commits_one_behind,
-              fmt::format("{} and has read it to the end, but has not committed the last record. "
-                          "Unless it is still processing that record, it commits the offset of "
-                          "each record, and must commit that offset plus one",
-                          owns)};
-    }
-    return {Code::owner_not_committing,
-            fmt::format("{} and fetches at offset {}, but does not commit", owns, reader->offset)};
-  }
-
-  /// A summary costs a pass over the group's offsets, so only the first finding of a code has one.
-  Finding explain_stall(const GroupOffset& offset, const std::map<Code, Finding>& so_far) const {
-    const Stall stall = cause_of_stall(offset);
-    Finding finding{.code = stall.code, .related = {partition_subject(offset.partition)}};
-    if (!so_far.contains(stall.code)) finding = about(stall.code, {&offset}, "is not progressing");
-    finding.cause = stall.cause;
-    add_stall_evidence(finding, offset);
-    if (const GroupMember* member = owner(offset.partition))
-      finding.related.push_back({Subject::Kind::client, member->client_id});
-    if (stall.reread != nullptr) {
-      finding.evidence.push_back(as_evidence(*stall.reread));
-      point_at(finding, {offset.partition, stall.reread->offset});
-    }
-    return finding;
-  }
-
-  /// Without a committed offset there is no lag, but the owner's fetches show its position.
-  void explain_uncommitted() {
-    const bool is_about_group = exam.question.subject.kind == Subject::Kind::group;
-    for (const auto& [partition, member] : owners) {
-      const LogFacts* const log = facts.log(partition);
-      if (log == nullptr || group.offset(partition) != nullptr) continue;
-      if (!is_about_group && !exam.covers(partition)) continue;
-      const GroupOffset none{.partition = partition};
-      const ReportedEvent* const reread = find_reread(*this, *member, none);
-      const bool loops =
-          reread != nullptr && reread->last - reread->first >= exam.question.stalled_after;
-      if (!loops && !index.fetches.contains(partition)) continue;
-      const auto fetch = last_fetch(*member, partition).value_or(std::nullopt);
-      const bool has_stopped =
-          fetch && fetch->reader->offset < log->end &&
-          facts.age(fetch->reader->time, fetch->broker) >= exam.question.stalled_after;
-      if (!loops && !has_stopped) continue;
-      Finding finding = explain_stall(none, {});
-      finding.summary = fmt::format("group {} has no committed offset on {} and is not progressing",
-                                    group.id(), partition);
-      finding.since = loops ? reread->first : from_timestamp(fetch->reader->time);
-      if (!loops) {
-        finding.evidence = {fmt::format("it last fetched at offset {}, and the log ends at {}",
-                                        fetch->reader->offset, log->end)};
-      }
-      return exam.add(std::move(finding));
-    }
   }
 
   bool explain_quota(const GroupOffsets& late) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Findings about consumers that fail on one record: they restart or seek back, and read it again.
+// Findings about consumers that restart or seek back, and read the same records again.
 #include <algorithm>
 
 #include "group_lag.hpp"
@@ -94,6 +94,49 @@ std::vector<Suspect> find_suspects(const GroupLag& lag,
   return suspects;
 }
 
+/// A consumer fetches ahead of the record that it processes, and may commit far behind it.
+Offset end_of_suspects(const GroupLag& lag, const Suspect& suspect) {
+  const auto& [partition, first] = suspect.record;
+  const ReportedEvent& exit = *suspect.restarts.latest;
+  const auto fetches = lag.index.fetches.find(partition);
+  if (fetches == lag.index.fetches.end()) return lag.facts.log(partition)->end;
+  for (const LagIndex::Fetch& fetch : fetches->second) {
+    if (fetch.reader->id == status::reader_id(exit.client_id, exit.host) &&
+        fetch.reader->offset > first)
+      return fetch.reader->offset;
+  }
+  return lag.facts.log(partition)->end;
+}
+
+Finding about_crash_loop(const GroupLag& lag, const Suspect& suspect) {
+  const auto& [record, restarts, reread] = suspect;
+  const Offset end = end_of_suspects(lag, suspect);
+  const std::string restarted = fmt::format(
+      "member {} has restarted {}", member_name(restarts.latest->client_id, restarts.latest->host),
+      counted(restarts.count, "time"));
+  const std::string fails =
+      end - record.offset > 1
+          ? fmt::format("it fails on one of the offsets {} to {}", record.offset, end - 1)
+          : fmt::format("it fails on offset {}", record.offset);
+  Finding finding = about_group(
+      Code::consumer_crash_loop, lag.group.id(),
+      fmt::format("is stuck at offset {} of {}", record.offset, record.partition),
+      fmt::format("{} without committing that offset; {}, or for a reason outside the records. The "
+                  "broker cannot tell which: see the application's log",
+                  restarted, fails));
+  lag.point_at(finding, record, end);
+  if (end - record.offset == 1 && lag.progresses_beside(record.partition)) lag.offer_skip(finding);
+  if (!lag.group.offsets.empty()) return finding;
+  finding.code = Code::no_commits;
+  finding.summary = fmt::format(
+      "group {} has never committed an offset, and keeps reading {} "
+      "from offset {}",
+      lag.group.id(), record.partition, record.offset);
+  finding.cause =
+      fmt::format("{}; it is a job that reads everything each time, or {}", restarted, fails);
+  return finding;
+}
+
 }  // namespace
 
 bool explain_crash_loop(const GroupLag& lag) {
@@ -109,13 +152,7 @@ bool explain_crash_loop(const GroupLag& lag) {
     return std::pair(one.reread != nullptr, one.restarts.count);
   });
   const auto& [record, restarts, reread] = *likeliest;
-  Finding finding = about_group(
-      Code::consumer_crash_loop, lag.group.id(),
-      fmt::format("is stuck at offset {} of {}", record.offset, record.partition),
-      fmt::format("member {} has restarted {} without committing that offset; it probably fails "
-                  "on that record, or on a later one of the same poll",
-                  member_name(restarts.latest->client_id, restarts.latest->host),
-                  counted(restarts.count, "time")));
+  Finding finding = about_crash_loop(lag, *likeliest);
   finding.since = restarts.first;
   if (reread != nullptr) finding.evidence.push_back(as_evidence(*reread));
   finding.evidence.push_back(as_evidence(*restarts.latest));
@@ -126,7 +163,6 @@ bool explain_crash_loop(const GroupLag& lag) {
     finding.evidence.push_back(fmt::format("it has not passed offset {} of {} either",
                                            one.record.offset, one.record.partition));
   }
-  lag.point_at(finding, record);
   lag.exam.add(std::move(finding));
   return true;
 }

@@ -48,6 +48,24 @@ const char* explanation_of_trigger(Code code) {
   }
 }
 
+/// The instances of an application often share a client ID and an address. A deployment then causes
+/// one event for each of them, and its rollback a second one.
+std::int64_t events_of_deployments(const Examination& exam, const ReportedEvent& event, Code code) {
+  const GroupFacts* const group = exam.facts.group(event.group);
+  if (group == nullptr || code == Code::rebalances_poll_interval) return 0;
+  return 2 * std::ranges::count_if(group->description.members, [&](const auto& member) {
+           return is_same_client(member, event);
+         });
+}
+
+/// False if the members have left for good, as when an application is scaled down.
+bool has_rejoined(const Examination& exam, const ReportedEvent& exit, WallTime since) {
+  return std::ranges::any_of(exam.facts.events, [&](const ReportedEvent& event) {
+    return event.code == event_code::member_joined && event.group == exit.group &&
+           event.client_id == exit.client_id && event.last > since;
+  });
+}
+
 void examine_repeated_rebalances(Examination& exam) {
   constexpr std::chrono::minutes window(30);  // three times the default max.poll.interval.ms fit
   std::map<std::tuple<std::string, Code, std::string, std::string>,
@@ -71,8 +89,10 @@ void examine_repeated_rebalances(Examination& exam) {
                                   : exam.question.stalled_after;
     const bool is_one_incident = events.front()->last - first < shortest;
     if (count < (code == Code::rebalances_member_restarts ? 5 : 3) || is_one_incident) continue;
+    if (count <= events_of_deployments(exam, *events.front(), code)) continue;
     if (code == Code::rebalances_member_restarts &&
-        exam.has(Code::rebalances_poll_interval, group_subject(group)))
+        (exam.has(Code::rebalances_poll_interval, group_subject(group)) ||
+         !has_rejoined(exam, *events.front(), first)))
       continue;
     if (exam.age(*events.front()) > 2 * Examination::recent) continue;
     Finding finding = about_group(
@@ -118,7 +138,8 @@ void examine_awaited(Examination& exam, BrokerId coordinator) {
     Finding finding = about_group(
         code, group,
         "has been rebalancing for " + human_duration(exam.facts.age(first.since, coordinator)),
-        fmt::format("member {} {}; it probably does not call poll()",
+        fmt::format("member {} {}; it does not call poll(), because it is blocked or still "
+                    "processing its last records",
                     member_name(first.client_id, first.host), what));
     explain_if_silent(exam, coordinator, first, finding);
     finding.since = from_timestamp(first.since);

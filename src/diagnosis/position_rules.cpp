@@ -54,7 +54,8 @@ void examine_passed(Examination& exam, const GroupFacts& group, const ReportedEv
     const LogFacts* const log = exam.facts.log(offset.partition);
     if (log == nullptr || offset.committed >= log->start || !exam.covers(offset.partition))
       continue;
-    if (dropped.contains(offset.partition.topic)) continue;
+    // A group that has read everything is one offset behind if a transaction marker came last.
+    if (dropped.contains(offset.partition.topic) || log->start - offset.committed == 1) continue;
     passed.push_back(offset.partition);
     lost += log->start - offset.committed;
   }

@@ -22,6 +22,7 @@ double highest(std::span<const status::Traffic> points, double status::Traffic::
   return points.empty() ? 0 : std::ranges::max(points, {}, value).*value;
 }
 
+/// Empty if the broker was only unavailable, as in planned restarts.
 std::string why_flapping(const Examination& exam, BrokerId id, Duration window) {
   for (const ReportedEvent* event : exam.events(EventKind::node, window)) {
     if (event->code != event_code::stalled || event->reported_by != id) continue;
@@ -35,6 +36,10 @@ std::string why_flapping(const Examination& exam, BrokerId id, Duration window) 
   const double flush_ms = highest(exam.report(id).traffic, &status::Traffic::flush_p99_ms);
   if (flush_ms >= slow_ms)
     return "its disk is slow: flushes took up to " + milliseconds_text(flush_ms);
+  const auto has_lagged = [id](const ReportedEvent* event) {
+    return event->code == event_code::follower_lagged && event->broker == id;
+  };
+  if (std::ranges::none_of(exam.events(EventKind::isr_change, window), has_lagged)) return "";
   return "unknown: the broker reports neither pauses nor slow flushes; check its network";
 }
 
@@ -55,11 +60,13 @@ void examine_flapping(Examination& exam) {
     const auto& most = *std::ranges::max_element(shrinks.by_partition, {},
                                                  [](const auto& one) { return one.second; });
     if (most.second < least_shrinks) continue;
+    std::string cause = why_flapping(exam, id, window);
+    if (cause.empty()) continue;
     Finding finding{.code = Code::isr_flapping,
                     .subject = broker_subject(id),
                     .summary = fmt::format("broker {} has left the same ISR {} within {} minutes",
                                            id, counted(most.second, "time"), window.count()),
-                    .cause = why_flapping(exam, id, window),
+                    .cause = std::move(cause),
                     .evidence = {as_evidence(*shrinks.events.front())},
                     .since = shrinks.events.back()->first,
                     .next_command = fmt::format("cairn why broker {}", id)};
@@ -209,9 +216,10 @@ void examine_hot_broker(Examination& exam, BrokerId id) {
                              human_bytes(produced_to(exam.report(id))))};
   if (most_growth * 2 > growth) {
     finding.code = Code::hot_partition;
-    finding.cause =
-        fmt::format("{} takes {} % of them: its topic has too few partitions, or skewed keys",
-                    hottest, most_growth * 100 / growth);
+    finding.cause = fmt::format(
+        "{} takes {} % of them: its topic has few partitions or skewed keys, which matters only if "
+        "the broker is overloaded",
+        hottest, most_growth * 100 / growth);
     finding.next_command = command_on("cairn topic describe", hottest.topic);
     finding.related = {partition_subject(hottest)};
   } else if (not_preferred * 3 >= led) {

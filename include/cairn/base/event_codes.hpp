@@ -32,6 +32,7 @@ inline constexpr char offsets_expired[] = "offsets_expired";
 inline constexpr char access_denied[] = "access_denied";
 inline constexpr char login_failed[] = "login_failed";
 inline constexpr char producer_started[] = "producer_started";
+inline constexpr char producer_id_issued[] = "producer_id_issued";  // without a transactional ID
 
 // closed_connection
 inline constexpr char invalid_frame[] = "invalid_frame";

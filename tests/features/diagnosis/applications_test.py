@@ -47,6 +47,38 @@ def stage_loops(apps):
               enable_auto_commit=False)
 
 
+def stage_lookalikes(apps):
+    def retry_where(is_bad):
+        def handle(consumer, message):
+            if not is_bad(message):
+                consumer.commit(message, asynchronous=False)
+            elif not apps.ended.wait(0.2):
+                consumer.seek(TopicPartition(message.topic(), message.partition(), message.offset()))
+        return handle
+
+    def commit_once(consumer, message):
+        if message.offset() == 0:
+            consumer.commit(message, asynchronous=False)
+
+    def reload(consumer, message):
+        if message.offset() == 299 and not apps.ended.wait(1):
+            consumer.seek(TopicPartition("poison", 0, 0))
+    apps.create("busy", 2, records=5)
+    apps.write("busy", 4, lambda number: {"partition": number % 2})
+    manual = {"enable_auto_commit": False}
+    apps.read("waiting-db", ["busy"], retry_where(lambda message: message.offset() == 3), **manual)
+    apps.read("choking", ["busy"], retry_where(lambda message: (message.partition(), message.offset()) == (0, 3)), **manual)
+    apps.read("hanging", ["busy"], lambda _, message: message.offset() == 20 and apps.ended.wait())
+    apps.read("sinking", ["busy"], commit_once, **manual)
+    apps.read("reloading", ["poison"], reload, **manual)
+    apps.read("pausing", ["busy"], lambda consumer, _: consumer.pause(consumer.assignment()), **manual)
+    apps.create("grown", 2, records=1)
+    apps.write("grown", 2, lambda number: {"partition": number % 2})
+    apps.read("assigning", [TopicPartition("grown", 0), TopicPartition("grown", 1)])
+    apps.cairn("topic", "alter", "grown", "--partitions", 3)
+    apps.cairn("produce", "grown", "--partition", 2, stdin="unread\n")
+
+
 def stage_lag(apps):
     apps.create("inflow")
     apps.write("inflow", 20)
@@ -103,7 +135,7 @@ def apps(request):
         node.settings |= {"cairn.console.enable": "false", "cairn.http.listener": f"127.0.0.1:{node.http_port}"}
         with Applications(cluster.start().bootstrap) as applications:
             applications.node = node
-            for stage in (stage_loops, stage_lag, stage_healthy, stage_mistakes):
+            for stage in (stage_loops, stage_lookalikes, stage_lag, stage_healthy, stage_mistakes):
                 stage(applications)
             yield applications
 
@@ -286,11 +318,43 @@ def test_a_consumer_crashes_on_one_record(operator):
     finding = operator.expect_steadily("group poisoned", "consumer_crash_loop", "poisoned-app", "restarted", options=STALL)
     assert finding["record"] == {"topic": "poison", "partition": 0, "offset": "24"}, finding
     assert '"value":"24"' in run(operator, finding["next_command"])
-    assert finding["later_steps"][0]["command"] == "cairn group reset --topic=poison:0 --to 25 poisoned"
+    assert "offsets 24 to" in finding["cause"] and finding["later_steps"] == [], finding
 
 
 def test_a_consumer_crashes_before_its_first_commit(operator):
-    assert operator.expect_steadily("group unborn", "consumer_crash_loop", "unborn-app", options=STALL)["record"]["offset"] == "0"
+    assert operator.expect_steadily("group unborn", "no_commits", "unborn-app", "it fails on", options=STALL)["record"]["offset"] == "0"
+
+
+def test_a_database_is_down(operator):
+    assert operator.expect_steadily("group waiting-db", "owner_rereads", "outside the records", options=STALL)["later_steps"] == []
+
+
+def test_one_partition_has_a_bad_record(operator):
+    finding = operator.expect("group choking", "owner_rereads", "other partitions progress", options=STALL)
+    assert finding["later_steps"][0]["command"] == "cairn group reset --topic=busy:0 --to 4 choking"
+
+
+def test_a_handler_hangs_while_its_client_fetches(operator):
+    operator.expect_steadily("group hanging", "owner_not_committing", "the application is blocked", options=STALL)
+
+
+def test_added_partitions_are_not_assigned(operator):
+    assert "grown-2" in operator.expect("group assigning", "partition_unassigned", "were added", options=STALL)["summary"]
+
+
+def test_a_client_creates_a_producer_for_each_record(apps, operator):
+    def send():
+        producer = apps.producer("wasteful", enable_idempotence=True)
+        producer.produce("grown", "record", partition=0)
+        assert producer.flush(60) == 0
+    with repeating(send, 0), repeating(send, 0), repeating(send, 0):
+        operator.expect("client wasteful", "producer_churn", "reuse one producer", options=STALL)
+    assert "opened and closed" in operator("why", "client", "wasteful", *STALL)
+
+
+@pytest.mark.parametrize("group", ["reloading", "sinking", "pausing"])
+def test_a_healthy_group_resembles_an_incident(operator, group):
+    operator.expect_none(f"group {group}", ("--stalled-after", 20), tolerates=lambda one: one["severity"] == "info" and not one["later_steps"])
 
 
 def test_a_consumer_seeks_back_to_one_record(operator):

@@ -131,7 +131,8 @@ TEST_F(ClientCauses, producer_is_fenced_by_another) {
              .code = event_code::producer_started,
              .transactional_id = "payments",
              .client_id = "successor",
-             .host = "10.0.0.10"});
+             .host = "10.0.0.10",
+             .count = 3});
   first("client", "shop", Code::producer_fenced, "client successor (10.0.0.10) started a producer");
 }
 

@@ -1,82 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "scene.hpp"
+#include "group_scene.hpp"
 
 namespace cairn::diagnosis {
-
-class GroupCauses : public Scene {
- protected:
-  Finding expect(Code code, std::string_view cause) {
-    return first("group", "billing", code, cause);
-  }
-  /// The first unread record of orders-2 is six minutes old.
-  void lag(std::int64_t records) {
-    log(2).end = billing().offsets[2].committed + records;
-    billing().offsets[2].lag = records;
-    billing().offsets[2].first_unread = ago(6min);
-  }
-  void stall() {
-    lag(48'210);
-    report(1).progress = {{"billing", orders(2), ago(6min)}};
-  }
-  void fetch(std::chrono::seconds age, std::int64_t offset) {
-    report(3).readers = {
-        {orders(2), status::reader_id("worker-3", "10.0.0.7"), ago(age), Offset(offset)}};
-  }
-  /// The group has read 100 records, while each partition has grown by `others`, and orders-2 by
-  /// 10,000.
-  void fall_behind(std::int64_t others) {
-    lag(5'000);
-    survey_again();
-    billing().offsets[2].committed = Offset(1'100);
-    lag(14'900);
-    for (const std::size_t index : {0U, 1U}) log(index).end = log(index).end + others;
-  }
-  /// For the last ten minutes, at these rates in records per second.
-  void read_and_write(std::int64_t read, std::int64_t written) {
-    lag(48'210);
-    report(1).progress = {{"billing", orders(2), ago(2s)}};
-    for (std::int64_t age = 600; age >= 0; age -= 5) {
-      const std::int64_t time = ago(std::chrono::seconds(age));
-      report(1).progress[0].commits.note(time - 2'000, Offset(1'000'000 - age * read));
-      for (const std::size_t index : {0U, 1U, 2U})
-        log(index).arrivals.note(time, Offset(2'000'000 - age * written));
-    }
-  }
-  void reread(std::int64_t offset) {
-    HistoryEvent event = of_worker(EventKind::reading, event_code::reread);
-    std::tie(event.group, event.topic, event.partition) = std::tuple("", "orders", 2);
-    std::tie(event.offset, event.count) = std::pair(Offset(offset), 20);
-    happen(3, std::move(event), 1s, 4min);
-  }
-  static HistoryEvent of_worker(EventKind kind, std::string code, std::string detail = "") {
-    return {.kind = kind,
-            .code = std::move(code),
-            .group = "billing",
-            .client_id = "worker-3",
-            .host = "10.0.0.7",
-            .detail = std::move(detail)};
-  }
-  void rebalance(const char* code, std::int64_t times, std::string detail = "",
-                 std::chrono::seconds span = 4min) {
-    HistoryEvent event = of_worker(EventKind::rebalance, code, std::move(detail));
-    event.count = times;
-    happen(1, std::move(event), 1s, span);
-  }
-  void await(status::AwaitedMember::Step step, std::chrono::seconds time = 3min) {
-    billing().description.state = "PreparingRebalance";
-    report(1).awaited = {{"billing", "m3", "worker-3", "/10.0.0.7", step, ago(time)}};
-  }
-  OpenTransaction& open_transaction() {
-    stall();
-    OpenTransaction& open = facts.status.open.emplace_back();
-    open.partition = orders(2);
-    open.producer = {.id = ProducerId(7), .last_write = ago(6min), .open_since = Offset(1'000)};
-    open.owner.emplace().id = "payments";
-    open.owner->started = ago(6min);
-    open.fate = OpenTransaction::Fate::awaited;
-    return open;
-  }
-};
 
 TEST_F(GroupCauses, owner_does_not_fetch) {
   stall();
@@ -84,7 +9,8 @@ TEST_F(GroupCauses, owner_does_not_fetch) {
   const Finding finding = expect(Code::owner_not_fetching, "");
   EXPECT_EQ(finding.summary + ": " + finding.cause,
             "group billing lags by 48,210 records (6 min) and is not progressing: member worker-3 "
-            "(10.0.0.7) owns orders-2 and has not fetched since 2027-01-15 07:55:00 UTC");
+            "(10.0.0.7) owns orders-2 and has not fetched since 2027-01-15 07:55:00 UTC: the "
+            "application is blocked, or it has paused the partition");
   EXPECT_EQ(finding.since, facts.taken - 6min);
   first("client", "worker-3", Code::owner_not_fetching, "orders-2");
   first("topic", "orders", Code::owner_not_fetching, "orders-2");
@@ -92,6 +18,7 @@ TEST_F(GroupCauses, owner_does_not_fetch) {
 
 TEST_F(GroupCauses, owner_does_not_commit) {
   stall();
+  commit_every(5s);
   fetch(1s, 40'000);
   expect(Code::owner_not_committing, "fetches at offset 40000");
 }
@@ -168,8 +95,8 @@ TEST_F(GroupCauses, consumer_crashes_on_one_record) {
   billing().description.members.clear();
   const Finding finding = expect(Code::consumer_crash_loop, "restarted 25 times");
   EXPECT_EQ(finding.next_command,
-            "cairn consume --partition 2 --offset 1000 --count 1 --json orders");
-  EXPECT_EQ(finding.later.at(0).command, "cairn group reset --topic=orders:2 --to 1001 billing");
+            "cairn consume --partition 2 --offset 1000 --until 49210 --json orders");
+  EXPECT_THAT(finding.later, IsEmpty());
 }
 
 TEST_F(GroupCauses, owner_rereads_a_record) {
@@ -257,6 +184,7 @@ TEST_F(GroupCauses, subscription_keeps_changing) {
 
 TEST_F(GroupCauses, member_keeps_restarting) {
   rebalance(event_code::member_left, 5);
+  rebalance(event_code::member_joined, 5);
   expect(Code::rebalances_member_restarts, "worker-3");
 }
 

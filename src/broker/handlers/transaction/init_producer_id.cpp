@@ -39,6 +39,8 @@ runtime::Task<InitProducerIdResponse> handle(Broker& broker, const RequestContex
     const auto id = co_await broker.producer_ids.next(broker);
     response.error_code = code_of(id);
     if (!id) co_return response;
+    record_for(context.caller, broker.shard,
+               {.kind = EventKind::producer_start, .code = event_code::producer_id_issued});
     response.producer_id = id->value();
     response.producer_epoch = 0;
     co_return response;
