@@ -43,7 +43,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 include(cmake/commit.cmake)
 cairn_module(tiering LINK cairn_security pugixml::pugixml)  # pure
-cairn_module(schema LINK cairn_record cairn_security cairn_libprotobuf)  # pure
+cairn_module(schema LINK cairn_record cairn_security cairn_libprotobuf PkgConfig::re2)  # pure
 cairn_module(registry ASIO LINK cairn_schema cairn_runtime)
 cairn_module(remote ASIO LINK cairn_tiering cairn_runtime cairn_metadata cairn_status)
 cairn_module(setup ASIO LINK cairn_transport)

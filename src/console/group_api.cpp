@@ -32,7 +32,8 @@ std::set<std::string_view> topics_read_by(const GroupFacts& group) {
   return topics;
 }
 
-void write_group(Json& json, const Facts& facts, const GroupRow& row, std::string_view only_topic) {
+void write_group(Json& json, const Snapshot& snapshot, const GroupRow& row,
+                 std::string_view only_topic) {
   constexpr std::size_t most_topics = 10;
   const GroupFacts& group = *row.group;
   json.field("id", group.id()).field("type", group.type).field("state", group.description.state);
@@ -45,12 +46,9 @@ void write_group(Json& json, const Facts& facts, const GroupRow& row, std::strin
   write_exact(json, "lag", row.lag.records);
   write_number(json, "lag_seconds", row.lag.seconds);
   write_number(json, "wait_seconds", row.lag.waited);
-  const GroupFacts* const earlier = facts.earlier ? facts.earlier->group(group.id()) : nullptr;
-  const auto before =
-      earlier == nullptr ? std::nullopt : facts.earlier->lag_of(*earlier, only_topic).records;
+  const auto rate = snapshot.lag_rates.find({group.id(), std::string(only_topic)});
   write_number(json, "lag_rate",
-               before && row.lag.records ? std::optional(facts.rate(*row.lag.records - *before))
-                                         : std::nullopt);
+               rate == snapshot.lag_rates.end() ? std::nullopt : std::optional(rate->second));
 }
 
 struct FoundGroup {
@@ -88,7 +86,7 @@ Reply get_groups(Call call) {
   listing.arrange(rows, [&listing](const GroupRow& row) { return row.key(listing.sort); });
   Json json;
   json.begin_object().field("as_of", to_timestamp(facts.taken));
-  listing.write(json, rows, [&](const GroupRow& row) { write_group(json, facts, row, topic); });
+  listing.write(json, rows, [&](const GroupRow& row) { write_group(json, *snapshot, row, topic); });
   co_return finish(json);
 }
 
@@ -98,7 +96,7 @@ Reply get_group(Call call) {
   const auto trend = co_await call.workspace.lag_trend(facts, *found.group);
   Json json;
   json.begin_object().field("as_of", to_timestamp(facts.taken)).key("group").begin_object();
-  write_group(json, facts, {found.group, facts.lag_of(*found.group)}, "");
+  write_group(json, *found.snapshot, {found.group, facts.lag_of(*found.group)}, "");
   json.end_object().field("assignor", found.group->description.assignor).key("trend").begin_array();
   for (const diagnosis::LagSample& sample : trend) {
     write_exact(json.begin_object().field("time", to_timestamp(sample.time)), "lag", sample.lag);

@@ -9,6 +9,8 @@
 namespace cairn::console {
 namespace {
 
+using schema::RecordFilter;
+
 /// A cursor names each partition, and must fit in the header of a request.
 constexpr std::size_t most_partitions = 500;
 constexpr std::int64_t latest_offset = -1, earliest_offset = -2;

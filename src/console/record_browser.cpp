@@ -154,7 +154,7 @@ class Round {
           const ShownRecord shown(log.partition.topic, record, browsing_.registry,
                                   outcomes.of(record.offset));
           note_if_unsearchable(shown);
-          if (browsing_.filter.matches(shown)) {
+          if (browsing_.filter.matches(shown.searched())) {
             scan.matches.push_back({index, record.offset, record.timestamp,
                                     shown.json(index, ShownRecord::Extent::start)});
           }
@@ -172,7 +172,7 @@ class Round {
   }
 
   void note_if_unsearchable(const ShownRecord& shown) {
-    if (!browsing_.filter.reads_whole(shown)) {
+    if (!browsing_.filter.reads_whole(shown.searched())) {
       browsing_.problems.insert(
           fmt::format("this expression searches only the first {} of a key or value: use a simpler "
                       "one for larger records",

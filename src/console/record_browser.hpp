@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "record_filter.hpp"
+#include <cairn/schema/record_filter.hpp>
+
+#include "shown_record.hpp"
 
 namespace cairn::console {
 
@@ -29,7 +31,7 @@ struct BrowsedRecord {
 struct Browsing {
   client::TopicMetadata topic;
   Cursor cursor;
-  RecordFilter filter;
+  schema::RecordFilter filter;
   std::size_t limit = 50;
   bool waits = false;
   bool is_backward = false;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cairn/registry/registry.hpp>
+#include <cairn/schema/record_filter.hpp>
 #include <cairn/survey/record_reader.hpp>
 
 namespace cairn::console {
@@ -16,6 +17,12 @@ struct ShownRecord {
   enum class Extent : std::uint8_t { start, whole };
   /// The Record object of the API.
   std::string json(PartitionIndex partition, Extent extent) const;
+  schema::SearchedRecord searched() const {
+    const auto json_of = [](const std::optional<registry::Decoded>& part) {
+      return part && part->json ? std::optional<std::string_view>(*part->json) : std::nullopt;
+    };
+    return {record, json_of(key), json_of(value)};
+  }
 
   const record::RecordView& record;
   std::optional<registry::Decoded> key, value;

@@ -131,7 +131,7 @@ void Workspace::adopt(Facts surveyed) {
   }
   sample_lag(*facts);
   latest_ = std::make_shared<const Snapshot>(
-      Snapshot{facts, diagnose(*facts, {}), rates_of_topics(*facts)});
+      Snapshot{facts, diagnose(*facts, {}), rates_of_topics(*facts), lag_rates_.add(*facts)});
 }
 
 void Workspace::sample_lag(const Facts& facts) {

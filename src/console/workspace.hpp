@@ -12,6 +12,8 @@
 #include <cairn/client/access_admin.hpp>
 #include <cairn/survey/surveyor.hpp>
 
+#include "lag_rates.hpp"
+
 namespace cairn::console {
 
 struct Rates {
@@ -23,6 +25,7 @@ struct Snapshot {
   std::vector<diagnosis::Finding> findings;  // of the whole cluster
   /// Nothing until there are two surveys with the brokers' reports.
   std::optional<std::map<std::string, Rates, std::less<>>> topic_rates;
+  LagRates::Slopes lag_rates;
 };
 
 class Workspace {
@@ -73,6 +76,7 @@ class Workspace {
   bool is_refreshing_ = false;
   runtime::Event refreshed_;
   std::map<std::string, Trend, std::less<>> trends_;
+  LagRates lag_rates_;
   std::map<diagnosis::Subject, Instant> watched_;
   runtime::TaskGroup tasks_;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An Avro schema as a table of types, and its binary encoding to and from JSON. docs/SCHEMAS.md has
+// An Avro schema as a table of types, and its binary encoding to and from JSON. docs/CONSOLE.md has
 // the JSON forms. Invariant: every TypeIndex is a valid place in the table; types may be recursive.
 // Pure. Owner: the Schema.
 #pragma once

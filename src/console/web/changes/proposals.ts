@@ -143,7 +143,9 @@ export function skipRecord(id: string, record: NonNullable<Finding["record"]>): 
     title: "Skip the record",
     path: "group/reset",
     body: () => ({ id, topic, partition, to: "offset", at: String(BigInt(offset) + 1n) }),
-    warning: `The group will not process the record at offset ${offset} of ${topic}-${partition}.`,
+    warning: `The group will not process the record at offset ${offset} of ${topic}-${partition}. `
+      + "The broker cannot tell whether that record is at fault, so skip it only if the "
+      + "application's log names it.",
   };
 }
 

@@ -9,7 +9,7 @@ import {
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
 import { byteRate, bytes, count, rate } from "../core/format";
-import { href, parameter } from "../core/router";
+import { href, parameter, watch } from "../core/router";
 import type { Scope } from "../core/scope";
 import { recordBrowser } from "../records/browser";
 import { configListing } from "../ui/configs";
@@ -43,6 +43,11 @@ export function topicPage(scope: Scope, name: string): Child {
     ({ name, ...pageQuery(), ...(parameter("tab") !== undefined && { offset: 0 }) }));
   const edit = (config: Config) =>
     !config.read_only && changeButton("Edit", () => configureTopic(name, config), "small");
+  const figures = live(scope, source, topicFigures);
+  // The records need the height of the window.
+  watch(scope, () => parameter("tab") === "records", () => {
+    figures.hidden = parameter("tab") === "records";
+  });
   return [
     pageHeader(name, "Topics",
       changeButton("Produce record", () => produceRecord(name), "primary"),
@@ -53,17 +58,7 @@ export function topicPage(scope: Scope, name: string): Child {
         changeButton("Delete topic", () => deleteTopic(name), "destructive"),
       ]),
     findingsAbout(scope, "topic", name),
-    live(scope, source, ({ topic, tiers }) => stats(
-      stat("Partitions", count(topic.partitions)),
-      stat("Replication factor", [topic.replication_factor, replicationBadge(topic)]),
-      stat(tiers ? "Local size" : "Size", bytes(topic.size), `Records: ${count(topic.records)}`),
-      ...(tiers ? [
-        stat("Remote size", bytes(tiers.remote_size)),
-        stat("To upload", bytes(tiers.backlog_size)),
-      ] : []),
-      stat("Records in", rate(topic.records_in)),
-      stat("Bytes in", byteRate(topic.bytes_in)),
-      stat("Bytes out", byteRate(topic.bytes_out)))),
+    figures,
     dependent(scope, source, deletionNotices),
     tabs(scope, [
       { id: "partitions", title: "Partitions", build: (tab) => dependent(tab, source, replicaMap) },
@@ -81,6 +76,20 @@ export function topicPage(scope: Scope, name: string): Child {
       },
     ]),
   ];
+}
+
+function topicFigures({ topic, tiers }: TopicDetail): HTMLElement {
+  return stats(
+    stat("Partitions", count(topic.partitions)),
+    stat("Replication factor", [topic.replication_factor, replicationBadge(topic)]),
+    stat(tiers ? "Local size" : "Size", bytes(topic.size), `Records: ${count(topic.records)}`),
+    ...(tiers ? [
+      stat("Remote size", bytes(tiers.remote_size)),
+      stat("To upload", bytes(tiers.backlog_size)),
+    ] : []),
+    stat("Records in", rate(topic.records_in)),
+    stat("Bytes in", byteRate(topic.bytes_in)),
+    stat("Bytes out", byteRate(topic.bytes_out)));
 }
 
 function protectionButton({ topic: { name, protected_by } }: TopicDetail): HTMLElement {

@@ -6,6 +6,7 @@ import { skipRecord } from "../changes/proposals";
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
 import { age, count, moment, plural, sentence } from "../core/format";
+import { parameter, watch } from "../core/router";
 import type { Scope } from "../core/scope";
 import { recordAddress } from "../records/detail";
 import { icon } from "./icons";
@@ -15,10 +16,10 @@ import { brokerLink, command, link, muted, notice } from "./widgets";
 type Alike = [Finding, ...Finding[]];
 
 /**
- * One card for each code. Beyond the first `expanded` ones, a card is one line until it is opened,
- * so that the rest of the page stays in view.
+ * One card for each code. Only the first `most` cards that need action are expanded. Any other is
+ * one line until it is opened, so that the rest of the page stays in view.
  */
-export function findingList(diagnosis: Diagnosis, expanded: number): Child {
+export function findingList(diagnosis: Diagnosis, most: number): Child {
   const { findings, total, unavailable, notes } = diagnosis;
   const byCode = new Map<string, Alike>();
   for (const finding of findings) {
@@ -27,6 +28,7 @@ export function findingList(diagnosis: Diagnosis, expanded: number): Child {
     else byCode.set(finding.code, [finding]);
   }
   const cards = [...byCode.values()];
+  const expanded = Math.min(most, cards.filter(([{ severity }]) => severity !== "info").length);
   return [
     cards.slice(0, expanded).map(findingCard),
     cards.length > expanded && h("div.more-findings", {}, cards.slice(expanded).map(findingLine)),
@@ -52,7 +54,14 @@ export function findingsAbout(scope: Scope, kind: Finding["subject"]["kind"], na
     failure.replaceChildren(
       ...(error ? [notice("warning", "The findings are unavailable", error.message)] : []));
   });
-  return [failure, dependent(scope, source, (diagnosis) => findingList(diagnosis, 1))];
+  const list = (most: number) =>
+    dependent(scope, source, (diagnosis) => findingList(diagnosis, most));
+  const [collapsed, expanded] = [list(0), list(1)];
+  // The records need the height of the window.
+  const region = h("div.contents");
+  watch(scope, () => parameter("tab") === "records", () =>
+    region.replaceChildren(parameter("tab") === "records" ? collapsed : expanded));
+  return [failure, region];
 }
 
 function findingLine(alike: Alike): HTMLElement {

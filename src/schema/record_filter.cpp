@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "record_filter.hpp"
-
 #include <algorithm>
 
+#include <fmt/format.h>
 #include <re2/re2.h>
 
-namespace cairn::console {
+#include <cairn/schema/record_filter.hpp>
+#include <cairn/schema/schema.hpp>
+
+namespace cairn::schema {
 
 Result<RecordFilter> RecordFilter::make(std::string text, Syntax syntax, Part part,
                                         std::string field) {
@@ -41,11 +43,10 @@ bool RecordFilter::is_in(std::string_view text) const {
                             re2::RE2::UNANCHORED, nullptr, 0);
 }
 
-bool RecordFilter::reads_whole(const ShownRecord& shown) const {
+bool RecordFilter::reads_whole(const SearchedRecord& shown) const {
   if (longest_searched_ == SIZE_MAX) return true;
-  const auto fits = [this](record::OptionalBytes bytes,
-                           const std::optional<registry::Decoded>& decoded) {
-    const std::size_t decoded_size = decoded && decoded->json ? decoded->json->size() : 0;
+  const auto fits = [this](record::OptionalBytes bytes, std::optional<std::string_view> decoded) {
+    const std::size_t decoded_size = decoded.value_or("").size();
     return std::max(bytes.value_or(BytesView()).size(), decoded_size) <= longest_searched_;
   };
   for (const record::Header header : shown.record.headers) {
@@ -55,15 +56,14 @@ bool RecordFilter::reads_whole(const ShownRecord& shown) const {
 }
 
 bool RecordFilter::is_in(record::OptionalBytes bytes,
-                         const std::optional<registry::Decoded>& decoded) const {
+                         std::optional<std::string_view> decoded) const {
   if (!bytes) return false;
-  const bool is_decoded = decoded && decoded->json;
-  if (field_.empty()) return is_in(as_text(*bytes)) || (is_decoded && is_in(*decoded->json));
-  return schema::any_in_field(is_decoded ? std::string_view(*decoded->json) : as_text(*bytes),
-                              field_, [this](std::string_view value) { return is_in(value); });
+  if (field_.empty()) return is_in(as_text(*bytes)) || (decoded && is_in(*decoded));
+  return any_in_field(decoded.value_or(as_text(*bytes)), field_,
+                      [this](std::string_view value) { return is_in(value); });
 }
 
-bool RecordFilter::matches(const ShownRecord& shown) const {
+bool RecordFilter::matches(const SearchedRecord& shown) const {
   if (matches_all()) return true;
   const record::RecordView& record = shown.record;
   const auto covers = [this](Part part) { return part_ == Part::all || part_ == part; };
@@ -72,11 +72,11 @@ bool RecordFilter::matches(const ShownRecord& shown) const {
     return true;
   if (!covers(Part::headers)) return false;
   for (const record::Header header : record.headers) {
-    const bool is_in_value = header.value && is_in(as_text(*header.value));
+    const bool is_in_value = is_in(as_text(header.value.value_or(BytesView())));
     if (field_.empty() ? is_in_value || is_in(header.key) : is_in_value && header.key == field_)
       return true;
   }
   return false;
 }
 
-}  // namespace cairn::console
+}  // namespace cairn::schema
