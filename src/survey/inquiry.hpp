@@ -26,7 +26,8 @@ struct Inquiry {
   std::set<TopicPartition> undecided = {};  // the last stable offset is below the high watermark
   std::vector<client::TopicMetadata> undescribed = {};  // topics with an error and no partitions
   std::map<BrokerId, protocol::DescribeLogDirsResponse> log_dirs = {};
-  balance::Entries balancer = {};  // from the first broker that reports any
+  balance::Entries balancer = {};             // from the first broker that reports any
+  std::optional<Duration> longest_wait = {};  // of submit(), if it is below the API timeout
 
   bool may(AclOperation operation) const { return allows(cluster_operations, operation); }
   bool may(AclOperation operation, const client::TopicMetadata& topic) const {
@@ -41,8 +42,9 @@ struct Inquiry {
 
   template <class Request>
   auto submit(BrokerId broker, Request request) {
-    return cluster.call(broker, client::Channel::control, std::move(request),
-                        cluster.api_deadline());
+    Instant deadline = cluster.api_deadline();
+    if (longest_wait) deadline = std::min(deadline, cluster.now() + *longest_wait);
+    return cluster.call(broker, client::Channel::control, std::move(request), deadline);
   }
 
  private:
