@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <cairn/config/server_config.hpp>
 #include <cairn/protocol/messages/describe_cluster.hpp>
 
 namespace cairn::cli {
@@ -29,6 +31,32 @@ Task<> probe_broker(Session& session, runtime::Network& network, client::BrokerN
   if (!ready) silent[broker.id] = in_time ? ready.error().message() : "no response";
 }
 
+/// Empty if all brokers respond. A bootstrap address that responds, beside advertised addresses of
+/// another network, belongs to the wrong listener.
+Task<std::string> describe_unreachable(Session& session, const Globals& globals,
+                                       std::vector<client::BrokerNode> brokers) {
+  const Silent silent = co_await find_silent(session, globals, brokers);
+  if (silent.empty()) co_return "";
+  const auto bootstrap = globals.client_options().bootstrap;
+  const auto is_local = [](const runtime::Endpoint& one) { return config::is_loopback(one.host); };
+  std::vector<std::string> addresses;
+  bool is_other_network = silent.size() == brokers.size();
+  for (const client::BrokerNode& broker : brokers) {
+    if (!silent.contains(broker.id)) continue;
+    addresses.push_back(
+        fmt::format("broker {} advertises {}", broker.id, printable(to_string(broker.endpoint))));
+    is_other_network |= is_local(broker.endpoint) && std::ranges::none_of(bootstrap, is_local);
+  }
+  const std::string seen =
+      fmt::format("{}: {}", describe_silent(silent), fmt::join(addresses, ", "));
+  if (!is_other_network) co_return seen;
+  co_return fmt::format(
+      "{}. {} responds, so it probably belongs to a listener for clients on another network, such "
+      "as the host of a container. Use the port of the listener for this network, or correct "
+      "advertised.listeners; `cairn doctor` checks each address",
+      seen, globals.bootstrap);
+}
+
 /// Returns a one-line diagnosis, or an empty string if no problem is found.
 Task<std::string> diagnose_cluster(Session& session, Globals globals) {
   globals.timeout_seconds = std::min(globals.timeout_seconds, search_seconds);
@@ -47,7 +75,7 @@ Task<std::string> diagnose_cluster(Session& session, Globals globals) {
   }
   // Kafka does not respond while its quorum has no leader. If the controllers are also brokers,
   // they show up as unreachable brokers.
-  co_return describe_silent(co_await find_silent(session, globals, std::move(brokers)));
+  co_return co_await describe_unreachable(session, globals, std::move(brokers));
 }
 
 Task<> explain_silence(Session& session, Globals globals) {
@@ -80,6 +108,20 @@ std::string describe_silent(const Silent& silent) {
                        name_all("broker", ids), why);
   }
   return out;
+}
+
+Task<> warn_of_unreachable_brokers(Session& session, Globals globals, client::Cluster& cluster) {
+  const client::ClientOptions& options = cluster.options();
+  if (!co_await session.shard.clock().sleep_for(std::min(diagnosis_delay, options.api_timeout / 2)))
+    co_return;
+  std::vector<client::BrokerNode> brokers;
+  for (const auto& [id, node] : cluster.metadata().brokers()) {
+    if (std::ranges::count(options.bootstrap, node.endpoint) > 0) co_return;  // the right listener
+    brokers.push_back(node);
+  }
+  const std::string trouble = co_await describe_unreachable(session, globals, std::move(brokers));
+  if (trouble.empty() || co_await runtime::cancelled()) co_return;
+  fmt::print(stderr, "cairn: still waiting: {}\n", trouble);
 }
 
 Task<std::string> why_unacknowledged(Session& session, Globals globals, std::string topic) {

@@ -20,6 +20,11 @@ runtime::Task<Silent> find_silent(Session& session, const Globals& globals,
 /// "brokers 2 and 3 cannot be reached (the connection was refused)"; empty if all can be.
 std::string describe_silent(const Silent& silent);
 
+/// For a command that waits for records: after a moment, names the brokers that cannot be reached
+/// at their advertised addresses. `cluster` is the command's client.
+runtime::Task<> warn_of_unreachable_brokers(Session& session, Globals globals,
+                                            client::Cluster& cluster);
+
 /// One line on why the topic's leaders do not acknowledge records; empty if no cause is found.
 runtime::Task<std::string> why_unacknowledged(Session& session, Globals globals, std::string topic);
 

@@ -80,7 +80,7 @@ Task<int> run_delete_records_tool(Session& session, Admin& admin, Given given) {
 
 const Tool delete_records_tool{.name = "kafka-delete-records",
                                .what = "deletes the records of partitions below an offset",
-                               .instead = "cairn topic alter TOPIC -c retention.ms=...",
+                               .instead = "cairn topic trim TOPIC",
                                .options = delete_records_options,
                                .main_class = "DeleteRecordsCommand",
                                .check = check_delete_records,

@@ -151,7 +151,7 @@ Task<int> run_get_offsets_tool(Session&, Admin& admin, Given given) {
 
 const Tool get_offsets_tool{.name = "kafka-get-offsets",
                             .what = "shows the offsets of partitions",
-                            .instead = "cairn group describe GROUP, cairn consume TOPIC --exit",
+                            .instead = "cairn topic describe TOPIC",
                             .options = get_offsets_options,
                             .main_class = "GetOffsetShell",
                             .check = check_get_offsets,

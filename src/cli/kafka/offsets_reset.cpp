@@ -15,7 +15,7 @@
 #include "core/text_file.hpp"
 #include "csv.hpp"
 #include "exceptions.hpp"
-#include "records/format.hpp"
+#include "records/positions.hpp"
 
 namespace cairn::cli::kafka {
 
@@ -53,7 +53,7 @@ Result<ResetGoal> goal_of(const Given& given, WallTime now) {
   if (given.has("to-latest") || given.has("to-current")) goal.to.kind = Kind::end;
   if (const auto offset = given.number("to-offset")) goal.to = {Kind::offset, *offset};
   if (given.has("to-datetime")) {
-    const auto time = parse_start_point("@" + given.text("to-datetime"));
+    const auto time = parse_start_point("@" + given.text("to-datetime"), now);
     if (!time) return invalid(fmt::format("to-datetime: {}", time.error().why));
     goal.to = *time;
   }

@@ -9,12 +9,11 @@
 #include <cairn/client/consumer.hpp>
 
 #include "cluster/chosen_partitions.hpp"
+#include "core/diagnosis.hpp"
+#include "core/name_hints.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "end_of_reading.hpp"
-#include "kafka/clients.hpp"
-#include "record_decoding.hpp"
-#include "with_schemas.hpp"
 
 namespace cairn::cli {
 
@@ -55,7 +54,7 @@ class Consuming {
         plan_(std::move(plan)),
         consumer_(session.shard, session.network, std::move(client_options), plan_.options),
         chosen_(consumer_, arguments_, plan_),
-        end_(consumer_),
+        end_(consumer_, plan_.until),
         joins_by_(session.shard.clock().now() + joins_within),
         quiet_since_(session.shard.clock().now()),
         tasks_(session.shard.context()) {}
@@ -86,11 +85,13 @@ class Consuming {
 
   Task<Result<>> begin();
   Task<Result<>> look_for_topics();
-  void say_waiting(std::string_view what) const;
+  void say_waiting(std::string_view what, std::string_view hint = "") const;
   void say_joining();
 
   Task<Result<>> loop();
   client::CommittedOffsets take_wanted(std::vector<client::PolledRecords>& polled);
+  Task<Result<>> prepare(const std::vector<client::PolledRecords>& polled);
+  Task<Result<>> keep_matching(std::vector<client::PolledRecords>& polled);
   Task<Result<>> print(std::vector<client::PolledRecords> polled);
   void go_to(const Places& places);
   Task<Result<>> write_out(Printing& printing);
@@ -123,6 +124,7 @@ class Consuming {
 Task<int> Consuming::run() {
   tasks_.spawn(wake_on_stop());
   tasks_.spawn(wake_when_unread());
+  tasks_.spawn(warn_of_unreachable_brokers(session_, globals_, consumer_.cluster()));
   auto result = co_await begin();
   if (result) result = co_await loop();
   if (result && owes_commit_ && !unread_) result = co_await commit_printed({});
@@ -190,16 +192,19 @@ Task<Result<>> Consuming::look_for_topics() {
     const auto found = co_await find_topic(consumer_.cluster(), topic);
     const bool may_come = code_of(found) == ErrorCode::unknown_topic_or_partition &&
                           !arguments_.exit_at_end && !session_.stop.is_set();
-    if (may_come) say_waiting(fmt::format("topic '{}'", topic));
+    std::string hint;
+    if (code_of(found) == ErrorCode::unknown_topic_or_partition && !session_.stop.is_set())
+      hint = co_await hint_at_topic(consumer_.cluster(), topic);
+    if (may_come) say_waiting(fmt::format("topic '{}'", topic), hint);
     if (found || may_come) continue;
     doing_ = "consume " + topic;
-    co_return found;
+    co_return fail(found.error().code, found.error().why, found.error().message() + hint);
   }
   co_return Result<>{};
 }
 
-void Consuming::say_waiting(std::string_view what) const {
-  fmt::print(stderr, "cairn: waiting for {} to be created\n", what);
+void Consuming::say_waiting(std::string_view what, std::string_view hint) const {
+  fmt::print(stderr, "cairn: waiting for {} to be created{}\n", what, hint);
 }
 
 /// Other members may take their time, or the group has no coordinator and never will.
@@ -249,14 +254,30 @@ client::CommittedOffsets Consuming::take_wanted(std::vector<client::PolledRecord
   return offsets;
 }
 
-Task<Result<>> Consuming::print(std::vector<client::PolledRecords> polled) {
-  constexpr std::size_t large = 64 * 1024;
-  const auto offsets = take_wanted(polled);
+Task<Result<>> Consuming::prepare(const std::vector<client::PolledRecords>& polled) {
   for (std::size_t i = 0; plan_.prepare && i < polled.size(); ++i) {
     const Result<> prepared = co_await plan_.prepare(polled[i]);
     if (!prepared) doing_ = "decode the records";
     CO_TRY(prepared);
   }
+  co_return Result<>{};
+}
+
+Task<Result<>> Consuming::keep_matching(std::vector<client::PolledRecords>& polled) {
+  for (auto& part : polled) end_.trim(part);
+  CO_TRY(co_await prepare(polled));
+  for (auto& part : polled)
+    std::erase_if(part.records, [&](const auto& record) { return !plan_.matches(part, record); });
+  co_return Result<>{};
+}
+
+Task<Result<>> Consuming::print(std::vector<client::PolledRecords> polled) {
+  constexpr std::size_t large = 64 * 1024;
+  if (plan_.matches) {
+    CO_TRY(co_await keep_matching(polled));
+  }
+  const auto offsets = take_wanted(polled);
+  CO_TRY(co_await prepare(polled));
   if (plan_.commit == CommitWhen::before_output && !offsets.empty()) {
     const auto committed = co_await consumer_.commit(offsets);
     if (may_come_later(committed)) {
@@ -405,75 +426,6 @@ Task<int> consume(Session& session, Globals globals, ConsumeArguments arguments,
   Consuming consuming(session, std::move(globals), std::move(arguments), std::move(plan),
                       std::move(client_options));
   co_return co_await consuming.run();
-}
-
-namespace {
-
-Result<> add_decoding(Session& session, const Globals& globals, const ConsumeArguments& arguments,
-                      ConsumePlan& plan) {
-  std::unique_ptr<registry::Registry> registry;
-  if (!arguments.registry_url.empty()) {
-    TRY(registry, open_registry(session, globals, arguments.registry_url));
-  }
-  std::string unused;
-  std::optional<RecordFormat> format;
-  if (!globals.json) format = *RecordFormat::parse(arguments.format, unused);
-  const auto decoding =
-      std::make_shared<RecordDecoding>(std::move(registry), arguments.forms, std::move(format));
-  plan.prepare = [decoding](const auto& records) { return decoding->prepare(records); };
-  plan.print = [decoding](std::string& to, const client::PolledRecords& among,
-                          const record::RecordView& record) {
-    decoding->append(to, among.partition, record);
-  };
-  return {};
-}
-
-Task<int> start_consuming(Session& session, Globals globals, ConsumeArguments arguments,
-                          ConsumePlan plan) {
-  auto options = kafka::consumer_options(globals.properties, plan.options);
-  if (!options) co_return refuse(options.error().message());
-  plan.options = *std::move(options);
-  if (!arguments.registry_url.empty() || is_converted(arguments.forms.key) ||
-      is_converted(arguments.forms.value)) {
-    const Result<> added = add_decoding(session, globals, arguments, plan);
-    if (!added) co_return refuse(added.error().message());
-  }
-  if (!globals.properties.contains("heartbeat.interval.ms")) {
-    plan.options.heartbeat_interval =
-        std::min(plan.options.heartbeat_interval, plan.options.session_timeout / 3);
-  }
-  globals.properties.try_emplace("metadata.max.age.ms", "10000");  // new partitions appear soon
-  const auto run = arguments.share.empty() ? consume : consume_share;
-  co_return co_await run(session, globals, std::move(arguments), std::move(plan),
-                         globals.client_options());
-}
-
-}  // namespace
-
-void add_consume(CLI::App& app, Program& program) {
-  auto arguments = std::make_shared<ConsumeArguments>();
-  auto* command = add_command(app, "consume",
-                              "Consume records and print them, standalone or as a member of a "
-                              "consumer group or share group",
-                              "cairn consume orders --exit -f '%t/%p@%o %k: %s\\n'");
-  arguments->declare(*command);
-  add_json(*command, program);
-  command->callback([&program, arguments] {
-    auto plan = arguments->plan();
-    if (!plan) {
-      program.refusal = plan.error();
-      return;
-    }
-    if (program.globals.json) {
-      plan->print = [](std::string& to, const client::PolledRecords& among,
-                       const record::RecordView& record) {
-        append_json(to, among.partition, record);
-      };
-    }
-    program.chosen = [&program, arguments, plan = *plan](Session& session) {
-      return start_consuming(session, program.globals, *arguments, plan);
-    };
-  });
 }
 
 }  // namespace cairn::cli

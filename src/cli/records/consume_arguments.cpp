@@ -62,6 +62,65 @@ client::ConsumerOptions options_of(const ConsumeArguments& arguments, const Star
   return options;
 }
 
+Result<> select_range(const ConsumeArguments& arguments, WallTime now, ConsumePlan& plan) {
+  using Kind = StartPoint::Kind;
+  const auto range = parse_position_range(arguments.start, now);
+  if (!range) return invalid(fmt::format("--offset: {}", range.error().why));
+  plan.start = range->from;
+  plan.until = range->until;
+  if (arguments.until && plan.until) return invalid("--offset has an end already: omit --until");
+  if (arguments.until) {
+    TRY(plan.until, parse_start_point(*arguments.until, now));
+  }
+  if (!plan.until) return {};
+  if (!arguments.share.empty()) return invalid("a share group cannot read a range");
+  const StartPoint &from = plan.start, &until = *plan.until;
+  const bool is_reversed =
+      from.kind == Kind::before_end ? until.number > from.number : until.number < from.number;
+  // Relative times are compared once the time is known.
+  if (from.kind == until.kind && is_reversed && (from.kind != Kind::time || now != WallTime()))
+    return invalid("the end of the range lies before its start");
+  return {};
+}
+
+Result<> select_content(const ConsumeArguments& arguments, ConsumePlan& plan) {
+  TRY(plan.filters, arguments.filters.filters());
+  if (plan.filters.empty()) return {};
+  if (!arguments.share.empty() || (!arguments.group.empty() && arguments.commit != "never")) {
+    return invalid(
+        "with a filter, the group would lose the records that do not match: omit --group and "
+        "--share, or use --group with --commit never");
+  }
+  plan.matches = [filters = plan.filters](const client::PolledRecords&,
+                                          const record::RecordView& record) {
+    return matches_all(filters, {record});
+  };
+  return {};
+}
+
+void declare_selection(CLI::App& command, ConsumeArguments& arguments) {
+  command
+      .add_option("-p,--partition", arguments.partitions,
+                  "Consume only these partitions, such as 0 or 0,2; repeatable; not with --group; "
+                  "default: all partitions")
+      ->delimiter(',')
+      ->check(not_negative);
+  command
+      .add_option("-o,--offset", arguments.start,
+                  fmt::format("Start position in each partition: {}; START:END also sets --until; "
+                              "with --group, only beginning or end, used if no offset is committed",
+                              position_forms))
+      ->capture_default_str();
+  // CLI11 would take an empty position for an absent one.
+  command
+      .add_option_function<std::string>(
+          "--until", [&arguments](const std::string& text) { arguments.until = text; },
+          "Exit before this position, which has the same forms, or at the current end if that "
+          "comes first")
+      ->check(check_position);
+  arguments.filters.declare(command);
+}
+
 void declare_share_options(CLI::App& command, ConsumeArguments& arguments) {
   auto* share = command.add_option(
       "--share", arguments.share,
@@ -85,11 +144,11 @@ void declare_share_options(CLI::App& command, ConsumeArguments& arguments) {
 
 }  // namespace
 
-std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
+std::expected<ConsumePlan, std::string> ConsumeArguments::plan(WallTime now) const {
   ConsumePlan plan;
-  const auto begin = parse_start_point(start);
-  if (!begin) return std::unexpected(fmt::format("--offset: {}", begin.error().why));
-  plan.start = *begin;
+  Result<> selected = select_range(*this, now, plan);
+  if (selected) selected = select_content(*this, plan);
+  if (!selected) return std::unexpected(selected.error().message());
   std::string why;
   auto parsed = RecordFormat::parse(format, why);
   if (!parsed) return std::unexpected("--format: " + why);
@@ -111,7 +170,7 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
   }
   if (const char* why = why_wrong_assignors(*this)) return std::unexpected(why);
   using Kind = StartPoint::Kind;
-  if (!group.empty() && begin->kind != Kind::beginning && begin->kind != Kind::end) {
+  if (!group.empty() && plan.start.kind != Kind::beginning && plan.start.kind != Kind::end) {
     return std::unexpected(
         "with --group, --offset must be beginning or end, and applies only to partitions without a "
         "committed offset (use `cairn group reset` for other positions)");
@@ -121,7 +180,7 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan() const {
   }
   if (acknowledge == "release") plan.acknowledge = client::Acknowledge::release;
   if (acknowledge == "reject") plan.acknowledge = client::Acknowledge::reject;
-  plan.options = options_of(*this, *begin);
+  plan.options = options_of(*this, plan.start);
   return plan;
 }
 
@@ -131,17 +190,7 @@ void ConsumeArguments::declare(CLI::App& command) {
   command.add_flag(
       "--regex", regex,
       "Treat each TOPIC as a regular expression (RE2) that must match the whole topic name");
-  command
-      .add_option(
-          "-p,--partition", partitions,
-          "Consume only this partition; repeatable; not with --group; default: all partitions")
-      ->check(not_negative);
-  command
-      .add_option("-o,--offset", start,
-                  "Start position: beginning, end, an offset, -N (N before the end) or @TIME (UTC, "
-                  "or ms since the Unix epoch); with --group, only beginning or end, used if no "
-                  "offset is committed")
-      ->capture_default_str();
+  declare_selection(command, *this);
   command.add_flag("-e,--exit", exit_at_end,
                    "Exit at the end of the partitions instead of waiting for new records");
   command.add_option("-c,--count", count, "Exit after this many records; default: no limit")
@@ -154,7 +203,8 @@ void ConsumeArguments::declare(CLI::App& command) {
       .add_option(
           "-f,--format", format,
           "Output format of each record: %t topic, %p partition, %o offset, %k key, %s value, %T "
-          "timestamp in ms, %h headers, %K key length, %S value length; escapes: \\n \\t \\xHH")
+          "timestamp in ms, %D timestamp as a date in UTC, %h headers, %K key length, %S value "
+          "length; escapes: \\n \\t \\xHH")
       ->capture_default_str();
   command
       .add_option("--isolation", isolation,

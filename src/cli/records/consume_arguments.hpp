@@ -10,8 +10,10 @@
 
 #include <cairn/client/share_consumer.hpp>
 
+#include "filters.hpp"
 #include "format.hpp"
 #include "forms.hpp"
+#include "positions.hpp"
 
 namespace cairn::cli {
 
@@ -23,9 +25,13 @@ struct ConsumePlan {
                                    const record::RecordView& record)>;
 
   StartPoint start;
+  std::optional<StartPoint> until;  // with exit_at_end: an earlier end
   Print print;
   /// Runs before records are printed; may be empty.
   std::function<runtime::Task<Result<>>(const client::PolledRecords&)> prepare;
+  /// Whether a prepared record is printed; empty if all are.
+  std::function<bool(const client::PolledRecords& among, const record::RecordView& record)> matches;
+  RecordFilters filters;
   std::string pattern;  // of whole names (RE2); empty: the topics are named
   CommitWhen commit = CommitWhen::never;
   client::ConsumerOptions options;
@@ -38,6 +44,8 @@ struct ConsumeArguments {
   bool regex = false;
   std::vector<std::int32_t> partitions;
   std::string start = "beginning";
+  std::optional<std::string> until;
+  FilterArguments filters;
   bool exit_at_end = false;
   std::optional<std::uint64_t> count;
   std::optional<double> idle_seconds;
@@ -56,7 +64,7 @@ struct ConsumeArguments {
 
   void declare(CLI::App& command);
   /// Else why they make no sense.
-  std::expected<ConsumePlan, std::string> plan() const;
+  std::expected<ConsumePlan, std::string> plan(WallTime now = {}) const;
 };
 
 }  // namespace cairn::cli

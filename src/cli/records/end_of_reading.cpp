@@ -7,7 +7,19 @@ namespace cairn::cli {
 
 runtime::Task<Result<>> EndOfReading::note(client::Partitions partitions) {
   CO_TRY(const auto ends, co_await consumer_.end_offsets(std::move(partitions)));
-  for (const auto& [partition, end] : ends) ends_[partition] = end.offset;
+  std::map<TopicPartition, std::int64_t> times;
+  for (const auto& [partition, end] : ends) {
+    Offset& own = ends_[partition] = end.offset;
+    if (until_.kind == Kind::beginning) own = Offset(0);
+    if (until_.kind == Kind::offset) own = std::min(own, Offset(until_.number));
+    if (until_.kind == Kind::before_end) own = own - until_.number;
+    if (until_.kind == Kind::time) times[partition] = until_.number;
+  }
+  if (times.empty()) co_return Result<>{};
+  CO_TRY(const auto found, co_await consumer_.offsets_for_times(std::move(times)));
+  for (const auto& [partition, place] : found) {
+    if (place.offset != no_offset) ends_[partition] = std::min(ends_[partition], place.offset);
+  }
   co_return Result<>{};
 }
 
@@ -28,8 +40,11 @@ void EndOfReading::trim(client::PolledRecords& polled) {
   const auto end = ends_.find(polled.partition);
   if (end == ends_.end()) return;
   const auto beyond = [&](const auto& record) { return record.offset >= end->second; };
-  if (std::erase_if(polled.records, beyond) == 0) return;
-  consumer_.seek(polled.partition, end->second);
+  const auto first = std::ranges::find_if(polled.records, beyond);
+  if (first == polled.records.end()) return;
+  // A group may have begun beyond the end, and must not be moved back.
+  consumer_.seek(polled.partition, first->offset);
+  polled.records.erase(first, polled.records.end());
   consumer_.pause(polled.partition);
 }
 

@@ -8,12 +8,15 @@
 #include <map>
 
 #include <cairn/client/consumer.hpp>
+#include <cairn/survey/start_point.hpp>
 
 namespace cairn::cli {
 
 class EndOfReading {
  public:
-  explicit EndOfReading(client::Consumer& consumer) : consumer_(consumer) {}
+  /// A partition ends before `until`, if it has records from there on.
+  explicit EndOfReading(client::Consumer& consumer, std::optional<survey::StartPoint> until = {})
+      : consumer_(consumer), until_(until.value_or(survey::StartPoint{Kind::end})) {}
 
   /// Asks where these end.
   runtime::Task<Result<>> note(client::Partitions partitions);
@@ -24,7 +27,10 @@ class EndOfReading {
   bool reached() const;
 
  private:
+  using Kind = survey::StartPoint::Kind;
+
   client::Consumer& consumer_;
+  survey::StartPoint until_;
   std::map<TopicPartition, Offset> ends_;
   int idle_polls_ = 0;  // quiet ones in a row as a member that the group gives no partition
 };

@@ -3,9 +3,10 @@
 
 #include <algorithm>
 
+#include <fmt/chrono.h>
+
 #include <cairn/base/format.hpp>
 #include <cairn/base/text.hpp>
-#include <cairn/base/time_reader.hpp>
 
 #include "core/output.hpp"
 
@@ -53,30 +54,18 @@ Result<char> read_escape(std::string_view text, std::size_t& at) {
   }
 }
 
-template <class T>
-bool read_number(std::string_view text, T& into) {
-  const auto number = text::number<T>(text);
-  if (number) into = *number;
-  return number.has_value();
+/// Any number can be a record's timestamp; one that is no date is printed as it is.
+std::string readable_time(std::int64_t ms) {
+  constexpr std::int64_t in_10000 = 253'402'300'800'000;
+  if (ms < 0 || ms >= in_10000) return fmt::to_string(ms);
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z",
+                     fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
 }
 
-/// 2026-01-31, 2026-01-31T12:00:00, 2026-01-31T12:00:00.123, each with or without Z.
-std::optional<std::int64_t> read_date(std::string_view text) {
-  if (text.ends_with('Z')) text.remove_suffix(1);
-  TimeReader reader(text);
-  const std::int64_t midnight = reader.days() * 86'400'000;
-  if (reader.is_complete()) return midnight;
-  reader.require("T ");
-  const std::int64_t second = midnight + reader.seconds() * 1000;
-  const std::int64_t ms = second + reader.fraction(3);
-  return reader.is_complete() ? std::optional(ms) : std::nullopt;
-}
-
-/// A year alone, and seconds or microseconds since 1970, would be read as another time than meant.
-bool are_sensible_ms(std::int64_t ms) {
-  constexpr std::int64_t in_1973 = 100'000'000'000;
-  constexpr std::int64_t in_5138 = 100'000'000'000'000;
-  return ms >= in_1973 && ms < in_5138;
+/// rpk's letters for the value, its length and the timestamp.
+char own_letter(char letter) {
+  const std::size_t at = std::string_view("vVd").find(letter);
+  return at == std::string_view::npos ? letter : "sST"[at];
 }
 
 }  // namespace
@@ -102,14 +91,18 @@ Result<RecordFormat> RecordFormat::parse(std::string_view text, std::string& why
       why = "trailing %: write %% for a percent sign";
       return fail(ErrorCode::invalid_config, "incomplete field in the format");
     }
-    const char what = text[at + 1];
+    const char what = own_letter(text[at + 1]);
+    if (what != text[at + 1] && text.substr(at + 2).starts_with('{')) {
+      why = "rpk's modifiers in braces are not supported: use %D for a date, or --value-form";
+      return fail(ErrorCode::invalid_config, "unknown field in the format");
+    }
     at += 2;
     if (what == '%') {
       literal += '%';
       continue;
     }
-    if (!std::string_view("tpokKsSTRh").contains(what)) {
-      why = fmt::format("unknown field %{} in the format: use %t %p %o %k %K %s %S %R %T %h %%",
+    if (!std::string_view("tpokKsSTDRh").contains(what)) {
+      why = fmt::format("unknown field %{} in the format: use %t %p %o %k %K %s %S %R %T %D %h %%",
                         what);
       return fail(ErrorCode::invalid_config, "unknown field in the format");
     }
@@ -150,6 +143,9 @@ void RecordFormat::append(std::string& to, const TopicPartition& partition,
         break;
       case 'T':
         cairn::append(to, record.timestamp);
+        break;
+      case 'D':
+        to += readable_time(record.timestamp);
         break;
       case 'R': {
         std::byte bytes[4];
@@ -199,7 +195,10 @@ Json begin_json(const TopicPartition& partition, const record::RecordView& recor
   json.field("timestamp", record.timestamp);
   json.key("headers").begin_array();
   for (const record::Header header : record.headers) {
-    json.begin_object().field("key", header.key).bytes("value", header.value).end_object();
+    json.begin_object()
+        .bytes("key", as_bytes(header.key))
+        .bytes("value", header.value)
+        .end_object();
   }
   json.end_array();
   return json;
@@ -211,36 +210,6 @@ void append_json(std::string& to, const TopicPartition& partition,
   json.bytes("key", record.key).bytes("value", record.value).end_object();
   to += json.text();
   to += '\n';
-}
-
-Result<StartPoint> parse_start_point(std::string_view text) {
-  using Kind = StartPoint::Kind;
-  StartPoint point;
-  if (text == "beginning" || text == "earliest" || text == "start") return point;
-  if (text == "end" || text == "latest") {
-    point.kind = Kind::end;
-    return point;
-  }
-  if (text.starts_with('@')) {
-    point.kind = Kind::time;
-    text.remove_prefix(1);
-    if (read_number(text, point.number) && are_sensible_ms(point.number)) return point;
-    const auto date = read_date(text);
-    if (!date) {
-      return fail(ErrorCode::invalid_config,
-                  "expected a time in UTC, such as @2026-01-31 or @2026-01-31T12:00:00, or in ms "
-                  "since 1970, such as @1769860800000");
-    }
-    point.number = *date;
-    return point;
-  }
-  constexpr auto least = std::numeric_limits<std::int64_t>::min();  // has no opposite
-  if (!read_number(text, point.number) || point.number == least) {
-    return fail(ErrorCode::invalid_config, "expected beginning, end, an offset, -N, or @TIME");
-  }
-  point.kind = point.number < 0 ? Kind::before_end : Kind::offset;
-  if (point.number < 0) point.number = -point.number;
-  return point;
 }
 
 }  // namespace cairn::cli

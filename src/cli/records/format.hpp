@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Text in and out of `cairn consume` and its kin: how a record becomes a line (kcat's format
-// strings, or JSON), and how a place to begin is written. Pure; what was parsed does not fail
+// strings, or JSON). Pure; what was parsed does not fail
 // later. Owner: the command.
 #pragma once
 
@@ -9,15 +9,12 @@
 
 #include <cairn/base/json.hpp>
 #include <cairn/client/consumer.hpp>
-#include <cairn/survey/start_point.hpp>
 
 namespace cairn::cli {
 
-using survey::StartPoint;
-
 /// A format string, parsed once: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp
-/// in ms, %h headers, %K %S their lengths (-1 for null), %R value length as 4 big-endian bytes, %%
-/// a percent sign; \n \t \r \\ \0 and \xHH.
+/// in ms, %D as a date, %h headers, %K %S their lengths (-1 for null), %R value length as 4
+/// big-endian bytes, %% a percent sign; \n \t \r \\ \0 and \xHH.
 class RecordFormat {
  public:
   /// invalid_config names nothing more than that a piece is unknown; `why` gets the words.
@@ -45,9 +42,5 @@ void append_json(std::string& to, const TopicPartition& partition,
 
 /// The same object, still open, and without the key and the value.
 Json begin_json(const TopicPartition& partition, const record::RecordView& record);
-
-/// Where to begin: "beginning", "end", an offset, "-N" (N before the end), "@TIME" with ms since
-/// 1970 or 2026-01-31[T12:00:00[.123]][Z], which is UTC.
-Result<StartPoint> parse_start_point(std::string_view text);
 
 }  // namespace cairn::cli

@@ -93,10 +93,7 @@ void add_form_option(CLI::App& command, const std::string& part, Form& form, For
   std::vector<std::string> names;
   for (const FormName& one : std::span(form_names).subspan(static_cast<std::size_t>(first)))
     names.emplace_back(one.name);
-  const auto set = [&form](const std::string& name) {
-    form = static_cast<Form>(std::ranges::find(form_names, name, &FormName::name) -
-                             form_names.begin());
-  };
+  const auto set = [&form](const std::string& name) { form = form_named(name); };
   const std::string help =
       consumes ? fmt::format(
                      "How to print each {}: as a number of Kafka's serializers, as text, or with "
@@ -115,6 +112,11 @@ void add_form_option(CLI::App& command, const std::string& part, Form& form, For
 }  // namespace
 
 std::string_view to_string(Form form) { return entry_of(form).name; }
+
+Form form_named(std::string_view name) {
+  const auto* const found = std::ranges::find(form_names, name, &FormName::name);
+  return found == form_names.end() ? Form::guessed : static_cast<Form>(found - form_names.begin());
+}
 
 bool is_converted(Form form) { return form > Form::bytes; }
 

@@ -28,6 +28,8 @@ enum class Form : std::uint8_t {
 
 /// As the options name it, such as "long".
 std::string_view to_string(Form form);
+/// The reverse; Form::guessed for an unknown name.
+Form form_named(std::string_view name);
 /// Whether text_in_form() and bytes_in_form() convert it.
 bool is_converted(Form form);
 /// Whether JSON holds that text without quotes.

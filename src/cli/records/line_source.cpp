@@ -20,6 +20,11 @@ runtime::Task<Result<>> LineSource::open(std::string path) {
 
 std::optional<std::string_view> LineSource::next() {
   if (!has_begun_) return std::nullopt;
+  if (delimiter_.empty()) {
+    searched_ = buffer_.size();
+    if (!ended_ || std::exchange(has_found_any_, true)) return std::nullopt;
+    return buffer_;
+  }
   const auto found = buffer_.find(delimiter_, std::max(at_, searched_));
   if (found != std::string::npos) {
     const std::string_view line(buffer_.data() + at_, found - at_);

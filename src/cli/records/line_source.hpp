@@ -24,7 +24,7 @@ enum class Reading {
 class LineSource {
  public:
   /// A line longer than `limit` comes as one that is longer, but is not whole: its rest is not
-  /// kept.
+  /// kept. Without a delimiter, the whole input is one line.
   LineSource(Session& session, std::string delimiter, std::size_t limit,
              Reading reading = Reading::text)
       : session_(session),

@@ -2,22 +2,19 @@
 // cairn produce TOPIC [FILE]
 #include <algorithm>
 #include <deque>
-#include <expected>
-#include <tuple>
 
 #include <fmt/format.h>
 
 #include <cairn/client/producer.hpp>
 
 #include "core/diagnosis.hpp"
+#include "core/name_hints.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
-#include "format.hpp"
 #include "kafka/clients.hpp"
-#include "line_format.hpp"
 #include "line_source.hpp"
+#include "produce_input.hpp"
 #include "produce_outcome.hpp"
-#include "producer_arguments.hpp"
 #include "transaction/transactions.hpp"
 #include "with_schemas.hpp"
 
@@ -26,58 +23,6 @@ namespace cairn::cli {
 namespace {
 
 using runtime::Task;
-
-struct ProduceArguments {
-  std::string topic;
-  std::string file;
-  std::string header_separator;
-  std::string key_separator;
-  std::optional<std::string> key;
-  std::string delimiter = "\\n";
-  std::vector<std::string> headers;
-  std::optional<std::int32_t> partition;
-  bool empty_is_null = false;
-  bool raw = false;
-  double rate = 0;
-  bool report = false;
-  std::optional<std::int64_t> timestamp;
-  ProducerArguments producer;
-  EncodingArguments schemas;
-
-  bool from_standard_input() const { return file.empty() || file == "-"; }
-  std::string separators() const {
-    const bool both = !header_separator.empty() && !key_separator.empty();
-    return "'" + header_separator + (both ? "' or '" : "") + key_separator + "'";
-  }
-  std::string source() const { return from_standard_input() ? "standard input" : file; }
-};
-
-/// What a command line that makes sense comes to.
-struct ProducePlan {
-  std::string delimiter;
-  LineFormat line;
-  client::ProducerOptions options;
-  std::optional<RecordEncoding> encoding = {};
-};
-
-/// Else why it makes none.
-std::expected<ProducePlan, std::string> plan_of(const ProduceArguments& arguments) {
-  const auto options = arguments.producer.options();
-  if (!options) return std::unexpected(options.error().why);
-  ProducePlan plan{.delimiter = "", .line = {}, .options = *options};
-  plan.line.empty_is_null = arguments.empty_is_null;
-  const std::tuple<const char*, const std::string&, std::string&> texts[] = {
-      {"--delimiter", arguments.delimiter, plan.delimiter},
-      {"--header-separator", arguments.header_separator, plan.line.header_separator},
-      {"--key-separator", arguments.key_separator, plan.line.key_separator}};
-  for (const auto& [name, text, into] : texts) {
-    auto meant = unescape(text);
-    if (!meant) return std::unexpected(fmt::format("{}: {}", name, meant.error().why));
-    into = *std::move(meant);
-  }
-  if (plan.delimiter.empty()) return std::unexpected("--delimiter must not be empty");
-  return plan;
-}
 
 constexpr const char* larger_requests = "; raise --max-request-size to allow it";
 constexpr const char* larger_batches = "; see the topic's max.message.bytes";
@@ -90,12 +35,11 @@ class Producing {
       : session_(session),
         globals_(std::move(globals)),
         arguments_(std::move(arguments)),
-        format_(std::move(plan.line)),
-        encoding_(std::move(plan.encoding)),
-        lines_(session, std::move(plan.delimiter), plan.options.max_request_size,
-               arguments_.raw ? Reading::raw : Reading::text),
-        producer_(session.shard, session.network, std::move(client_options),
-                  std::move(plan.options)),
+        lines_(session, plan.delimiter,
+               ProduceInput::longest_line(arguments_, plan.options.max_request_size),
+               arguments_.raw || arguments_.whole ? Reading::raw : Reading::text),
+        producer_(session.shard, session.network, std::move(client_options), plan.options),
+        input_(arguments_, std::move(plan)),
         transactions_(producer_, arguments_.producer),
         // Somebody who types would find it in his line.
         progress_(globals_.errors_go_to_terminal && !is_typed()),
@@ -107,6 +51,7 @@ class Producing {
   bool is_typed() const { return arguments_.from_standard_input() && session_.input.is_terminal(); }
   Task<Result<>> send_all();
   Task<Result<>> send(std::string_view line);
+  Task<Result<client::Delivery>> send_waiting(client::ProducerRecord record);
   Task<bool> keep_pace();
   void reap();
   void print_unreadable(const Error& why) const;
@@ -124,13 +69,11 @@ class Producing {
   Session& session_;
   Globals globals_;
   ProduceArguments arguments_;
-  LineFormat format_;
-  std::optional<RecordEncoding> encoding_;
   LineSource lines_;
   client::Producer producer_;
+  ProduceInput input_;
   Transactions transactions_;
   Progress progress_;
-  std::vector<record::Header> headers_;  // those of every record, then the line's own
   struct UnderWay {
     client::Delivery delivery;
     Instant sent;
@@ -140,12 +83,12 @@ class Producing {
   Waits waits_;
   std::uint64_t sent_ = 0;
   std::uint64_t delivered_ = 0;
-  std::uint64_t without_separator_ = 0;
   Missed refused_;
   Missed unanswered_;
   std::pair<std::uint64_t, std::uint64_t> told_;  // so many were missed, of so many
   bool unreadable_ = false;                       // the input
   bool read_all_ = false;
+  bool is_topic_missing_ = false;
   std::optional<Instant> blocked_since_;  // the next record waits for the cluster's word, or room
   runtime::Latch all_settled_;
   Instant began_{};
@@ -160,12 +103,15 @@ Task<int> Producing::run() {
     static_cast<void>(co_await producer_.close(began_));  // it has nothing
     co_return 1;
   }
-  for (const auto& text : arguments_.headers) headers_.push_back(read_header(text));
-  if (is_typed()) fmt::print(stderr, "type one record per line; press Ctrl-D to finish\n");
+  if (is_typed()) {
+    fmt::print(stderr, "type {}; press Ctrl-D to finish\n",
+               arguments_.whole ? "the record" : "one record per line");
+  }
   if (progress_.is_on()) tasks_.spawn(show_progress());
   tasks_.spawn(tell_of_missed());
   tasks_.spawn(explain_delay());
   tasks_.spawn(explain_silence());
+  is_topic_missing_ = co_await is_missing_topic(producer_.cluster(), arguments_.topic);
   session_.takes_its_time = true;
   const auto sent = co_await send_all();
   co_await await_answers();
@@ -195,12 +141,7 @@ int Producing::conclude(Result<> sent, const Result<>& committed) {
     fmt::print(stderr, "  Stopped reading after record {}.\n", sent_);
   }
   print_missed();
-  if (without_separator_ > 0) {
-    fmt::print(stderr,
-               "cairn: {} of {} lines had no separator {} and were sent without that key or those "
-               "headers\n",
-               without_separator_, sent_, arguments_.separators());
-  }
+  input_.print_warnings();
   if (transactions_.not_committed() > 0) {
     const bool is_news = sent && !committed;
     fmt::print(stderr, "cairn: the last transaction ({} records) was not committed{}{}\n",
@@ -239,41 +180,39 @@ Task<Result<>> Producing::send_all() {
 }
 
 Task<Result<>> Producing::send(std::string_view line) {
-  client::ProducerRecord record;
-  record.topic = arguments_.topic;
-  if (arguments_.partition) record.partition = PartitionIndex(*arguments_.partition);
-  if (arguments_.timestamp) record.timestamp = *arguments_.timestamp;
-  if (arguments_.key) record.key = as_bytes(*arguments_.key);
+  CO_TRY(const auto record, lines_.is_whole(line) ? input_.read(line) : input_.read_too_long(line));
+  if (!record) co_return Result<>{};
   CO_TRY(co_await transactions_.make_room());
-  headers_.resize(arguments_.headers.size());
-  if (lines_.is_whole(line)) {
-    if (!format_.read(line, record, headers_)) without_separator_++;
-    if (const Result<> fits = encoding_ ? encoding_->encode(record) : Result<>(); !fits) {
-      co_return fail(ErrorCode::invalid_record, "a record does not fit its schema or form",
-                     fmt::format("line {} of {}: {}", sent_ + 1, arguments_.source(),
-                                 printable(fits.error().message())));
-    }
-  } else {
-    record.value = as_bytes(line);  // to be refused
-  }
-  record.headers = headers_;
   sent_++;
-  auto sent = producer_.try_send(record);
+  auto sent = producer_.try_send(*record);
   if (!sent) {
     blocked_since_ = session_.shard.clock().now();
-    sent = co_await producer_.send(record);
+    sent = co_await send_waiting(*record);
     blocked_since_.reset();
   }
   if (!*sent) {
     const Error error = sent->error();
-    refused_.add(error, sent_, larger_requests);
+    refused_.add(error, input_.line_number(), larger_requests);
     const bool others_count = !arguments_.producer.transactional_id;
     if (error.code == ErrorCode::message_too_large && others_count) co_return Result<>{};
     co_return std::unexpected(error);
   }
-  under_way_.push_back({**std::move(sent), session_.shard.clock().now(), sent_});
+  under_way_.push_back({**std::move(sent), session_.shard.clock().now(), input_.line_number()});
   if (sent_ % 1024 == 0) reap();
   co_return Result<>{};
+}
+
+/// The first record creates a missing topic, if the brokers allow that.
+Task<Result<client::Delivery>> Producing::send_waiting(client::ProducerRecord record) {
+  client::Cluster& cluster = producer_.cluster();
+  if (!is_topic_missing_) co_return co_await producer_.send(record);
+  is_topic_missing_ = false;
+  const auto sent = co_await producer_.send(record);
+  const std::string hint = co_await hint_at_topic(cluster, arguments_.topic);
+  if (!sent) co_return fail(sent.error().code, sent.error().why, sent.error().message() + hint);
+  progress_.clear();
+  fmt::print(stderr, "cairn: created topic {}, which did not exist{}\n", arguments_.topic, hint);
+  co_return sent;
 }
 
 /// False once it is asked to stop: what is left would take its time.
@@ -291,14 +230,17 @@ void Producing::reap() {
     const auto result = delivery.result();
     const std::uint64_t number = place;
     if (result && arguments_.report) waits_.note(sent, delivery.settled_at());
+    const bool is_invalid = delivery.is_invalid();
     under_way_.pop_front();
     if (result) {
       delivered_++;
       continue;
     }
     const ErrorCode code = result.error().code;
-    const bool unanswered = is_retriable(code) || code == ErrorCode::unknown_server_error;
+    const bool unanswered = (is_retriable(code) || code == ErrorCode::unknown_server_error) &&
+                            producer_.statistics().batches > 0;
     (unanswered ? unanswered_ : refused_).add(result.error(), number, larger_batches);
+    if (is_invalid && !unanswered) refused_.blame(result.error(), number);
   }
 }
 
@@ -397,7 +339,10 @@ Task<> Producing::explain_delay() {
       sent_ - delivered_ - missed());
 }
 
-Task<int> produce(Session& session, Globals globals, ProduceArguments arguments, ProducePlan plan) {
+Task<int> produce(Session& session, Globals globals, ProduceArguments arguments) {
+  auto planned = arguments.plan(session.shard.clock().wall());
+  if (!planned) co_return refuse(planned.error());
+  ProducePlan plan = *std::move(planned);
   const auto client_options = globals.client_options();
   plan.options.max_block = client_options.api_timeout;
   auto options = kafka::producer_options(globals.properties, plan.options);
@@ -425,49 +370,19 @@ Task<int> produce(Session& session, Globals globals, ProduceArguments arguments,
 
 void add_produce(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ProduceArguments>();
-  auto* command =
-      add_command(app, "produce", "Produce one record per line of a file or of standard input",
-                  "cairn produce orders orders.txt --key-separator : -z zstd");
-  command->add_option("TOPIC", arguments->topic, "Topic to produce to")->required();
-  command->add_option("FILE", arguments->file, "File to read; default: standard input");
-  command->add_option("-K,--key-separator", arguments->key_separator,
-                      "Separator between key and value; a line without it has no key");
-  command->add_option("--header-separator", arguments->header_separator,
-                      "Separator that ends the headers (name=value,name=value) at the start of a "
-                      "line; a line without it has no headers");
-  // CLI11 would take an empty key for an absent one.
-  command->add_option_function<std::string>(
-      "-k,--key", [arguments](const std::string& key) { arguments->key = key; },
-      "Use this key for every record");
-  command->add_option("-D,--delimiter", arguments->delimiter, "Delimiter between records")
-      ->capture_default_str();
-  command->add_option("-H,--header", arguments->headers,
-                      "Add a header to every record, as name=value; repeatable");
-  command->add_option("-p,--partition", arguments->partition, "Send all records to this partition")
-      ->check(not_negative);
-  command->add_flag("-Z,--null", arguments->empty_is_null,
-                    "Send empty values as null (tombstones)");
-  command->add_option("--rate", arguments->rate, "Maximum records per second; default: no limit")
-      ->check(positive);
-  command->add_flag(
-      "--report", arguments->report,
-      "On exit, print the highest latency and the longest gap between acknowledgements");
-  command->add_flag("--raw", arguments->raw,
-                    "Send the bytes unchanged: keep byte-order marks and carriage returns, and do "
-                    "not convert UTF-16");
-  command->add_option("--timestamp", arguments->timestamp,
-                      "Timestamp of every record, in ms since the Unix epoch; default: now");
-  arguments->schemas.declare(*command);
-  arguments->producer.declare(*command);
-  arguments->producer.declare_transactions(*command);
+  auto* command = add_command(
+      app, "produce", "Produce one record per line of a file or of standard input",
+      "cairn produce orders orders.txt --key-separator : -z zstd\n"
+      "  cairn consume orders --exit --isolation committed --json | cairn produce copy --json");
+  arguments->declare(*command);
   command->callback([&program, arguments] {
-    auto plan = plan_of(*arguments);
+    const auto plan = arguments->plan();
     if (!plan) {
       program.refusal = plan.error();
       return;
     }
-    program.chosen = [&program, arguments, plan = *plan](Session& session) {
-      return produce(session, program.globals, *arguments, plan);
+    program.chosen = [&program, arguments](Session& session) {
+      return produce(session, program.globals, *arguments);
     };
   });
 }

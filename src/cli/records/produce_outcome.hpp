@@ -45,7 +45,8 @@ class Waits {
 /// Records that did not arrive, and why the first of them did not.
 struct Missed {
   std::uint64_t records = 0;
-  std::uint64_t first = 0;  // its number, from 1
+  std::uint64_t first = 0;    // its number, from 1
+  std::uint64_t invalid = 0;  // the first for which a broker has rejected a batch; 0 if none
   std::optional<Error> why;
   const char* advice = "";
 
@@ -57,11 +58,22 @@ struct Missed {
     first = number;
     if (error.code == ErrorCode::message_too_large) advice = too_large;
   }
+  void blame(const Error& error, std::uint64_t number) {
+    if (invalid != 0) return;
+    invalid = number;
+    why = error;
+    advice = "";
+  }
+  std::string where() const {
+    if (records == 1) return fmt::format("line {}", first);
+    if (invalid == 0) return fmt::format("first at line {}", first);
+    return fmt::format("line {} is invalid; a broker rejects the whole batch of such a record",
+                       invalid);
+  }
   void print(std::uint64_t of, const char* what) const {
     if (records == 0) return;
-    fmt::print(stderr, "cairn: {} of {} records were {}: {}: {}{} ({} {})\n", records, of, what,
-               to_string(required(why).code), required(why).message(), advice,
-               records == 1 ? "line" : "first at line", first);
+    fmt::print(stderr, "cairn: {} of {} records were {}: {}: {}{} ({})\n", records, of, what,
+               to_string(required(why).code), required(why).message(), advice, where());
   }
 };
 

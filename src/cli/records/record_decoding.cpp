@@ -16,10 +16,10 @@ const char* name_of_part(schema::Part part) { return part == schema::Part::key ?
 
 }  // namespace
 
-/// A part that the format leaves out is not decoded.
+/// A part that the format leaves out is not decoded, unless a filter searches it.
 Form RecordDecoding::form_of(schema::Part part) const {
   const bool is_key = part == schema::Part::key;
-  if (format_ && !format_->has_field(is_key ? 'k' : 's')) return Form::bytes;
+  if (format_ && filters_.empty() && !format_->has_field(is_key ? 'k' : 's')) return Form::bytes;
   return is_key ? forms_.key : forms_.value;
 }
 
@@ -107,6 +107,15 @@ void RecordDecoding::write_part(Json& json, const std::string& name,
   } else {
     json.field(name + "_schema_guid", shown->id.guid);
   }
+}
+
+bool RecordDecoding::matches(const TopicPartition& partition, const record::RecordView& record) {
+  const auto key = decode_or_warn(partition, record, schema::Part::key);
+  const auto value = decode_or_warn(partition, record, schema::Part::value);
+  schema::SearchedRecord searched{record};
+  if (key && key->text) searched.key = *key->text;
+  if (value && value->text) searched.value = *value->text;
+  return matches_all(filters_, searched);
 }
 
 void RecordDecoding::append(std::string& to, const TopicPartition& partition,

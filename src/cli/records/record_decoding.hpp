@@ -7,6 +7,7 @@
 
 #include <cairn/registry/registry.hpp>
 
+#include "filters.hpp"
 #include "format.hpp"
 #include "forms.hpp"
 
@@ -16,11 +17,16 @@ class RecordDecoding {
  public:
   /// `registry` may be null. Without a format, it prints the JSON object of each record.
   RecordDecoding(std::unique_ptr<registry::Registry> registry, Forms forms,
-                 std::optional<RecordFormat> format)
-      : registry_(std::move(registry)), forms_(forms), format_(std::move(format)) {}
+                 std::optional<RecordFormat> format, RecordFilters filters)
+      : registry_(std::move(registry)),
+        forms_(forms),
+        format_(std::move(format)),
+        filters_(std::move(filters)) {}
 
   /// Fetches the schemas that the records name. Fails if the registry cannot be used.
   runtime::Task<Result<>> prepare(const client::PolledRecords& polled);
+  /// Searches the bytes and their decoded form.
+  bool matches(const TopicPartition& partition, const record::RecordView& record);
   void append(std::string& to, const TopicPartition& partition, const record::RecordView& record);
 
  private:
@@ -44,6 +50,7 @@ class RecordDecoding {
   std::unique_ptr<registry::Registry> registry_;
   Forms forms_;
   std::optional<RecordFormat> format_;
+  RecordFilters filters_;
   std::set<std::string> reported_;  // the reasons that were written to standard error
 };
 

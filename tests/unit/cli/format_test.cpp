@@ -6,6 +6,7 @@
 #include <cairn/record/builder.hpp>
 
 #include "src/cli/core/output.hpp"
+#include "src/cli/records/positions.hpp"
 
 namespace cairn::cli {
 namespace {
