@@ -20,6 +20,8 @@ constexpr OtherName other_names[] = {
     {"--bootstrap-server", "--bootstrap"},
     {"--bootstrap-servers", "--bootstrap"},
     {"--broker-list", "--bootstrap"},
+    {"--brokers", "--bootstrap"},
+    {"--context", "--profile"},
     {"--topic", "TOPIC"},
     {"--group", "GROUP"},
     {"--transactional-id", "TRANSACTIONAL_ID"},
@@ -30,6 +32,15 @@ constexpr OtherName other_names[] = {
     {"--replication-factor", "--replicas"},
     {"--delete-config", "--unset"},
     {"--max-messages", "--count"},
+    {"--num", "--count"},
+    {"-n", "--count"},
+    {"-n", "--dry-run", "true", OtherName::without_value},
+    {"--no-confirm", "--yes", "true", OtherName::without_value},
+    {"--offset", "--before"},
+    {"-o", "--before"},
+    {"--from-timestamp", "--offset", "@"},
+    {"--to-timestamp", "--until", "@"},
+    {"--read-committed", "--isolation", "committed", OtherName::without_value},
     {"--timeout-ms", "--idle", "", OtherName::in_ms},
     {"--from-beginning", "--offset", "beginning", OtherName::without_value},
     {"--to-earliest", "--to", "beginning", OtherName::without_value},
@@ -46,7 +57,8 @@ constexpr OtherName other_names[] = {
 };
 
 constexpr std::pair<const char*, const char*> other_commands[] = {
-    {"ls", "list"}, {"rm", "delete"}, {"remove", "delete"}, {"show", "describe"}};
+    {"ls", "list"},    {"rm", "delete"},        {"remove", "delete"}, {"show", "describe"},
+    {"seek", "reset"}, {"trim-prefix", "trim"}, {"delete", "remove"}};
 
 std::string meant_by(const OtherName& other, const std::string& text) {
   double ms = 0;
@@ -78,13 +90,26 @@ void add_other_name(CLI::App& command, const OtherName& other) {
   hidden->group("");
 }
 
+bool has_command(CLI::App& app, const char* name) {
+  return !app.get_subcommands([name](CLI::App* one) { return one->check_name(name); }).empty();
+}
+
 }  // namespace
+
+void rewrite_other_commands(std::vector<std::string>& words, std::size_t command) {
+  if (command >= words.size()) return;
+  if (words[command] == "version") words[command] = "--version";
+  const std::string_view next =
+      command + 1 < words.size() ? std::string_view(words[command + 1]) : "";
+  if (words[command] == "topic" && (next == "produce" || next == "consume"))
+    words.erase(words.begin() + static_cast<std::ptrdiff_t>(command));
+}
 
 void add_other_names(CLI::App& app) {
   for (const OtherName& other : other_names) add_other_name(app, other);
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
     for (const auto& [name, meant] : other_commands) {
-      if (command->get_name() == meant) command->alias(name);
+      if (command->get_name() == meant && !has_command(app, name)) command->alias(name);
     }
     add_other_names(*command);
   }

@@ -20,6 +20,7 @@
 #include "kafka/tool.hpp"
 #include "mistake.hpp"
 #include "output.hpp"
+#include "profiles.hpp"
 #include "program.hpp"
 
 namespace cairn::cli {
@@ -78,7 +79,13 @@ int report(const Globals& globals, const std::string& doing, const Error& error)
   using enum ErrorCode;
   if (error.code == network_exception || error.code == request_timed_out) {
     if (globals.was_reached) {  // so another broker or the controllers failed
-      fmt::print(stderr, "  Run `cairn cluster health` to find the cause.\n");
+      fmt::print(stderr, "  Run `cairn doctor` to find the cause.\n");
+    } else if (!globals.profile.empty() && !globals.has_bootstrap_option) {
+      fmt::print(
+          stderr,
+          "  Check that a broker is running at {}, the address of the profile {}; see `cairn "
+          "profile list`.\n",
+          globals.bootstrap, globals.profile);
     } else {
       fmt::print(stderr,
                  "  Check that a broker is running at {}, or set another address with --bootstrap "
@@ -237,11 +244,17 @@ void declare(CLI::App& app, Program& program) {
       "  cairn consume orders --exit");
   app.add_option(
          "-b,--bootstrap", globals.bootstrap,
-         "Bootstrap brokers, as host:port[,host:port...]; environment variable: CAIRN_BOOTSTRAP")
+         "Bootstrap brokers, as host:port[,host:port...]; environment variable: CAIRN_BOOTSTRAP; "
+         "without either, those of the current profile or of the running local cluster")
       ->capture_default_str();
   app.add_option("--command-config", globals.client_properties,
                  "Kafka client properties file; a property without effect is named in a warning; "
                  "environment variable: CAIRN_COMMAND_CONFIG");
+  app.add_option("--profile", globals.profile,
+                 "Use the cluster and credentials of this profile; environment variable: "
+                 "CAIRN_PROFILE")
+      ->check(check_profile_name)
+      ->excludes("--command-config");
   app.add_option("-X,--command-property", globals.more_properties,
                  "Set a client property, as key=value; overrides --command-config; repeatable")
       ->check(key_value);
@@ -267,6 +280,7 @@ void declare(CLI::App& app, Program& program) {
   add_tiering(app, program);
   add_migrate(app, program);
   add_local(app, program);
+  add_profile(app, program);
   add_log(app, program);
   add_perf(app, program);
   add_completion(app, program);
@@ -307,8 +321,10 @@ std::vector<std::string> reversed_words(const CLI::App& app, std::span<const cha
   add_options_with_values(app, with_values);
   std::vector<std::string> words;
   bool is_value = false, is_positional = false;
+  std::size_t command = SIZE_MAX;
   for (const std::string_view word : argv.subspan(1)) {
     const bool is_option = !std::exchange(is_value, false) && !is_positional;
+    if (is_option && !word.starts_with('-')) command = std::min(command, words.size());
     const std::string_view name = word.substr(0, word.size() - 1);
     if (is_option && word.starts_with("--") && word.ends_with('=') && with_values.contains(name)) {
       words.emplace_back(name);
@@ -319,6 +335,7 @@ std::vector<std::string> reversed_words(const CLI::App& app, std::span<const cha
     is_value = is_option && with_values.contains(word);
     is_positional = is_positional || (is_option && word == "--");
   }
+  rewrite_other_commands(words, command);
   std::ranges::reverse(words);
   return words;
 }
@@ -348,6 +365,8 @@ int run_line(int argc, const char* const* argv, Machine& machine) {
   }
   machine.log_to_stderr(program.globals.verbose ? logging::Level::debug : logging::Level::warn);
   program.globals.has_timeout = app.count("--timeout") > 0;
+  program.globals.has_bootstrap_option = app.count("--bootstrap") > 0;
+  program.globals.has_properties_option = app.count("--command-config") > 0;
   if (!program.refusal.empty()) return refuse(program.refusal);
   if (!program.chosen) return 0;
   if (!program.needs_cluster) return machine.run(program.chosen);

@@ -7,6 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/text.hpp>
+
+#include "cluster_choice.hpp"
 #include "kafka/clients.hpp"
 
 namespace cairn::cli {
@@ -95,7 +98,8 @@ class GivenCommand {
 };
 
 /// Removes the properties that have no effect, and returns their names, each with its reason.
-std::vector<std::string> take_unused(kafka::Properties& properties, const GivenCommand& command) {
+std::vector<std::string> take_unused(kafka::Properties& properties, const GivenCommand& command,
+                                     const std::function<bool(const std::string&)>& is_reported) {
   std::vector<std::string> unused;
   std::erase_if(properties, [&](const auto& property) {
     const std::string& key = property.first;
@@ -103,6 +107,7 @@ std::vector<std::string> take_unused(kafka::Properties& properties, const GivenC
     const bool is_known = rule != std::end(property_rules);
     const char* option = is_known ? rule->option : nullptr;
     if (is_known && command.uses(rule->client) && !command.has(option)) return false;
+    if (!is_reported(key)) return true;
     const bool has_option = command.option(option) != nullptr && !command.has("--share");
     const std::string_view reason = command.has(option) ? "overridden by" : "use";
     unused.push_back(has_option ? fmt::format("{} ({} {})", key, reason, option)
@@ -153,11 +158,11 @@ Task<bool> is_same_cluster(Session& session, const Globals& globals, std::string
 }
 
 /// The command line decides. Between the file and the environment, neither takes precedence.
-Task<Result<>> choose_bootstrap(Session& session, const GivenCommand& command, Globals& globals,
-                                std::string servers, std::vector<std::string>& unused) {
+Task<Result<>> choose_bootstrap(Session& session, Globals& globals, std::string servers,
+                                std::vector<std::string>& unused) {
   const bool is_on_command_line =
       kafka::read_properties(globals.more_properties).contains("bootstrap.servers");
-  if (command.has("--bootstrap")) {
+  if (globals.has_bootstrap_option) {
     const bool differs = servers != globals.bootstrap;
     if (differs) unused.emplace_back("bootstrap.servers (overridden by --bootstrap)");
     co_return Result<>{};
@@ -182,7 +187,11 @@ Task<Result<>> apply_properties(Session& session, const GivenCommand& command, G
     globals.registry_properties = take_registry_properties(properties);
   CO_TRY(globals.security, co_await kafka::take_security(session, properties));
   auto servers = properties.extract("bootstrap.servers");
-  std::vector<std::string> unused = take_unused(properties, command);
+  // A profile serves all commands, and was checked when it was saved.
+  const kafka::Properties typed = kafka::read_properties(globals.more_properties);
+  std::vector<std::string> unused = take_unused(properties, command, [&](const std::string& key) {
+    return globals.profile.empty() || typed.contains(key);
+  });
   client::ClientOptions options = globals.client_options();
   CO_TRY(options, kafka::tuned_options(properties, std::move(options)));
   if (properties.erase("default.api.timeout.ms") > 0) {
@@ -191,7 +200,7 @@ Task<Result<>> apply_properties(Session& session, const GivenCommand& command, G
   }
   globals.properties = std::move(properties);
   if (servers) {
-    CO_TRY(co_await choose_bootstrap(session, command, globals, servers.mapped(), unused));
+    CO_TRY(co_await choose_bootstrap(session, globals, servers.mapped(), unused));
   }
   if (!unused.empty()) {
     fmt::print(stderr, "cairn: warning: these client properties have no effect here: {}\n",
@@ -200,22 +209,58 @@ Task<Result<>> apply_properties(Session& session, const GivenCommand& command, G
   co_return Result<>{};
 }
 
+/// Properties files have no quoting, unlike shells and YAML.
+std::string hint_at_quotes(const kafka::Properties& properties) {
+  for (const auto& [key, whole] : properties) {
+    const std::string_view value = text::trim(whole);
+    if (value.size() > 1 && value.front() == value.back() &&
+        std::string_view("\"'").contains(value.front()))
+      return fmt::format("; the quotes around the value of {} are part of it: remove them", key);
+  }
+  return "";
+}
+
 }  // namespace
 
 Task<Result<>> load_client_properties(Session& session, const CLI::App& app, Globals& globals) {
+  CO_TRY(co_await choose_profile(session, globals));
   const std::string& file = globals.client_properties;
-  if (file.empty() && globals.more_properties.empty()) co_return Result<>{};
+  const std::string option = globals.profile.empty() ? "--command-config" : "profile";
   kafka::Properties over = kafka::read_properties(globals.more_properties);
   auto properties = co_await kafka::load_properties(session, file, std::move(over));
-  if (!properties) {
-    co_return invalid(fmt::format("--command-config: {}", properties.error().message()));
+  if (!properties) co_return invalid(fmt::format("{}: {}", option, properties.error().message()));
+  const bool has_address = globals.has_bootstrap_option || globals.has_bootstrap_variable ||
+                           properties->contains("bootstrap.servers");
+  if (!has_address && !globals.profile.empty())
+    co_return invalid(fmt::format("profile {} has no bootstrap.servers", file));
+  if (!has_address) {
+    CO_TRY(co_await choose_local_cluster(session, globals, *properties));
   }
+  if (properties->empty()) co_return Result<>{};
   const GivenCommand command(app);
-  const Result<> applied =
-      co_await apply_properties(session, command, globals, *std::move(properties));
+  const Result<> applied = co_await apply_properties(session, command, globals, *properties);
   if (applied) co_return applied;
-  const std::string from = file.empty() ? "--command-property" : "--command-config " + file;
-  co_return invalid(fmt::format("{}: {}", from, applied.error().message()));
+  const std::string from = file.empty() ? "--command-property" : option + " " + file;
+  co_return invalid(
+      fmt::format("{}: {}{}", from, applied.error().message(), hint_at_quotes(*properties)));
+}
+
+Task<Result<std::vector<std::string>>> check_client_properties(Session& session,
+                                                               kafka::Properties properties) {
+  const std::string hint = hint_at_quotes(properties);
+  take_registry_properties(properties);
+  const auto security = co_await kafka::take_security(session, properties);
+  if (!security) co_return invalid(security.error().message() + hint);
+  const auto options = kafka::tuned_options(properties, {});
+  if (!options) co_return invalid(options.error().message() + hint);
+  std::vector<std::string> unused;
+  for (const auto& [key, value] : properties) {
+    const auto* rule = std::ranges::find(property_rules, key, &PropertyRule::key);
+    if (key != "bootstrap.servers" &&
+        (rule == std::end(property_rules) || rule->client == Client::none))
+      unused.push_back(fmt::format("{:?}", key));
+  }
+  co_return unused;
 }
 
 }  // namespace cairn::cli

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies --command-config and --command-property to a command. Invariant: each property takes
-// effect or is named in a warning. Owner: run().
+// Applies a profile, --command-config and --command-property to a command. Invariant: each property
+// takes effect or is named in a warning. Owner: run().
 #pragma once
 
 #include <CLI/CLI.hpp>
 
+#include "kafka/clients.hpp"
 #include "program.hpp"
 
 namespace cairn::cli {
@@ -13,5 +14,10 @@ namespace cairn::cli {
 /// precedence. The error is a complete message.
 runtime::Task<Result<>> load_client_properties(Session& session, const CLI::App& app,
                                                Globals& globals);
+
+/// For a profile: fails if no command could connect with them, and returns the keys that no command
+/// applies.
+runtime::Task<Result<std::vector<std::string>>> check_client_properties(
+    Session& session, kafka::Properties properties);
 
 }  // namespace cairn::cli

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "client_properties.hpp"
 #include "completion_place.hpp"
 #include "output.hpp"
 
@@ -98,12 +99,17 @@ int complete_line(const CLI::App& app, Program& program, std::string_view line) 
   CompletionPlace place = place_in(app, line);
   using Names = CompletionPlace::Names;
   if (!place.bootstrap.empty()) program.globals.bootstrap = place.bootstrap;
+  program.globals.has_bootstrap_option = !place.bootstrap.empty();
+  program.globals.profile = place.profile;
   const bool reachable = client::parse_bootstrap(program.globals.bootstrap).has_value();
   if (place.names != Names::none && place.names != Names::files && reachable) {
     constexpr double lookup_seconds = 0.8;  // seconds; the user is waiting after Tab
     program.globals.timeout_seconds = lookup_seconds;
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): run() waits
     program.machine.run([&](Session& session) -> Task<int> {
+      const Result<> loaded = co_await load_client_properties(session, app, program.globals);
+      if (!loaded) co_return 0;
+      program.globals.timeout_seconds = lookup_seconds;
       const auto names = co_await look_up(session, program.globals, place.names);
       for (const auto& name : names) {
         if (name.starts_with(place.begun)) place.words.push_back({name});

@@ -82,6 +82,7 @@ void Walk::take(const std::string& word) {
   if (due_) {
     const auto& names = due_->get_lnames();
     if (!names.empty() && names.front().starts_with("bootstrap")) place_.bootstrap = word;
+    if (!names.empty() && names.front() == "profile") place_.profile = word;
     due_ = nullptr;
     return;
   }

@@ -27,6 +27,7 @@ struct CompletionPlace {
   Names names = Names::none;     // further candidates to look up
   std::string begun;             // the partial word at the cursor
   std::string bootstrap;         // --bootstrap in the line, or empty
+  std::string profile;           // --profile in the line, or empty
 };
 
 /// `line` ends at the cursor and begins with the program's name.

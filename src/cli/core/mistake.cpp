@@ -30,6 +30,43 @@ std::string suggestion(std::string_view word, const std::vector<std::string>& na
   return is_near ? fmt::format(": did you mean '{}'?", *nearest) : "";
 }
 
+/// Commands of rpk and kafkactl that need other arguments here, so that they cannot be aliases.
+constexpr std::pair<std::string_view, std::string_view> foreign_commands[] = {
+    {"acl add", "acl allow' or 'cairn acl deny"},
+    {"acl create", "acl allow' or 'cairn acl deny"},
+    {"alter", "topic alter"},
+    {"clone", "group reset NEW --to-group OLD"},
+    {"cluster config", "config get broker default"},
+    {"cluster metadata", "cluster info"},
+    {"cluster status", "cluster info"},
+    {"config get-contexts", "profile list"},
+    {"config use-context", "profile use"},
+    {"container", "local"},
+    {"context", "profile"},
+    {"create", "topic create"},
+    {"delete", "topic delete', 'cairn topic trim' or 'cairn group delete"},
+    {"describe", "topic describe' or 'cairn group describe"},
+    {"get", "topic list' or 'cairn group list"},
+    {"group offset-delete", "group delete GROUP --topic TOPIC"},
+    {"profile create", "profile set"},
+    {"reset", "group reset"},
+    {"security", "acl' or 'cairn user"},
+    {"topic add-partitions", "topic alter TOPIC --partitions TOTAL"},
+    {"topic alter-config", "topic alter TOPIC --config KEY=VALUE"},
+    {"topic describe-storage", "topic describe"},
+    {"user add", "user set"},
+    {"user create", "user set"},
+    {"user update", "user set"}};
+
+std::string hint_for_command(const std::string& path, const std::string& word,
+                             const std::vector<std::string>& names) {
+  const std::string typed = path + " " + word;
+  for (const auto& [foreign, own] : foreign_commands) {
+    if (typed.substr(typed.find(' ') + 1) == foreign) return fmt::format(": use 'cairn {}'", own);
+  }
+  return suggestion(word, names);
+}
+
 std::vector<std::string> command_names(const CLI::App& app) {
   std::vector<std::string> names;
   for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
@@ -82,7 +119,7 @@ int answer_mistake(const CLI::App& app, const CLI::ParseError& error) {
   if (needs_command && word != left.end()) {
     const auto names = command_names(*at);
     return refuse(fmt::format("unknown command '{} {}'{}\n  Available commands: {}.", path, *word,
-                              suggestion(*word, names), fmt::join(names, ", ")));
+                              hint_for_command(path, *word, names), fmt::join(names, ", ")));
   }
   if (asks_for_help) {
     say("{}", app.help());

@@ -76,6 +76,19 @@ std::string Table::json() const {
   return std::move(json.end_array().text());
 }
 
+std::string number_or_dash(std::optional<std::int64_t> number) {
+  return number ? fmt::to_string(*number) : "-";
+}
+
+void write_number_or_null(Json& json, std::string_view name, std::optional<std::int64_t> number) {
+  number ? json.field(name, *number) : json.key(name).null();
+}
+
+void warn_of_unknown_figures(const std::vector<std::string>& reasons) {
+  for (const std::string& reason : reasons)
+    fmt::print(stderr, "cairn: warning: cannot read {}\n", printable(reason));
+}
+
 void Printer::line(std::string_view text) {
   buffer_ += text;
   buffer_ += '\n';

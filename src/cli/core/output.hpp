@@ -35,6 +35,11 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
+std::string number_or_dash(std::optional<std::int64_t> number);
+void write_number_or_null(Json& json, std::string_view name, std::optional<std::int64_t> number);
+/// Explains the dashes and nulls of a listing, on standard error.
+void warn_of_unknown_figures(const std::vector<std::string>& reasons);
+
 /// Standard output, buffered. False once it cannot be written: see output_error().
 class Printer {
  public:

@@ -19,7 +19,10 @@ struct Globals {
   transport::ConnectionSecurity security;                      // what they say
   std::map<std::string, std::string, std::less<>> properties;  // the others that take effect
   std::map<std::string, std::string, std::less<>> registry_properties;  // without their prefix
+  std::string profile;  // whose file `client_properties` is; empty if none applies
   bool has_bootstrap_variable = false;
+  bool has_bootstrap_option = false;
+  bool has_properties_option = false;  // --command-config
   bool json = false;
   bool verbose = false;
   double timeout_seconds = 15;
@@ -104,6 +107,7 @@ void add_feature(CLI::App& app, Program& program);
 void add_tiering(CLI::App& app, Program& program);
 void add_migrate(CLI::App& app, Program& program);
 void add_local(CLI::App& app, Program& program);
+void add_profile(CLI::App& app, Program& program);
 void add_log(CLI::App& app, Program& program);
 void add_perf(CLI::App& app, Program& program);
 void add_completion(CLI::App& app, Program& program);

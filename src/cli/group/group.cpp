@@ -4,12 +4,14 @@
 
 #include <cairn/client/admin.hpp>
 #include <cairn/diagnosis/lag.hpp>
+#include <cairn/survey/listings.hpp>
 
 #include "consumer_group.hpp"
+#include "core/name_hints.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
 #include "core/shared_logic.hpp"
-#include "records/format.hpp"
+#include "records/positions.hpp"
 #include "share_group.hpp"
 
 namespace cairn::cli {
@@ -23,6 +25,7 @@ struct GroupArguments {
   std::vector<std::string> groups;
   std::vector<std::string> topics;
   std::string to;
+  std::string to_group;
   std::optional<std::int64_t> by;
   bool dry_run = false;
   bool is_share = false;
@@ -41,18 +44,35 @@ struct Row {
 };
 using Rows = std::map<TopicPartition, Row>;
 
+/// Nothing for a group without offsets, whose lag is not known.
+std::optional<std::int64_t> total_lag(const diagnosis::Facts& facts,
+                                      const diagnosis::GroupFacts& group) {
+  return group.offsets.empty() ? std::nullopt : facts.lag_of(group).records;
+}
+
 Task<int> list(Session& /*session*/, Globals globals, GroupArguments /*arguments*/, Admin& admin) {
   auto groups = co_await admin.list_groups();
   if (!groups) co_return report(globals, "list groups", groups.error());
-  Table table({"GROUP", "STATE", "TYPE", "PROTOCOL", ">COORDINATOR"});
+  diagnosis::Facts facts;
+  if (!groups->empty()) facts = co_await survey::survey_groups(admin.cluster());
+  warn_of_unknown_figures(facts.unavailable);
+  Table table({"GROUP", "STATE", "TYPE", "PROTOCOL", ">COORDINATOR", ">MEMBERS", ">LAG"});
   Json json;
   json.begin_array();
   for (const auto& group : *groups) {
-    table.add({group.id, group.state, group.type, group.protocol_type,
-               fmt::to_string(group.coordinator.value())});
+    const diagnosis::GroupFacts* const known = facts.group(group.id);
+    std::optional<std::int64_t> members, lag;
+    if (known != nullptr) members = std::ssize(known->description.members);
+    if (known != nullptr) lag = total_lag(facts, *known);
+    table.add({printable(group.id), group.state, group.type, printable(group.protocol_type),
+               fmt::to_string(group.coordinator.value()), number_or_dash(members),
+               number_or_dash(lag)});
     json.begin_object().field("group", group.id).field("state", group.state);
     json.field("type", group.type).field("protocol_type", group.protocol_type);
-    json.field("coordinator", group.coordinator.value()).end_object();
+    json.field("coordinator", group.coordinator.value());
+    write_number_or_null(json, "members", members);
+    write_number_or_null(json, "lag", lag);
+    json.end_object();
   }
   json.end_array();
   Printer out;
@@ -164,7 +184,8 @@ Task<int> describe(Session& /*session*/, Globals globals, GroupArguments argumen
   for (std::size_t i = 0; groups && i < groups->size(); i++) {
     const auto& group = (*groups)[i];
     if (group.error != ErrorCode::none) {
-      code = report("describe group " + group.id, group.error, group.message);
+      const auto hint = co_await hint_at_missing_group(admin.cluster(), group.id);
+      code = report("describe group " + group.id, group.error, group.message + hint.value_or(""));
       continue;
     }
     const auto described = co_await describe_one(admin, shares, group, json, out.buffer());
@@ -254,6 +275,21 @@ void print_plan(const Globals& globals, const client::CommittedOffsets& before,
   out.buffer() = globals.json ? json.text() + '\n' : table.text();
 }
 
+/// The other group's offsets, on the named topics if there are any.
+Task<Result<std::map<TopicPartition, Offset>>> offsets_to_copy(Admin& admin,
+                                                               const GroupArguments& arguments) {
+  CO_TRY(const auto committed, co_await admin.group_offsets(arguments.to_group));
+  CO_TRY(const auto named, co_await partitions_named(admin, arguments.topics));
+  const std::set<TopicPartition> wanted(named.begin(), named.end());
+  std::map<TopicPartition, Offset> offsets;
+  for (const auto& [partition, one] : committed) {
+    if (one.offset != no_offset && (wanted.empty() || wanted.contains(partition)))
+      offsets[partition] = one.offset;
+  }
+  if (!offsets.empty()) co_return offsets;
+  co_return fail(ErrorCode::resource_not_found, "it has no committed offsets to copy");
+}
+
 Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globals,
                          GroupArguments arguments, ResetGoal goal, std::string group) {
   CO_TRY(auto before, co_await admin.group_offsets(group));
@@ -265,7 +301,17 @@ Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globa
   if (arguments.is_share) {
     CO_TRY(before, co_await start_offsets(shares, group));
   }
-  CO_TRY(auto partitions, co_await partitions_to_reset(admin, before, arguments.topics));
+  std::optional<std::string> hint;  // only if the group is new
+  if (before.empty()) hint = co_await hint_at_missing_group(admin.cluster(), group);
+  client::Partitions partitions;
+  for (const auto& [partition, offset] : goal.exact) partitions.push_back(partition);
+  if (partitions.empty()) {
+    auto chosen = co_await partitions_to_reset(admin, before, arguments.topics);
+    if (!chosen && arguments.topics.empty() && hint) {
+      co_return fail(chosen.error().code, chosen.error().why, chosen.error().message() + *hint);
+    }
+    CO_TRY(partitions, std::move(chosen));
+  }
   std::erase_if(before, [](const auto& entry) { return entry.second.offset == no_offset; });
   CO_TRY(const auto after, co_await reset_targets(admin, partitions, before, goal));
   if (!arguments.dry_run && arguments.is_share) {
@@ -274,19 +320,60 @@ Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globa
     CO_TRY(co_await survey::apply_reset(admin, group, after));
   }
   print_plan(globals, before, after);
+  if (hint) {
+    fmt::print(stderr, "cairn: {} group {}, which did not exist{}\n",
+               arguments.dry_run ? "would create" : "created", printable(group), *hint);
+  }
   co_return Result<>{};
 }
 
-Task<int> reset(Session& /*session*/, Globals globals, GroupArguments arguments, Admin& admin,
+Task<int> reset(Session& session, Globals globals, GroupArguments arguments, Admin& admin,
                 client::ShareAdmin& shares) {
-  const auto to = parse_start_point(arguments.by ? "beginning" : arguments.to);
-  const ResetGoal goal{.by = arguments.by, .to = *to};
+  const auto to = parse_start_point(arguments.to.empty() ? "beginning" : arguments.to,
+                                    session.shard.clock().wall());
+  ResetGoal goal{.by = arguments.by, .to = *to};
+  if (!arguments.to_group.empty()) {
+    auto offsets = co_await offsets_to_copy(admin, arguments);
+    if (!offsets) co_return report(globals, "read group " + arguments.to_group, offsets.error());
+    goal.exact = *std::move(offsets);
+  }
   int code = 0;
   for (const auto& group : arguments.groups) {
     const auto done = co_await reset_one(admin, shares, globals, arguments, goal, group);
     if (!done) code = report(globals, "reset group " + group, done.error());
   }
   co_return code;
+}
+
+void add_group_reset(CLI::App& group, Program& program) {
+  auto arguments = std::make_shared<GroupArguments>();
+  auto* command =
+      add_command(group, "reset", "Reset the offsets of groups that have no active members",
+                  "cairn group reset billing --topic orders --to -1h");
+  command->add_option("GROUP", arguments->groups, "Group IDs")->required();
+  command->add_option("--topic", arguments->topics,
+                      "Topic to reset, as TOPIC or TOPIC:PARTITION[,PARTITION...]; repeatable; "
+                      "default: all partitions with committed offsets");
+  auto* to =
+      command->add_option("--to", arguments->to, fmt::format("New offset: {}", position_forms))
+          ->check(check_position);
+  auto* by = command
+                 ->add_option(
+                     "--by", arguments->by,
+                     "Shift the committed offsets by this amount; a negative value moves them back")
+                 ->excludes(to);
+  command->add_option("--to-group", arguments->to_group, "Copy the committed offsets of this group")
+      ->excludes(to)
+      ->excludes(by);
+  command->add_flag("--share", arguments->is_share,
+                    "Create the group as a share group if it does not exist");
+  command->add_flag("--dry-run", arguments->dry_run,
+                    "Print the new offsets without committing them");
+  add_json(*command, program);
+  choose(*command, program, arguments, reset, [](const GroupArguments& given) {
+    if (given.to.empty() && !given.by && given.to_group.empty())
+      throw CLI::RequiredError("--to, --by or --to-group");
+  });
 }
 
 }  // namespace
@@ -301,7 +388,7 @@ void add_group(CLI::App& app, Program& program) {
     command->add_option("GROUP", arguments->groups, "Group IDs")->required();
   };
 
-  auto* command = add_command(*group, "list", "List groups with their state, type and coordinator",
+  auto* command = add_command(*group, "list", "List groups with their state, members and lag",
                               "cairn group list");
   add_json(*command, program);
   choose(*command, program, arguments, list);
@@ -312,32 +399,7 @@ void add_group(CLI::App& app, Program& program) {
   add_json(*command, program);
   choose(*command, program, arguments, describe);
 
-  command = add_command(*group, "reset", "Reset the offsets of groups that have no active members",
-                        "cairn group reset billing --topic orders --to @2026-01-31T12:00:00Z");
-  names(command);
-  command->add_option("--topic", arguments->topics,
-                      "Topic to reset, as TOPIC or TOPIC:PARTITION[,PARTITION...]; repeatable; "
-                      "default: all partitions with committed offsets");
-  auto* to = command
-                 ->add_option("--to", arguments->to,
-                              "New offset: beginning, end, an offset, -N (N before the end) or "
-                              "@TIME (UTC, or ms since the Unix epoch)")
-                 ->check([](const std::string& text) {
-                   const auto to = parse_start_point(text);
-                   return std::string(to ? "" : to.error().why);
-                 });
-  command
-      ->add_option("--by", arguments->by,
-                   "Shift the committed offsets by this amount; a negative value moves them back")
-      ->excludes(to);
-  command->add_flag("--share", arguments->is_share,
-                    "Create the group as a share group if it does not exist");
-  command->add_flag("--dry-run", arguments->dry_run,
-                    "Print the new offsets without committing them");
-  add_json(*command, program);
-  choose(*command, program, arguments, reset, [](const GroupArguments& given) {
-    if (given.to.empty() && !given.by) throw CLI::RequiredError("--to or --by");
-  });
+  add_group_reset(*group, program);
 
   command =
       add_command(*group, "delete",

@@ -8,6 +8,7 @@
 #include <cairn/client/admin.hpp>
 
 #include "core/output.hpp"
+#include "core/profiles.hpp"
 #include "local_commands.hpp"
 #include "local_security.hpp"
 
@@ -295,6 +296,13 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   if (!protection) {
     fmt::print(stderr, "cairn: {}\n", protection.error().message());
     co_return 1;
+  }
+  Profiles profiles(session);
+  if (const auto current = co_await profiles.current(); current && !current->empty()) {
+    fmt::print(stderr,
+               "cairn: warning: commands use the profile {}, not this cluster; run `cairn profile "
+               "use --none`, or export CAIRN_BOOTSTRAP\n",
+               printable(*current));
   }
   Starting starting(session, globals, *cluster, *std::move(protection),
                     patience_of(session, arguments));

@@ -5,9 +5,11 @@
 #include <fmt/format.h>
 
 #include <cairn/client/admin.hpp>
+#include <cairn/config/advice.hpp>
 
 #include "core/output.hpp"
 #include "core/program.hpp"
+#include "topic_commands.hpp"
 
 namespace cairn::cli {
 
@@ -106,14 +108,20 @@ Task<int> get(Session& /*session*/, Globals globals, ConfigArguments arguments, 
   co_return 0;
 }
 
+config::Scope scope_of(const std::string& kind) {
+  if (kind == "topic") return config::Scope::topic;
+  return kind == "group" ? config::Scope::group : config::Scope::broker;
+}
+
 Task<int> set(Session& /*session*/, Globals globals, ConfigArguments arguments, Admin& admin) {
   client::Configs changes = read_configs(arguments.keys);
   for (const auto& key : arguments.removed) changes[key] = std::nullopt;
-  auto answer = co_await admin.alter_configs(kind_of(arguments.kind), resource_name(arguments),
-                                             std::move(changes));
+  auto answer =
+      co_await admin.alter_configs(kind_of(arguments.kind), resource_name(arguments), changes);
   const std::string doing = "configure " + arguments.kind + " " + arguments.name;
   if (!answer) co_return report(globals, doing, answer.error());
-  if (answer->error != ErrorCode::none) co_return report(doing, answer->error, answer->message);
+  if (answer->error != ErrorCode::none)
+    co_return report(doing, answer->error, with_advice(*answer, scope_of(arguments.kind), changes));
   say("configured {} {}\n", arguments.kind, arguments.name);
   co_return 0;
 }
@@ -129,6 +137,18 @@ void declare_resource(CLI::App& command, ConfigArguments& arguments) {
 }
 
 }  // namespace
+
+std::string with_advice(const client::Answered& answer, config::Scope scope,
+                        const client::Configs& configs) {
+  if (answer.error != ErrorCode::invalid_config && answer.error != ErrorCode::invalid_request)
+    return answer.message;
+  for (const auto& [key, value] : configs) {
+    if (!answer.message.contains(key) || (!value && config::find(scope, key) != nullptr)) continue;
+    const std::string advice = config::advice_on(scope, key, value.value_or(""));
+    if (!advice.empty()) return fmt::format("{}; {}", answer.message, advice);
+  }
+  return answer.message;
+}
 
 void add_config(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ConfigArguments>();

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn topic create|list|alter|delete; describe and protect have files of their own.
+// cairn topic create|list|alter|delete; describe, protect and trim have files of their own.
 #include <algorithm>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cairn/base/text.hpp>
 #include <cairn/client/admin.hpp>
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/survey/protection.hpp>
 
+#include "core/confirmation.hpp"
 #include "core/output.hpp"
 #include "topic_commands.hpp"
 
@@ -121,6 +121,8 @@ Task<int> create(Session& session, Globals globals, TopicArguments arguments, Ad
   auto answers = co_await admin.create_topics(std::move(topics), effect);
   if (answers && !arguments.validate_only) co_await await_metadata(session, admin, *answers);
   if (!answers) co_return report(globals, "create the topic", answers.error());
+  for (client::Answered& answer : *answers)
+    answer.message = with_advice(answer, config::Scope::topic, read_configs(arguments.configs));
   const char* done = arguments.validate_only ? "would create" : "created";
   co_return conclude(*answers, "create", done,
                      arguments.if_absent ? ErrorCode::topic_already_exists : ErrorCode::none);
@@ -137,13 +139,9 @@ Task<bool> confirm_internal_topics(Session& session, const TopicArguments& argum
     if (const std::string_view lost = survey::lost_with(name); !lost.empty())
       fmt::print(stderr, "cairn: warning: deleting the internal topic {} erases {}\n", name, lost);
   }
-  if (arguments.is_confirmed || !session.input.is_terminal()) co_return true;
-  fmt::print(stderr, "This cannot be undone. Delete {}? [y/N] ", fmt::join(arguments.names, ", "));
-  Bytes line(1024);
-  const auto read = co_await session.input.read_some(line);
-  const std::string reply =
-      text::lower(text::trim(as_text(BytesView(line).first(read.value_or(0)))));
-  co_return reply == "y" || reply == "yes";
+  if (arguments.is_confirmed) co_return true;
+  std::string names = fmt::to_string(fmt::join(arguments.names, ", "));
+  co_return co_await confirm_deletion(session, std::move(names));
 }
 
 Task<int> delete_topics(Session& session, Globals globals, TopicArguments arguments, Admin& admin) {
@@ -166,23 +164,28 @@ Task<int> list_topics(Session& /*session*/, Globals globals, TopicArguments argu
                       Admin& admin) {
   auto topics = co_await admin.list_topics();
   if (!topics) co_return report(globals, "list topics", topics.error());
+  if (!arguments.internal) std::erase_if(*topics, survey::is_internal);
   const ProtectedTopics entries = co_await survey::query_protected_topics(admin);
+  const diagnosis::Facts facts = co_await query_logs(admin, *std::move(topics));
   Printer out;
   Json json;
-  Table table({"TOPIC", ">PARTITIONS", ">REPLICAS", "PROTECTED"});
+  Table table({"TOPIC", ">PARTITIONS", ">REPLICAS", "PROTECTED", ">RECORDS", ">SIZE"});
   json.begin_array();
-  for (const auto& topic : *topics) {
-    if (survey::is_internal(topic) && !arguments.internal) continue;
+  for (const auto& topic : facts.status.topics) {
+    LogFigures figures;
+    for (const diagnosis::LogFacts& log : facts.logs_of(topic)) figures.add(&log);
     json.begin_object().field("topic", topic.name);
     json.field("partitions", static_cast<std::int64_t>(topic.partitions.size()));
     json.field("replicas", static_cast<std::int64_t>(replication_of(topic)));
     json.field("internal", survey::is_internal(topic)).field("id", topic.id.text());
     write_protection(json, entries, topic.name);
+    figures.write(json);
     json.end_object();
     const char* protection = "unknown";
     if (entries) protection = config::protecting_entry(*entries, topic.name) ? "yes" : "no";
     table.add({topic.name, fmt::to_string(topic.partitions.size()),
-               fmt::to_string(replication_of(topic)), protection});
+               fmt::to_string(replication_of(topic)), protection, figures.records_text(),
+               figures.size_text()});
   }
   json.end_array();
   out.buffer() = globals.json ? json.text() + '\n' : table.text();
@@ -207,7 +210,8 @@ Task<int> alter(Session& /*session*/, Globals globals, TopicArguments arguments,
       if (!answer) {
         code = report(globals, "configure " + name, answer.error());
       } else if (answer->error != ErrorCode::none) {
-        code = report("configure " + name, answer->error, answer->message);
+        code = report("configure " + name, answer->error,
+                      with_advice(*answer, config::Scope::topic, changes));
       }
     }
     if (code == 0) say("altered topic {}\n", name);
@@ -233,8 +237,9 @@ void add_topic_delete(CLI::App& topic, Program& program) {
 
 void add_topic(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<TopicArguments>();
-  auto* topic = add_command(
-      app, "topic", "Create, list, describe, alter, protect and delete topics", "cairn topic list");
+  auto* topic =
+      add_command(app, "topic", "Create, list, describe, alter, trim, protect and delete topics",
+                  "cairn topic list");
   topic->require_subcommand(1);
   const auto names = [&](CLI::App* command) {
     command->add_option("TOPIC", arguments->names, "Topic names")->required();
@@ -272,7 +277,8 @@ void add_topic(CLI::App& app, Program& program) {
     }
   });
 
-  command = add_command(*topic, "list", "List topics", "cairn topic list --json");
+  command = add_command(*topic, "list", "List topics with their record counts and sizes",
+                        "cairn topic list --json");
   command->add_flag("--internal", arguments->internal, "Include internal topics");
   add_json(*command, program);
   choose(*command, program, arguments, list_topics);
@@ -295,6 +301,7 @@ void add_topic(CLI::App& app, Program& program) {
     }
   });
 
+  add_topic_trim(*topic, program);
   add_topic_delete(*topic, program);
   add_topic_protect(*topic, program);
 }

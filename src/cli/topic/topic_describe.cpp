@@ -8,6 +8,7 @@
 #include <cairn/config/protected_topics.hpp>
 #include <cairn/survey/protection.hpp>
 
+#include "core/name_hints.hpp"
 #include "core/output.hpp"
 #include "core/shared_logic.hpp"
 #include "topic_commands.hpp"
@@ -35,6 +36,22 @@ std::string ids(const std::vector<BrokerId>& brokers) {
   return fmt::format("{}", fmt::join(brokers, ","));
 }
 
+/// An empty cell would shift the later columns for programs that split the line.
+std::string ids_or_dash(const std::vector<BrokerId>& brokers) {
+  return brokers.empty() ? "-" : ids(brokers);
+}
+
+struct PartitionFigures : LogFigures {
+  PartitionFigures(const diagnosis::Facts& facts, const TopicPartition& partition) {
+    const diagnosis::LogFacts* const log = facts.log(partition);
+    add(log);
+    if (log != nullptr && log->start != no_offset) start = log->start.value();
+    if (log != nullptr && log->end != no_offset) end = log->end.value();
+  }
+
+  std::optional<std::int64_t> start, end;
+};
+
 void write_tiers(Json& json, const status::TieredPartition& tiers) {
   json.key("tiers").begin_object().field("log_start", tiers.log_start.value());
   json.field("local_start", tiers.local_start.value()).field("local_bytes", tiers.local_bytes);
@@ -58,7 +75,7 @@ std::string tiers_as_text(const Tiers& tiers) {
 
 void describe_as_json(Json& json, const TopicMetadata& topic,
                       const std::vector<client::ConfigEntry>& configs, const Tiers& tiers,
-                      const ProtectedTopics& entries) {
+                      const ProtectedTopics& entries, const diagnosis::Facts& facts) {
   const auto array = [&](const char* name, const std::vector<BrokerId>& brokers) {
     json.key(name).begin_array();
     for (const auto broker : brokers) json.value(broker.value());
@@ -77,6 +94,10 @@ void describe_as_json(Json& json, const TopicMetadata& topic,
     array("offline", partition.offline);
     if (const auto found = tiers.find(partition.index); found != tiers.end())
       write_tiers(json, found->second);
+    const PartitionFigures figures(facts, {topic.name, partition.index});
+    write_number_or_null(json, "start", figures.start);
+    write_number_or_null(json, "end", figures.end);
+    figures.write(json);
     json.end_object();
   }
   write_protection(json.end_array(), entries, topic.name);
@@ -89,7 +110,7 @@ std::string leader_as_text(const PartitionMetadata& partition) {
 
 std::string describe_as_text(const TopicMetadata& topic,
                              const std::vector<client::ConfigEntry>& configs,
-                             const ProtectedTopics& entries) {
+                             const ProtectedTopics& entries, const diagnosis::Facts& facts) {
   std::string set;
   for (const auto& entry : configs) {
     set += fmt::format("{}{}={}", set.empty() ? "" : " ", entry.name, entry.value.value_or("?"));
@@ -101,10 +122,14 @@ std::string describe_as_text(const TopicMetadata& topic,
   if (const auto entry = entries ? config::protecting_entry(*entries, topic.name) : std::nullopt)
     out += "  protected by: " + *entry;
   out += '\n';
-  Table table({">PARTITION", ">LEADER", "REPLICAS", "IN SYNC", "OFFLINE"});
+  Table table({">PARTITION", ">LEADER", "REPLICAS", "IN SYNC", "OFFLINE", ">START", ">END",
+               ">RECORDS", ">SIZE"});
   for (const auto& partition : topic.partitions) {
+    const PartitionFigures figures(facts, {topic.name, partition.index});
     table.add({fmt::to_string(partition.index.value()), leader_as_text(partition),
-               ids(partition.replicas), ids(partition.isr), ids(partition.offline)});
+               ids(partition.replicas), ids_or_dash(partition.isr), ids_or_dash(partition.offline),
+               number_or_dash(figures.start), number_or_dash(figures.end), figures.records_text(),
+               figures.size_text()});
   }
   return out + table.text();
 }
@@ -119,12 +144,13 @@ Task<std::expected<std::vector<TopicMetadata>, int>> topics_to_describe(
     topics = co_await admin.describe_topics(std::move(names));
   }
   if (!topics) co_return std::unexpected(report(globals, "describe topics", topics.error()));
-  std::erase_if(*topics, [&](const TopicMetadata& topic) {
-    if (topic.error == ErrorCode::none) return false;
+  for (const TopicMetadata& topic : *topics) {
+    if (topic.error == ErrorCode::none) continue;
+    const std::string hint = co_await hint_at_topic(admin.cluster(), topic.name);
     code = report("describe topic " + topic.name, topic.error,
-                  "run `cairn topic list` to see the existing topics");
-    return true;
-  });
+                  "run `cairn topic list` to see the existing topics" + hint);
+  }
+  std::erase_if(*topics, [](const TopicMetadata& topic) { return topic.error != ErrorCode::none; });
   co_return *std::move(topics);
 }
 
@@ -133,6 +159,7 @@ Task<int> describe_whole(const Globals& globals, Admin& admin, const DescribeArg
   const auto topics = co_await topics_to_describe(globals, admin, arguments.names, code);
   if (!topics) co_return topics.error();
   const ProtectedTopics entries = co_await survey::query_protected_topics(admin);
+  const diagnosis::Facts facts = co_await query_logs(admin, *topics);
   Printer out;
   Json json;
   json.begin_array();
@@ -149,9 +176,9 @@ Task<int> describe_whole(const Globals& globals, Admin& admin, const DescribeArg
     if (std::ranges::count(own, "remote.storage.enable", &client::ConfigEntry::name) > 0)
       tiers = co_await survey::query_tiers(admin.cluster(), topic);
     if (globals.json) {
-      describe_as_json(json, topic, own, tiers, entries);
+      describe_as_json(json, topic, own, tiers, entries, facts);
     } else {
-      out.buffer() += describe_as_text(topic, own, entries) + tiers_as_text(tiers);
+      out.buffer() += describe_as_text(topic, own, entries, facts) + tiers_as_text(tiers);
     }
   }
   json.end_array();
@@ -188,7 +215,7 @@ void print_partitions(const Globals& globals, const std::vector<TopicMetadata>& 
   json.begin_array();
   Table table({"TOPIC", ">PARTITION", ">LEADER", "REPLICAS", "IN SYNC", "NOT IN SYNC"});
   for (const auto& topic : topics) {
-    if (globals.json) describe_as_json(json, topic, {}, {}, entries);
+    if (globals.json) describe_as_json(json, topic, {}, {}, entries, {});
     for (const auto& partition : topic.partitions) {
       table.add({topic.name, fmt::to_string(partition.index.value()), leader_as_text(partition),
                  ids(partition.replicas), ids(partition.isr),
@@ -233,11 +260,11 @@ Task<int> describe_topics(Session& /*session*/, Globals globals, DescribeArgumen
 
 void add_topic_describe(CLI::App& topic, Program& program) {
   auto arguments = std::make_shared<DescribeArguments>();
-  auto* command = add_command(
-      topic, "describe",
-      "Show the partitions, leaders, replicas, ISR, tiers and configuration overrides of topics",
-      "cairn topic describe orders\n"
-      "  cairn topic describe --under-replicated");
+  auto* command = add_command(topic, "describe",
+                              "Show the partitions, leaders, replicas, ISR, offsets, sizes, tiers "
+                              "and configuration overrides of topics",
+                              "cairn topic describe orders\n"
+                              "  cairn topic describe --under-replicated");
   command->add_option(
       "TOPIC", arguments->names,
       "Topic names; optional with a filter option, which then applies to all topics");

@@ -28,7 +28,8 @@ pytestmark = [pytest.mark.cluster(auto_create_topics_enable="false", offsets_top
 
 # With this, a command that ends has not merely reached its timeout.
 NO_TIMEOUT = ("--timeout", 600)
-COMMANDS = ["topic create", "topic list", "topic describe", "topic alter", "topic delete", "produce", "consume",
+COMMANDS = ["topic create", "topic list", "topic describe", "topic alter", "topic trim", "topic delete", "produce", "consume",
+            "profile set", "profile list", "profile describe", "profile use", "profile delete",
             "group list", "group describe", "group reset", "group delete", "transaction list",
             "transaction describe", "transaction find-hanging", "transaction abort", "config get", "config set", "cluster info",
             "cluster health", "cluster quorum", "cluster reassign", "cluster elect", "cluster unregister", "cluster add-controller",

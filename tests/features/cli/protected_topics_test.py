@@ -32,7 +32,7 @@ def test_a_protected_topic_is_deleted_by_no_client(node, cli):
     node.stop()
     node.start()
     assert protections(cli) == {"orders": "orders", "orders2": None, "billing.eu": "billing.*", "billing.us": "billing.*"}
-    assert [line.split()[-1] for line in cli("topic", "list").splitlines()] == ["PROTECTED", "yes", "yes", "yes", "no"]
+    assert [line.split()[3] for line in cli("topic", "list").splitlines()] == ["PROTECTED", "yes", "yes", "yes", "no"]
     assert cli("topic", "describe", "billing.us").splitlines()[0].endswith("  protected by: billing.*")
     assert cli.json("topic", "describe", "orders")[0]["protected"] is True
 

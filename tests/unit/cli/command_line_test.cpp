@@ -162,9 +162,10 @@ TEST(CommandLine, says_what_is_wrong_with_a_pattern_in_one_line) {
 TEST(CommandLine, names_the_commands_there_are_and_the_nearest) {
   const auto nested = run_line({"topic", "creat", "x"});
   EXPECT_EQ(nested.exit_code, 2);
-  EXPECT_EQ(nested.err,
-            "cairn: unknown command 'cairn topic creat': did you mean 'create'?\n"
-            "  Available commands: create, list, describe, alter, delete, protect, unprotect.\n");
+  EXPECT_EQ(
+      nested.err,
+      "cairn: unknown command 'cairn topic creat': did you mean 'create'?\n"
+      "  Available commands: create, list, describe, alter, trim, delete, protect, unprotect.\n");
   const auto first = run_line({"konsume", "x"});
   EXPECT_NE(first.err.find("did you mean 'consume'?"), std::string::npos) << first.err;
   const auto far = run_line({"xyzzy"});

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+// cairn topic trim
+#include <algorithm>
+
+#include <cairn/config/protected_topics.hpp>
+#include <cairn/survey/protection.hpp>
+
+#include "core/confirmation.hpp"
+#include "core/shared_logic.hpp"
+#include "records/positions.hpp"
+#include "topic_commands.hpp"
+
+namespace cairn::cli {
+namespace {
+
+using client::Admin;
+using runtime::Task;
+
+struct TrimArguments {
+  std::string topic;
+  std::vector<std::int32_t> partitions;
+  std::string before;
+  bool dry_run = false;
+  bool is_confirmed = false;
+};
+
+struct Trim {
+  Offset from, to, end;
+};
+using Trims = std::map<TopicPartition, Trim>;
+
+/// The brokers allow all of this, but `cairn topic delete` would not do it without a warning.
+Task<Result<client::Partitions>> partitions_to_trim(Admin& admin, const TrimArguments& arguments) {
+  const std::string& name = arguments.topic;
+  const std::vector<std::string> names = {name};
+  CO_TRY(const auto topics, co_await admin.describe_topics(names));
+  const client::TopicMetadata& topic = topics.front();
+  if (topic.error != ErrorCode::none) co_return fail(topic.error, "the topic cannot be described");
+  if (survey::is_internal(topic))
+    co_return fail(ErrorCode::policy_violation,
+                   "the cluster needs the records of an internal topic");
+  const ProtectedTopics entries = co_await survey::query_protected_topics(admin);
+  if (const auto entry = entries ? config::protecting_entry(*entries, name) : std::nullopt) {
+    co_return fail(
+        ErrorCode::policy_violation, "the topic is protected",
+        "the topic is protected; first run `cairn topic unprotect " + shell_word(*entry) + "`");
+  }
+  client::Partitions partitions;
+  for (const std::int32_t index : arguments.partitions) {
+    partitions.push_back({name, PartitionIndex(index)});
+    if (index < std::ssize(topic.partitions)) continue;
+    co_return invalid(fmt::format("it has no partition {}: it has {}, numbered from 0", index,
+                                  counted(std::ssize(topic.partitions), "partition")));
+  }
+  if (!partitions.empty()) co_return partitions;
+  for (const auto& partition : topic.partitions) partitions.push_back({name, partition.index});
+  co_return partitions;
+}
+
+Task<Result<Trims>> plan_trims(Admin& admin, const TrimArguments& arguments, WallTime now) {
+  using Kind = StartPoint::Kind;
+  CO_TRY(const StartPoint before, parse_start_point(arguments.before, now));
+  CO_TRY(const auto partitions, co_await partitions_to_trim(admin, arguments));
+  const ResetGoal to_start, to_end{.to = {Kind::end}}, to_target{.to = before};
+  CO_TRY(const auto starts, co_await reset_targets(admin, partitions, {}, to_start));
+  CO_TRY(const auto targets, co_await reset_targets(admin, partitions, {}, to_target));
+  CO_TRY(const auto ends, co_await reset_targets(admin, partitions, {}, to_end));
+  Trims trims;
+  for (const auto& [partition, target] : targets) {
+    const Offset end = ends.at(partition).offset;
+    if (before.kind == Kind::offset && Offset(before.number) > target.offset) {
+      co_return fail(ErrorCode::offset_out_of_range, "the offset lies beyond the end",
+                     fmt::format("{} ends at offset {}; choose partitions with --partition, or "
+                                 "delete all records with --before end",
+                                 partition, end));
+    }
+    trims[partition] = {starts.at(partition).offset, target.offset, end};
+  }
+  co_return trims;
+}
+
+void print_trims(const Globals& globals, const Trims& trims) {
+  Table table({"TOPIC", ">PARTITION", ">OLD START", ">NEW START", ">DELETED", ">REMAINING"});
+  for (const auto& [partition, trim] : trims) {
+    table.add({partition.topic, fmt::format("{}", partition.partition),
+               fmt::format("{}", trim.from), fmt::format("{}", trim.to),
+               fmt::to_string(trim.to - trim.from), fmt::to_string(trim.end - trim.to)});
+  }
+  const Printer out(globals.json ? table.json() + '\n' : table.text());
+}
+
+/// Leaves in `trims` those that were carried out. Returns the exit code.
+Task<int> apply_trims(const Globals& globals, Admin& admin, Trims& trims) {
+  std::map<TopicPartition, Offset> before;
+  for (const auto& [partition, trim] : trims) {
+    if (trim.to > trim.from) before[partition] = trim.to;
+  }
+  const auto results = co_await admin.delete_records(std::move(before));
+  if (!results) trims.clear();
+  if (!results) co_return report(globals, "trim the topic", results.error());
+  int code = 0;
+  for (const auto& [partition, start] : *results) {
+    if (start) continue;
+    trims.erase(partition);
+    const ErrorCode error = start.error().code;
+    code = report(fmt::format("trim {}", partition), error,
+                  error == ErrorCode::policy_violation
+                      ? "its cleanup.policy lacks delete; set it to compact,delete for the trim"
+                  : is_retriable(error)
+                      ? "the records may have been deleted; see `cairn topic describe`, and repeat "
+                        "the command"
+                      : start.error().message());
+  }
+  co_return code;
+}
+
+Task<int> trim_topic(Session& session, Globals globals, TrimArguments arguments, Admin& admin) {
+  auto trims = co_await plan_trims(admin, arguments, session.shard.clock().wall());
+  if (!trims) co_return report(globals, "trim topic " + arguments.topic, trims.error());
+  std::int64_t records = 0;
+  for (const auto& [partition, trim] : *trims) records += trim.to - trim.from;
+  int code = 0;
+  if (!arguments.dry_run && records > 0) {
+    std::string what = fmt::format("{} of topic {}", counted(records, "record"), arguments.topic);
+    bool is_confirmed = arguments.is_confirmed;
+    if (!is_confirmed) is_confirmed = co_await confirm_deletion(session, std::move(what));
+    if (!is_confirmed) co_return report_stopped("any record was deleted");
+    code = co_await apply_trims(globals, admin, *trims);
+  }
+  if (!trims->empty() || globals.json) print_trims(globals, *trims);
+  if (arguments.dry_run) fmt::print(stderr, "dry run: no record was deleted\n");
+  co_return code;
+}
+
+}  // namespace
+
+void add_topic_trim(CLI::App& topic, Program& program) {
+  auto arguments = std::make_shared<TrimArguments>();
+  auto* command =
+      add_command(topic, "trim", "Delete the oldest records of a topic, or all of them",
+                  "cairn topic trim orders --before -7d\n  cairn topic trim orders --before end");
+  command->add_option("TOPIC", arguments->topic, "Topic name")->required();
+  command
+      ->add_option("--before", arguments->before,
+                   fmt::format("Delete the records of each partition before this position: {}",
+                               position_forms))
+      ->check(check_position);
+  command
+      ->add_option("-p,--partition", arguments->partitions,
+                   "Trim only these partitions, such as 0 or 0,2; repeatable; default: all")
+      ->delimiter(',')
+      ->check(not_negative);
+  command->add_flag("--dry-run", arguments->dry_run, "Print what would be deleted");
+  command->add_flag("-y,--yes", arguments->is_confirmed, "Do not ask on a terminal");
+  add_json(*command, program);
+  choose(*command, program, arguments, trim_topic, [&program](const TrimArguments& given) {
+    if (given.before.empty()) throw CLI::RequiredError("--before");
+    // The time that the user takes to reply is not a delay of the cluster.
+    program.explains_itself = true;
+  });
+}
+
+}  // namespace cairn::cli
