@@ -16,15 +16,20 @@ RUN cmake --preset release -D CCACHE=OFF -D "CAIRN_COMMIT=$CAIRN_COMMIT" \
     && cmake --build --preset release --target cairnd cairn \
     && strip build/release/bin/cairnd build/release/bin/cairn
 
-FROM debian:12-slim
+FROM debian:12-slim AS system
 # netcat and BusyBox's wget and ps: what health checks and start scripts of others call.
 # curl, jq and openssl: what the scripts of the Helm chart call.
 RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
     busybox ca-certificates curl jq libcurl4 libfmt9 libgssapi-krb5-2 libisal2 liblz4-1 libpcre2-8-0 libpugixml1v5 libre2-9 \
     libsnappy1v5 libspdlog1.10 libssl3 libstdc++6 libyaml-cpp0.7 libzstd1 netcat-openbsd openssl zlib1g \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/lib/dpkg/*-old /var/log/apt/* /var/log/dpkg.log \
-    /var/lib/dpkg/info/*.symbols /usr/share/man/* /usr/share/bash-completion /usr/share/zsh \
+    /var/lib/dpkg/info/*.symbols /usr/share/man/* /usr/share/bash-completion /usr/share/zsh /usr/lib/*/gconv \
     && find /usr/share/doc -type f ! -name copyright -delete
+
+# One layer, so that the files that were replaced or deleted above take no space.
+FROM scratch
+COPY --from=system / /
+ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 COPY --from=build /source/build/release/bin/cairnd /source/build/release/bin/cairn /usr/local/bin/
 COPY docker/single.properties /etc/cairn/
 COPY docker/client-files docker/health docker/layout docker/run docker/start /usr/local/lib/cairn/

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes, each a broker and controller with its own volume:
+# Three nodes, each a broker and controller with its own volume. In the repository's root, compose.yaml includes this file:
 #
-#   docker compose --file docker/compose.yaml up --build --detach
-#   docker compose --file docker/compose.yaml exec broker-1 cairn topic create orders --partitions 3
+#   docker compose up --build --detach
+#   docker compose exec broker-1 cairn topic create orders --partitions 3
 #
 # Clients on the host connect to 127.0.0.1:9092, 127.0.0.1:9094 and 127.0.0.1:9096 (listener EXTERNAL).
 # Metrics are on ports 9404, 9405 and 9406, and so is the web console: http://127.0.0.1:9404/console/

@@ -3,8 +3,8 @@
 # administrator `admin` has access (docs/SECURITY.md).
 #
 #   export CAIRN_ADMIN_PASSWORD=...
-#   docker compose --file docker/compose.yaml --file docker/secure.yaml up --build --detach
-#   docker compose --file docker/compose.yaml --file docker/secure.yaml cp broker-1:/etc/cairn/certificates/cairn-client .
+#   docker compose -p cairn --file docker/compose.yaml --file docker/secure.yaml up --build --detach
+#   docker compose -p cairn --file docker/compose.yaml --file docker/secure.yaml cp broker-1:/etc/cairn/certificates/cairn-client .
 #   cairn --bootstrap 127.0.0.1:9092 --command-config cairn-client/client.properties cluster health
 #   kcat -b 127.0.0.1:9092 -F cairn-client/librdkafka.properties -L
 #

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The image of docker/Dockerfile without the build stage: its last stage, with the programs of this build."""
+"""The image of docker/Dockerfile without the build stage: the later stages, with the programs of this build."""
 import contextlib
 import os
 import pathlib
@@ -24,7 +24,7 @@ def succeeds(*command, seconds=20):
 
 def bases():
     """The base images of the Dockerfile."""
-    return sorted(set(re.findall(r"^FROM (\S+)", (ROOT / "docker/Dockerfile").read_text(), re.M)))
+    return sorted(set(re.findall(r"^FROM (\S+)", (ROOT / "docker/Dockerfile").read_text(), re.M)) - {"scratch"})
 
 
 def skip_for_docker(why):
@@ -54,10 +54,10 @@ def built_image(name, source=ROOT, programs=CAIRND.parent):
     """Builds the image, and removes it at the end. `source` holds the folder docker, and `programs` holds cairnd and cairn."""
     with tempfile.TemporaryDirectory(prefix="cairn-image-") as folder:
         context = pathlib.Path(folder)
-        last_stage = (source / "docker/Dockerfile").read_text().rpartition("\nFROM ")[2]
-        last_stage = re.sub(r"--from=build (\S+/)(\w+) \S+/(\w+)", r"\2 \3", last_stage)
+        later_stages = (source / "docker/Dockerfile").read_text().split("\nFROM ", 2)[2]
+        later_stages = re.sub(r"--from=build (\S+/)(\w+) \S+/(\w+)", r"\2 \3", later_stages)
         settings = " ".join(f"{name}={value}" for name, value in NO_LEAKS.items())
-        (context / "Dockerfile").write_text("FROM " + last_stage.replace("\n", f"\nENV {settings}\n", 1))
+        (context / "Dockerfile").write_text(re.sub(r"^FROM .*", rf"\g<0>\nENV {settings}", "FROM " + later_stages, flags=re.M))
         shutil.copytree(source / "docker", context / "docker")
         for program in (CAIRND, CAIRN):
             run("strip", "-o", context / program.name, programs / program.name)

@@ -8,23 +8,17 @@ It needs no registry, but root and `scripts/install-packages --with-docker`. scr
 import contextlib
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
 import tempfile
 
-from cairn_process import ROOT, run
+from cairn_process import run
+from container_image import bases
 from debian_root import RELEASES, archive_of
 from waiting import wait_until
 
 NOWHERE = "http://127.0.0.1:9"  # what is missing is refused at once, and no registry is asked for it
-
-
-def base_images():
-    """What the Dockerfile is built of, without the stages that it builds itself."""
-    text = (ROOT / "docker/Dockerfile").read_text()
-    return sorted(set(re.findall(r"^FROM (\S+)", text, re.M)) - set(re.findall(r"^FROM \S+ AS (\S+)", text, re.M)))
 
 
 @contextlib.contextmanager
@@ -44,7 +38,7 @@ def engine():
                    60, "the engine answers")
         if daemon.poll() is not None:
             sys.exit(f"dockerd ended:\n{(directory / 'log').read_text()[-2000:]}")
-        for image in base_images():
+        for image in bases():
             run("docker", "import", archive_of(RELEASES[12]), image, env=environment, seconds=300)
         yield environment
     finally:
