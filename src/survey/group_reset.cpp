@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 
+#include <cairn/base/display.hpp>
 #include <cairn/base/text.hpp>
 #include <cairn/survey/group_reset.hpp>
 
@@ -50,7 +51,12 @@ Task<Result<client::Partitions>> partitions_named(Admin& admin, std::vector<std:
     }
     CO_TRY(const auto described, co_await admin.describe_topics({text}));
     if (described.front().error != ErrorCode::none) {
-      co_return fail(described.front().error, "one of the topics does not exist");
+      const ErrorCode error = described.front().error;
+      co_return fail(
+          error, "one of the topics cannot be described",
+          fmt::format("topic {} {}", printable(text),
+                      error == ErrorCode::unknown_topic_or_partition ? "does not exist"
+                                                                     : "cannot be described"));
     }
     for (const auto& partition : described.front().partitions) {
       out.push_back({text, partition.index});

@@ -4,6 +4,7 @@
 // into the object that uses them and do not change afterwards.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -92,6 +93,8 @@ struct ConsumerOptions {
   Duration auto_commit_interval = seconds(5);  // auto.commit.interval.ms
   GroupProtocol group_protocol = GroupProtocol::classic;  // group.protocol
   std::optional<std::string> remote_assignor = {};        // group.remote.assignor
+  /// Called when a position lies outside the log, before `offset_reset` applies. May be empty.
+  std::function<void(const TopicPartition&, Offset)> on_out_of_range = {};
 };
 
 }  // namespace cairn::client

@@ -105,9 +105,11 @@ Task<Result<>> ChosenPartitions::begin_at_offset(client::Partitions partitions) 
   for (const auto& [partition, end] : ends) {
     const Offset begin = begins.at(partition).offset;
     if (wanted < begin || wanted > end.offset) {
-      why_ =
-          fmt::format("--offset {} is out of range: {} has offsets from {} to {} (the end offset)",
-                      wanted, partition, begin, end.offset);
+      why_ = fmt::format(
+          "--offset {} is out of range: {} has offsets from {} to {} (the end offset{})", wanted,
+          partition, begin, end.offset,
+          plan_.options.isolation == client::Isolation::read_committed ? " of decided transactions"
+                                                                       : "");
       co_return fail(ErrorCode::offset_out_of_range);
     }
     consumer_.seek(partition, wanted);

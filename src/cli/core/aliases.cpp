@@ -32,6 +32,8 @@ constexpr OtherName other_names[] = {
     {"--replication-factor", "--replicas"},
     {"--delete-config", "--unset"},
     {"--max-messages", "--count"},
+    {"-t", "TOPIC"},
+    {"-J", "--json", "true", OtherName::without_value},
     {"--num", "--count"},
     {"-n", "--count"},
     {"-n", "--dry-run", "true", OtherName::without_value},

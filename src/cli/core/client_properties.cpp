@@ -107,8 +107,8 @@ std::vector<std::string> take_unused(kafka::Properties& properties, const GivenC
     const bool is_known = rule != std::end(property_rules);
     const char* option = is_known ? rule->option : nullptr;
     if (is_known && command.uses(rule->client) && !command.has(option)) return false;
-    if (!is_reported(key)) return true;
     const bool has_option = command.option(option) != nullptr && !command.has("--share");
+    if (!is_reported(key) && (!has_option || command.has(option))) return true;
     const std::string_view reason = command.has(option) ? "overridden by" : "use";
     unused.push_back(has_option ? fmt::format("{} ({} {})", key, reason, option)
                                 : fmt::format("{:?}", key));

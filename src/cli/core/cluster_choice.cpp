@@ -33,8 +33,7 @@ Task<std::optional<LocalCluster>> usual_local_cluster(Session& session) {
   const LocalCluster place{
       .directory = session.processes.absolute(usual_local_directory(
           variable_of(session, "XDG_DATA_HOME"), variable_of(session, "HOME")))};
-  const auto status = co_await session.disk.stat(place.description_file());
-  if (!status || !status->exists) co_return std::nullopt;
+  if (!session.processes.owns(place.description_file())) co_return std::nullopt;
   const auto content = co_await runtime::read_file(session.disk, place.description_file());
   if (!content) co_return std::nullopt;
   const auto cluster = LocalCluster::parse(place.directory, as_text(*content));

@@ -124,11 +124,9 @@ Task<Result<>> Profiles::remove(std::string name) {
   co_return naming_file(removed, "delete", path);
 }
 
-/// A home folder that cannot be searched, as under another user in a container, has no profile.
+/// Another user's home folder may not be readable, as after `su`, and has no current profile.
 Task<Result<std::string>> Profiles::current() {
-  if (folder_.empty()) co_return "";
-  const auto status = co_await session_.disk.stat(current_file());
-  if (!status || !status->exists) co_return "";
+  if (folder_.empty() || !session_.processes.owns(current_file())) co_return "";
   CO_TRY(const std::string content, co_await read_text_file(session_, current_file()));
   co_return std::string(text::trim(content));
 }

@@ -167,6 +167,12 @@ Task<Result<>> describe_one(Admin& admin, client::ShareAdmin& shares,
     text += share_group_as_text(group, offsets);
   } else {
     CO_TRY(const auto rows, co_await read_rows(admin, group));
+    const auto unknown = std::ranges::count_if(
+        rows, [](const auto& row) { return row.second.committed && !row.second.end; });
+    if (unknown > 0) {
+      fmt::print(stderr, "cairn: warning: the lag of group {} omits {} whose end is not known\n",
+                 printable(group.id), counted(unknown, "partition"));
+    }
     describe_as_json(json, group, rows);
     text += describe_as_text(group, rows);
   }
@@ -290,6 +296,25 @@ Task<Result<std::map<TopicPartition, Offset>>> offsets_to_copy(Admin& admin,
   co_return fail(ErrorCode::resource_not_found, "it has no committed offsets to copy");
 }
 
+/// An offset outside the log becomes its start or end, as in Kafka's tool.
+Result<> check_clamped(const ResetGoal& goal, const client::CommittedOffsets& targets) {
+  if (goal.to.kind != StartPoint::Kind::offset) return {};
+  const auto clamped = std::ranges::find_if(
+      targets, [&goal](const auto& one) { return one.second.offset != Offset(goal.to.number); });
+  if (clamped == targets.end()) return {};
+  const auto& [partition, target] = *clamped;
+  const bool is_beyond = target.offset < Offset(goal.to.number);
+  constexpr std::int64_t ms_in_2001 = 1'000'000'000'000, ms_in_2286 = 10 * ms_in_2001;
+  if (is_beyond && goal.to.number >= ms_in_2001 && goal.to.number < ms_in_2286) {
+    return fail(ErrorCode::offset_out_of_range, "the offset lies beyond the end",
+                fmt::format("{} ends at offset {}; a time needs an @: --to @{}", partition,
+                            target.offset, goal.to.number));
+  }
+  fmt::print(stderr, "cairn: warning: {} has no offset {}, so its {} is used: {}\n", partition,
+             goal.to.number, is_beyond ? "end" : "start", target.offset);
+  return {};
+}
+
 Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globals,
                          GroupArguments arguments, ResetGoal goal, std::string group) {
   CO_TRY(auto before, co_await admin.group_offsets(group));
@@ -314,12 +339,14 @@ Task<Result<>> reset_one(Admin& admin, client::ShareAdmin& shares, Globals globa
   }
   std::erase_if(before, [](const auto& entry) { return entry.second.offset == no_offset; });
   CO_TRY(const auto after, co_await reset_targets(admin, partitions, before, goal));
+  CO_TRY(check_clamped(goal, after));
   if (!arguments.dry_run && arguments.is_share) {
     CO_TRY(co_await survey::apply_reset(shares, group, after));
   } else if (!arguments.dry_run) {
     CO_TRY(co_await survey::apply_reset(admin, group, after));
   }
   print_plan(globals, before, after);
+  if (arguments.dry_run) fmt::print(stderr, "dry run: no offset was committed\n");
   if (hint) {
     fmt::print(stderr, "cairn: {} group {}, which did not exist{}\n",
                arguments.dry_run ? "would create" : "created", printable(group), *hint);

@@ -9,6 +9,7 @@
 #include <cairn/client/consumer.hpp>
 
 #include "cluster/chosen_partitions.hpp"
+#include "completeness.hpp"
 #include "core/diagnosis.hpp"
 #include "core/name_hints.hpp"
 #include "core/output.hpp"
@@ -52,7 +53,10 @@ class Consuming {
         globals_(std::move(globals)),
         arguments_(std::move(arguments)),
         plan_(std::move(plan)),
-        consumer_(session.shard, session.network, std::move(client_options), plan_.options),
+        completeness_(arguments_.exit_at_end ? Completeness::Goal::reach_end
+                                             : Completeness::Goal::follow),
+        consumer_(session.shard, session.network, std::move(client_options),
+                  completeness_.observing(plan_.options)),
         chosen_(consumer_, arguments_, plan_),
         end_(consumer_, plan_.until),
         joins_by_(session.shard.clock().now() + joins_within),
@@ -89,6 +93,8 @@ class Consuming {
   void say_joining();
 
   Task<Result<>> loop();
+  Task<Result<bool>> confirm_idle();
+  Task<> explain_early_end();
   client::CommittedOffsets take_wanted(std::vector<client::PolledRecords>& polled);
   Task<Result<>> prepare(const std::vector<client::PolledRecords>& polled);
   Task<Result<>> keep_matching(std::vector<client::PolledRecords>& polled);
@@ -106,6 +112,7 @@ class Consuming {
   Globals globals_;
   ConsumeArguments arguments_;
   ConsumePlan plan_;
+  Completeness completeness_;
   client::Consumer consumer_;
   ChosenPartitions chosen_;  // without a group
   EndOfReading end_;
@@ -135,6 +142,7 @@ Task<int> Consuming::run() {
                   "the offsets of the printed records could not be committed, so they will be "
                   "consumed again");
   }
+  if (result) co_await explain_early_end();
   const auto closed = co_await consumer_.close();
   tasks_.cancel();
   co_await tasks_.join();
@@ -156,7 +164,8 @@ Task<int> Consuming::run() {
   if (globals_.errors_go_to_terminal && globals_.verbose) {
     fmt::print(stderr, "consumed {} records\n", printed_);
   }
-  co_return 0;
+  // A group that has fallen behind its topic's retention continues, as any application would.
+  co_return completeness_.has_gaps() && !grouped() ? 1 : 0;
 }
 
 Task<> Consuming::wake_on_stop() {
@@ -225,15 +234,42 @@ Task<Result<>> Consuming::loop() {
     if (!grouped() && !arguments_.exit_at_end) chosen_.take_in_new();
     say_joining();
     CO_TRY(auto polled, co_await consumer_.poll(std::chrono::milliseconds(200)));
+    if (plan_.checks_completeness) {
+      CO_TRY(completeness_.look(consumer_, polled));
+    }
     if (arguments_.exit_at_end && grouped()) {
       CO_TRY(co_await end_.look(polled.empty()));
     }
     if (!polled.empty()) quiet_since_ = session_.shard.clock().now();
-    if (polled.empty() && !owes_commit_ && is_idle()) break;
+    if (polled.empty() && !owes_commit_ && is_idle()) {
+      CO_TRY(const bool is_done, co_await confirm_idle());
+      if (is_done) break;
+    }
     if (polled.empty() && !owes_commit_) continue;
     CO_TRY(co_await print(std::move(polled)));
   }
   co_return Result<>{};
+}
+
+/// No record arrives from a broker that hangs either.
+Task<Result<bool>> Consuming::confirm_idle() {
+  if (!plan_.checks_completeness) co_return true;
+  CO_TRY(const bool is_done, co_await has_read_everything(consumer_));
+  const Duration overdue =
+      session_.shard.clock().now() - quiet_since_ - plan_.idle_limit.value_or(Duration());
+  if (is_done || overdue < consumer_.cluster().options().api_timeout) co_return is_done;
+  co_return fail(ErrorCode::request_timed_out,
+                 "no record has arrived, although not all partitions were read to their ends");
+}
+
+Task<> Consuming::explain_early_end() {
+  const bool reads_committed = plan_.options.isolation == client::Isolation::read_committed;
+  if (!plan_.checks_completeness || !reads_committed || end_.ends().empty() || asked_to_end() ||
+      !wants_more())
+    co_return;
+  client::Admin admin(session_.shard, session_.network, consumer_.cluster().options());
+  co_await warn_of_open_transactions(admin, end_.ends());
+  co_await admin.stop();
 }
 
 /// Leaves of it what is to be printed, and returns where that ends.

@@ -149,6 +149,7 @@ std::expected<ConsumePlan, std::string> ConsumeArguments::plan(WallTime now) con
   Result<> selected = select_range(*this, now, plan);
   if (selected) selected = select_content(*this, plan);
   if (!selected) return std::unexpected(selected.error().message());
+  if (format == "json") return std::unexpected("--format json would print that word: use --json");
   std::string why;
   auto parsed = RecordFormat::parse(format, why);
   if (!parsed) return std::unexpected("--format: " + why);

@@ -36,6 +36,7 @@ struct ConsumePlan {
   CommitWhen commit = CommitWhen::never;
   client::ConsumerOptions options;
   std::optional<Duration> idle_limit;  // end when no record has come for so long
+  bool checks_completeness = false;    // Kafka's tools do not
   client::Acknowledge acknowledge = client::Acknowledge::accept;  // in a share group
 };
 

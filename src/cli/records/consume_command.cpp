@@ -51,6 +51,7 @@ Task<int> start_consuming(Session& session, Globals globals, ConsumeArguments ar
   auto planned = arguments.plan(session.shard.clock().wall());
   if (!planned) co_return refuse(planned.error());
   ConsumePlan plan = *std::move(planned);
+  plan.checks_completeness = true;
   if (plan.until) arguments.exit_at_end = true;
   if (globals.json) {
     plan.print = [](std::string& to, const client::PolledRecords& among,

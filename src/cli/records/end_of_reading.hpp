@@ -25,6 +25,7 @@ class EndOfReading {
   /// What came after the end that was noted is not asked for: reading stays there.
   void trim(client::PolledRecords& polled);
   bool reached() const;
+  const std::map<TopicPartition, Offset>& ends() const { return ends_; }
 
  private:
   using Kind = survey::StartPoint::Kind;

@@ -57,6 +57,12 @@ Result<RecordFilters> FilterArguments::filters() const {
       }
       if (option.form == FilterForm::text ? text.empty() : name.empty())
         return invalid(fmt::format("{} must not be empty", option.name));
+      const bool is_path = option.texts == &FilterArguments::fields;
+      if (is_path && (name.starts_with('.') || name.starts_with("$.") || name.contains('['))) {
+        return invalid(
+            "--filter-field takes names with dots between them, such as user.id; it searches every "
+            "item of an array");
+      }
       auto filter = RecordFilter::make(std::move(text), syntax, option.part, std::move(name));
       if (!filter) return invalid(fmt::format("{}: {}", option.name, filter.error().message()));
       filter->search_whole_records();

@@ -108,6 +108,7 @@ Result<StartPoint> parse_start_point(std::string_view text, WallTime now) {
     return StartPoint{};
   if (text == "end" || text == "latest" || text == "newest") return StartPoint{Kind::end};
   const auto number = text::number<std::int64_t>(text);
+  if (number == 0 && text.starts_with('-')) return StartPoint{Kind::end};
   if (number && *number >= 0) return StartPoint{Kind::offset, *number};
   if (number && *number != INT64_MIN) return StartPoint{Kind::before_end, -*number};
   const bool is_marked = text.starts_with('@');

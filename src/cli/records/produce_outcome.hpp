@@ -57,6 +57,9 @@ struct Missed {
     why = error;
     first = number;
     if (error.code == ErrorCode::message_too_large) advice = too_large;
+    // A producer gets its ID only if it may write to some topic.
+    if (error.code == ErrorCode::cluster_authorization_failed)
+      advice = "; the user needs Write on the topic";
   }
   void blame(const Error& error, std::uint64_t number) {
     if (invalid != 0) return;

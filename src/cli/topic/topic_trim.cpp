@@ -45,6 +45,12 @@ Task<Result<client::Partitions>> partitions_to_trim(Admin& admin, const TrimArgu
         ErrorCode::policy_violation, "the topic is protected",
         "the topic is protected; first run `cairn topic unprotect " + shell_word(*entry) + "`");
   }
+  const std::vector<std::string> keys = {"cleanup.policy"};
+  const auto policy = co_await admin.describe_configs(client::ResourceKind::topic, name, keys);
+  if (policy && !policy->empty() && policy->front().value == "compact") {
+    co_return fail(ErrorCode::policy_violation,
+                   "its cleanup.policy lacks delete; set it to compact,delete for the trim");
+  }
   client::Partitions partitions;
   for (const std::int32_t index : arguments.partitions) {
     partitions.push_back({name, PartitionIndex(index)});
@@ -121,7 +127,8 @@ Task<int> trim_topic(Session& session, Globals globals, TrimArguments arguments,
   for (const auto& [partition, trim] : *trims) records += trim.to - trim.from;
   int code = 0;
   if (!arguments.dry_run && records > 0) {
-    std::string what = fmt::format("{} of topic {}", counted(records, "record"), arguments.topic);
+    std::string what = fmt::format("{} of topic {} at {}", counted(records, "record"),
+                                   arguments.topic, globals.bootstrap);
     bool is_confirmed = arguments.is_confirmed;
     if (!is_confirmed) is_confirmed = co_await confirm_deletion(session, std::move(what));
     if (!is_confirmed) co_return report_stopped("any record was deleted");

@@ -236,6 +236,7 @@ void Fetcher::on_error(const TopicPartition& partition, Progress& progress, Erro
 void Fetcher::on_out_of_range(const TopicPartition& partition, Progress& progress) {
   const Offset at = *progress.position;
   const bool again = std::exchange(progress.refused_at, at) == at;
+  if (options_.on_out_of_range) options_.on_out_of_range(partition, at);
   if (reset(partition) && !again) progress.go_on_at = at;
 }
 

@@ -232,7 +232,7 @@ def test_monitoring_is_not_counted_as_consumer_traffic(node):
     node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
     node.start()
     cairn = Cli(node.bootstrap)
-    hourly(cairn, "watched")
+    cairn("produce", "watched", "--timestamp", "-1h", stdin="record\n" * 10)
     cairn("group", "reset", "watcher", "--topic", "watched", "--to", 1)
     cairn.attempt("doctor", "--sample", 0)
 

@@ -21,6 +21,7 @@ ONLINE = [
     "cluster balance --run",
     "cluster decommission 1",
     "cluster decommission 2 --cancel",
+    "topic trim still --before end",
     "topic protect still",
     "topic unprotect moving",
     "group reset g --topic still --to end",
