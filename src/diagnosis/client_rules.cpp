@@ -150,6 +150,11 @@ std::optional<Finding> explain_fencing(const Examination& exam, const ReportedEv
   if (starts <= 2 && exam.question.subject.kind == Subject::Kind::cluster) return std::nullopt;
   finding.cause = fmt::format("{} started a producer with the same transactional.id, {}",
                               client_name(*latest), event.transactional_id);
+  if (client_name(*latest) == client_name(event)) {
+    finding.cause +=
+        "; two instances share that ID, or its transactions exceed "
+        "transaction.timeout.ms and it starts again after each";
+  }
   finding.evidence.push_back(as_evidence(*latest));
   return finding;
 }

@@ -236,19 +236,26 @@ bool has_waiting_reader(const Facts& facts, const OpenTransaction& open) {
   });
 }
 
+bool is_still_written(const Examination& exam, const OpenTransaction& open) {
+  return std::ranges::any_of(exam.facts.status.open, [&](const OpenTransaction& other) {
+    return other.producer.id == open.producer.id &&
+           exam.facts.age(other.producer.last_write, no_broker) < exam.question.stalled_after;
+  });
+}
+
 Finding about_transaction(const Examination& exam, const OpenTransaction& open, bool blocks_group) {
   const Facts& facts = exam.facts;
   const Duration age = open_for(facts, open);
-  // Stream processors write in one transaction until their next checkpoint.
-  const bool is_in_use =
-      open.fate == OpenTransaction::Fate::awaited &&
-      facts.age(open.producer.last_write, no_broker) < exam.question.stalled_after;
+  // Stream processors keep a transaction open until their next checkpoint.
+  const bool is_awaited = open.fate == OpenTransaction::Fate::awaited;
+  const bool is_in_use = is_awaited && is_still_written(exam, open);
+  const bool is_usual = is_in_use || (is_awaited && age < exam.longest_commit_interval());
   const bool blocks = blocks_group || has_waiting_reader(facts, open);
   const bool is_tracked = open.owner && open.fate != OpenTransaction::Fate::hanging;
   Finding finding{
-      .code = open.needs_operator()  ? Code::transaction_hanging
-              : blocks && !is_in_use ? Code::transaction_blocks_readers
-                                     : Code::transaction_open,
+      .code = open.needs_operator() ? Code::transaction_hanging
+              : blocks && !is_usual ? Code::transaction_blocks_readers
+                                    : Code::transaction_open,
       .subject = partition_subject(open.partition),
       .summary =
           blocks
@@ -261,7 +268,7 @@ Finding about_transaction(const Examination& exam, const OpenTransaction& open, 
       .since = std::chrono::floor<std::chrono::milliseconds>(facts.taken - age),
       .next_command = is_tracked ? command_on("cairn transaction describe", open.owner->id)
                                  : "cairn transaction find-hanging"};
-  if (finding.code != Code::transaction_open)
+  if (!is_awaited && finding.code != Code::transaction_open)
     finding.later = {{"end the transaction, if its producer will not", command_to_end(open)}};
   if (is_in_use) finding.evidence.emplace_back("its producer is still writing to it");
   if (open.fate == OpenTransaction::Fate::awaited && required(open.owner).timeout > age) {
@@ -278,7 +285,11 @@ void examine_transactions(Examination& exam) {
     if (!open.needs_operator() && open_for(exam.facts, open) < exam.question.stalled_after)
       continue;
     if (!exam.covers(open.partition) || ++examined > most_examined) continue;
-    const std::vector<std::string> blocked = exam.facts.groups_blocked_by(open);
+    std::vector<std::string> blocked = exam.facts.groups_blocked_by(open);
+    std::erase_if(blocked, [&](const std::string& id) {
+      return has_fetched_past(exam.facts, *exam.facts.group(id), open.partition,
+                              open.producer.open_since);
+    });
     Finding finding = about_transaction(exam, open, !blocked.empty());
     for (const std::string& group : blocked) {
       finding.related.push_back(group_subject(group));
@@ -298,6 +309,21 @@ void examine_transactions(Examination& exam) {
 }
 
 }  // namespace
+
+bool has_fetched_past(const Facts& facts, const GroupFacts& group, const TopicPartition& partition,
+                      Offset offset) {
+  const auto& members = group.description.members;
+  const auto owner = std::ranges::find_if(members, [&](const client::GroupMember& member) {
+    return std::ranges::count(member.partitions, partition) > 0;
+  });
+  if (owner == members.end()) return false;
+  const status::ReaderId id = status::reader_id(owner->client_id, owner->host);
+  return std::ranges::any_of(facts.brokers, [&](const auto& broker) {
+    return std::ranges::any_of(broker.second.report.readers, [&](const status::Reader& reader) {
+      return reader.id == id && reader.partition == partition && reader.offset > offset;
+    });
+  });
+}
 
 Duration open_for(const Facts& facts, const OpenTransaction& open) {
   const bool has_start = open.owner && open.owner->started != no_timestamp;

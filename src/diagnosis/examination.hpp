@@ -108,6 +108,10 @@ bool is_exit(const HistoryEvent& event);
 bool names_unknown_topic(const Facts& facts, const HistoryEvent& event);
 /// Whether the clients that hold the broker's connections are worth a look.
 bool has_many_connections(const BrokerFacts& broker);
+/// Whether the partition's owner has fetched beyond the offset. A read_committed consumer does not
+/// do that at an open transaction.
+bool has_fetched_past(const Facts& facts, const GroupFacts& group, const TopicPartition& partition,
+                      Offset offset);
 Duration open_for(const Facts& facts, const OpenTransaction& open);
 /// The lowest replication throttle of these brokers, in bytes per second.
 std::optional<std::int64_t> throttle_of(const Facts& facts, std::span<const BrokerId> brokers);

@@ -41,8 +41,10 @@ bool is_rebalancing(const GroupFacts& group) {
 }
 
 bool has_late_offset(const Facts& facts, const GroupFacts& group, const Question& question) {
-  return std::ranges::any_of(
-      group.offsets, [&](const GroupOffset& offset) { return is_late(facts, offset, question); });
+  return std::ranges::any_of(group.offsets, [&](const GroupOffset& offset) {
+    const LogFacts* const log = facts.log(offset.partition);
+    return is_late(facts, offset, question) || (log != nullptr && offset.committed < log->start);
+  });
 }
 
 bool has_low_disk(const Facts& facts) {

@@ -5,8 +5,7 @@
 
 namespace cairn::diagnosis {
 
-LagIndex::LagIndex(const Examination& exam)
-    : throttling(exam.events(EventKind::throttling, std::chrono::minutes(1))) {
+LagIndex::LagIndex(const Examination& exam) : throttling(exam.events(EventKind::throttling)) {
   // Kubernetes waits up to five minutes before it restarts a container that keeps failing.
   constexpr std::chrono::minutes loops_matter_for(30);
   for (const auto& [id, broker] : exam.facts.brokers) {
@@ -23,6 +22,11 @@ LagIndex::LagIndex(const Examination& exam)
     if (event->code == event_code::reread) rereads.push_back(event);
     if (event->code == event_code::fetch_waited) waits.push_back(event);
   }
+  for (const auto* event : exam.events(EventKind::error_response, std::chrono::minutes(1))) {
+    if (event->code == to_string(ErrorCode::unstable_offset_commit)) unstable.push_back(event);
+  }
+  for (const auto* event : exam.events(EventKind::leader_change, loops_matter_for))
+    elections.try_emplace({event->topic, PartitionIndex(event->partition)}, event->last);
   for (const OpenTransaction& open : exam.facts.status.open)
     blocked_at.emplace(open.partition, open.producer.open_since);
   for (const GroupFacts& group : exam.facts.groups) {
@@ -159,21 +163,6 @@ void GroupLag::point_at(Finding& finding, const RecordPlace& first, Offset end) 
       command_on(fmt::format("cairn consume --partition {} --offset {} {} --json",
                              partition.partition, offset, limit),
                  partition.topic);
-}
-
-bool GroupLag::progresses_beside(const TopicPartition& partition) const {
-  return std::ranges::any_of(group.offsets, [&](const GroupOffset& other) {
-    const status::Progress* const known = progress(other);
-    return other.partition != partition && known != nullptr && !known->commits.empty() &&
-           unchanged_for(*known) < exam.question.stalled_after / 2;
-  });
-}
-
-void GroupLag::offer_skip(Finding& finding) const {
-  if (!finding.record) return;
-  const auto& [partition, offset] = *finding.record;
-  finding.later = {{"skip that record, if the application's log names it; stop the consumers first",
-                    reset_command(group.id(), partition, fmt::format("{}", offset + 1))}};
 }
 
 }  // namespace cairn::diagnosis

@@ -18,6 +18,8 @@ struct LagIndex {
   explicit LagIndex(const Examination& exam);
 
   std::vector<const ReportedEvent*> throttling, rereads, waits;
+  std::vector<const ReportedEvent*> unstable;    // OffsetFetch requests that a transaction delays
+  std::map<TopicPartition, WallTime> elections;  // the latest
   std::map<std::string, std::vector<const ReportedEvent*>> exits;  // by group
   std::map<std::pair<std::string, TopicPartition>, const status::Progress*> progress;
   std::map<TopicPartition, std::vector<Fetch>> fetches;
@@ -43,6 +45,10 @@ struct GroupLag {
   const GroupOffset* earlier(const GroupOffset& offset) const;
   const client::GroupMember* owner(const TopicPartition& partition) const;
 
+  bool waits_for_transaction(const GroupOffset& offset) const {
+    return index.blocked_at.contains({offset.partition, offset.committed}) &&
+           !has_fetched_past(facts, group, offset.partition, offset.committed);
+  }
   bool assigns_itself() const { return group.description.protocol_type.empty(); }
   Duration unchanged_for(const status::Progress& progress) const {
     return facts.age(progress.changed, group.description.coordinator);
@@ -66,10 +72,6 @@ struct GroupLag {
   Finding about(Code code, const GroupOffsets& offsets, std::string_view symptom) const;
   /// Adds the command that shows the records from `first` up to, but excluding, `end`.
   void point_at(Finding& finding, const RecordPlace& first, Offset end) const;
-  /// Whether the group still commits on another partition, long after this one has stopped.
-  bool progresses_beside(const TopicPartition& partition) const;
-  /// Adds the command that skips the record at which the finding points.
-  void offer_skip(Finding& finding) const;
 };
 
 /// False unless the group's consumer restarts again and again without progress.

@@ -26,6 +26,14 @@ double rise_per_second(const OffsetHistory& history, std::int64_t from, std::int
          static_cast<double>(to - from);
 }
 
+/// A leader knows the arrivals only since its start and its election.
+std::int64_t arrivals_known_since(const GroupLag& lag, const TopicPartition& partition) {
+  const status::Node* const leader = lag.exam.report(lag.facts.partition(partition)->leader).node();
+  const auto elected = lag.index.elections.find(partition);
+  return std::max(leader == nullptr ? 0 : leader->started,
+                  elected == lag.index.elections.end() ? 0 : to_timestamp(elected->second));
+}
+
 /// The window ends at the latest commit, so that the time since then does not look like slowness.
 std::optional<Flow> flow_in_history(const GroupLag& lag, const GroupOffset& offset) {
   constexpr std::int64_t recent_commit_ms = 15'000;
@@ -37,7 +45,8 @@ std::optional<Flow> flow_in_history(const GroupLag& lag, const GroupOffset& offs
   if (commits.empty() && is_recent) return std::nullopt;
   const std::int64_t to = is_recent ? commits.samples().back().time : now;
   const std::int64_t from = std::max(
-      to - window_ms(lag), commits.empty() ? progress->changed : commits.samples().front().time);
+      {to - window_ms(lag), commits.empty() ? progress->changed : commits.samples().front().time,
+       arrivals_known_since(lag, offset.partition)});
   const std::chrono::milliseconds span(to - from);
   if (span.count() <= 0 || span < lag.exam.shortest_loop()) return std::nullopt;
   return Flow{rise_per_second(commits, from, to),
@@ -55,7 +64,8 @@ double written_to(const GroupLag& lag, const TopicPartition& partition) {
   const OffsetHistory& arrivals = lag.facts.log(partition)->arrivals;
   if (arrivals.empty()) return written_since_earlier(lag.facts, partition);
   const std::int64_t now = to_timestamp(lag.facts.taken);
-  return rise_per_second(arrivals, now - window_ms(lag), now);
+  const std::int64_t from = std::max(now - window_ms(lag), arrivals_known_since(lag, partition));
+  return from < now ? rise_per_second(arrivals, from, now) : 0;
 }
 
 /// Of all the partitions together; nothing if that of one is unknown.

@@ -21,7 +21,7 @@ class LagRules : GroupLag {
     for (const GroupOffset& offset : group.offsets) {
       if (!is_late(facts, offset, exam.question) || !exam.covers(offset.partition)) continue;
       // An open transaction has a finding of its own.
-      if (index.blocked_at.contains({offset.partition, offset.committed})) continue;
+      if (waits_for_transaction(offset)) continue;
       if (commits_rarely(offset) || waits_for_more(offset)) continue;
       (dropped.contains(offset.partition.topic) ? unused : late).push_back(&offset);
     }
@@ -30,8 +30,8 @@ class LagRules : GroupLag {
       explain_start(*this);
       return explain_uncommitted(*this);
     }
-    if (explain_quota(late)) return;
     const GroupOffsets stalled = stalled_among(late);
+    if (explain_quota(late, stalled)) return;
     if (stalled.empty()) return explain_growth(*this, late);
     if (group.description.members.empty()) return explain_absence(stalled);
     // Members that have just joined need time for their first commit.
@@ -163,8 +163,10 @@ class LagRules : GroupLag {
     exam.add(std::move(finding));
   }
 
-  bool explain_quota(const GroupOffsets& late) {
+  bool explain_quota(const GroupOffsets& late, const GroupOffsets& stalled) {
     for (const ReportedEvent* event : index.throttling) {
+      // One pause for a quota can last longer than a minute, and then looks like a stall.
+      if (stalled.empty() && exam.age(*event) > std::chrono::minutes(1)) continue;
       if (event->code == "producer_byte_rate") continue;
       const auto is_throttled = [&](const GroupOffset* offset) {
         const GroupMember* const member = owner(offset->partition);
@@ -174,6 +176,11 @@ class LagRules : GroupLag {
       Finding finding = about(Code::lag_fetch_quota, late, "is throttled");
       finding.cause = fmt::format("member {} exceeds the quota {}",
                                   member_name(event->client_id, event->host), event->detail);
+      if (!stalled.empty()) {
+        finding.cause +=
+            "; its offset does not advance, because it waits for the quota, or because "
+            "the application is blocked too";
+      }
       finding.evidence = {as_evidence(*event)};
       finding.since = event->first;
       finding.next_command = "cairn quota list";

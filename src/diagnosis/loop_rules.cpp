@@ -69,7 +69,7 @@ std::vector<Suspect> find_suspects(const GroupLag& lag,
     const status::Progress* const progress = lag.progress(offset);
     const auto waiting = offset.waiting_since(lag.facts.taken);
     if (offset.lag.value_or(0) == 0 || progress == nullptr || !waiting) continue;
-    if (lag.index.blocked_at.contains({offset.partition, offset.committed})) continue;
+    if (lag.waits_for_transaction(offset)) continue;
     const auto reread = std::ranges::find_if(rereads, [&](const ReportedEvent* event) {
       return event->offset == offset.committed && partition_of_event(*event) == offset.partition;
     });
@@ -125,7 +125,10 @@ Finding about_crash_loop(const GroupLag& lag, const Suspect& suspect) {
                   "broker cannot tell which: see the application's log",
                   restarted, fails));
   lag.point_at(finding, record, end);
-  if (end - record.offset == 1 && lag.progresses_beside(record.partition)) lag.offer_skip(finding);
+  if (restarts.latest->code == event_code::session_expired) {
+    finding.cause +=
+        ". A static member that exceeds max.poll.interval.ms looks the same, without restarting";
+  }
   if (!lag.group.offsets.empty()) return finding;
   finding.code = Code::no_commits;
   finding.summary = fmt::format(

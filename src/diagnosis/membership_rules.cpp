@@ -38,7 +38,7 @@ const char* explanation_of_trigger(Code code) {
   switch (code) {
     case Code::rebalances_session_expired:
       return "stops sending heartbeats: it crashes, pauses or loses its connection for longer than "
-             "its session timeout";
+             "its session timeout, or it is a static member and exceeds max.poll.interval.ms";
     case Code::rebalances_poll_interval:
       return "exceeds max.poll.interval.ms between two polls: raise it, or lower max.poll.records";
     case Code::rebalances_subscription:
@@ -98,6 +98,9 @@ void examine_repeated_rebalances(Examination& exam) {
     Finding finding = about_group(
         code, group, fmt::format("has rebalanced {} because of one client", counted(count, "time")),
         fmt::format("member {} {}", member_name(client_id, host), explanation_of_trigger(code)));
+    // Only Java's client states its reason; that of the others is inferred.
+    if (by_code.size() == 1 && by_code.contains(event_code::poll_interval_exceeded))
+      finding.cause += ". A member that unsubscribes and subscribes again looks the same";
     finding.since = first;
     add_from_event(exam, std::move(finding), *events.front());
   }

@@ -45,6 +45,16 @@ Finding about_skipped(const GroupFacts& group, const ReportedEvent& event) {
   return finding;
 }
 
+/// Some applications delete the records that they have processed, before their next commit.
+bool is_committing(const Examination& exam, const GroupFacts& group,
+                   const TopicPartition& partition) {
+  const BrokerId coordinator = group.description.coordinator;
+  return std::ranges::any_of(exam.report(coordinator).progress, [&](const status::Progress& one) {
+    return one.partition == partition && one.group == group.id() && !one.commits.empty() &&
+           exam.facts.age(one.changed, coordinator) < exam.question.stalled_after;
+  });
+}
+
 void examine_passed(Examination& exam, const GroupFacts& group, const ReportedEvent* skip) {
   if (skip != nullptr) return exam.add(about_skipped(group, *skip));
   const std::set<std::string_view> dropped = dropped_topics(group);
@@ -56,6 +66,8 @@ void examine_passed(Examination& exam, const GroupFacts& group, const ReportedEv
       continue;
     // A group that has read everything is one offset behind if a transaction marker came last.
     if (dropped.contains(offset.partition.topic) || log->start - offset.committed == 1) continue;
+    if (!group.description.members.empty() && is_committing(exam, group, offset.partition))
+      continue;
     passed.push_back(offset.partition);
     lost += log->start - offset.committed;
   }

@@ -73,6 +73,13 @@ Stall cause_of_stall(const GroupLag& lag, const GroupOffset& offset) {
     return {Code::owner_rereads,
             fmt::format("{} and rereads offset {} again and again", owns, reread->offset), reread};
   }
+  const auto is_own = [member](const auto* event) { return is_same_client(*member, *event); };
+  if (std::ranges::any_of(lag.index.unstable, is_own)) {
+    return {Code::group_stalled,
+            owns +
+                ", but cannot read its offset (UNSTABLE_OFFSET_COMMIT): an open transaction has "
+                "committed offsets for this group; see `cairn transaction list`"};
+  }
   const auto fetch = lag.last_fetch(*member, partition);
   if (!fetch)
     return {Code::group_stalled, fmt::format("unknown: {}, but {}", owns, fetch.error().message())};
@@ -91,26 +98,23 @@ Stall cause_of_stall(const GroupLag& lag, const GroupOffset& offset) {
   return stall_of_fetching_owner(lag, *member, offset, reader->offset);
 }
 
-/// A record is the likely cause only if it stops its partition alone.
+/// A record can be the cause only if it stops its partition alone.
 void explain_retries(const GroupLag& lag, const RecordPlace& record, std::size_t partitions,
                      Finding& finding) {
-  lag.point_at(finding, record, record.offset + 1);
-  if (partitions > 1) {
-    finding.record.reset();
-    finding.cause += fmt::format(
-        "; the group retries on {} partitions, so the cause is probably outside the records, such "
-        "as a service that is down or a change of their format",
-        partitions);
-  } else if (lag.progresses_beside(record.partition)) {
-    finding.cause +=
-        "; other partitions progress, so it probably cannot process that record, or a later one "
-        "of the same batch";
-    lag.offer_skip(finding);
-  } else {
+  constexpr std::int64_t usual_batch = 500;  // the default of max.poll.records
+  lag.point_at(finding, record,
+               std::min(record.offset + usual_batch, lag.facts.log(record.partition)->end));
+  if (partitions == 1) {
     finding.cause +=
         "; it cannot process that record or a later one of the same batch, or a service that it "
         "needs is down. The broker cannot tell which: see the application's log";
+    return;
   }
+  finding.record.reset();
+  finding.cause += fmt::format(
+      "; the group retries on {} partitions, so the cause is probably outside the records, such as "
+      "a service that is down or a change of their format",
+      partitions);
 }
 
 }  // namespace

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "record_times.hpp"
 
-#include <cairn/survey/record_reader.hpp>
-
 namespace cairn::survey {
 namespace {
 
@@ -46,7 +44,7 @@ runtime::Task<> RecordTimes::fill_in(Inquiry& inquiry) {
   for_each_lagging(inquiry, [&](const auto& offset, const auto& topic, const auto& log, Offset at) {
     const Position position{topic.id, offset.partition.partition, at};
     const auto known = found_.find(position);
-    if (known != found_.end() &&
+    if (known != found_.end() && known->second.is_final &&
         (known->second.timestamp || known->second.only_markers_before >= log.end)) {
       kept.insert(*known);
     } else {
@@ -73,13 +71,17 @@ runtime::Task<> RecordTimes::fetch_missing(Inquiry& inquiry, BrokerId leader, Mi
                                            Instant deadline) {
   // One batch is enough. Only the first of a response may exceed the limit, so it grows on demand.
   constexpr std::int32_t small_batch = 1 << 10, usual_batch = 16 << 10;
-  FetchLimits limits{
-      .partition_bytes = small_batch, .channel = client::Channel::control, .is_probe = true};
+  FetchLimits limits{.partition_bytes = small_batch,
+                     .channel = client::Channel::control,
+                     .is_probe = true,
+                     .wants_outcomes = true};
   std::size_t budget = most_fetched_bytes;
+  std::map<TopicPartition, Offset> scanned_to;
   while (!missing.empty() && budget > 0 && inquiry.cluster.now() < deadline) {
     std::map<TopicPartition, Offset> from;
     for (const auto& [partition, offsets] : missing) {
-      from.emplace(partition, *offsets.begin());
+      const auto [scanned, is_new] = scanned_to.try_emplace(partition, *offsets.begin());
+      from.emplace(partition, std::max(scanned->second, *offsets.begin()));
       if (from.size() == partitions_per_fetch) break;
     }
     auto logs = co_await fetch_logs(inquiry.cluster, leader, std::move(from), limits,
@@ -91,28 +93,40 @@ runtime::Task<> RecordTimes::fetch_missing(Inquiry& inquiry, BrokerId leader, Mi
     for (const FetchedLog& log : *logs) {
       std::set<Offset>& offsets = missing[log.partition];
       const std::size_t before = offsets.size();
-      const auto settle_to = [&](Offset last, Found found) {
-        const TopicId topic = inquiry.facts.topic(log.partition.topic)->id;
-        for (; !offsets.empty() && *offsets.begin() <= last; offsets.erase(offsets.begin())) {
-          found_[{topic, log.partition.partition, *offsets.begin()}] = found;
-        }
-      };
-      const Scanned scanned = scan(log, budget, [&](const record::RecordView& record) {
-        settle_to(record.offset, {.timestamp = record.timestamp});
-        return !offsets.empty();
-      });
-      if (log.error == ErrorCode::none && scanned.next >= log.end && scanned.problem.empty()) {
-        settle_to(log.end, {.only_markers_before = log.end});
-      }
+      const Offset next = take_times(inquiry, log, offsets, budget);
+      scanned_to[log.partition] = next;
       // A partition that returned nothing lost to a larger batch of another, and is fetched again.
-      if (log.error != ErrorCode::none || !log.batches.empty()) offsets.erase(log.from);
-      if (log.batches.empty()) limits.partition_bytes = usual_batch;
+      if (offsets.size() == before) limits.partition_bytes = usual_batch;
       budget -= std::min(budget, log.batches.size());
-      has_advanced |= offsets.size() < before;
+      has_advanced |= offsets.size() < before || next > log.from;
       if (offsets.empty()) missing.erase(log.partition);
     }
     if (!has_advanced) break;
   }
+}
+
+/// Aborted records count like markers, because a read_committed consumer never commits past them.
+Offset RecordTimes::take_times(const Inquiry& inquiry, const FetchedLog& log,
+                               std::set<Offset>& offsets, std::size_t& budget) {
+  const auto settle_to = [&](Offset last, Found found) {
+    const TopicId topic = inquiry.facts.topic(log.partition.topic)->id;
+    for (; !offsets.empty() && *offsets.begin() <= last; offsets.erase(offsets.begin()))
+      found_[{topic, log.partition.partition, *offsets.begin()}] = found;
+  };
+  const TransactionOutcomes outcomes(log);
+  const Scanned scanned = scan(log, budget, [&](const record::RecordView& record) {
+    const Outcome outcome = outcomes.of(record.offset);
+    const bool is_final = outcome != Outcome::open && outcome != Outcome::unknown;
+    if (outcome != Outcome::aborted)
+      settle_to(record.offset, {.timestamp = record.timestamp, .is_final = is_final});
+    return !offsets.empty();
+  });
+  if (log.error != ErrorCode::none || !scanned.problem.empty()) {
+    offsets.erase(offsets.begin(), offsets.upper_bound(log.from));
+  } else if (scanned.next >= log.end) {
+    settle_to(log.end, {.only_markers_before = log.end});
+  }
+  return scanned.next;
 }
 
 }  // namespace cairn::survey

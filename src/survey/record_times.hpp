@@ -6,6 +6,8 @@
 
 #include <map>
 
+#include <cairn/survey/record_reader.hpp>
+
 #include "inquiry.hpp"
 
 namespace cairn::survey {
@@ -28,9 +30,13 @@ class RecordTimes {
   struct Found {
     std::optional<std::int64_t> timestamp = {};
     Offset only_markers_before = no_offset;
+    bool is_final = true;  // false: the record's transaction may still be aborted
   };
   using Missing = std::map<TopicPartition, std::set<Offset>>;
 
+  /// Removes the offsets that the fetch settles, and returns the first offset behind it.
+  Offset take_times(const Inquiry& inquiry, const FetchedLog& log, std::set<Offset>& offsets,
+                    std::size_t& budget);
   runtime::Task<> fetch_missing(Inquiry& inquiry, BrokerId leader, Missing missing,
                                 Instant deadline);
 

@@ -330,8 +330,24 @@ def test_a_database_is_down(operator):
 
 
 def test_one_partition_has_a_bad_record(operator):
-    finding = operator.expect("group choking", "owner_rereads", "other partitions progress", options=STALL)
-    assert finding["later_steps"][0]["command"] == "cairn group reset --topic=busy:0 --to 4 choking"
+    finding = operator.expect("group choking", "owner_rereads", "cannot process that record", "is down", options=STALL)
+    assert finding["record"] == {"topic": "busy", "partition": 0, "offset": "3"} and finding["later_steps"] == [], finding
+
+
+def test_aborted_records_are_no_lag(apps, operator):
+    apps.create("aborted", records=3)
+    producer = apps.producer("aborting", transactional_id="aborting", batch_num_messages=5)
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    for _ in range(100):
+        producer.produce("aborted", bytes(500))
+    producer.flush(60)
+    producer.abort_transaction(60)
+    commit_at(apps, "careful", "aborted", 3)
+    result = eventually(lambda: operator.expect_none("group careful", ("--stalled-after", 0)))
+    assert result["unavailable"] == [], result
+    apps.cairn("produce", "aborted", stdin="readable\n")
+    operator.expect("group careful", "group_without_members", options=SOON)
 
 
 def test_a_handler_hangs_while_its_client_fetches(operator):

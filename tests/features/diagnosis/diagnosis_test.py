@@ -55,7 +55,7 @@ def test_an_owner_stops_before_its_first_commit(operator):
     operator.fill("poisoned")
     member = member_of(operator, "poisoned").enter()
     assert member.client.fetch("poisoned", 0, 4)[0] == 0
-    assert "no committed offset" in operator.expect("group poisoned", "owner_not_fetching", "poisoned-worker", options=SOON)["summary"]
+    assert "no committed offset" in operator.expect("group poisoned", "commit_pending", "poisoned-worker", options=SOON)["summary"]
     member.client.fetch("poisoned", 0, 10)
     assert operator.expect("group poisoned", "no_commits", options=("--stalled-after", 0))["severity"] == "info"
     member.commit_at(10)

@@ -130,11 +130,11 @@ TEST_F(GroupCauses, fetch_quota_causes_lag) {
 }
 
 TEST_F(GroupCauses, open_transaction_blocks_the_group) {
-  open_transaction();
+  open_transaction().owner->started = ago(16min);
   const Finding finding = expect(Code::transaction_blocks_readers, "'payments'");
-  EXPECT_THAT(finding.summary, HasSubstr("at offset 1000 for 6 min"));
+  EXPECT_THAT(finding.summary, HasSubstr("at offset 1000 for 16 min"));
   EXPECT_EQ(finding.next_command, "cairn transaction describe payments");
-  EXPECT_EQ(finding.later.at(0).command, "cairn transaction abort payments");
+  EXPECT_THAT(finding.later, IsEmpty());
   EXPECT_EQ(findings().size(), 1U);
 }
 

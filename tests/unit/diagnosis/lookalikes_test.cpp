@@ -78,13 +78,14 @@ TEST_F(Lookalikes, retries_on_the_only_active_partition_may_wait_for_a_service) 
   EXPECT_THAT(expect(Code::owner_rereads, "a service that it needs is down").later, IsEmpty());
 }
 
-TEST_F(Lookalikes, a_record_is_blamed_only_while_other_partitions_progress) {
+TEST_F(Lookalikes, a_service_may_be_down_for_one_partition_alone) {
   stall();
   reread(1'000);
   report(1).progress.push_back({"billing", orders(0), ago(2s)});
   report(1).progress.back().commits.note(ago(2s), Offset(1'000));
-  EXPECT_EQ(expect(Code::owner_rereads, "other partitions progress").later.at(0).command,
-            "cairn group reset --topic=orders:2 --to 1001 billing");
+  const Finding finding = expect(Code::owner_rereads, "a service that it needs is down");
+  EXPECT_THAT(finding.later, IsEmpty());
+  EXPECT_THAT(finding.next_command, HasSubstr("--offset 1000 --until 1500"));
 }
 
 TEST_F(Lookalikes, a_crash_loop_names_the_range_up_to_the_fetch_position) {
@@ -231,9 +232,79 @@ TEST_F(Lookalikes, retention_has_deleted_only_a_transaction_marker) {
   expect_healthy();
 }
 
-TEST_F(Lookalikes, a_stream_processor_writes_until_its_checkpoint) {
-  open_transaction().producer.last_write = ago(2s);
+TEST_F(Lookalikes, a_stream_processor_keeps_a_transaction_until_its_checkpoint) {
+  OpenTransaction other = open_transaction();
   expect_healthy();
+  facts.status.open[0].owner->started = ago(20min);
+  EXPECT_THAT(expect(Code::transaction_blocks_readers, "payments").later, IsEmpty());
+  other.partition = orders(0);
+  other.producer.last_write = ago(2s);
+  facts.status.open.push_back(other);
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, a_consumer_that_has_fetched_past_a_transaction_does_not_wait_for_it) {
+  open_transaction();
+  commit_every(5s);
+  fetch(1s, 49'210);
+  expect(Code::owner_not_committing, "the application is blocked");
+  EXPECT_THAT(findings("group", "billing").back().evidence, Not(Contains(HasSubstr("waits"))));
+}
+
+TEST_F(Lookalikes, a_member_waits_for_the_offsets_of_a_transaction) {
+  stall();
+  happen(1, of_worker(EventKind::error_response, "UNSTABLE_OFFSET_COMMIT"));
+  expect(Code::group_stalled, "an open transaction has committed offsets");
+}
+
+TEST_F(Lookalikes, a_long_pause_for_a_quota_looks_like_a_blocked_application) {
+  stall();
+  fetch(90s, 1'000);
+  happen(3, of_worker(EventKind::throttling, "consumer_byte_rate"), 90s);
+  expect(Code::lag_fetch_quota, "or because the application is blocked");
+}
+
+TEST_F(Lookalikes, a_restarted_leader_knows_only_the_latest_arrivals) {
+  read_and_write(20, 80);
+  report(3).nodes[0].started = ago(20s);
+  log(2).arrivals = {};
+  for (const std::int64_t age : {20, 15, 10, 5, 0})
+    log(2).arrivals.note(ago(std::chrono::seconds(age)), Offset(2'000'000 - age * 80));
+  EXPECT_THAT(notes(), Not(Contains(HasSubstr("is catching up"))));
+  EXPECT_THAT(findings().at(0).summary, HasSubstr("is falling behind"));
+}
+
+TEST_F(Lookalikes, an_application_deletes_its_records_before_it_commits) {
+  log(1) = {Offset(1'011), Offset(1'011), 0};
+  report(1).progress = {{"billing", orders(1), ago(3s)}};
+  report(1).progress[0].commits.note(ago(3s), Offset(1'000));
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, resubscribing_looks_like_a_slow_poll) {
+  rebalance(event_code::poll_interval_exceeded, 3);
+  expect(Code::rebalances_poll_interval, "unsubscribes");
+}
+
+TEST_F(Lookalikes, a_static_member_polls_too_late) {
+  rebalance(event_code::session_expired, 4);
+  expect(Code::rebalances_session_expired, "max.poll.interval.ms");
+  stall();
+  reread(1'000);
+  expect(Code::consumer_crash_loop, "max.poll.interval.ms");
+}
+
+TEST_F(Lookalikes, a_producer_starts_again_after_each_timeout) {
+  happen(1, {.kind = EventKind::producer_start,
+             .code = event_code::producer_started,
+             .transactional_id = "t",
+             .client_id = "own",
+             .count = 4});
+  happen(1, {.kind = EventKind::rejected_request,
+             .code = "PRODUCER_FENCED",
+             .transactional_id = "t",
+             .client_id = "own"});
+  first("client", "own", Code::producer_fenced, "transaction.timeout.ms");
 }
 
 TEST_F(Lookalikes, a_deployment_fences_the_old_producer_once) {
