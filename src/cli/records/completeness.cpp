@@ -100,6 +100,19 @@ Task<Result<bool>> has_read_everything(client::Consumer& consumer) {
   });
 }
 
+Task<> commit_past_markers(client::Consumer& consumer, std::map<TopicPartition, Offset> ends) {
+  client::Partitions partitions;
+  for (const auto& [partition, end] : ends) partitions.push_back(partition);
+  auto offsets = co_await consumer.committed(std::move(partitions));
+  if (!offsets) co_return;
+  std::erase_if(*offsets, [&ends](const auto& one) {
+    return one.second.offset == no_offset || one.second.offset >= ends.at(one.first);
+  });
+  for (auto& [partition, committed] : *offsets) committed = {ends.at(partition), no_epoch, ""};
+  // A failure leaves only a lag of markers.
+  if (!offsets->empty()) static_cast<void>(co_await consumer.commit(*std::move(offsets)));
+}
+
 Task<> warn_of_open_transactions(client::Admin& admin, std::map<TopicPartition, Offset> ends) {
   constexpr std::int64_t latest = -1;
   std::map<TopicPartition, std::int64_t> wanted;

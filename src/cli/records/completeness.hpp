@@ -42,6 +42,10 @@ class Completeness {
 
 /// Whether a consumer without new records has read everything. Fails if a leader does not respond.
 runtime::Task<Result<bool>> has_read_everything(client::Consumer& consumer);
+/// Commits past the transaction markers that follow a group's last record, so that no lag remains.
+/// REQUIRES: every record before `ends` was printed.
+runtime::Task<> commit_past_markers(client::Consumer& consumer,
+                                    std::map<TopicPartition, Offset> ends);
 /// Names the partitions in which an open transaction has kept a read_committed consumer from later
 /// records. `ends` are the offsets at which it has stopped.
 runtime::Task<> warn_of_open_transactions(client::Admin& admin,

@@ -94,7 +94,7 @@ class Consuming {
 
   Task<Result<>> loop();
   Task<Result<bool>> confirm_idle();
-  Task<> explain_early_end();
+  Task<> conclude_at_end();
   client::CommittedOffsets take_wanted(std::vector<client::PolledRecords>& polled);
   Task<Result<>> prepare(const std::vector<client::PolledRecords>& polled);
   Task<Result<>> keep_matching(std::vector<client::PolledRecords>& polled);
@@ -142,7 +142,7 @@ Task<int> Consuming::run() {
                   "the offsets of the printed records could not be committed, so they will be "
                   "consumed again");
   }
-  if (result) co_await explain_early_end();
+  if (result) co_await conclude_at_end();
   const auto closed = co_await consumer_.close();
   tasks_.cancel();
   co_await tasks_.join();
@@ -262,11 +262,12 @@ Task<Result<bool>> Consuming::confirm_idle() {
                  "no record has arrived, although not all partitions were read to their ends");
 }
 
-Task<> Consuming::explain_early_end() {
-  const bool reads_committed = plan_.options.isolation == client::Isolation::read_committed;
-  if (!plan_.checks_completeness || !reads_committed || end_.ends().empty() || asked_to_end() ||
-      !wants_more())
+Task<> Consuming::conclude_at_end() {
+  if (!plan_.checks_completeness || end_.ends().empty() || asked_to_end() || !wants_more() ||
+      !end_.reached())
     co_return;
+  if (plan_.commit != CommitWhen::never) co_await commit_past_markers(consumer_, end_.ends());
+  if (plan_.options.isolation != client::Isolation::read_committed) co_return;
   client::Admin admin(session_.shard, session_.network, consumer_.cluster().options());
   co_await warn_of_open_transactions(admin, end_.ends());
   co_await admin.stop();

@@ -91,8 +91,16 @@ Result<> select_content(const ConsumeArguments& arguments, ConsumePlan& plan) {
         "with a filter, the group would lose the records that do not match: omit --group and "
         "--share, or use --group with --commit never");
   }
-  plan.matches = [filters = plan.filters](const client::PolledRecords&,
-                                          const record::RecordView& record) {
+  plan.matches = [filters = plan.filters, has_warned = false](
+                     const client::PolledRecords&, const record::RecordView& record) mutable {
+    constexpr std::size_t framed_size = 5;
+    const std::string_view value = as_text(record.value.value_or(BytesView()));
+    if (value.size() > framed_size && value.starts_with(std::string_view("\0\0", 2)) &&
+        !std::exchange(has_warned, true)) {
+      fmt::print(stderr,
+                 "cairn: warning: the filter searches binary values; decode them with "
+                 "--schema-registry or --value-form\n");
+    }
     return matches_all(filters, {record});
   };
   return {};

@@ -360,6 +360,8 @@ Task<int> produce(Session& session, Globals globals, ProduceArguments arguments)
       co_return 1;
     }
     plan.encoding = *std::move(encoding);
+    if (*registry != nullptr && (arguments.key || !arguments.key_separator.empty()))
+      co_await warn_of_plain_keys(**registry, arguments.schemas, arguments.topic);
   }
   Producing producing(session, std::move(globals), std::move(arguments), std::move(plan),
                       client_options);

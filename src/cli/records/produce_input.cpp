@@ -53,6 +53,9 @@ Result<std::optional<client::ProducerRecord>> ProduceInput::read(std::string_vie
                 fmt::format("line {} of {}: {}", lines_, arguments_.source(),
                             printable(read.error().message())));
   }
+  constexpr std::int64_t seconds_in_2001 = 1'000'000'000, seconds_in_2286 = 10 * seconds_in_2001;
+  if (record.timestamp >= seconds_in_2001 && record.timestamp < seconds_in_2286)
+    in_seconds_ = record.timestamp;
   record.headers = headers_;
   return record;
 }
@@ -83,16 +86,14 @@ Result<> ProduceInput::read_text(std::string_view line, client::ProducerRecord& 
 }
 
 void ProduceInput::print_warnings() const {
-  constexpr std::int64_t seconds_in_2001 = 1'000'000'000, seconds_in_2286 = 10 * seconds_in_2001;
   if (lines_ == 0 && arguments_.key && arguments_.empty_is_null) {
     fmt::print(stderr,
                "cairn: the input was empty, so nothing was sent; a tombstone is an empty "
                "line, as `echo` prints it\n");
   }
-  if (const std::int64_t ms = plan_.timestamp.value_or(0);
-      lines_ > 0 && ms >= seconds_in_2001 && ms < seconds_in_2286) {
-    fmt::print(stderr, "cairn: warning: --timestamp is in ms, so the records are dated {}\n",
-               utc_text(ms));
+  if (in_seconds_) {
+    fmt::print(stderr, "cairn: warning: timestamps are in ms, so {} dates a record {}\n",
+               *in_seconds_, utc_text(*in_seconds_));
   }
   if (without_separator_ > 0) {
     fmt::print(stderr,

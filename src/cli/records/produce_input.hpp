@@ -35,6 +35,7 @@ class ProduceInput {
   std::vector<record::Header> headers_;  // those of every record, then the line's own
   JsonRecord json_;
   std::uint64_t lines_ = 0, blank_ = 0, without_separator_ = 0;
+  std::optional<std::int64_t> in_seconds_;  // a timestamp that looks like seconds since 1970
   bool begins_like_document_ = false;
 };
 

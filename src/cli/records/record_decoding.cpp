@@ -14,6 +14,11 @@ using runtime::Task;
 
 const char* name_of_part(schema::Part part) { return part == schema::Part::key ? "key" : "value"; }
 
+/// A filter for a string of a schema is written like one for plain text.
+std::string_view without_quotes(std::string_view json) {
+  return json.size() >= 2 && json.starts_with('"') ? json.substr(1, json.size() - 2) : json;
+}
+
 }  // namespace
 
 /// A part that the format leaves out is not decoded, unless a filter searches it.
@@ -113,8 +118,8 @@ bool RecordDecoding::matches(const TopicPartition& partition, const record::Reco
   const auto key = decode_or_warn(partition, record, schema::Part::key);
   const auto value = decode_or_warn(partition, record, schema::Part::value);
   schema::SearchedRecord searched{record};
-  if (key && key->text) searched.key = *key->text;
-  if (value && value->text) searched.value = *value->text;
+  if (key && key->text) searched.key = without_quotes(*key->text);
+  if (value && value->text) searched.value = without_quotes(*value->text);
   return matches_all(filters_, searched);
 }
 
@@ -132,8 +137,8 @@ void RecordDecoding::append(std::string& to, const TopicPartition& partition,
   record::RecordView shown = record;
   const std::string key_line = key ? line_of(*key, required(record.key)) : "";
   const std::string value_line = value ? line_of(*value, required(record.value)) : "";
-  if (key) shown.key = as_bytes(key_line);
-  if (value) shown.value = as_bytes(value_line);
+  if (key && format_->has_field('k')) shown.key = as_bytes(key_line);
+  if (value && format_->has_field('s')) shown.value = as_bytes(value_line);
   format_->append(to, partition, shown);
 }
 

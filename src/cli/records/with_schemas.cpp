@@ -70,6 +70,18 @@ void EncodingArguments::declare(CLI::App& command) {
     command.get_option("--value-form")->excludes(of_schema);
 }
 
+Task<> warn_of_plain_keys(registry::Registry& registry, EncodingArguments arguments,
+                          std::string topic) {
+  if (!arguments.key_subject.empty() || arguments.forms.key != Form::guessed) co_return;
+  const std::string subject = schema::default_subject(topic, schema::Part::key);
+  const auto found = co_await registry.find_version(subject, "latest");
+  if (!found) co_return;
+  fmt::print(stderr,
+             "cairn: warning: the keys are sent as plain text, although the subject {0} exists; "
+             "add --key-subject {0}, or confirm with --key-form bytes\n",
+             subject);
+}
+
 Task<Result<RecordEncoding::Encoder>> RecordEncoding::find(registry::Registry& registry,
                                                            std::string subject, std::string version,
                                                            std::string message) {

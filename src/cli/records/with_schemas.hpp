@@ -27,6 +27,10 @@ struct EncodingArguments {
   }
 };
 
+/// A plain key never equals one with a schema, so compaction and partitioning would differ.
+runtime::Task<> warn_of_plain_keys(registry::Registry& registry, EncodingArguments arguments,
+                                   std::string topic);
+
 class RecordEncoding {
  public:
   /// Fetches the schemas. Fails if one is missing, or cannot be used for encoding. `registry` is

@@ -185,7 +185,8 @@ def test_a_typo_that_creates_something_says_so(cairn):
     create(cairn, "invoices")
     assert errors(cairn, "produce", "invoices", stdin="x\n") == ""
     assert "did you mean invoices?" in errors(cairn, "consume", "invoises", "-e", code=1)
-    assert errors(cairn, "produce", "invocies", stdin="x\n") == "cairn: created topic invocies, which did not exist; did you mean invoices?\n"
+    said = errors(cairn, "produce", "invocies", stdin="x\n")
+    assert said == "cairn: created topic invocies, which did not exist; did you mean invoices?\n"
     cairn("consume", "invoices", "-g", "billing", "-e")
     assert errors(cairn, "group", "reset", "billing", "--to", "end") == ""
     said = errors(cairn, "group", "reset", "biling", "--topic", "invoices", "--to", "end")
@@ -205,11 +206,13 @@ def test_habits_from_rpk_work_or_get_a_hint(cli):
     create(cli, "habit")
     cli("topic", "produce", "habit", stdin="a\nb\n")
     assert Cli("unused:1").attempt("version").stdout.startswith("cairn ")
-    done = subprocess.run([cli.program, "topic", "consume", "habit", "--brokers", cli.bootstrap, "-n", "1"], capture_output=True, timeout=60)
+    done = subprocess.run([cli.program, "topic", "consume", "habit", "--brokers", cli.bootstrap, "-n", "1"],
+                          capture_output=True, timeout=60)
     assert done.stdout == b"a\n", done
     cli("group", "seek", "habitual", "--topic", "habit", "--to", "end", "-n")
     assert "habitual" not in cli("group", "list")
-    for words, hint in ((("acl", "add"), "cairn acl allow"), (("user", "create"), "cairn user set"), (("get", "topics"), "cairn topic list")):
+    for words, hint in ((("acl", "add"), "cairn acl allow"), (("user", "create"), "cairn user set"),
+                        (("get", "topics"), "cairn topic list")):
         assert hint in errors(cli, *words, code=2)
 
 

@@ -8,6 +8,7 @@ import pytest
 
 from command_line import Cli
 from left_open import Producer
+from waiting import wait_until
 
 pytestmark = [pytest.mark.cluster(shared=True, auto_create_topics_enable="false", offsets_topic_num_partitions=1,
                                   transaction_state_log_num_partitions=1), pytest.mark.seconds(20)]
@@ -73,6 +74,32 @@ def test_a_group_is_not_moved_outside_the_log_silently(cli):
     assert "so its end is used" in cli.attempt("group", "reset", "g", "--topic", "short", "--to", 5).stderr
     done = cli.attempt("group", "reset", "g", "--to", 1_798_800_000_000)
     assert done.returncode == 1 and "--to @1798800000000" in done.stderr, done
+
+
+def test_a_reset_names_the_partitions_that_it_leaves_out(cli):
+    cli("topic", "create", "half", "--partitions", 2)
+    cli("group", "reset", "halfway", "--topic", "half:0", "--to", 0)
+    assert "1 partition of topic half had no committed offset" in cli.attempt("group", "reset", "halfway", "--to", "end").stderr
+
+
+def test_a_group_that_has_read_a_transaction_has_no_lag(cli):
+    cli("topic", "create", "marked")
+    cli("produce", "marked", "--transactional-id", "marking", stdin="a\nb\n")
+    assert cli("consume", "marked", "--isolation", "committed", "--count", 2) == "a\nb\n"
+    assert cli("consume", "marked", "-e", "-g", "marked") == "a\nb\n"
+    assert cli.json("group", "describe", "marked")[0]["partitions"][0]["lag"] == 0
+
+
+@pytest.mark.cluster(shared=False, authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                     allow_everyone_if_no_acl_found="true")
+def test_a_reset_that_fails_in_part_prints_what_it_has_changed(cli):
+    for topic in ("free", "guarded"):
+        cli("topic", "create", topic)
+        cli("produce", topic, stdin="a\n")
+    cli("consume", "free", "guarded", "-e", "-g", "g")
+    cli("acl", "allow", "--principal", "ANONYMOUS", "--topic", "guarded", "--operation", "Describe")
+    wait_until(lambda: "guarded" in cli("acl", "list"), 30, "the ACL")
+    assert cli.json("group", "reset", "g", "--to", "beginning", code=1) == [{"topic": "free", "partition": 0, "from": 1, "to": 0}]
 
 
 @pytest.mark.cluster(shared=False, size=3)

@@ -71,6 +71,17 @@ def test_a_record_that_cannot_be_decoded_is_shown_as_bytes_with_the_reason(site)
     assert cases[0][1] in first["value_error"] and "value_schema_id" not in first
 
 
+def test_keys_with_a_schema_are_filtered_as_text_and_not_written_plain_silently(site):
+    site.registry.register("keyed-value", ORDER)
+    site.registry.register("keyed-key", '"string"')
+    produce = ("produce", "keyed", "--schema-registry", site.registry.url, "--key", '"ab"')
+    cli = site.cairn
+    cli(*produce, "--key-subject", "keyed-key", stdin='{"n":1,"s":null}\n')
+    assert "add --key-subject keyed-key" in cli.attempt(*produce, stdin='{"n":2,"s":null}\n').stderr
+    assert site.consume("keyed", "--filter-key", "^ab$", "--filter-regex", "-f", r"%o %S\n").stdout == "0 7\n"
+    assert "--schema-registry" in cli.attempt("consume", "keyed", "-e", "--filter-field", "n=1").stderr
+
+
 def test_json_is_encoded_and_a_line_that_does_not_fit_stops_the_command(site):
     avro, key = site.registry.register("encoded-value", ORDER), site.registry.register("a key/subject", '"long"')
     site.plain("topic", "create", "encoded")
