@@ -35,7 +35,7 @@ constexpr KnownError known_errors[] = {
     {ErrorCode::duplicate_sequence_number, Expected::always},
     {ErrorCode::unknown_topic_or_partition, Expected::briefly,
      "the topic, or that partition of it, did not exist at the time"},
-    {ErrorCode::rebalance_in_progress, Expected::briefly},
+    {ErrorCode::rebalance_in_progress, Expected::always},  // rebalances have rules of their own
     {ErrorCode::illegal_generation, Expected::briefly,
      "the group has rebalanced since the member joined"},
     {ErrorCode::unknown_member_id, Expected::briefly,

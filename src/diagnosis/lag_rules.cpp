@@ -95,7 +95,7 @@ class LagRules : GroupLag {
     const Duration stall = exam.question.stalled_after;
     const GroupMember* const member = owner(offset.partition);
     if (known == nullptr || unchanged_for(*known) < stall) return false;
-    if (member == nullptr && !is_being_read(offset)) return false;
+    if (member == nullptr && !assigns_itself()) return false;
     Duration allowed =
         std::min(2 * commit_interval(offset).value_or(Duration()), exam.longest_commit_interval());
     if (assigns_itself()) allowed = std::max(allowed, 5 * stall);
@@ -157,8 +157,9 @@ class LagRules : GroupLag {
     if (last != facts.events.end() && has_finished(*last, stalled)) {
       finding.code = Code::group_inactive;
       finding.cause =
-          "its last member left after it had read everything, as a scheduled job does; if the "
-          "group should run all the time, start its consumers";
+          "its last member left while at most a few seconds behind the producers: it is a "
+          "scheduled job, or its consumers have stopped or failed. If the group should run all the "
+          "time, start them";
     }
     exam.add(std::move(finding));
   }

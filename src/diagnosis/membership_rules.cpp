@@ -42,7 +42,7 @@ const char* explanation_of_trigger(Code code) {
     case Code::rebalances_poll_interval:
       return "exceeds max.poll.interval.ms between two polls: raise it, or lower max.poll.records";
     case Code::rebalances_subscription:
-      return "keeps changing its subscription";
+      return "keeps changing its subscription, or subscribes to a pattern that new topics match";
     default:
       return "keeps leaving and joining again";
   }

@@ -74,9 +74,9 @@ void examine_passed(Examination& exam, const GroupFacts& group, const ReportedEv
   if (passed.empty()) return;
   Finding finding = about_group(
       Code::offsets_out_of_range, group.id(),
-      fmt::format("will skip {} of {}", counted(lost, "offset"), partition_names(passed)),
-      "retention or DeleteRecords removed the records before the group committed them; it will "
-      "continue from auto.offset.reset");
+      fmt::format("cannot read {} of {}", counted(lost, "offset"), partition_names(passed)),
+      "retention or DeleteRecords removed the records before the group committed them. Consumers "
+      "continue from auto.offset.reset, so with latest they also skip the records that remain");
   finding.evidence = {fmt::format("its offset on {} is {}, and the log starts at {}",
                                   passed.front(), group.offset(passed.front())->committed,
                                   exam.facts.log(passed.front())->start)};
@@ -85,8 +85,8 @@ void examine_passed(Examination& exam, const GroupFacts& group, const ReportedEv
 
 void examine_beyond(Examination& exam, const GroupFacts& group, const ReportedEvent* fetch) {
   constexpr const char* cause =
-      "the offset was committed for another log: the topic was recreated or truncated, or the "
-      "application commits offsets of another partition or cluster. Consumers then continue from "
+      "the offset was committed for another log, as after the topic was recreated or truncated, or "
+      "the application commits too far or for the wrong partition. Consumers then continue from "
       "auto.offset.reset";
   std::vector<TopicPartition> beyond;
   for (const GroupOffset& offset : group.offsets) {
@@ -107,8 +107,10 @@ void examine_beyond(Examination& exam, const GroupFacts& group, const ReportedEv
   finding.summary += "has committed offsets beyond the end of " + partition_names(beyond);
   finding.evidence = {fmt::format("its offset on {} is {}, and the log ends at {}", first,
                                   group.offset(first)->committed, exam.facts.log(first)->end)};
-  finding.later = {{"read the partition from its start, after stopping the consumers",
-                    reset_command(group.id(), first, "beginning")}};
+  finding.later = {
+      {"read the partition from its start, if its records are new to the group; stop "
+       "the consumers first",
+       reset_command(group.id(), first, "beginning")}};
   add_for_partitions(exam, std::move(finding), beyond);
 }
 
@@ -118,7 +120,9 @@ void examine_positions(Examination& exam) {
   constexpr std::chrono::minutes skips_matter_for(30);
   std::vector<const ReportedEvent*> below, beyond;
   for (const ReportedEvent* event : exam.events(EventKind::reading, skips_matter_for)) {
-    if (event->code == event_code::offset_below_start) below.push_back(event);
+    const bool may_be_marker =
+        text::number<std::int64_t>(event->detail) == event->offset.value() + 1;
+    if (event->code == event_code::offset_below_start && !may_be_marker) below.push_back(event);
     if (event->code == event_code::offset_beyond_end) beyond.push_back(event);
   }
   for (const GroupFacts& group : exam.facts.groups) {

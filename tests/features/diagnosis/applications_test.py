@@ -370,7 +370,8 @@ def test_a_client_creates_a_producer_for_each_record(apps, operator):
 
 @pytest.mark.parametrize("group", ["reloading", "sinking", "pausing"])
 def test_a_healthy_group_resembles_an_incident(operator, group):
-    operator.expect_none(f"group {group}", ("--stalled-after", 20), tolerates=lambda one: one["severity"] == "info" and not one["later_steps"])
+    operator.expect_none(f"group {group}", ("--stalled-after", 20),
+                         tolerates=lambda one: one["severity"] == "info" and not one["later_steps"])
 
 
 def test_a_consumer_seeks_back_to_one_record(operator):

@@ -354,6 +354,38 @@ TEST_F(Lookalikes, a_consumer_waits_for_the_next_version_of_a_topic) {
   EXPECT_THAT(findings("client", "app").at(0).cause, Not(HasSubstr("orders-v1")));
 }
 
+TEST_F(Lookalikes, heartbeats_fail_during_a_deployment) {
+  HistoryEvent event = of_worker(EventKind::error_response, "REBALANCE_IN_PROGRESS", "Heartbeat");
+  event.count = 28;
+  happen(1, event, 1s, 40s);
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, new_topics_match_a_pattern) {
+  rebalance(event_code::subscription_changed, 5);
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, a_job_that_assigns_partitions_runs_every_few_minutes) {
+  assign_two_of_three();
+  billing().offsets[0] = {orders(0), Offset(900), 100, ago(80s)};
+  report(1).progress[0].changed = ago(90s);
+  report(1).readers.clear();
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, a_consumer_restarts_on_a_deleted_marker) {
+  HistoryEvent event = of_worker(EventKind::reading, event_code::offset_below_start, "6");
+  std::tie(event.topic, event.partition, event.offset) = std::tuple("orders", 2, Offset(5));
+  happen(3, event);
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, a_commit_is_one_too_far) {
+  billing().offsets[1].committed = Offset(1'001);
+  expect(Code::offsets_beyond_end, "commits too far");
+}
+
 TEST_F(Lookalikes, brokers_advertise_one_address) {
   facts.status.cluster.brokers[2].endpoint = facts.status.cluster.brokers[0].endpoint;
   EXPECT_EQ(first("broker", "3", Code::advertised_address_shared, "advertised.listeners").summary,
