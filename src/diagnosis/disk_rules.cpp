@@ -62,6 +62,10 @@ void explain_usage(const Facts& facts, BrokerId id, const DirectoryFacts& direct
   }
   if (grows) {
     finding.cause = fmt::format("the logs grow, most of all {}", fmt::join(parts, ", "));
+  } else if (used < directory.total_bytes / 2 && directory.log_bytes < used / 2) {
+    finding.cause =
+        "unknown: the space in use has grown recently, and the logs are less than half "
+        "of it; the forecast assumes that this growth continues";
   } else if (parts.empty() || directory.log_bytes < used / 2) {
     finding.cause = "files other than this directory's logs take most of the disk";
   } else {

@@ -133,6 +133,10 @@ Finding about_client(Code code, const ReportedEvent& event, std::string_view sym
 std::string client_name(const HistoryEvent& event);
 /// " for topic orders", " for group billing", or nothing.
 std::string resource_of(const HistoryEvent& event);
+/// Fetches do not name their group, so the evidence of a finding about a member ends with this.
+inline constexpr const char* attribution_of_fetches =
+    "fetches name no group, so another consumer with the same client.id and address may have sent "
+    "them";
 /// "worker-3 (10.0.0.7)".
 std::string member_name(std::string_view client_id, std::string_view host);
 /// "orders-2", "orders-2 and orders-3", "orders-0, orders-1, orders-2 and 53 more partitions".

@@ -16,6 +16,7 @@ LagIndex::LagIndex(const Examination& exam) : throttling(exam.events(EventKind::
   }
   for (const auto* event : exam.events(EventKind::rebalance, loops_matter_for)) {
     if (exam.age(*event) <= exam.question.stalled_after) rebalanced.insert(event->group);
+    rebalances.try_emplace(event->group, event->last);
     if (is_exit(*event)) exits[event->group].push_back(event);
   }
   for (const auto* event : exam.events(EventKind::reading, loops_matter_for)) {

@@ -24,6 +24,7 @@ struct LagIndex {
   std::map<std::pair<std::string, TopicPartition>, const status::Progress*> progress;
   std::map<TopicPartition, std::vector<Fetch>> fetches;
   std::map<std::pair<TopicPartition, BrokerId>, bool> knows_all_readers;
+  std::map<std::string, WallTime> rebalances;  // the latest
   std::set<std::string> rebalanced;
   std::set<std::pair<TopicPartition, Offset>> blocked_at;
   /// How many members of all groups own a partition under one client ID and address.

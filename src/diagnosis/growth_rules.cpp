@@ -34,6 +34,12 @@ std::int64_t arrivals_known_since(const GroupLag& lag, const TopicPartition& par
                   elected == lag.index.elections.end() ? 0 : to_timestamp(elected->second));
 }
 
+/// Before it, the group may have been stopped, or have had fewer members.
+std::int64_t last_rebalance(const GroupLag& lag) {
+  const auto found = lag.index.rebalances.find(lag.group.id());
+  return found == lag.index.rebalances.end() ? 0 : to_timestamp(found->second);
+}
+
 /// The window ends at the latest commit, so that the time since then does not look like slowness.
 std::optional<Flow> flow_in_history(const GroupLag& lag, const GroupOffset& offset) {
   constexpr std::int64_t recent_commit_ms = 15'000;
@@ -46,7 +52,7 @@ std::optional<Flow> flow_in_history(const GroupLag& lag, const GroupOffset& offs
   const std::int64_t to = is_recent ? commits.samples().back().time : now;
   const std::int64_t from = std::max(
       {to - window_ms(lag), commits.empty() ? progress->changed : commits.samples().front().time,
-       arrivals_known_since(lag, offset.partition)});
+       arrivals_known_since(lag, offset.partition), last_rebalance(lag)});
   const std::chrono::milliseconds span(to - from);
   if (span.count() <= 0 || span < lag.exam.shortest_loop()) return std::nullopt;
   return Flow{rise_per_second(commits, from, to),
@@ -165,6 +171,8 @@ void note_catching_up(const GroupLag& lag, const GroupOffsets& late, const Flow&
 
 void explain_growth(const GroupLag& lag, const GroupOffsets& late) {
   constexpr double margin = 0.1;  // above the error of the histories
+  if (lag.group.is_abandoned())
+    return lag.exam.notes.push_back(lag.about({}, late, "has just lost its last member").summary);
   const auto flow = flow_in_histories(lag, late);
   if (!flow) {
     lag.exam.lacks_rates = true;

@@ -38,7 +38,7 @@ Finding about_skipped(const GroupFacts& group, const ReportedEvent& event) {
                   counted(event.count, "time"), counted(start - event.offset, "offset")),
       "retention or DeleteRecords removed the records before the group read them; raise "
       "retention.ms and retention.bytes, or make the consumers faster");
-  finding.evidence = {as_evidence(event)};
+  finding.evidence = {as_evidence(event), attribution_of_fetches};
   finding.since = event.first;
   finding.related = client_subjects(event);
   finding.related.push_back(partition_subject(partition));
@@ -100,7 +100,7 @@ void examine_beyond(Examination& exam, const GroupFacts& group, const ReportedEv
   if (beyond.empty()) {
     beyond = {{fetch->topic, PartitionIndex(fetch->partition)}};
     finding.summary += fmt::format("has fetched beyond the end of {}", beyond.front());
-    finding.evidence = {as_evidence(*fetch)};
+    finding.evidence = {as_evidence(*fetch), attribution_of_fetches};
     return add_for_partitions(exam, std::move(finding), beyond);
   }
   const TopicPartition& first = beyond.front();

@@ -141,6 +141,7 @@ void explain_stalls(const GroupLag& lag, const GroupOffsets& stalled) {
       finding.related.push_back({Subject::Kind::client, member->client_id});
     if (stall.reread == nullptr || reread) continue;
     finding.evidence.push_back(as_evidence(*stall.reread));
+    finding.evidence.emplace_back(attribution_of_fetches);
     reread = RecordPlace{offset->partition, stall.reread->offset};
   }
   if (reread) {

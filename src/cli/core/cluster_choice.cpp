@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/display.hpp>
+
 #include "local/local_nodes.hpp"
 #include "profiles.hpp"
 
@@ -55,6 +57,17 @@ Task<Result<>> choose_profile(Session& session, Globals& globals) {
 
 Task<Result<>> choose_local_cluster(Session& session, Globals& globals,
                                     kafka::Properties& properties) {
+  // The user may believe that the file adds to the profile.
+  Profiles profiles(session);
+  CO_TRY(std::string profile, co_await profiles.current());
+  if (const std::string named = variable_of(session, "CAIRN_PROFILE"); !named.empty())
+    profile = named;
+  if (!profile.empty()) {
+    co_return invalid(fmt::format(
+        "{} replaces the profile {}, but has no bootstrap.servers; add --bootstrap, or use -X to "
+        "set properties on top of the profile",
+        globals.client_properties, printable(profile)));
+  }
   const std::optional<LocalCluster> cluster = co_await usual_local_cluster(session);
   if (!cluster) co_return Result<>();
   LocalNodes nodes(session, *cluster);

@@ -13,6 +13,7 @@ namespace cairn::cli {
 runtime::Task<Result<>> choose_profile(Session& session, Globals& globals);
 /// For a command without any address: uses the running local cluster, unless another broker has the
 /// default address. A secure cluster also gives its login to a command that has none.
+/// Fails if a profile was meant to give the address.
 runtime::Task<Result<>> choose_local_cluster(Session& session, Globals& globals,
                                              kafka::Properties& properties);
 

@@ -77,6 +77,11 @@ Task<Result<std::map<TopicPartition, Offset>>> offsets_to_copy(Admin& admin,
 
 /// An offset outside the log becomes its start or end, as in Kafka's tool.
 Result<> check_clamped(const ResetGoal& goal, const client::CommittedOffsets& targets) {
+  for (const auto& [partition, wanted] : goal.exact) {
+    if (const Offset used = targets.at(partition).offset; used != wanted)
+      fmt::print(stderr, "cairn: warning: {} has no offset {}, so {} is used\n", partition, wanted,
+                 used);
+  }
   if (goal.to.kind != StartPoint::Kind::offset) return {};
   const auto clamped = std::ranges::find_if(
       targets, [&goal](const auto& one) { return one.second.offset != Offset(goal.to.number); });

@@ -66,6 +66,8 @@ def test_options_and_variables_take_precedence_over_the_current_profile(user, cl
         assert "here" in user("topic", "list", CAIRN_PROFILE="good")
         assert "unset one" in user("topic", "list", CAIRN_PROFILE="good", CAIRN_BOOTSTRAP=nowhere, code=2)
         assert "takes precedence" in user("profile", "use", "good", CAIRN_BOOTSTRAP=nowhere)
+        (user.home / "tuning.properties").write_text("client.id=tuned\n")
+        assert "replaces the profile good" in user("topic", "list", "--command-config", "tuning.properties", code=2)
         assert "here" in user("complete-line", "cairn consume h")
     assert "the profiles are dead, good" in user("topic", "list", "--profile", "god", code=2)
     user("profile", "delete", "good")

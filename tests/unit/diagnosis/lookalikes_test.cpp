@@ -386,6 +386,25 @@ TEST_F(Lookalikes, a_commit_is_one_too_far) {
   expect(Code::offsets_beyond_end, "commits too far");
 }
 
+TEST_F(Lookalikes, the_time_in_which_a_group_was_stopped_is_not_slowness) {
+  read_and_write(60, 100);
+  happen(1, of_worker(EventKind::rebalance, event_code::member_joined), 5s);
+  expect_healthy();
+}
+
+TEST_F(Lookalikes, a_group_that_has_just_stopped_is_not_slow) {
+  read_and_write(60, 100);
+  billing().description.members.clear();
+  EXPECT_THAT(findings(), IsEmpty());
+  EXPECT_THAT(notes(), Contains(HasSubstr("lost its last member")));
+}
+
+TEST_F(Lookalikes, another_consumer_has_the_same_client_id) {
+  stall();
+  reread(1'000);
+  EXPECT_THAT(expect(Code::owner_rereads, "").evidence, Contains(HasSubstr("another consumer")));
+}
+
 TEST_F(Lookalikes, brokers_advertise_one_address) {
   facts.status.cluster.brokers[2].endpoint = facts.status.cluster.brokers[0].endpoint;
   EXPECT_EQ(first("broker", "3", Code::advertised_address_shared, "advertised.listeners").summary,
