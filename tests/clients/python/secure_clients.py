@@ -7,6 +7,7 @@ import contextlib
 import io
 import json
 import logging
+import os
 import sys
 import time
 import urllib.request
@@ -103,4 +104,5 @@ if mechanism:
         with contextlib.suppress(KafkaTimeoutError):
             KafkaConsumer(**python("wrong"), bootstrap_timeout_ms=1000).topics()
             raise AssertionError("kafka-python authenticated with a wrong password")
-print("ok", protocol, mechanism)
+print("ok", protocol, mechanism, flush=True)
+os._exit(0)  # OpenSSL's exit handler can free what librdkafka's threads still use

@@ -337,6 +337,7 @@ def test_a_secured_node_needs_a_login_behind_a_proxy(console, node):
         console.find(".toast", "cairn.console.changes.enable")
         console.visit("topics/visible?tab=records")
         console.find(".error", "Not authorized")
+        console.visit("topics/visible")
         console.find(".stat", "Partitions1")
 
         console.visit("topics")
