@@ -140,8 +140,10 @@ def test_a_search_says_that_the_registry_cannot_be_used(node):
         denied = Site(node, registry)
         denied.write("denied", framed(registry.register("denied-value", ORDER), b"\x0a\0"))
         for _ in range(2):
-            page = denied.console.get("/records", topic="denied", search="5", field="n")
-            assert not page["items"] and "searched only as bytes" in page["problems"][0], page
+            # A page can use up its time while it waits for the registry. The record is then on the next page.
+            pages = list(denied.console.browse("denied", search="5", field="n"))
+            assert not any(page["items"] for page in pages), pages
+            assert any("searched only as bytes" in problem for page in pages for problem in page.get("problems", [])), pages
 
 
 def test_a_registry_that_cannot_be_used_stops_the_consumer_before_it_commits(site):
