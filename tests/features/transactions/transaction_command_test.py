@@ -20,7 +20,7 @@ def output(cli, *words, code=0):
 
 
 def committed(cli, topic):
-    return output(cli, "consume", topic, "--isolation", "committed", "--exit").split()
+    return cli("consume", topic, "--isolation", "committed", "--exit").split()
 
 
 @pytest.fixture
@@ -55,6 +55,7 @@ def test_an_open_transaction_is_aborted_by_its_id(cli, producer):
     has(output(cli, "transaction", "abort", *place, code=1), "cairn transaction abort pay")
     has(output(cli, "transaction", "abort", "pay", "--dry-run"), "will be aborted", "orders-0", f"Producer {id_} with epoch {epoch}")
     assert committed(cli, "orders") == []
+    has(output(cli, "consume", "orders", "--isolation", "committed", "--exit"), f"an open transaction hides offsets {offset} to")
     has(output(cli, "transaction", "abort", "pay"), "will be fenced", "aborted the transaction of 'pay'")
     has(output(cli, "transaction", "abort", "pay"), "nothing to do")
     assert cli.json("transaction", "describe", "pay")[0]["state"] == "Empty"
