@@ -245,3 +245,6 @@ def test_monitoring_is_not_counted_as_consumer_traffic(node):
         assert any(line.startswith("cairn_group_lag_seconds{") for line in lines)
         return {line.split()[-1] for line in lines if line.startswith("kafka_server_brokertopicmetrics_bytesout_total")}
     assert eventually(check) == {"0"}
+    # An application may send fetches of the same form.
+    cairn.attempt("-X", "client.id=application", "doctor", "--sample", 0)
+    assert "0" not in check()

@@ -237,12 +237,13 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
   co_return size;
 }
 
-/// Monitoring reads one record to learn the age of a lag. Such a fetch asks for no bytes, no wait
-/// and no session, and is not a consumer's traffic.
+/// Cairn's monitoring reads one record to learn the age of a lag, which is not a consumer's
+/// traffic. It asks for no bytes, no wait and no session. Applications can do that too, so the
+/// client ID must also be one of Cairn's.
 bool FetchPart::is_probe() const {
   const auto& request = call_.request;
   return !reader_.is_follower() && request.min_bytes == 0 && request.max_wait_ms == 0 &&
-         request.session_epoch == -1;
+         request.session_epoch == -1 && call_.context.caller.client_id.starts_with("cairn-");
 }
 
 /// Consumers let a fetch wait for records. Tools that look at one place, such as the diagnosis,
