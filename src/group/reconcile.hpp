@@ -98,7 +98,8 @@ class Reconciliation {
       if (group_.is_blocked(unit, wanted.role, member_id_)) {
         next.state = MemberState::unreleased;
       } else {
-        next.assigned[unit] = {wanted.role, wanted.role == Role::active ? next.epoch : 0};
+        const std::int32_t since = wanted.role == Role::active ? next.epoch : 0;
+        next.assigned.emplace_hint(next.assigned.end(), unit, Holding{wanted.role, since});
       }
     }
     return next;

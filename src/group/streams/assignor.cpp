@@ -10,10 +10,8 @@ class StickyTasks {
  public:
   StickyTasks(const ConfiguredTopology& topology, const std::vector<TaskAssignee>& members)
       : members_(members), result_(members.size()), process_of_(members.size()) {
-    std::map<TaskId, std::size_t> index;
     for (const auto& [id, part] : topology.subtopologies) {
       for (std::int32_t partition = 0; partition < part.tasks; ++partition) {
-        index[{id, partition}] = tasks_.size();
         tasks_.push_back({.id = {id, partition}, .is_stateful = part.is_stateful});
       }
     }
@@ -25,15 +23,15 @@ class StickyTasks {
       process_of_[member] = known->second;
       processes_[known->second].members.push_back(member);
       for (const auto& [id, use] : members[member].target) {
-        if (!index.contains(id)) continue;
-        Task& task = tasks_[index[id]];
-        if (use.role == Role::active) task.previous = member;
-        task.with_state.push_back(member);
+        Task* const task = find_task(id);
+        if (task == nullptr) continue;
+        if (use.role == Role::active) task->previous = member;
+        task->with_state.push_back(member);
       }
     }
     for (std::size_t member = 0; member < members.size(); ++member) {
       for (const TaskId& id : members[member].on_disk) {
-        if (index.contains(id)) tasks_[index[id]].with_state.push_back(member);
+        if (Task* const task = find_task(id)) task->with_state.push_back(member);
       }
     }
   }
@@ -74,9 +72,14 @@ class StickyTasks {
     std::size_t tasks = 0;
   };
 
+  Task* find_task(const TaskId& id) {
+    const auto found = std::ranges::lower_bound(tasks_, id, {}, &Task::id);
+    return found != tasks_.end() && found->id == id ? &*found : nullptr;
+  }
+
   void give(Task& task, std::size_t member, Role role) {
     task.holders.push_back(member);
-    result_[member].emplace(task.id, Holding{role});
+    result_[member].emplace_hint(result_[member].end(), task.id, Holding{role});
     ++processes_[process_of_[member]].tasks;
   }
 
@@ -91,13 +94,11 @@ class StickyTasks {
   /// In order of partition, so that a member gives up tasks of all subtopologies alike.
   void keep_active_tasks() {
     std::vector<Task*> order;
-    for (Task& task : tasks_) order.push_back(&task);
-    std::ranges::sort(order, {}, [](const Task* task) {
-      return std::tie(task->id.partition, task->id.subtopology);
-    });
-    for (Task* task : order) {
-      if (task->previous) try_activate(*task, *task->previous);
+    for (Task& task : tasks_) {
+      if (task.previous) order.push_back(&task);
     }
+    std::ranges::sort(order, {}, [](Task* task) { return std::pair(task->id.partition, task); });
+    for (Task* task : order) try_activate(*task, required(task->previous));
   }
 
   void activate_near_state(Task& task) {
@@ -162,9 +163,9 @@ class StickyTasks {
   std::vector<Tasks> result_;
   std::vector<std::size_t> process_of_;  // each member's
   std::vector<Process> processes_;
-  std::vector<Task> tasks_;
-  std::size_t quota_ = 0;   // tasks per member
-  std::size_t extras_ = 0;  // members that may still exceed the quota of active tasks by one
+  std::vector<Task> tasks_;  // sorted by ID
+  std::size_t quota_ = 0;    // tasks per member
+  std::size_t extras_ = 0;   // members that may still exceed the quota of active tasks by one
 };
 
 }  // namespace

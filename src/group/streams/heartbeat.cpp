@@ -187,20 +187,6 @@ std::optional<StatusEntry> missing_tags(const StreamsGroup::Profile& member,
                                   fmt::join(required, ", ")));
 }
 
-/// An assignment occupies the shard for about 8 microseconds per task. A group that is running
-/// already keeps the higher limit of configure_topology().
-Result<> check_new_tasks(const ConfiguredTopology& topology) {
-  constexpr std::int64_t most_new_tasks = 20'000;
-  std::int64_t tasks = 0;
-  for (const auto& [id, part] : topology.subtopologies) tasks += part.tasks;
-  if (tasks <= most_new_tasks) return {};
-  return fail(
-      ErrorCode::streams_invalid_topology, "the topology is invalid",
-      fmt::format("The topology has {} tasks, and the limit is {}. Use fewer partitions, or "
-                  "set group.protocol=classic.",
-                  tasks, most_new_tasks));
-}
-
 }  // namespace
 
 Result<> StreamsProtocol::check(const Request& request) {
@@ -279,9 +265,6 @@ Result<> StreamsProtocol::configure(Heartbeat& beat) const {
     return {};
   }
   TRY(auto configured, configure_topology(group.topology(), *cluster_));
-  if (is_new || group.metadata().validated_topology_epoch < 0) {
-    TRY(check_new_tasks(configured));
-  }
   beat.configured = std::make_shared<const ConfiguredTopology>(std::move(configured));
   return {};
 }

@@ -10,8 +10,8 @@ pytestmark = [pytest.mark.cluster(offsets_topic_num_partitions=1), pytest.mark.k
 UNSUPPORTED_VERSION, STREAMS_INVALID_TOPOLOGY = 35, 130
 
 
-def test_a_new_group_has_at_most_20000_tasks(cli):
-    cli("topic", "create", "t", "--partitions", 20)
+def test_a_group_has_at_most_100000_tasks(cli):
+    cli("topic", "create", "t", "--partitions", 100)
     cli("consume", "t", "--group", "first", "--exit")
     group = NewerGroup(Client(cli.bootstrap), "large")
 

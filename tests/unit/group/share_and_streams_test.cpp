@@ -72,6 +72,18 @@ class NewerGroups : public ::testing::Test {
   World world{{}, topics};
 };
 
+TEST(TaskId, is_ordered_by_subtopology_and_then_by_partition) {
+  const std::vector<TaskId> ascending{
+      {"", 9},        {"1", 0},           {"1", 1},           {"10", 0},
+      {"2", 0},       {"subtopology", 3}, {"subtopology", 4}, {"subtopology-1", 0},
+      {"\xc3\xa4", 0}};
+  for (std::size_t i = 0; i < ascending.size(); ++i) {
+    for (std::size_t j = 0; j < ascending.size(); ++j) {
+      EXPECT_EQ(ascending[i] <=> ascending[j], i <=> j) << i << " " << j;
+    }
+  }
+}
+
 TEST_F(NewerGroups, share_partitions_are_initialized_once_and_then_assigned_at_once_S5) {
   topics->share.is_fair = true;
   const ShareHeartbeat first = share("a", 0);

@@ -4,8 +4,11 @@
 // topics. Plain values.
 #pragma once
 
+#include <algorithm>
+#include <compare>
 #include <cstdint>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <cairn/base/required.hpp>
@@ -17,7 +20,23 @@ struct TaskId {
   std::string subtopology;
   std::int32_t partition = 0;
 
-  auto operator<=>(const TaskId&) const = default;
+  bool operator==(const TaskId&) const = default;
+  /// An assignment compares each task about a hundred times. Clients number their subtopologies,
+  /// and a call of memcmp costs more than comparing those few characters.
+  std::strong_ordering operator<=>(const TaskId& other) const {
+    constexpr std::size_t short_id = 8;
+    const std::size_t size = subtopology.size(), other_size = other.subtopology.size();
+    const std::size_t common = std::min(size, other_size);
+    if (common > short_id) {
+      return std::tie(subtopology, partition) <=> std::tie(other.subtopology, other.partition);
+    }
+    for (std::size_t i = 0; i < common; ++i) {
+      const auto mine = static_cast<unsigned char>(subtopology[i]);
+      const auto theirs = static_cast<unsigned char>(other.subtopology[i]);
+      if (mine != theirs) return mine <=> theirs;
+    }
+    return size != other_size ? size <=> other_size : partition <=> other.partition;
+  }
 };
 
 using Tasks = Holdings<TaskId>;
@@ -32,7 +51,7 @@ void add_task_rows(Tasks& tasks, const std::vector<Row>& rows, Role role, std::i
         const auto& epochs = row.assignment_epochs;
         if (epochs && epochs->size() == row.partitions.size()) use.since = (*epochs)[i];
       }
-      tasks.try_emplace({row.subtopology_id, row.partitions[i]}, use);
+      tasks.try_emplace(tasks.end(), {row.subtopology_id, row.partitions[i]}, use);
     }
   }
 }
