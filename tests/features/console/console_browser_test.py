@@ -268,8 +268,12 @@ def test_the_theme_is_remembered_and_a_narrow_window_fits(console):
     console.call("/refresh")
     console.find("[data-theme=dark] .record-row")
     overflows = console.evaluate("document.documentElement.scrollWidth > innerWidth")
+    first_record = console.evaluate("document.querySelector('.record-row').getBoundingClientRect().bottom")
+    console.click(".record-controls button", "More options")
+    console.fill("[name=partition]", "0")
     console.devtools("Emulation.clearDeviceMetricsOverride")
     assert not overflows
+    assert first_record < 800, "the first record is not on the first screen"
 
 
 @contextlib.contextmanager

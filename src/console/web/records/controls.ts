@@ -12,6 +12,8 @@ import { button } from "../ui/widgets";
 import type { Selection } from "./reader";
 
 const DEFAULT_LIMIT = "50";
+// A narrow window hides their fields, but never while one of them leaves records out.
+const OPTIONAL_FILTERS = ["partition", "in", "field", "regex"];
 const FORMATS =
   { "": "Automatic", Text: "Text", Hex: "Hex", Integer: "Integer", Float: "Float", UUID: "UUID" };
 
@@ -94,22 +96,29 @@ export function recordControls(scope: Scope, reload: () => void): HTMLElement {
     controls.showPosition();
     element.requestSubmit();
   };
+  const expand = () => element.classList.add("expanded");
   const element = form("toolbar.record-controls", submit,
     field("Start", controls.from),
     field("Offset", controls.offset),
     field("Time", controls.time),
-    field("Partition", controls.partition),
-    field("Limit", controls.limit),
+    h("div.optional", {}, field("Partition", controls.partition), field("Limit", controls.limit)),
     field("Search", controls.search),
-    field("In", controls.place),
-    field("Field", controls.path),
-    checkbox("Regex", controls.regex),
-    h("div.formats", {},
-      field("Show keys as", filterSelect(scope, "key_as", "Format of keys", FORMATS)),
-      field("Show values as", filterSelect(scope, "value_as", "Format of values", FORMATS))),
-    h("div.actions", {}, h("button.button.primary", {}, "Read"), button("Live tail", tail)));
+    h("div.optional", {},
+      field("In", controls.place),
+      field("Field", controls.path),
+      checkbox("Regex", controls.regex),
+      h("div.formats", {},
+        field("Show keys as", filterSelect(scope, "key_as", "Format of keys", FORMATS)),
+        field("Show values as", filterSelect(scope, "value_as", "Format of values", FORMATS)))),
+    h("div.actions", {},
+      h("button.button.primary", {}, "Read"),
+      button("Live tail", tail),
+      h("span.more", {}, button("More options", expand))));
 
   controls.from.addEventListener("change", () => controls.showPosition());
-  watch(scope, selection, () => controls.load());
+  watch(scope, selection, () => {
+    controls.load();
+    if (OPTIONAL_FILTERS.some((name) => parameter(name) !== undefined)) expand();
+  });
   return element;
 }
