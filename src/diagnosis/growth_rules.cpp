@@ -66,12 +66,24 @@ double written_since_earlier(const Facts& facts, const TopicPartition& partition
   return facts.rate(now->end - before->end);
 }
 
-double written_to(const GroupLag& lag, const TopicPartition& partition) {
+double written_to(const GroupLag& lag, const TopicPartition& partition, std::int64_t span_ms) {
   const OffsetHistory& arrivals = lag.facts.log(partition)->arrivals;
   if (arrivals.empty()) return written_since_earlier(lag.facts, partition);
   const std::int64_t now = to_timestamp(lag.facts.taken);
-  const std::int64_t from = std::max(now - window_ms(lag), arrivals_known_since(lag, partition));
+  const std::int64_t from = std::max(now - span_ms, arrivals_known_since(lag, partition));
   return from < now ? rise_per_second(arrivals, from, now) : 0;
+}
+
+double written_to(const GroupLag& lag, const TopicPartition& partition) {
+  return written_to(lag, partition, window_ms(lag));
+}
+
+/// The producers' rate in the last quarter of the window, which shows that a burst has ended.
+double written_lately(const GroupLag& lag, const GroupOffsets& late) {
+  double rate = 0;
+  for (const GroupOffset* offset : late)
+    rate += written_to(lag, offset->partition, window_ms(lag) / 4);
+  return rate;
 }
 
 /// Of all the partitions together; nothing if that of one is unknown.
@@ -180,7 +192,11 @@ void explain_growth(const GroupLag& lag, const GroupOffsets& late) {
       return add_falling_behind(lag, late, *slow);
     return lag.exam.notes.push_back(lag.about({}, late, "its rate is not known yet").summary);
   }
-  if (flow->read < flow->written * (1 - margin)) return add_falling_behind(lag, late, *flow);
+  if (flow->read < flow->written * (1 - margin)) {
+    const Flow lately{flow->read, written_lately(lag, late), flow->span};
+    const bool was_burst = lately.read > lately.written * (1 + margin);
+    return was_burst ? note_catching_up(lag, late, lately) : add_falling_behind(lag, late, *flow);
+  }
   if (flow->read > flow->written * (1 + margin)) return note_catching_up(lag, late, *flow);
   Finding finding = lag.about(Code::lag_not_shrinking, late, "is not catching up");
   finding.cause = rates_text(*flow);

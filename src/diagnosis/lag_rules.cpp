@@ -128,13 +128,18 @@ class LagRules : GroupLag {
     exam.add(std::move(finding));
   }
 
-  /// Whether the event is an orderly exit, at which no record had been waiting.
-  bool has_finished(const ReportedEvent& exit, const GroupOffsets& stalled) const {
-    if (exit.code == event_code::session_expired || !is_exit(exit)) return false;
+  /// Whether the consumers stopped in an orderly way while no record had been waiting. Without an
+  /// event, as after a restart of the coordinator, they stopped at their last commit.
+  bool has_finished(const ReportedEvent* exit, const GroupOffsets& stalled) const {
+    if (exit != nullptr && (exit->code == event_code::session_expired || !is_exit(*exit)))
+      return false;
     return std::ranges::all_of(stalled, [&](const GroupOffset* offset) {
+      const status::Progress* const known = progress(*offset);
+      if (exit == nullptr && (known == nullptr || is_being_read(*offset))) return false;
+      const Duration stopped = exit != nullptr ? exam.age(*exit) : unchanged_for(*known);
       const std::int64_t since = std::min(offset->waiting_since(facts.taken).value_or(0),
                                           offset->first_unread.value_or(0));
-      return facts.age(since, no_broker) <= exam.age(exit) + exam.shortest_loop() / 2;
+      return facts.age(since, no_broker) <= stopped + exam.shortest_loop() / 2;
     });
   }
 
@@ -153,13 +158,14 @@ class LagRules : GroupLag {
     const auto last = std::ranges::find_if(facts.events, [&](const ReportedEvent& event) {
       return event.kind == EventKind::rebalance && event.group == group.id();
     });
-    if (last != facts.events.end()) finding.evidence.push_back(as_evidence(*last));
-    if (last != facts.events.end() && has_finished(*last, stalled)) {
+    const ReportedEvent* const exit = last == facts.events.end() ? nullptr : &*last;
+    if (exit != nullptr) finding.evidence.push_back(as_evidence(*exit));
+    if (has_finished(exit, stalled)) {
       finding.code = Code::group_inactive;
       finding.cause =
-          "its last member left while at most a few seconds behind the producers: it is a "
-          "scheduled job, or its consumers have stopped or failed. If the group should run all the "
-          "time, start them";
+          "it has no members, and was at most a few seconds behind the producers when it stopped: "
+          "it is a scheduled job, or its consumers have stopped or failed. If the group should run "
+          "all the time, start them";
     }
     exam.add(std::move(finding));
   }

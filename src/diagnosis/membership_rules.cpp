@@ -66,6 +66,15 @@ bool has_rejoined(const Examination& exam, const ReportedEvent& exit, WallTime s
   });
 }
 
+/// Whether the group has offsets, and no record has waited long for it.
+bool keeps_up(const Examination& exam, const std::string& id) {
+  const GroupFacts* const group = exam.facts.group(id);
+  return group != nullptr && !group->offsets.empty() &&
+         std::ranges::none_of(group->offsets, [&](const GroupOffset& offset) {
+           return is_late(exam.facts, offset, exam.question);
+         });
+}
+
 void examine_repeated_rebalances(Examination& exam) {
   constexpr std::chrono::minutes window(30);  // three times the default max.poll.interval.ms fit
   std::map<std::tuple<std::string, Code, std::string, std::string>,
@@ -92,6 +101,7 @@ void examine_repeated_rebalances(Examination& exam) {
     if (count <= events_of_deployments(exam, *events.front(), code)) continue;
     if (code == Code::rebalances_member_restarts &&
         (exam.has(Code::rebalances_poll_interval, group_subject(group)) ||
+         exam.has(Code::rebalances_subscription, group_subject(group)) ||
          !has_rejoined(exam, *events.front(), first)))
       continue;
     if (exam.age(*events.front()) > 2 * Examination::recent) continue;
@@ -99,8 +109,10 @@ void examine_repeated_rebalances(Examination& exam) {
         code, group, fmt::format("has rebalanced {} because of one client", counted(count, "time")),
         fmt::format("member {} {}", member_name(client_id, host), explanation_of_trigger(code)));
     // Only Java's client states its reason; that of the others is inferred.
-    if (by_code.size() == 1 && by_code.contains(event_code::poll_interval_exceeded))
+    if (by_code.size() == 1 && by_code.contains(event_code::poll_interval_exceeded)) {
       finding.cause += ". A member that unsubscribes and subscribes again looks the same";
+      if (keeps_up(exam, group)) finding.code = Code::rebalances_subscription;
+    }
     finding.since = first;
     add_from_event(exam, std::move(finding), *events.front());
   }

@@ -98,12 +98,20 @@ void examine_remote_metadata_replicas(Examination& exam) {
   exam.add(std::move(finding));
 }
 
+/// Tools renew a short-lived certificate when a third of its life is left.
+Duration warning_period(const status::Certificate& certificate) {
+  constexpr std::chrono::days longest(30);
+  if (certificate.valid_from == no_timestamp) return longest;
+  const std::chrono::milliseconds life(certificate.expires - certificate.valid_from);
+  return std::min<std::chrono::milliseconds>(longest, life / 4);
+}
+
 void examine_node_risks(Examination& exam, BrokerId id, const BrokerFacts& broker) {
-  constexpr std::chrono::days soon(30);
   const std::string show = fmt::format("cairn config get broker {}", id);
   for (const status::Certificate& certificate : broker.report.certificates) {
     const auto left = from_timestamp(certificate.expires) - exam.facts.taken;
-    if (left <= Duration::zero() || left >= soon) continue;  // an expired one is a security_problem
+    // An expired certificate is a security_problem.
+    if (left <= Duration::zero() || left >= warning_period(certificate)) continue;
     exam.add(
         {.code = Code::certificate_expiring,
          .subject = broker_subject(id),

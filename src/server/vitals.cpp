@@ -146,17 +146,18 @@ runtime::Task<> Vitals::describe(status::Report& report) {
   }
   report.nodes = {std::move(node)};
   for (const BrokerId voter : quorum.foreign_voters) report.foreign_voters.push_back({voter});
-  std::map<std::string, WallTime> certificates;
+  std::map<std::string, security::CertificateFacts> certificates;
   for (const config::ListenerConfig& listener : shards_.front()->config.listeners) {
     const auto tls = security_.tls_of(listener.name);
     if (tls == nullptr || !tls->own_certificate()) continue;
-    WallTime& expires =
-        certificates.try_emplace(required(tls->own_certificate()).subject, WallTime::max())
-            .first->second;
-    expires = std::min(expires, required(tls->own_certificate()).expires);
+    const security::CertificateFacts& own = required(tls->own_certificate());
+    auto& earliest = certificates.try_emplace(own.subject, own).first->second;
+    if (own.expires < earliest.expires) earliest = own;
   }
-  for (const auto& [subject, expires] : certificates)
-    report.certificates.push_back({subject, to_timestamp(expires)});
+  for (const auto& [subject, own] : certificates) {
+    report.certificates.push_back(
+        {subject, to_timestamp(own.expires), to_timestamp(own.valid_from)});
+  }
   report.traffic.assign(traffic_.begin(), traffic_.end());
 }
 

@@ -40,6 +40,7 @@ void fields(Is<DamagedReplica> auto& replica, auto& field) {
 void fields(Is<ForeignVoter> auto& voter, auto& field) { field("id", voter.id); }
 void fields(Is<Certificate> auto& certificate, auto& field) {
   field("subject", certificate.subject)("expires", certificate.expires);
+  field("valid_from", certificate.valid_from);
 }
 void fields(Is<Traffic> auto& point, auto& field) {
   field("time", point.time)("bytes_in", point.bytes_in)("bytes_out", point.bytes_out);

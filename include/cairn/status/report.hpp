@@ -75,6 +75,7 @@ struct ForeignVoter {
 struct Certificate {
   std::string subject = {};
   std::int64_t expires = no_timestamp;
+  std::int64_t valid_from = no_timestamp;
 };
 
 /// The interval that ended at `time`. Rates are per second; a latency of 0 means no requests.

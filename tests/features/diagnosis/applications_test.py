@@ -347,7 +347,7 @@ def test_aborted_records_are_no_lag(apps, operator):
     result = eventually(lambda: operator.expect_none("group careful", ("--stalled-after", 0)))
     assert result["unavailable"] == [], result
     apps.cairn("produce", "aborted", stdin="readable\n")
-    operator.expect("group careful", "group_without_members", options=SOON)
+    operator.expect("group careful", "group_inactive", options=SOON)
 
 
 def test_a_handler_hangs_while_its_client_fetches(operator):

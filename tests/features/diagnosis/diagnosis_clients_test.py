@@ -4,6 +4,8 @@ import contextlib
 import socket
 import ssl
 import struct
+import subprocess
+import time
 
 import pytest
 
@@ -134,6 +136,21 @@ def test_unknown_subjects_and_bad_arguments_are_errors(operator):
 
 # ---- a node with TLS, SASL and ACLs ----
 
+def sign_again(folder, began_days_ago, days_left):
+    """Gives the broker's certificate another validity period."""
+    keystore, request = folder / "broker.pem", folder / "broker.csr"
+    (folder / "index").touch()
+    (folder / "ca.cnf").write_text("[any]\ndatabase=index\nserial=serial\npolicy=names\ncopy_extensions=copy\n[names]\nCN=supplied\n")
+
+    def openssl(*arguments):
+        return subprocess.run(["openssl", *map(str, arguments)], cwd=folder, check=True, capture_output=True, text=True).stdout
+    openssl("x509", "-x509toreq", "-in", keystore, "-key", keystore, "-copy_extensions", "copy", "-out", request)
+    began = time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() - began_days_ago * 86_400))
+    signed = openssl("ca", "-config", "ca.cnf", "-name", "any", "-batch", "-notext", "-rand_serial", "-md", "sha256", "-outdir", ".",
+                     "-cert", "authority.pem", "-keyfile", "authority-key.pem", "-in", request, "-startdate", began, "-days", days_left)
+    keystore.write_text(openssl("pkey", "-in", keystore) + signed)
+
+
 @pytest.fixture(scope="module")
 def secured(request):
     """The operator of the node, with the addresses `sasl` and `tls`, and the node's `folder`."""
@@ -142,6 +159,7 @@ def secured(request):
         operator.sasl = add_authorizer(node, alice="wonder", bob="builder")
         operator.tls, operator.folder = f"127.0.0.1:{free_port()}", folder
         printed = operator("certificate", "broker", "--directory", folder / "certificates", "--host", "127.0.0.1", "--days", 5)
+        sign_again(folder / "certificates", began_days_ago=85, days_left=5)
         node.settings.update(line.split("=", 1) for line in printed.splitlines() if not line.startswith("#"))
         node.settings["listeners"] += f",SSL://{operator.tls}"
         node.settings["listener.security.protocol.map"] += ",SSL:SSL"

@@ -116,6 +116,13 @@ TEST_F(ClusterCauses, certificate_expires_soon) {
   first("broker", "2", Code::certificate_expiring, "CN=two expires at 2027-01-20");
 }
 
+TEST_F(ClusterCauses, a_short_lived_certificate_is_reported_only_if_its_renewal_is_late) {
+  report(2).certificates = {{"CN=two", ago(-8h), ago(16h)}};
+  EXPECT_THAT(findings(), IsEmpty());
+  report(2).certificates = {{"CN=two", ago(-5h), ago(19h)}};
+  first("broker", "2", Code::certificate_expiring, "CN=two expires");
+}
+
 TEST_F(ClusterCauses, clocks_differ) {
   broker(3).clock_ahead_ms = 30'000;
   first("broker", "3", Code::clock_skew, "broker 3 is 30 s ahead");

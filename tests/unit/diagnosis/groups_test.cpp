@@ -27,6 +27,7 @@ TEST_F(GroupCauses, group_has_no_members) {
   stall();
   billing().description.members.clear();
   billing().description.state = "Empty";
+  billing().offsets[2].first_unread = ago(10min);  // before its last commit
   expect(Code::group_without_members, "no members");
 }
 

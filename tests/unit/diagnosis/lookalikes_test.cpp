@@ -181,12 +181,34 @@ TEST_F(Lookalikes, a_rebalance_waits_for_a_member_that_is_busy) {
 TEST_F(Lookalikes, a_group_without_members_is_not_told_to_delete_itself) {
   stall();
   billing().description.members.clear();
+  billing().offsets[2].first_unread = ago(10min);  // before its last commit
   EXPECT_THAT(expect(Code::group_without_members, "run only at times").later, IsEmpty());
 }
 
 TEST_F(Lookalikes, a_burst_looks_like_a_slow_consumer) {
   read_and_write(60, 100);
   EXPECT_THAT(expect(Code::lag_slow_consumer, "").evidence, Contains(HasSubstr("burst")));
+}
+
+TEST_F(Lookalikes, a_burst_has_ended) {
+  read_and_write(60, 10);
+  log(2).arrivals = {};
+  for (std::int64_t age = 600; age >= 0; age -= 5) {
+    const std::int64_t burst = age <= 70 ? 50'000 : 0;
+    log(2).arrivals.note(ago(std::chrono::seconds(age)), Offset(1'900'000 + burst - age * 10));
+  }
+  expect_healthy();
+  EXPECT_THAT(notes(), Contains(HasSubstr("is catching up")));
+}
+
+TEST_F(Lookalikes, a_scheduled_job_ran_before_the_coordinator_restarted) {
+  stall();
+  billing().description.members.clear();
+  billing().offsets[2].first_unread = ago(5min);
+  expect_healthy();
+  expect(Code::group_inactive, "scheduled job");
+  billing().offsets[2].first_unread = ago(20min);
+  expect(Code::group_without_members, "no members");
 }
 
 TEST_F(Lookalikes, a_new_group_has_not_committed_on_all_partitions_yet) {
@@ -283,6 +305,9 @@ TEST_F(Lookalikes, an_application_deletes_its_records_before_it_commits) {
 
 TEST_F(Lookalikes, resubscribing_looks_like_a_slow_poll) {
   rebalance(event_code::poll_interval_exceeded, 3);
+  expect_healthy();
+  expect(Code::rebalances_subscription, "max.poll.interval.ms");
+  lag(48'210);
   expect(Code::rebalances_poll_interval, "unsubscribes");
 }
 

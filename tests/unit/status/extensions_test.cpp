@@ -48,8 +48,8 @@ TEST(Extensions, status_items_of_a_node_are_json) {
               R"("metadata_disk_full":true,"connections":9,"max_connections":10,)"
               R"("max_connections_per_ip":11})");
   expect_item(&Report::foreign_voters, {.id = BrokerId(2)}, R"({"type":"foreign_voter","id":2})");
-  expect_item(&Report::certificates, {.subject = "a", .expires = 2},
-              R"({"type":"certificate","subject":"a","expires":2})");
+  expect_item(&Report::certificates, {.subject = "a", .expires = 2, .valid_from = 1},
+              R"({"type":"certificate","subject":"a","expires":2,"valid_from":1})");
   expect_item(&Report::traffic,
               {.time = 2,
                .bytes_in = 3.5,
