@@ -338,7 +338,7 @@ def test_a_disk_fills(scene):
 @pytest.mark.cluster(size=1, log_cleaner_enable="false", log_retention_check_interval_ms=200)
 @in_namespaces
 def test_retention_cannot_free_a_disk(scene):
-    disk, cairn = scene.small_disk(1), start(scene)
+    disk, cairn = scene.small_disk(1, 800 * MIB), start(scene)
     records = ("key:" + "x" * 100_000 + "\n") * 30
     cairn("topic", "create", "future", "-c", f"segment.bytes={MIB}", "-c", f"message.timestamp.after.max.ms={2**62}")
     cairn("produce", "future", "--timestamp", now_ms() + 10**10, stdin=records)
@@ -346,7 +346,7 @@ def test_retention_cannot_free_a_disk(scene):
     cairn("topic", "create", "compacted", "-c", "cleanup.policy=compact")
     for topic in ("active", "compacted"):
         cairn("produce", topic, "-K", ":", stdin=records)
-    leave_free(disk, 9 * MIB)
+    leave_free(disk, 79 * MIB)  # low, but above the reserve, below which the disk counts as full
     for topic, code, cause in (("future", "retention_future_timestamps", "future timestamp"),
                                ("active", "retention_active_segment", "active segment"),
                                ("compacted", "retention_cleaner", "log.cleaner.enable")):
