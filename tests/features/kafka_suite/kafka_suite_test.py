@@ -35,6 +35,13 @@ def verdict_of(result):
     return next(kinds, None)
 
 
+def to_repeat(result):
+    """The runner's time limit also ends the later invocations of a parameterized test, so all of them are repeated."""
+    if "the runner's time limit" not in result.message:
+        return result.unique_id
+    return re.sub(r"/\[test-template-invocation:#\d+]$", "", result.unique_id)
+
+
 def test_no_exclusion_matches_every_test_or_every_failure():
     unrelated = "other.OtherTest#testOther/1", "@1 AssertionFailedError: other"
     assert [row for row in EXCLUSIONS if re.search(row[1], unrelated[0]) or re.search(row[2], unrelated[1])] == []
@@ -52,7 +59,7 @@ def test_kafkas_tests_pass_or_are_excluded_for_a_reason(part):
     results = {one.test: one for one in run_tests(part.release, "cairn", part.tests, folder / "first", part.width)}
 
     def unexplained():
-        return [one.unique_id for one in results.values() if verdict_of(one) is None]
+        return [to_repeat(one) for one in results.values() if verdict_of(one) is None]
     for name, settings in (("alone", ()), ("timing", ("cairn.group.consumer.fast.rebalance.enable=false",))):
         results |= {one.test: one for one in run_tests(part.release, "cairn", unexplained(), folder / name, settings=settings)}
     verdicts = {test: verdict_of(one) or "difference" for test, one in results.items()}
