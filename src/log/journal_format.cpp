@@ -9,9 +9,10 @@ namespace cairn::log {
 namespace {
 
 constexpr std::string_view journal_magic = "CAIRNJNL";
-constexpr std::uint32_t journal_version = 3, oldest_journal_version = 2;
+constexpr std::uint32_t journal_version = 4, oldest_journal_version = 2;
 constexpr std::size_t checked_header_bytes = 36;
 constexpr std::size_t fixed_entry_bytes = 49;
+constexpr int sequence_bits = 56;
 constexpr std::uint32_t largest_extent = std::uint32_t{1} << 28;
 
 template <class T>
@@ -113,18 +114,31 @@ void encode_journal_entry(const JournalEntry& entry, MutableBytes into) {
   std::ranges::copy(as_bytes(entry.topic), at);
 }
 
-void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t sequence) {
+void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t sequence,
+                         std::uint8_t overlap) {
   std::byte* at = record.data() + 4;
   put_field(at, static_cast<std::uint32_t>(record.size()));
   put_field(at, salt);
-  put_field(at, sequence);
+  put_field(at, std::uint64_t{overlap} << sequence_bits | sequence);
   store_big_endian(record.data(), crc32c(record.subspan(4)));
+}
+
+void JournalContinuity::add(const JournalRecord& record) {
+  if (record.sequence > next_ && !first_gap_) first_gap_ = {next_, record.sequence - 1};
+  const std::uint64_t in_flight = MUTANT("J17") ? 1 : record.overlap + 1U;
+  durable_ = std::max(durable_, record.sequence - std::min(record.sequence, in_flight));
+  next_ = record.sequence + 1;
+}
+
+std::optional<JournalContinuity::Gap> JournalContinuity::corrupt() const {
+  if (!first_gap_ || first_gap_->first > durable_) return std::nullopt;
+  return Gap{first_gap_->first, std::min(first_gap_->last, durable_)};
 }
 
 std::optional<std::uint64_t> peek_journal_sequence(BytesView bytes, std::uint64_t salt) {
   if (bytes.size() < journal_record_header) return std::nullopt;
   if (load_big_endian<std::uint64_t>(bytes.data() + 8) != salt) return std::nullopt;
-  return load_big_endian<std::uint64_t>(bytes.data() + 16);
+  return load_big_endian<std::uint64_t>(bytes.data() + 16) % (std::uint64_t{1} << sequence_bits);
 }
 
 std::size_t peek_journal_length(std::span<const std::byte, journal_record_header> header) {
@@ -139,7 +153,10 @@ std::optional<JournalRecord> decode_journal_record(BytesView bytes, std::uint64_
   const std::size_t length = take_field<std::uint32_t>(at);
   if (length < journal_record_header || length > bytes.size()) return std::nullopt;
   if (crc32c(bytes.subspan(4, length - 4)) != crc && !MUTANT("J1")) return std::nullopt;
-  JournalRecord record{.sequence = *sequence, .length = length, .appends = {}};
+  JournalRecord record{.sequence = *sequence,
+                       .overlap = std::to_integer<std::uint8_t>(bytes[16]),
+                       .length = length,
+                       .appends = {}};
   for (BytesView rest = bytes.first(length).subspan(journal_record_header); !rest.empty();) {
     const auto append = take_append(rest);
     if (!append) return std::nullopt;

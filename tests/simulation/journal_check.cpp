@@ -78,4 +78,13 @@ std::string find_stale_journal_record(const world::SimMachine& machine) {
   return "";
 }
 
+std::string find_rejected_journal(const world::SimMachine& machine) {
+  for (const std::string& path : machine.files_below("/d")) {
+    if (path.contains(log::journal_prefix) && path.contains(".damaged")) {
+      return fmt::format("J17: a replay took an intact journal for corrupt: {}", path);
+    }
+  }
+  return "";
+}
+
 }  // namespace cairn::simulation

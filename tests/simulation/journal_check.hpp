@@ -12,5 +12,7 @@ namespace cairn::simulation {
 /// Describes the first live record that differs from its segment; empty if there is none.
 /// REQUIRES: no operation on a log is running, and no disk operation has failed since the start.
 std::string find_stale_journal_record(const world::SimMachine& machine);
+/// For runs that corrupt no journal: describes one that a replay has kept as corrupt; else empty.
+std::string find_rejected_journal(const world::SimMachine& machine);
 
 }  // namespace cairn::simulation

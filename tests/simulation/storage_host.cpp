@@ -37,6 +37,7 @@ void StorageHost::begin() {
   limits.reserved_part = 1;
   limits.scanned_whole = options_.scanned_whole;
   has_injected_errors_ = false;
+  machine().faults().late_writes = options_.interleaves ? 0.1 : 0;
   if (options_.interleaves)
     life->disk.emplace(process.disk(), process.clock(), process.shard().random().fork());
   runtime::Disk& disk = life->disk ? *life->disk : process.disk();

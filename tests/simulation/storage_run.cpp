@@ -350,6 +350,7 @@ class StorageRun {
     if (!plan_.crashes && !plan_.errors) note(host_.corrupt_a_journal(random_));
     ending = die_while_loading(ending);
     revive();
+    if (plan_.crashes || plan_.errors) fail_with(find_rejected_journal(host_.machine()));
     if (!wrong_.empty()) return;
     // Whoever comes back is elected anew: what it writes now is never of an epoch that was lost.
     for (auto& [key, hosted] : logs_) ++hosted.epoch;

@@ -4,12 +4,14 @@
 //   file    two copies of the header, 4096 bytes each; then extents of equal size
 //   header  "CAIRNJNL", version:4, block size:4, extent size:4, salt:8, first live record:8, CRC:4
 //   extent  records, each padded to whole blocks; then zeros, or records of an earlier use
-//   record  CRC:4, length:4, salt:8, sequence number:8, entries
+//   record  CRC:4, length:4, salt:8, overlap:1, sequence number:7, entries
 //   entry   topic ID:16, partition:4, segment:8, position:8, size and CRC of the batch before:8,
 //           size of the batches:4, length of the topic's name:1, the name, the batches
 //
 // An entry without batches is a release: a replay skips the partition's earlier entries for
-// segments below its `segment`. Version 2 of the header, which has no releases, is read too.
+// segments below its `segment`. The overlap counts the records directly before this one that were
+// not durable when its write began. Versions 2 and 3 of the header are read too: their overlap is
+// always 0, and version 2 has no releases.
 // The random salt keeps record data in an old extent from passing for a record. Pure functions.
 #pragma once
 
@@ -90,7 +92,8 @@ class JournalReleases {
 /// REQUIRES: `into` has header_size() bytes.
 void encode_journal_entry(const JournalEntry& entry, MutableBytes into);
 /// Writes the header of `record`, whose entries are in place.
-void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t sequence);
+void seal_journal_record(MutableBytes record, std::uint64_t salt, std::uint64_t sequence,
+                         std::uint8_t overlap);
 
 struct JournalRecord {
   struct Append {
@@ -99,8 +102,33 @@ struct JournalRecord {
   };
 
   std::uint64_t sequence = 0;
+  std::uint8_t overlap = 0;
   std::size_t length = 0;       // without padding
   std::vector<Append> appends;  // views of the decoded bytes
+};
+
+/// Tells corruption from the holes that a power loss leaves among writes in flight. A missing
+/// record is corrupt if a later one shows that it had been durable.
+class JournalContinuity {
+ public:
+  struct Gap {
+    std::uint64_t first = 0, last = 0;
+
+    bool operator==(const Gap&) const = default;
+  };
+
+  explicit JournalContinuity(std::uint64_t first_live) : next_(first_live) {}
+
+  /// REQUIRES: the sequence number is at least next().
+  void add(const JournalRecord& record);
+  std::uint64_t next() const { return next_; }
+  /// The first records that are missing although they had been durable.
+  std::optional<Gap> corrupt() const;
+
+ private:
+  std::uint64_t next_;
+  std::uint64_t durable_ = 0;  // with all earlier records
+  std::optional<Gap> first_gap_;
 };
 
 /// The sequence number of the record at the front of `bytes`, without checking the rest of it.

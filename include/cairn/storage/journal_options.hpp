@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include <cairn/log/write_overlap.hpp>
+
 namespace cairn::storage {
 
 struct JournalOptions {
@@ -26,6 +28,7 @@ struct JournalOptions {
   std::uint64_t piece_bytes = std::uint64_t{256} << 10;
   /// At shutdown, more of a shard's logs than this are flushed with one syncfs.
   std::size_t logs_flushed_singly = 64;
+  log::OverlapLimits overlap = {};
 };
 
 }  // namespace cairn::storage

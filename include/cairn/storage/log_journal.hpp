@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include <cairn/log/journal_format.hpp>
 #include <cairn/record/batch.hpp>
@@ -31,7 +32,11 @@ class LogJournal {
   /// Up to here the journal and the flushed segments have every batch.
   Offset committed() const { return use_.committed; }
   /// Makes the log durable up to its end, through the journal where that suffices.
-  runtime::Task<Result<>> commit();
+  runtime::Task<Result<>> commit() { return commit_to(Extent::all); }
+  /// Returns as soon as more of the log is durable, without waiting for later journal writes.
+  runtime::Task<Result<>> commit_next() { return commit_to(Extent::next_write); }
+  /// Whether the journal's device is slow, and has several writes in flight.
+  bool overlaps_writes() const;
 
   // --- called by the log's writer ---
 
@@ -76,6 +81,12 @@ class LogJournal {
   runtime::Task<> write_back(std::uint64_t bytes);
 
  private:
+  enum class Extent : std::uint8_t { all, next_write };
+  /// Where the log's appends in one submission end.
+  struct Mark {
+    std::uint64_t submission = 0;
+    Position end;
+  };
   struct Use {
     Offset committed{0};
     Offset unjournaled_end{0};  // of the last append that the journal does not have
@@ -83,8 +94,12 @@ class LogJournal {
     std::uint64_t last_submission_of_rolled = 0;
     std::uint64_t written_back = 0;    // a position in the active segment
     log::BatchAnchor last_batch = {};  // if this process has written it
+    std::vector<Mark> earlier = {};    // of the submissions in flight before the last one
   };
 
+  Mark last_mark() const;
+  Mark next_mark() const;
+  runtime::Task<Result<>> commit_to(Extent extent);
   bool needs_only_batches() const;
   void add_release(Offset before_segment);
 

@@ -88,6 +88,11 @@ void LogDirectory::expose(Metrics& metrics) const {
   metrics.observe(
       "cairn_journal_bytes", "Size of the write-ahead journal's files.", {{"dir", path}},
       [this] { return shared_journal_ ? static_cast<double>(shared_journal_->size()) : 0.0; });
+  metrics.observe(
+      "cairn_journal_write_depth",
+      "Journal writes that may be in flight. Above 1 on a slow device; 0 without a journal.",
+      {{"dir", path}},
+      [this] { return shared_journal_ ? static_cast<double>(shared_journal_->depth()) : 0.0; });
 }
 
 void LogDirectory::expose_recovery(Metrics& metrics) const {

@@ -14,6 +14,7 @@ constexpr std::size_t most_pending_records = 3;  // bounds the memory while the 
 constexpr std::size_t spare_extents = 2;
 constexpr std::uint64_t share_of_free_space = 8;  // the journal stays below 1/8 of it
 constexpr Duration pause_without_space = std::chrono::seconds(10);
+constexpr Duration idle_before_confirmation = std::chrono::milliseconds(50);
 
 /// On a small disk, the journal's share must still hold several extents.
 std::uint32_t extent_size_for(std::uint64_t share, std::uint32_t largest,
@@ -39,14 +40,19 @@ Journal::Journal(Environment& environment, runtime::Shard& shard, DirectoryHealt
     : environment_(environment),
       shard_(shard),
       health_(health),
-      path_(fmt::format("{}/{}0", health.path(), log::journal_prefix)),
       options_(options),
       largest_extent_(options.extent_bytes),
       budget_(shard),
+      depth_(options.overlap),
       tasks_(shard.context()) {}
 
+std::string Journal::path() const {
+  return fmt::format("{}/{}0", health_.path(), log::journal_prefix);
+}
+
 void Journal::Progress::check() const {
-  ASSERT(released <= durable && durable <= last, "a record is added, then durable, then released");
+  ASSERT(released <= durable() && durable() <= last,
+         "a record is added, then durable, then released");
   ASSERT(released <= checkpointed && checkpointed <= last, "only a checkpoint releases records");
 }
 
@@ -61,20 +67,24 @@ runtime::Task<std::uint64_t> Journal::append(BytesView entries, std::size_t new_
     co_return 0;
   }
   std::ranges::copy(entries, pending_.back().buffer.extend(entries.size()).begin());
-  if (!std::exchange(activity_.writing, true)) tasks_.spawn(write_records());
+  start_writer();
   const std::uint64_t record = progress_.last;
-  while (progress_.durable < record) {
+  while (progress_.durable() < record) {
     if (state_ != State::active || !co_await written_.wait()) co_return 0;
   }
   co_return record;
 }
 
-log::AppendPath Journal::choose_path(const log::AppendVolume& volume) {
+JournalAdvice Journal::advise(const log::AppendVolume& volume) {
   const Instant now = environment_.clock.now();
   budget_.note_client_writes();
   meter_.note_appends(volume);
   if (const auto load = meter_.take(now)) write_path_.observe(now, *load);
-  return write_path_.path();
+  return {.path = write_path_.path(), .overlaps_writes = depth() > 1};
+}
+
+std::size_t Journal::depth() const {
+  return file_ ? std::min(static_cast<std::size_t>(depth_.value()), file_->descriptors()) : 0;
 }
 
 bool Journal::begin_record(std::size_t first_entries) {
@@ -106,7 +116,7 @@ void Journal::end_record() {
   ASSERT(!pending_.empty() && pending_.back().sequence == progress_.last,
          "the record that gathers is the last one");
   Record& record = pending_.back();
-  log::seal_journal_record(record.buffer.bytes(), file_->salt(), record.sequence);
+  record.length = record.buffer.size();
   const std::size_t block = options_.block_bytes;
   record.buffer.extend_with_zeros((block - record.buffer.size() % block) % block);
   ASSERT(record.buffer.size() <= place_.room, "a record ends within its extent");
@@ -114,28 +124,64 @@ void Journal::end_record() {
   place_.room -= record.buffer.size();
 }
 
-/// The next record gathers while one is written.
+bool Journal::may_write() const {
+  return !pending_.empty() && progress_.written.overlap_of(pending_.front().sequence) < depth();
+}
+
+/// The writer begins in a later turn, so that the record takes the other appends of this one.
+void Journal::start_writer() {
+  if (may_write() && !std::exchange(activity_.starting_writer, true)) tasks_.spawn(write_records());
+}
+
+/// One of these runs for each write in flight. The next record gathers while no write may begin.
 runtime::Task<> Journal::write_records() {
-  while (!pending_.empty()) {
-    if (pending_.size() == 1) end_record();
-    Record record = std::move(pending_.front());
-    pending_.pop_front();
-    const Instant began = environment_.clock.now();
-    const std::shared_ptr<JournalFile> file = file_;
-    const Result<> written = co_await file->write(record.offset, record.buffer.bytes());
-    environment_.note_flush(began);
-    meter_.note_write(environment_.clock.now() - began);
-    if (written || MUTANT("J2")) {
-      progress_.durable = std::max(progress_.durable, record.sequence);
-      progress_.check();
-    } else if (file == file_) {
-      note_write_failure(written.error());
-    }
-    written_.set();
-    record.buffer.clear();
-    if (spare_.size() < most_pending_records) spare_.push_back(std::move(record.buffer));
+  activity_.starting_writer = false;
+  while (may_write()) co_await write_first_pending();
+  const std::shared_ptr<JournalFile> file = file_;
+  if (is_open() && std::cmp_less(file->descriptors(), depth_.value())) {
+    co_await file->add_descriptor(environment_.disk, path());
   }
-  activity_.writing = false;
+}
+
+runtime::Task<> Journal::write_first_pending() {
+  if (pending_.size() == 1) end_record();
+  Record record = std::move(pending_.front());
+  pending_.pop_front();
+  start_writer();
+  const std::shared_ptr<JournalFile> file = file_;
+  const auto overlap = static_cast<std::uint8_t>(progress_.written.overlap_of(record.sequence));
+  log::seal_journal_record(record.buffer.bytes().first(record.length), file->salt(),
+                           record.sequence, overlap);
+  if (overlap > 0 && !std::exchange(activity_.confirming, true)) tasks_.spawn(confirm_when_idle());
+  const Instant began = environment_.clock.now();
+  const Result<> written = co_await file->write(record.offset, record.buffer.bytes());
+  environment_.note_flush(began);
+  const Duration time = environment_.clock.now() - began;
+  meter_.note_write(time);
+  depth_.note_write(time);
+  if (written || MUTANT("J2")) {
+    progress_.written.note_written(record.sequence);
+    progress_.check();
+  } else if (file == file_) {
+    note_write_failure(written.error());
+  }
+  written_.set();
+  record.buffer.clear();
+  if (spare_.size() + 1 < most_pending_records + depth())
+    spare_.push_back(std::move(record.buffer));
+}
+
+/// A replay takes a missing record for corrupt only if a later one shows that it was durable. After
+/// overlapping writes, an empty record shows that for all of them.
+runtime::Task<> Journal::confirm_when_idle() {
+  for (std::uint64_t seen = 0; is_open();) {
+    if (std::exchange(seen, progress_.last) == progress_.last && progress_.durable() == seen) {
+      if (progress_.released < seen && begin_record(0)) start_writer();
+      break;
+    }
+    co_await environment_.clock.sleep_for(idle_before_confirmation);
+  }
+  activity_.confirming = false;
 }
 
 /// A copy-on-write file system needs space even to overwrite. Then logs flush themselves.
@@ -226,7 +272,7 @@ runtime::Task<Result<>> Journal::create_file() {
                                   .extent_bytes = options_.extent_bytes,
                                   .salt = environment_.random() | 1,  // unlike zeros
                                   .first_live = progress_.last + 1};
-  auto created = co_await JournalFile::create(environment_, path_, header);
+  auto created = co_await JournalFile::create(environment_, path(), header);
   if (!created) {
     (void)co_await remove_file();  // what is left of it holds no record
     co_return std::unexpected(created.error());
@@ -351,10 +397,13 @@ runtime::Task<Result<>> Journal::release_flushed(std::uint64_t last, bool remove
   }
   ASSERT(last >= progress_.released, "checkpoints run one at a time");
   while (!pending_.empty() && pending_.front().sequence <= last) pending_.pop_front();
-  progress_.durable = std::max(progress_.durable, last);
+  progress_.written.skip_to(last);
   progress_.released = last;
   progress_.check();
   written_.set();
+  start_writer();
+  // The write of a released record could otherwise land on a later record of the same extent.
+  if (!removes && !MUTANT("J16")) co_await file_->drain();
   for (; !used_.empty() && used_.front().first_record <= last; used_.pop_front()) {
     free_.push_back(used_.front().offset);
   }
@@ -369,7 +418,7 @@ runtime::Task<Result<>> Journal::release_flushed(std::uint64_t last, bool remove
 }
 
 runtime::Task<Result<>> Journal::remove_file() {
-  for (const std::string& name : {path_, path_ + ".tmp"}) {
+  for (const std::string& name : {path(), path() + ".tmp"}) {
     const Result<> removed = co_await environment_.disk.remove(name);
     if (!removed && !runtime::is_not_found(removed.error())) co_return removed;
   }

@@ -6,8 +6,9 @@
 //   absent --a shard asks for room--> active
 //   active --idle, closed, or a write finds no space--> retiring --checkpoint, removal--> absent
 //
-// Invariant: a record is released only after every shard has flushed the segments that it refers
-// to. Owner: the first shard's LogDirectory; it is used on that shard alone.
+// On a slow device, the writes of several records overlap (ADR 0020). Invariants: records become
+// durable in order; a record is released only after every shard has flushed the segments that it
+// refers to. Owner: the first shard's LogDirectory; it is used on that shard alone.
 #pragma once
 
 #include <deque>
@@ -39,8 +40,8 @@ class Journal {
   /// Copies the entries before it suspends. Returns the number of their record once that is
   /// durable, or 0 if it will not be.
   runtime::Task<std::uint64_t> append(BytesView entries, std::size_t new_dirty_logs);
-  /// Takes a shard's appends since its last call, and returns the path for large ones.
-  log::AppendPath choose_path(const log::AppendVolume& volume);
+  /// Takes a shard's appends since its last call.
+  JournalAdvice advise(const log::AppendVolume& volume);
   /// Afterwards no replay applies what was appended before the call.
   runtime::Task<Result<>> release_all();
   /// Called periodically: releases everything, and removes a journal that was not used.
@@ -49,6 +50,8 @@ class Journal {
   runtime::Task<Result<>> close();
 
   std::uint64_t size() const { return file_ ? file_->size() : 0; }
+  /// How many writes may be in flight.
+  std::size_t depth() const;
 
  private:
   enum class State : std::uint8_t { absent, active, retiring };
@@ -56,6 +59,7 @@ class Journal {
   struct Record {
     std::uint64_t sequence = 0;
     std::uint64_t offset = 0;  // in the file
+    std::size_t length = 0;    // without padding, once it has ended
     AlignedBuffer buffer;
   };
   struct UsedExtent {
@@ -71,11 +75,12 @@ class Journal {
   /// Record numbers. They rise over all files of this journal.
   struct Progress {
     std::uint64_t last = 0;
-    std::uint64_t durable = 0;
+    log::WriteOrder written;
     std::uint64_t checkpointed = 0;  // the latest checkpoint began with it
     std::uint64_t released = 0;
     std::uint64_t at_last_tidy = 0;
 
+    std::uint64_t durable() const { return written.durable(); }
     /// Asserts released <= durable <= last, and released <= checkpointed <= last.
     void check() const;
   };
@@ -87,16 +92,21 @@ class Journal {
   };
   /// The background tasks that run, and the operations that wait for a checkpoint.
   struct Activity {
-    bool writing = false, growing = false, checkpointing = false;
+    bool starting_writer = false, confirming = false, growing = false, checkpointing = false;
     bool is_wanted = false;  // a shard has asked for room since the file was removed
     int releases = 0;
   };
 
+  std::string path() const;
   bool is_open() const { return state_ == State::active && !is_closing(); }
   bool is_closing() const { return options_.max_bytes == 0; }
   bool begin_record(std::size_t first_entries);
   void end_record();
+  bool may_write() const;
+  void start_writer();
   runtime::Task<> write_records();
+  runtime::Task<> write_first_pending();
+  runtime::Task<> confirm_when_idle();
   void note_write_failure(const Error& error);
 
   void plan_maintenance();
@@ -116,13 +126,13 @@ class Journal {
   Environment& environment_;
   runtime::Shard& shard_;
   DirectoryHealth& health_;
-  const std::string path_;
   JournalOptions options_;
   const std::uint32_t largest_extent_;
   std::vector<ShardJournal*> shards_;
   DeviceBudget budget_;
   log::JournalMeter meter_;
   log::WritePath write_path_;
+  log::WriteDepth depth_;
   State state_ = State::absent;
   std::shared_ptr<JournalFile> file_;
   std::deque<std::uint64_t> free_;  // offsets of extents

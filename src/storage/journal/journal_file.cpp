@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "journal_file.hpp"
 
+#include <algorithm>
+
 #include "aligned_buffer.hpp"
 
 namespace cairn::storage {
@@ -18,6 +20,11 @@ runtime::Task<Result<std::shared_ptr<JournalFile>>> JournalFile::create(Environm
   co_return file;
 }
 
+JournalFile::JournalFile(std::unique_ptr<runtime::File> file, log::JournalHeader header)
+    : header_(header) {
+  descriptors_.emplace_back().file = std::move(file);
+}
+
 /// In pieces, so that a record waits for one piece at most.
 runtime::Task<Result<std::uint64_t>> JournalFile::add_extent() {
   constexpr std::size_t largest_piece = std::size_t{512} << 10;
@@ -30,11 +37,32 @@ runtime::Task<Result<std::uint64_t>> JournalFile::add_extent() {
 }
 
 runtime::Task<Result<>> JournalFile::write(std::uint64_t offset, BytesView blocks) {
-  const auto turn = co_await writing_.begin();
+  Descriptor& descriptor = next_descriptor();
+  const auto turn = co_await descriptor.turn.begin();
   if (!broken_) co_return broken_;
-  const Result<> written = co_await file_->write_durably(offset, blocks);
+  const Result<> written = co_await descriptor.file->write_durably(offset, blocks);
   if (!written && !runtime::is_no_space(written.error())) broken_ = written;
   co_return written;
+}
+
+JournalFile::Descriptor& JournalFile::next_descriptor() {
+  const auto is_idle = [](const Descriptor& each) { return !each.turn.is_taken(); };
+  const auto idle = std::ranges::find_if(descriptors_, is_idle);
+  return idle != descriptors_.end() ? *idle : descriptors_[queued_writes_++ % descriptors_.size()];
+}
+
+runtime::Task<> JournalFile::drain() {
+  for (std::size_t i = 0, count = descriptors_.size(); i < count; ++i) {
+    const auto turn = co_await descriptors_[i].turn.begin();
+  }
+}
+
+runtime::Task<> JournalFile::add_descriptor(runtime::Disk& disk, std::string path) {
+  if (!std::exchange(may_open_, false)) co_return;
+  auto opened = co_await disk.open(std::move(path), runtime::OpenMode::write);
+  if (!opened) co_return;  // it costs only speed
+  descriptors_.emplace_back().file = *std::move(opened);
+  may_open_ = true;
 }
 
 runtime::Task<Result<>> JournalFile::set_first_live(std::uint64_t record) {

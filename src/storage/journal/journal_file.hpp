@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The file of a Journal: its header, its extents, and durable writes to it. Extents are written in
-// advance, so a record's write changes no file metadata. Invariant: one write at a time, because
-// the kernel reports a failure to only one of two syncs. Owner: the Journal, and a task that grows
-// the file.
+// advance, so a record's write changes no file metadata. Invariant: each descriptor has one write
+// at a time, because the kernel reports a failure once to each. Owner: the Journal, and its tasks
+// that write or grow the file.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <string>
 
@@ -20,25 +21,38 @@ class JournalFile {
   static runtime::Task<Result<std::shared_ptr<JournalFile>>> create(Environment& environment,
                                                                     std::string path,
                                                                     log::JournalHeader header);
-  JournalFile(std::unique_ptr<runtime::File> file, log::JournalHeader header)
-      : file_(std::move(file)), header_(header) {}
+  JournalFile(std::unique_ptr<runtime::File> file, log::JournalHeader header);
 
   std::uint64_t salt() const { return header_.salt; }
   std::uint64_t size() const { return size_; }
+  /// As many writes can be in flight.
+  std::size_t descriptors() const { return descriptors_.size(); }
 
   /// Returns the offset of the new extent.
   runtime::Task<Result<std::uint64_t>> add_extent();
   runtime::Task<Result<>> write(std::uint64_t offset, BytesView blocks);
+  /// Returns when the writes that were requested before the call have ended.
+  runtime::Task<> drain();
+  /// Does nothing while another call runs, or after one has failed.
+  runtime::Task<> add_descriptor(runtime::Disk& disk, std::string path);
   /// Writes both copies of the header in turn. A torn write leaves the other copy valid, and a copy
   /// that is corrupted later does not bring released records back.
   runtime::Task<Result<>> set_first_live(std::uint64_t record);
 
  private:
-  std::unique_ptr<runtime::File> file_;
+  struct Descriptor {
+    std::unique_ptr<runtime::File> file;
+    runtime::Turn turn;
+  };
+
+  Descriptor& next_descriptor();
+
+  std::deque<Descriptor> descriptors_;
+  std::size_t queued_writes_ = 0;  // that found no idle descriptor
+  bool may_open_ = true;
   log::JournalHeader header_;
   std::uint64_t size_ = log::journal_extents_start;
   Result<> broken_;  // after a failure no write succeeds, as its error may belong to another
-  runtime::Turn writing_;
 };
 
 }  // namespace cairn::storage

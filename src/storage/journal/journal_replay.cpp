@@ -73,12 +73,15 @@ class JournalReader {
     CO_TRY(const auto extents, co_await find_live_extents(file_, header_));
     Bytes extent(extents.empty() ? 0 : header_.extent_bytes);
     for (const Pass pass : {Pass::releases, Pass::appends}) {
-      next_ = header_.first_live;
+      continuity_ = log::JournalContinuity(header_.first_live);
       entries_ = 0;
       for (const auto& [first_record, offset] : extents) {
         CO_TRY(const std::size_t size, co_await file_.read_at(offset, extent));
         CO_TRY(co_await apply(BytesView(extent).first(size), pass));
       }
+    }
+    if (const auto gap = continuity_.corrupt(); gap && !MUTANT("J5")) {
+      outcome_.damage = fmt::format("records {} to {} are corrupt", gap->first, gap->last);
     }
     co_return Result<>();
   }
@@ -86,20 +89,20 @@ class JournalReader {
  private:
   enum class Pass : std::uint8_t { releases, appends };
 
-  /// One record is written at a time, so a crash tears only the last. A later one proves damage.
+  /// Records behind a missing one are applied too. The restorer writes a batch only behind its
+  /// predecessor, so a log has no gap afterwards.
   runtime::Task<Result<>> apply(BytesView extent, Pass pass) {
     const std::size_t block = header_.block_bytes;
     for (std::size_t at = 0; at < extent.size();) {
-      const bool is_live = log::peek_journal_sequence(extent.subspan(at), header_.salt) >= next_;
+      const bool is_live =
+          log::peek_journal_sequence(extent.subspan(at), header_.salt) >= continuity_.next();
       const auto record =
           is_live ? log::decode_journal_record(extent.subspan(at), header_.salt) : std::nullopt;
       if (!record) {
         at += block;
         continue;
       }
-      if (record->sequence != next_ && outcome_.damage.empty() && !MUTANT("J5")) {
-        outcome_.damage = fmt::format("records {} to {} are corrupt", next_, record->sequence - 1);
-      }
+      continuity_.add(*record);
       for (const auto& append : record->appends) {
         const std::uint64_t number = ++entries_;
         if (append.entry.is_release()) {
@@ -108,7 +111,6 @@ class JournalReader {
           CO_TRY(co_await restorer_.restore(append, outcome_));
         }
       }
-      next_ = record->sequence + 1;
       at += (record->length + block - 1) / block * block;
     }
     co_return Result<>();
@@ -119,7 +121,7 @@ class JournalReader {
   ReplayedJournal& outcome_;
   log::JournalHeader header_;
   log::JournalReleases releases_;
-  std::uint64_t next_ = 0;     // record
+  log::JournalContinuity continuity_{0};
   std::uint64_t entries_ = 0;  // so far in this pass
 };
 

@@ -72,12 +72,12 @@ bool ShardJournal::is_worth_copying(std::size_t bytes) {
     routing_.next_report = Instant::max();
     tasks_.spawn(report(std::exchange(routing_.volume, {})));
   }
-  return fits && (!is_large || routing_.path == log::AppendPath::journal);
+  return fits && (!is_large || routing_.advice.path == log::AppendPath::journal);
 }
 
 runtime::Task<> ShardJournal::report(log::AppendVolume volume) {
-  auto choose = [journal = journal_, volume] { return journal->choose_path(volume); };
-  routing_.path = co_await runtime::call_on(shard_, journal_->shard(), choose);
+  auto advise = [journal = journal_, volume] { return journal->advise(volume); };
+  routing_.advice = co_await runtime::call_on(shard_, journal_->shard(), advise);
   routing_.next_report = environment_.clock.now() + log::JournalMeter::interval;
 }
 
@@ -146,14 +146,14 @@ void ShardJournal::finish_answered() {
 }
 
 runtime::Task<bool> ShardJournal::wait_for(std::uint64_t submission) {
-  while (numbers_.answered < submission) {
+  while (!is_answered(submission)) {
     if (!co_await answered_.wait()) co_return false;
   }
   co_return true;
 }
 
 runtime::Task<> ShardJournal::prepare_flush(LogJournal& log) {
-  if (routing_.path == log::AppendPath::grouped_flush) co_await flush_group_.join(log);
+  if (routing_.advice.path == log::AppendPath::grouped_flush) co_await flush_group_.join(log);
 }
 
 // ---- releases ----

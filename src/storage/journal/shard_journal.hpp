@@ -26,6 +26,12 @@ namespace cairn::storage {
 
 class Journal;
 
+/// What the Journal has measured of its device.
+struct JournalAdvice {
+  log::AppendPath path = log::AppendPath::journal;  // of large appends
+  bool overlaps_writes = false;
+};
+
 class ShardJournal {
  public:
   ShardJournal(Environment& environment, runtime::Shard& shard, const JournalOptions& options,
@@ -46,6 +52,8 @@ class ShardJournal {
   /// Waits until this submission and all earlier ones are durable, or their logs were told that
   /// they are not. False: the task was cancelled.
   runtime::Task<bool> wait_for(std::uint64_t submission);
+  bool is_answered(std::uint64_t submission) const { return submission <= numbers_.answered; }
+  bool overlaps_writes() const { return routing_.advice.overlaps_writes; }
   /// Where that is the path of large appends, waits until other logs are ready to flush too.
   runtime::Task<> prepare_flush(LogJournal& log);
   /// Whether no replay applies this submission, because a checkpoint has released it.
@@ -97,8 +105,8 @@ class ShardJournal {
     std::size_t unanswered_bytes = 0;
   };
   struct Routing {
-    log::AppendPath path = log::AppendPath::journal;  // of large appends
-    log::AppendVolume volume;                         // since the last report
+    JournalAdvice advice;
+    log::AppendVolume volume;  // since the last report
     Instant next_report{};
   };
 

@@ -42,7 +42,12 @@ void LogJournal::add(std::span<const BytesView> parts, std::uint64_t bytes, Offs
     const log::JournalEntry entry = entry_of(log_, use_.last_batch, bytes);
     submission = journal->add(log_, use_.last_submission, entry, parts);
   }
-  if (submission != 0) use_.last_submission = submission;
+  if (submission > use_.last_submission) {
+    std::erase_if(use_.earlier,
+                  [&](const Mark& one) { return journal->is_answered(one.submission); });
+    if (!journal->is_answered(use_.last_submission)) use_.earlier.push_back(last_mark());
+    use_.last_submission = submission;
+  }
   if (submission == 0 && !MUTANT("J6")) use_.unjournaled_end = next_offset;
 }
 
@@ -61,7 +66,23 @@ bool LogJournal::needs_only_batches() const {
          flushes_.names.partition_metadata && !flushes_.epochs.is_due();
 }
 
-runtime::Task<Result<>> LogJournal::commit() {
+bool LogJournal::overlaps_writes() const {
+  const ShardJournal* const journal = log_.health().journal;
+  return journal != nullptr && journal->overlaps_writes();
+}
+
+LogJournal::Mark LogJournal::last_mark() const {
+  const Segment& segment = log_.files().active();
+  return {use_.last_submission, {log_.log_end(), segment.base_offset, segment.size}};
+}
+
+LogJournal::Mark LogJournal::next_mark() const {
+  const auto is_ahead = [this](const Mark& one) { return one.end.offset > log_.durable(); };
+  const auto next = std::ranges::find_if(use_.earlier, is_ahead);
+  return next == use_.earlier.end() ? last_mark() : *next;
+}
+
+runtime::Task<Result<>> LogJournal::commit_to(Extent extent) {
   if (log_.durable() >= log_.log_end()) co_return Result<>();
   ShardJournal* const journal = log_.health().journal;
   if (use_.last_submission == 0 || log_.flushed() < use_.unjournaled_end || !needs_only_batches()) {
@@ -69,10 +90,10 @@ runtime::Task<Result<>> LogJournal::commit() {
     co_return co_await log_.flush();
   }
   CO_TRY(log_.usable());
-  const Position end{log_.log_end(), log_.files().active().base_offset, log_.files().active().size};
+  const auto [submission, end] = extent == Extent::all ? last_mark() : next_mark();
   const std::uint64_t generation = log_.generation();
   const std::uint32_t rejections = rejections_;
-  const bool is_answered = co_await journal->wait_for(use_.last_submission);
+  const bool is_answered = co_await journal->wait_for(submission);
   if (!is_answered || rejections != rejections_) co_return co_await log_.flush();
   if (generation != log_.generation() || end.offset <= log_.durable()) co_return Result<>();
   use_.committed = end.offset;
@@ -94,6 +115,7 @@ void LogJournal::release_unflushed() {
   if (use_.last_submission == 0) return;
   if (!log_.health().journal->is_released(use_.last_submission)) add_release(log::all_segments);
   use_.last_submission = use_.last_submission_of_rolled = 0;
+  use_.earlier.clear();
   ++releases_;
 }
 
