@@ -113,7 +113,7 @@ runtime::Task<> Balancing::take_step() {
                                         leader_check_interval(core_.config), core_.now()};
   metadata::BalancerOrders orders;
   std::function<void()> step = [&] { orders = balancer->step(input); };
-  co_await core_.disk.compute(std::move(step));
+  co_await core_.disk.compute_for(runtime::Work::background, std::move(step));
   co_await core_.let_quorum_change();
   const Result<> room = co_await core_.room_in_outbox();
   if (!room || balancer != balancer_) co_return;

@@ -21,7 +21,7 @@ runtime::Task<Result<>> verify_snapshot(runtime::Disk& disk, std::string path) {
     while (const auto batch = batches.next()) valid = batch->is_control();  // the footer is last
     valid = valid && batches.fault() == record::BatchFault::none;
   };
-  co_await disk.compute(std::move(check));
+  co_await disk.compute_for(runtime::Work::request, std::move(check));
   if (valid) co_return Result<>{};
   logging::error("a metadata snapshot is corrupt: file={}", path);
   co_return fail(ErrorCode::corrupt_message, "a metadata snapshot is corrupt");

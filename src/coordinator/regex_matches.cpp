@@ -126,7 +126,8 @@ runtime::Task<> RegexMatches::update(const std::string& regex, Entry& entry) {
   group::RegexMatch match = entry.match ? **entry.match : group::RegexMatch();
   match.topics_offset = topics_offset_;
   Result<> matched;
-  co_await disk_.compute([&] { matched = match_changes(regex, before, after, match.topics); });
+  co_await disk_.compute_for(runtime::Work::request,
+                             [&] { matched = match_changes(regex, before, after, match.topics); });
   entry.names = after;
   if (matched) {
     entry.match = std::move(match);

@@ -132,7 +132,7 @@ runtime::Task<> StoreOwner::find_mount() {
   std::function<void()> find = [mount, folder, identify = seams_.identify_file] {
     *mount = identify(folder).mount;
   };
-  co_await seams_.disk.compute(std::move(find));
+  co_await seams_.disk.compute_for(runtime::Work::blocking, std::move(find));
   required(claimant_.self.site).mount = *mount;
 }
 

@@ -10,9 +10,13 @@ std::string parent_directory(std::string_view path) {
   return std::string(path.substr(0, slash == 0 ? 1 : slash));
 }
 
-Task<> Disk::compute(std::function<void()> function) {
+Task<> Disk::compute_for(Work /*work*/, std::function<void()> function) {
   function();
   co_return;
+}
+
+Task<> Disk::compute(std::function<void()> function) {
+  return compute_for(Work::background, std::move(function));
 }
 
 Task<Result<>> File::write_durably(std::uint64_t offset, BytesView bytes) {

@@ -273,8 +273,8 @@ Task<Result<Space>> WatchedDisk::free_space(std::string path) {
   return route.watch(route.disk().free_space(std::move(path)));
 }
 
-Task<> WatchedDisk::compute(std::function<void()> function) {
-  return routes_.back()->disk().compute(std::move(function));
+Task<> WatchedDisk::compute_for(Work work, std::function<void()> function) {
+  return routes_.back()->disk().compute_for(work, std::move(function));
 }
 
 Task<> WatchedDisk::prefetch(std::vector<std::string> paths, bool (*wanted)(std::string_view)) {

@@ -139,7 +139,7 @@ Task<bool> BalancerAgent::move_directories(const metadata::Image& image,
     if (status.mode == balance::Mode::on)
       next = next_directory_moves(cluster, balance::plan(cluster, goals));
   };
-  co_await data_.seams.disk.compute(std::move(make_plan));
+  co_await data_.seams.disk.compute_for(runtime::Work::background, std::move(make_plan));
   const auto started = std::exchange(directory_moves_, {});
   for (const auto& [id, move] : started) {
     if (!moving.contains(id)) continue;

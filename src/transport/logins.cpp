@@ -44,7 +44,8 @@ Task<Logins::Begun> Logins::begin(const std::string& host, const ConnectionSecur
   }
   Result<std::unique_ptr<security::SaslClient>> client;
   const auto& kerberos = std::get<security::KerberosLogin>(required(security.login));
-  co_await security.disk->compute([&] { client = log_in_by_kerberos(kerberos, host); });
+  co_await security.disk->compute_for(runtime::Work::blocking,
+                                      [&] { client = log_in_by_kerberos(kerberos, host); });
   if (!client) {
     co_return fail(ErrorCode::sasl_authentication_failed, "the Kerberos login failed",
                    client.error().message());

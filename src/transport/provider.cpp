@@ -23,7 +23,8 @@ Task<ProviderResult> ask_provider(ProviderSeams seams, security::ProviderEndpoin
     co_return ProviderAnswer{.body = std::string(as_text(bytes))};
   }
   Result<> library;
-  co_await seams.disk.compute([&library] { library = HttpTransfer::load_library(); });
+  co_await seams.disk.compute_for(runtime::Work::transfer,
+                                  [&library] { library = HttpTransfer::load_library(); });
   if (!library) co_return std::unexpected(library.error());
   // Also for http:, which may be redirected to https:.
   const auto tls = co_await load_tls(seams.disk, security::TlsSide::client, endpoint.tls);
@@ -34,7 +35,7 @@ Task<ProviderResult> ask_provider(ProviderSeams seams, security::ProviderEndpoin
   std::optional<ProviderResult> outcome;
   while (true) {
     // A handshake and loading the system's CAs take milliseconds: too long for the shard's thread.
-    co_await seams.disk.compute([&] { outcome = transfer.poll(); });
+    co_await seams.disk.compute_for(runtime::Work::transfer, [&] { outcome = transfer.poll(); });
     if (outcome || clock.now() >= deadline || !co_await clock.sleep_for(between_polls)) break;
   }
   co_return std::move(outcome).value_or(invalid("the request timed out"));

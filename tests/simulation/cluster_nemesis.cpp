@@ -305,7 +305,13 @@ void ClusterNemesis::slow(int victim) {
   ++count_;
   cluster_.node(victim).machine().slowest_operation() =
       std::chrono::milliseconds(world_.random().between(0, 200));
-  last_up_to(10s, [this, victim] { cluster_.node(victim).machine().slowest_operation() = 2ms; });
+  auto& work_delays = cluster_.node(victim).machine().faults().work_delays;
+  work_delays.at(world_.random().below(work_delays.size())) =
+      std::chrono::milliseconds(world_.random().between(0, 2'000));
+  last_up_to(10s, [this, victim] {
+    cluster_.node(victim).machine().slowest_operation() = 2ms;
+    cluster_.node(victim).machine().faults().work_delays = {};
+  });
 }
 
 /// Full at once, or after some more bytes: then any kind of write can be the first that fails.

@@ -64,7 +64,7 @@ class Disk : public runtime::Disk {
   Task<Result<>> set_modified(std::string path, WallTime time) override;
   Task<Result<std::unique_ptr<DirectoryLock>>> lock(std::string path) override;
   Task<Result<Space>> free_space(std::string path) override;
-  Task<> compute(std::function<void()> function) override;
+  Task<> compute_for(Work work, std::function<void()> function) override;
   Task<> prefetch(std::vector<std::string> paths, bool (*wanted)(std::string_view)) override;
   std::unique_ptr<runtime::Disk> isolate(const Isolation& isolation) override;
 

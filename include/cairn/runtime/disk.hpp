@@ -19,6 +19,7 @@
 #include <cairn/base/time.hpp>
 #include <cairn/runtime/file_region.hpp>
 #include <cairn/runtime/task.hpp>
+#include <cairn/runtime/work.hpp>
 
 namespace cairn::runtime {
 
@@ -68,7 +69,8 @@ class File {
   }
   /// A write and its sync in one step, past the page cache where the file system allows it.
   /// REQUIRES: the file is written in no other way, and the address and size of `bytes` and
-  /// `offset` are multiples of 4096.
+  /// `offset` are multiples of 4096. Writes that overlap in time need a File each, because the
+  /// kernel reports a failure once to each.
   virtual Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes);
   virtual Task<Result<>> truncate(std::uint64_t size) = 0;
   virtual Task<Result<std::uint64_t>> size() = 0;
@@ -165,8 +167,10 @@ class Disk {
   /// and Cairn exclude each other. Fails with is_locked.
   virtual Task<Result<std::unique_ptr<DirectoryLock>>> lock(std::string path) = 0;
   virtual Task<Result<Space>> free_space(std::string path) = 0;
-  /// For what computes long on what came from a file: runs it where reads wait for the disk, beside
-  /// the shard. It must touch nothing that others use meanwhile. The simulator runs it at once.
+  /// Runs `function` beside the shard, after earlier functions of the same kind. It must touch
+  /// nothing that others use meanwhile.
+  virtual Task<> compute_for(Work work, std::function<void()> function);
+  /// The same as background work.
   virtual Task<> compute(std::function<void()> function);
   /// A hint: the small files at these paths, or in these directories, will be read soon. The disk
   /// gets many reads at once instead of one after another. `wanted` chooses by a file's name.

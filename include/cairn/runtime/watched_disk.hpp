@@ -37,7 +37,7 @@ class WatchedDisk : public Disk {
   Task<Result<>> set_modified(std::string path, WallTime time) override;
   Task<Result<std::unique_ptr<DirectoryLock>>> lock(std::string path) override;
   Task<Result<Space>> free_space(std::string path) override;
-  Task<> compute(std::function<void()> function) override;
+  Task<> compute_for(Work work, std::function<void()> function) override;
   Task<> prefetch(std::vector<std::string> paths, bool (*wanted)(std::string_view)) override;
 
   class Route;  // to one directory

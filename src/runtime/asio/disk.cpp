@@ -251,12 +251,12 @@ Task<Result<std::unique_ptr<File>>> Disk::open(std::string path, OpenMode mode) 
   int descriptor = -1;
   auto call = [&] {
     const mode_t rights = mode == OpenMode::create_private ? 0600 : 0644;
-    descriptor = ::open(path.c_str(), flags_of(mode) | O_CLOEXEC, rights);
-    if (descriptor < 0) return errno;
-    // Else the first read after an append changes the inode. Others' files refuse it, which is no
-    // harm.
-    ::fcntl(descriptor, F_SETFL, O_NOATIME);
-    return 0;
+    const int flags = flags_of(mode) | O_CLOEXEC;
+    // Without O_NOATIME, the first read after an append changes the inode. Only the owner may use
+    // it.
+    descriptor = ::open(path.c_str(), flags | O_NOATIME, rights);
+    if (descriptor < 0 && errno == EPERM) descriptor = ::open(path.c_str(), flags, rights);
+    return descriptor < 0 ? errno : 0;
   };
   const auto attempt = [&] { return run_promptly(*placement_, call); };
   const int error = co_await with_descriptor(clock_, patience_, path, attempt);
@@ -381,12 +381,12 @@ Task<Result<Space>> Disk::free_space(std::string path) {
                   .volume = volume};
 }
 
-Task<> Disk::compute(std::function<void()> function) {
+Task<> Disk::compute_for(Work work, std::function<void()> function) {
   auto call = [&function] {
     function();
     return 0;
   };
-  co_await run_on_pool(context_, placement_->pool, JobKind::compute, call);
+  co_await run_on_pool(context_, placement_->pool, work, call);
 }
 
 }  // namespace cairn::runtime::asio

@@ -4,42 +4,23 @@
 #include <algorithm>
 #include <system_error>
 
-#include <signal.h>
+#include <cairn/log/write_overlap.hpp>
 
 namespace cairn::runtime::asio {
-namespace {
-
-/// A journal has one write in flight, and each log directory has its own journal.
-constexpr int most_commits = 3;
-
-void run_job(Job& job) {
-  Context* const context = job.context;
-  job.run();
-  // From the post on the job belongs to the other thread, which may end it at once.
-  if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
-}
-
-}  // namespace
 
 Pool::Pool(int flushes, int bulk_reads) : state_(std::make_unique<State>(flushes, bulk_reads)) {}
 Pool::~Pool() = default;
 
 Pool::State::State(int flushes, int bulk_reads, Threads threads)
     : prompt_{.most = flushes + bulk_reads + 1},
-      commits_{.most = std::min(flushes, most_commits)},
+      commits_{.most = std::min(flushes, log::most_overlapping_writes)},
       flushes_{.most = flushes},
       bulk_{.most = bulk_reads},
       most_threads_(static_cast<std::size_t>(prompt_.most + commits_.most + releases_.most)) {
   threads_.reserve(most_threads_);
-  const std::size_t first_threads = threads == Threads::at_once ? most_threads_ : 1;
-  // Signals are for the main thread.
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_BLOCK, &all, &before);
-  while (threads_.size() < first_threads) start_thread();
-  computer_ = std::thread([this] { compute(); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  // Only a slow device has several journal writes in flight, so their threads start on demand.
+  const int first_threads = threads == Threads::at_once ? prompt_.most + releases_.most + 1 : 1;
+  while (std::cmp_less(threads_.size(), first_threads)) start_thread();
 }
 
 Pool::State::~State() {
@@ -49,9 +30,7 @@ Pool::State::~State() {
   }
   arrived_.notify_all();
   flushed_.notify_all();
-  computable_.notify_all();
   for (std::thread& thread : threads_) thread.join();
-  computer_.join();
 }
 
 Pool::State& Pool::State::sibling(std::size_t number) {
@@ -63,10 +42,10 @@ Pool::State& Pool::State::sibling(std::size_t number) {
 }
 
 void Pool::State::start_thread() {
-  threads_.emplace_back([this] { work(); });
+  threads_.push_back(start_job_thread([this] { work(); }));
 }
 
-/// The pool's threads start one another, so a shard never pays for it, and the signal mask is kept.
+/// The pool's threads start one another, so a shard never pays for it.
 void Pool::State::keep_spare_thread() {
   if (stopping_ || busy_threads_ < threads_.size() || threads_.size() >= most_threads_) return;
   try {
@@ -83,7 +62,12 @@ void Pool::State::submit(Job& job, JobKind kind) {
     if (kind == JobKind::bulk && bulk_.jobs.empty()) bulk_since_ = Clock::now();
     line_of(kind).jobs.push_back(&job);
   }
-  (kind == JobKind::compute ? computable_ : arrived_).notify_one();
+  arrived_.notify_one();
+}
+
+/// Under a limit on threads, such as a container's, the work shares the threads of bulk reads.
+void Pool::State::submit(Job& job, Work work) {
+  if (!work_threads_.at(static_cast<std::size_t>(work)).submit(job)) submit(job, JobKind::bulk);
 }
 
 Pool::State::Line& Pool::State::line_of(JobKind kind) {
@@ -96,8 +80,6 @@ Pool::State::Line& Pool::State::line_of(JobKind kind) {
       return flushes_;
     case JobKind::bulk:
       return bulk_;
-    case JobKind::compute:
-      return compute_;
     case JobKind::release:
       return releases_;
   }
@@ -165,19 +147,6 @@ void Pool::State::work() {
     --line->running;
     --busy_threads_;
     if ((line == &flushes_ || line == &commits_) && !is_flushing()) flushed_.notify_all();
-  }
-}
-
-void Pool::State::compute() {
-  std::unique_lock lock(mutex_);
-  for (;;) {
-    computable_.wait(lock, [this] { return stopping_ || !compute_.jobs.empty(); });
-    if (compute_.jobs.empty()) return;
-    Job& job = *compute_.jobs.front();
-    compute_.jobs.pop_front();
-    lock.unlock();
-    run_job(job);
-    lock.lock();
   }
 }
 

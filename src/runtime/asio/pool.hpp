@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Threads for file operations that block. A Job lives in the frame of the task that waits for it,
-// so submitting allocates nothing; the task cannot be cancelled meanwhile. Flushes and bulk reads
-// take at most so many threads each, so that appends and everybody else's reads always find one.
+// Threads for file operations that block. Flushes and bulk reads take at most so many threads each,
+// so that appends and everybody else's reads always find one.
 // Somebody waits for a flush, and on one disk it queues behind what is being read: so bulk reads
 // let flushes go first for a moment, and where flushes come again and again they read one at a
-// time. One further thread frees the blocks of removed files. Computations always run on the same
-// thread, because malloc keeps freed memory per thread. Owner: asio::Pool, which outlives every
-// task that submits.
+// time. One further thread frees the blocks of removed files, and each kind of Work has a
+// WorkThread. Owner: asio::Pool, which outlives every task that submits.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -23,19 +22,11 @@
 
 #include <cairn/runtime/asio.hpp>
 
+#include "work_thread.hpp"
+
 namespace cairn::runtime::asio {
 
-enum class JobKind { prompt, commit, flush, bulk, compute, release };
-
-struct Job {
-  virtual void run() = 0;
-
-  Context* context = nullptr;  // of the task that waits; null: the job ends itself
-  Waiter waiter;
-
- protected:
-  ~Job() = default;
-};
+enum class JobKind { prompt, commit, flush, bulk, release };
 
 class Pool::State {
  public:
@@ -48,6 +39,7 @@ class Pool::State {
   State& sibling(std::size_t number);
 
   void submit(Job& job, JobKind kind);
+  void submit(Job& job, Work work);
   /// Of a bulk read, between two pieces: returns once no flush runs, or when it has waited enough.
   void let_flushes_pass();
   /// Whether flushes come again and again: then bulk reads go one at a time, in small pieces.
@@ -71,7 +63,6 @@ class Pool::State {
   void start_thread();
   void keep_spare_thread();
   void work();
-  void compute();
   bool is_flushing() const { return commits_.running + flushes_.running > 0; }
   bool bulk_is_held() const;
   void note_start(const Line& line);
@@ -80,13 +71,11 @@ class Pool::State {
 
   std::mutex mutex_;
   std::condition_variable arrived_;
-  std::condition_variable computable_;
   std::condition_variable flushed_;  // none runs
   Line prompt_;
   Line commits_;  // journal writes, which must not queue behind flushes of whole segments
   Line flushes_;
   Line bulk_;
-  Line compute_{.most = 1};
   Line releases_{.most = 1};
   Clock::time_point last_flush_ = Clock::time_point::min();
   Clock::time_point bulk_since_;  // the first of them waits
@@ -95,7 +84,7 @@ class Pool::State {
   std::size_t most_threads_;
   std::size_t busy_threads_ = 0;
   std::vector<std::thread> threads_;
-  std::thread computer_;
+  std::array<WorkThread, kinds_of_work> work_threads_;
   std::map<std::size_t, std::unique_ptr<State>> siblings_;
 };
 
@@ -108,9 +97,10 @@ struct Placement {
   bool allows_inline() const { return !needs_pool || !needs_pool(); }
 };
 
-/// Runs f() on the pool; the task resumes on its own context with what f returned.
-template <class F>
-Task<std::invoke_result_t<F&>> run_on_pool(Context& context, Pool::State& pool, JobKind kind, F f) {
+/// Runs f() on the pool; the task resumes on its own context with what f returned. `kind` is a
+/// JobKind or a kind of Work.
+template <class Kind, class F>
+Task<std::invoke_result_t<F&>> run_on_pool(Context& context, Pool::State& pool, Kind kind, F f) {
   struct Call final : Job {
     explicit Call(F& f) : function(f) {}
     void run() override { result.emplace(function()); }

@@ -202,7 +202,8 @@ runtime::Task<Result<bool>> CleaningRun::collect_segment(std::shared_ptr<Segment
   for (bool more = true; more;) {
     const std::uint64_t from = walk.position();
     Result<bool> room = true;
-    co_await environment_.disk.compute([&] { room = take_keys(walk, keys); });
+    co_await environment_.disk.compute_for(runtime::Work::background,
+                                           [&] { room = take_keys(walk, keys); });
     if (!room) {
       co_return stopped(*segment, walk.batch_position(), walk.batch_offset(), room.error());
     }
@@ -320,8 +321,9 @@ runtime::Task<Result<>> CleaningRun::copy_segment(std::shared_ptr<Segment> segme
   for (bool more = true; more;) {
     const std::uint64_t from = walk.position();
     Result<bool> full = false;
-    co_await environment_.disk.compute(
-        [&] { full = copy_batches(walk, filter, cleaned, interval, write_bytes); });
+    co_await environment_.disk.compute_for(runtime::Work::background, [&] {
+      full = copy_batches(walk, filter, cleaned, interval, write_bytes);
+    });
     if (!full) {
       co_return stopped(*segment, walk.batch_position(), walk.batch_offset(), full.error());
     }

@@ -122,8 +122,9 @@ runtime::Task<Result<Appended>> PartitionLog::append_as_follower(BytesView batch
 
 runtime::Task<Bytes> PartitionLog::converted(BytesView run) {
   Bytes batches;
-  co_await environment_.disk.compute(
-      [&] { batches = record::up_convert_all(run, record::ConvertedTo::store); });
+  co_await environment_.disk.compute_for(runtime::Work::records, [&] {
+    batches = record::up_convert_all(run, record::ConvertedTo::store);
+  });
   co_return batches;
 }
 

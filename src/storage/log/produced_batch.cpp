@@ -50,8 +50,8 @@ runtime::Task<Result<Bytes>> rewrite_produced(Environment& environment, record::
   if (!rules.stored_codec) level = record::default_level;
   const auto rewrite = produced.renumber ? record::renumber : record::recompress;
   Result<Bytes> rewritten;
-  co_await environment.disk.compute(
-      [&] { rewritten = rewrite(produced.batch, codec, level, limit); });
+  co_await environment.disk.compute_for(
+      runtime::Work::records, [&] { rewritten = rewrite(produced.batch, codec, level, limit); });
   if (rewritten) {
     CO_TRY(record::check_size(rewritten->size(), rules));
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/crc32c.hpp>
+#include <cairn/runtime/event.hpp>
 
 namespace cairn::world {
 
@@ -28,14 +29,18 @@ std::string without_slash(std::string path) {
   return path;
 }
 
-/// As long as an operation takes. Like the real one, it is not cut short by cancellation.
+/// Like a real operation, it is not cut short by cancellation.
+Task<> wait_for(runtime::Clock& clock, Duration time) {
+  runtime::Waiter waiter;
+  const runtime::Timer timer(clock, waiter, clock.now() + time);
+  co_await waiter.suspend(Cancellation::ignored);
+}
+
+/// As long as an operation takes.
 Task<> pass_time(runtime::Clock& clock, Random& random, Duration longest) {
   if (longest <= Duration::zero()) co_return;
   const auto span = static_cast<std::uint64_t>(longest.count());
-  runtime::Waiter waiter;
-  const runtime::Timer timer(clock, waiter,
-                             clock.now() + Duration(static_cast<std::int64_t>(random.below(span))));
-  co_await waiter.suspend(Cancellation::ignored);
+  co_await wait_for(clock, Duration(static_cast<std::int64_t>(random.below(span))));
 }
 
 /// Like a socket, it sees later changes to the file.
@@ -101,21 +106,17 @@ class SimFile : public runtime::File {
   }
 
   Task<Result<>> sync() override {
-    // Writes do not wait for a flush that the device has not begun.
-    if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
-    ++syncing_;
-    co_await pass_time(clock_, random_, machine_.slowest_ / 2);
-    const bool failed = machine_.fails("sync", path_);
-    if (failed) {
-      inode_->fail_sync(random_);
-      machine_.has_dropped_ = true;
-    } else {
-      inode_->sync();
+    return flush([this] { inode_->sync(); });
+  }
+
+  /// As with direct I/O, other writes to the file do not become durable with it.
+  Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes) override {
+    if (machine_.faults_.late_writes > 0 && random_.chance(machine_.faults_.late_writes)) {
+      co_await pass_time(clock_, random_, machine_.slowest_ * (random_.chance(0.7) ? 10 : 1000));
     }
-    co_await pass_time(clock_, random_, machine_.slowest_ / 2);
-    --syncing_;
-    if (failed) co_return fault();
-    co_return Result<>{};
+    CO_TRY(co_await write_at(offset, {&bytes, 1}));
+    const std::function<void()> keep = [&] { inode_->sync_write(offset, bytes); };
+    co_return co_await flush(keep);
   }
 
   Task<Result<>> write_back(std::uint64_t /*offset*/, std::uint64_t /*size*/) override {
@@ -163,6 +164,24 @@ class SimFile : public runtime::File {
   }
 
  private:
+  Task<Result<>> flush(std::function<void()> make_durable) {
+    // Writes do not wait for a flush that the device has not begun.
+    if (machine_.delays_flush(path_)) co_await machine_.delay_flush(clock_);
+    ++syncing_;
+    co_await pass_time(clock_, random_, machine_.slowest_ / 2);
+    const bool failed = machine_.fails("sync", path_);
+    if (failed) {
+      inode_->fail_sync(random_);
+      machine_.has_dropped_ = true;
+    } else {
+      make_durable();
+    }
+    co_await pass_time(clock_, random_, machine_.slowest_ / 2);
+    --syncing_;
+    if (failed) co_return fault();
+    co_return Result<>{};
+  }
+
   /// Bytes that the disk lacks for this file to reach to `end`.
   std::uint64_t excess(std::uint64_t end) const {
     const std::uint64_t held = std::max<std::uint64_t>(inode_->cached.size(), inode_->allocated);
@@ -351,7 +370,11 @@ class SimDisk : public runtime::Disk {
     co_return std::make_unique<SimLock>(machine_, clock_, random_, std::move(path));
   }
 
-  Task<> compute(std::function<void()> function) override {
+  Task<> compute_for(runtime::Work work, std::function<void()> function) override {
+    const auto kind = static_cast<std::size_t>(work);
+    const auto turn = co_await work_threads_.at(kind).begin();
+    const Duration delay = machine_.faults_.work_delays.at(kind);
+    if (delay > Duration::zero()) co_await wait_for(clock_, delay);
     co_await pass_time(clock_, random_, machine_.slowest_);
     function();
   }
@@ -383,6 +406,7 @@ class SimDisk : public runtime::Disk {
   SimMachine& machine_;
   runtime::Clock& clock_;
   Random random_;
+  std::array<runtime::Turn, runtime::kinds_of_work> work_threads_;
 };
 
 std::unique_ptr<runtime::Disk> SimMachine::make_disk(runtime::Clock& clock, Random random) {

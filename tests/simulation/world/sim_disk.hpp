@@ -7,6 +7,7 @@
 // the World; it outlives the processes that use it.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -42,6 +43,8 @@ struct Inode {
   void write(std::uint64_t offset, BytesView bytes);
   void truncate(std::uint64_t size);
   void sync();
+  /// Ends one durable write. Other changes stay as they are.
+  void sync_write(std::uint64_t offset, BytesView bytes);
   /// A sync that failed: some of it reached the platter, and the rest never will unless it is
   /// written again (Rebello et al., ATC 2020); the page cache of the file is dropped.
   void fail_sync(Random& random);
@@ -66,6 +69,10 @@ struct DiskFaults {
   bool new_files_need_space = false;
   /// Each flush takes this much longer.
   Duration flush_delay{0};
+  /// The share of durable writes that reach the disk up to a thousand times later than others.
+  double late_writes = 0;
+  /// Each computation of a kind of work takes this much longer.
+  std::array<Duration, runtime::kinds_of_work> work_delays{};
   /// `stays_full`, `flush_delay` and a hang affect only the paths that begin with this.
   std::string device;
 };

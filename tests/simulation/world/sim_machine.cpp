@@ -34,6 +34,16 @@ void Inode::sync() {
   changes.clear();
 }
 
+void Inode::sync_write(std::uint64_t offset, BytesView bytes) {
+  std::erase_if(changes, [&](const Change& change) {
+    return change.at == offset && change.bytes.size() == bytes.size();
+  });
+  for (Bytes* copy : {&cached, &durable}) {
+    if (copy->size() < offset + bytes.size()) copy->resize(offset + bytes.size());
+    std::ranges::copy(bytes, copy->begin() + static_cast<std::ptrdiff_t>(offset));
+  }
+}
+
 void Inode::fail_sync(Random& random) {
   keep_some(random, 0.5);
   // The size is as it was; what did not reach the platter reads as zeros or as it was before.

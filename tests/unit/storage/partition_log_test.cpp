@@ -156,6 +156,22 @@ TEST(PartitionLog, compresses_anew_beside_the_shard_and_looks_again_who_leads) {
   EXPECT_EQ(stage.log()->log_end(), end);
 }
 
+TEST(PartitionLog, recompresses_while_other_kinds_of_work_are_stalled) {
+  Stage stage;
+  stage.options.rules.stored_codec = record::Codec::gzip;
+  ASSERT_TRUE(stage.open());
+  for (const runtime::Work work : {runtime::Work::request, runtime::Work::transfer,
+                                   runtime::Work::blocking, runtime::Work::background}) {
+    stage.machine().faults().work_delays.at(static_cast<std::size_t>(work)) =
+        std::chrono::seconds(30);
+    stage.process().shard().tasks().spawn(stage.process().disk().compute_for(work, [] {}));
+  }
+  const Instant began = stage.world().now();
+  ASSERT_TRUE(stage.append(make_batch({})));
+  EXPECT_LT(stage.world().now() - began, std::chrono::seconds(1));
+  stage.world().run_for(std::chrono::minutes(1));
+}
+
 TEST(PartitionLog, rolls_by_size_and_reads_across_segments) {
   Stage stage;
   stage.options.roll.segment_bytes = 1'000;

@@ -40,7 +40,8 @@ runtime::Task<protocol::ListTransactionsResponse> handle(
   if (const std::string pattern = request.transactional_id_pattern.value_or(""); !pattern.empty()) {
     // An expression can take seconds to compile and match.
     runtime::Disk& disk = broker.partitions.directories().environment().disk;
-    co_await disk.compute([&] { keep_matching_ids(pattern, response); });
+    co_await disk.compute_for(runtime::Work::request,
+                              [&] { keep_matching_ids(pattern, response); });
   }
   co_return response;
 }

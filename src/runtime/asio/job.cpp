@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "job.hpp"
+
+#include <signal.h>
+
+namespace cairn::runtime::asio {
+namespace {
+
+/// A new thread inherits the signal mask of the thread that starts it.
+class BlockedSignals {
+ public:
+  BlockedSignals() {
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before_);
+  }
+  BlockedSignals(const BlockedSignals&) = delete;
+  BlockedSignals& operator=(const BlockedSignals&) = delete;
+  ~BlockedSignals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
+ private:
+  sigset_t before_{};
+};
+
+}  // namespace
+
+void run_job(Job& job) {
+  Context* const context = job.context;
+  job.run();
+  // From the post on the job belongs to the other thread, which may end it at once.
+  if (context != nullptr) context->run_later([&job] { job.waiter.go_on(); });
+}
+
+std::thread start_job_thread(std::function<void()> body) {
+  const BlockedSignals blocked;
+  return std::thread(std::move(body));
+}
+
+}  // namespace cairn::runtime::asio
