@@ -60,6 +60,7 @@ protocol::BrokerRegistrationRequest BrokerLife::registration() const {
   add_features(request, {&metadata::disk_reports_feature, 1});
   add_features(request, {&metadata::balancer_feature, 1});
   add_features(request, {&metadata::handover_feature, 1});
+  add_features(request, {&metadata::early_fetch_feature, 1});
   if (config::remote_storage_config(core_.config))
     add_features(request, {&metadata::remote_storage_feature, 1});
   request.rack = core_.config.rack;

@@ -15,10 +15,6 @@ using replication::Moved;
 using runtime::Task;
 using storage::ReadBound;
 
-namespace {
-constexpr Duration pause_of_full_disk = std::chrono::milliseconds(500);
-}  // namespace
-
 /// One acks=all append that waits for the high watermark. Lives in wait_committed's frame.
 struct Partition::CommitWait : runtime::Hook<InCommitWaits> {
   Offset last;
@@ -43,7 +39,7 @@ Partition::Partition(runtime::Shard& shard, TopicId topic_id,
       log_(std::move(log)),
       traffic_(std::move(traffic)),
       is_internal_(metadata::is_internal_topic(id().topic)),
-      tasks_(shard.context()) {}
+      flusher_(*this, shard.context()) {}
 
 Partition::~Partition() = default;
 
@@ -81,7 +77,7 @@ Task<Result<>> Partition::lead(replication::Leadership leadership) {
   watch_followers();
   logging::debug("leading partition={} epoch={} end={}", id(), leader_epoch_, log_->log_end());
   advance_high_watermark();
-  schedule_flush();
+  flusher_.schedule();
   co_return Result<>{};
 }
 
@@ -135,8 +131,8 @@ Task<> Partition::stop() {
   if (replication_ != nullptr) replication_->log_reporter().remove(key());
   watch_followers();
   co_await end_following();
-  tasks_.cancel();
-  co_await tasks_.join();
+  flusher_.cancel();
+  co_await flusher_.join();
 }
 
 void Partition::configure(storage::SharedLogOptions options, std::int32_t min_isr,
@@ -150,7 +146,7 @@ void Partition::configure(storage::SharedLogOptions options, std::int32_t min_is
   }
   if (!leader_) return;
   advance_high_watermark();
-  schedule_flush();
+  flusher_.schedule();
 }
 
 Result<> Partition::check_leader(Epoch current) const {
@@ -209,7 +205,7 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   if (!appended->duplicate) on_append();
   // For a duplicate, too: a follower that the first attempt waited for may have been given up.
   advance_high_watermark();
-  schedule_flush();
+  flusher_.schedule();
   PartitionAppended result;
   static_cast<storage::Appended&>(result) = *appended;
   result.leader_epoch = epoch;
@@ -228,7 +224,7 @@ Task<Result<AppendedMarkers>> Partition::append_markers(
   under_way.reset();
   on_append();
   advance_high_watermark();
-  schedule_flush();
+  flusher_.schedule();
   co_return appended;
 }
 
@@ -272,59 +268,6 @@ Task<Result<>> Partition::wait_committed(Offset last, Epoch epoch, Instant deadl
     if (is_committed(last)) continue;
     co_return fail(ErrorCode::request_timed_out, "timed out waiting for replication");
   }
-}
-
-/// flush.messages and flush.ms; a segment that was rolled is flushed in any case, so that recovery
-/// has little to scan. What else a follower must flush, its fetcher does.
-void Partition::schedule_flush() {
-  if (tasks_.stopping() || log_->durable() >= log_->log_end()) return;
-  const log::FlushLimits& limits = log_->options().flush;
-  const bool fetcher_flushes = !leader_ && flush_counts();
-  if (!fetcher_flushes && log::should_flush(limits, log_->log_end(), log_->durable(), 0)) {
-    return start_flush(storage::FlushExtent::all);
-  }
-  if (log_->flush_of_old_segments_due()) start_flush(storage::FlushExtent::rolled);
-  constexpr std::int64_t longest = std::chrono::milliseconds(std::chrono::years(1)).count();
-  if (limits.flush_ms < longest && !flushes_.timer_running) {
-    flushes_.timer_running = true;
-    tasks_.spawn(flush_after(std::chrono::milliseconds(limits.flush_ms)));
-  }
-}
-
-void Partition::start_flush(storage::FlushExtent extent) {
-  if (flushes_.running) return;
-  flushes_.running = true;
-  tasks_.spawn(flush_until_done(extent));
-}
-
-Task<> Partition::flush_after(Duration delay) {
-  const auto self = shared_from_this();
-  const bool due = co_await shard_.clock().sleep_for(delay);
-  flushes_.timer_running = false;
-  if (due && log_->durable() < log_->log_end()) start_flush(storage::FlushExtent::all);
-}
-
-/// One task flushes for all that was appended meanwhile, and ends when nothing is left to flush.
-Task<> Partition::flush_until_done(storage::FlushExtent extent) {
-  const auto self = shared_from_this();
-  const auto acks_wait = [this] { return leader_ && flush_counts(); };
-  while (log_->durable() < log_->log_end()) {
-    if (acks_wait()) extent = storage::FlushExtent::all;
-    const bool all = extent == storage::FlushExtent::all;
-    const auto flushed = co_await (all ? log_->commit() : log_->flush(extent));
-    if (!flushed) {
-      // On a full disk what goes with the batches finds no room: later it may, and nobody else
-      // asks.
-      if (log_->healthy() && co_await shard_.clock().sleep_for(pause_of_full_disk)) continue;
-      flushes_.running = false;
-      fail_waiters();  // they find the log broken
-      co_return;
-    }
-    advance_high_watermark();
-    if (!acks_wait()) break;
-  }
-  flushes_.running = false;
-  schedule_flush();  // what was due meanwhile found a flush running
 }
 
 void Partition::advance_high_watermark() {

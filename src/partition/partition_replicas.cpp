@@ -162,7 +162,8 @@ replication::FollowerLog Partition::follower_log() const {
           .high_watermark = log_->high_watermark(),
           .epochs = log_->epochs(),
           .is_paced =
-              replication_ != nullptr && replication_->receives_move({topic_id_, id().partition})};
+              replication_ != nullptr && replication_->receives_move({topic_id_, id().partition}),
+          .overlaps_writes = log_->journal().overlaps_writes()};
 }
 
 Result<> Partition::check_follower(Epoch epoch) const {
@@ -220,7 +221,7 @@ Task<Result<>> Partition::take_fetched(FetchedRecords fetched) {
     // A full disk gains space only if the log start offset keeps following the leader's.
     if (!appended && !runtime::is_no_space(appended.error())) co_return appended;
     CO_TRY(check_follower(fetched.epoch));
-    schedule_flush();
+    flusher_.schedule();
   }
   const Offset high_watermark = std::min(fetched.leader_high_watermark, log_->log_end());
   if (high_watermark > log_->high_watermark()) {

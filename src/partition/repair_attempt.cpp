@@ -9,6 +9,7 @@
 #include <cairn/storage/log_verification.hpp>
 
 #include "replica_fetcher.hpp"
+#include "replica_requests.hpp"
 
 namespace cairn::partition {
 

@@ -48,6 +48,14 @@ void ReplicaFetcher::remove(const ReplicaKey& key) {
   session_.remove(key);
 }
 
+/// The next fetch repeats the report, in case that is lost.
+void ReplicaFetcher::note_durable(const std::shared_ptr<Followed>& one) {
+  if (!partitions_.contains(one->key)) return;
+  unasked_.insert(one->key);
+  changed_.set();
+  if (flush_reports_ && lane_ == FetchLane::steady) flush_reports_->add(one);
+}
+
 std::vector<std::shared_ptr<Followed>> ReplicaFetcher::take_caught_up(
     const ReplicaFetcher& steady) {
   std::vector<std::shared_ptr<Followed>> taken;
@@ -73,10 +81,14 @@ void ReplicaFetcher::reconnect() {
 
 void ReplicaFetcher::disconnect() {
   if (peer_) peer_->disconnect();
+  if (flush_reports_) flush_reports_->disconnect();
 }
 
 Task<> ReplicaFetcher::close() {
-  if (peer_) co_await peer_->stop();
+  const std::unique_ptr<transport::Peer> peer = std::move(peer_);
+  const std::unique_ptr<FlushReports> reports = std::move(flush_reports_);
+  if (peer) co_await peer->stop();
+  if (reports) co_await reports->stop();
 }
 
 Task<> ReplicaFetcher::run() {
@@ -112,9 +124,9 @@ Task<> ReplicaFetcher::flush_before_asking() {
   for (const ReplicaKey& key : unasked_) {
     const std::shared_ptr<Followed>& one = partitions_.at(key);
     if (one->busy || !one->state.may_ask(group_.shard_.clock().now())) continue;
-    if (one->partition->flush_counts() && one->state.must_flush(one->partition->follower_log())) {
-      flushes.push_back(flush(one));
-    }
+    const bool must_flush =
+        one->partition->flush_counts() && one->state.must_flush(one->partition->follower_log());
+    if (must_flush && !fetches_early(*one)) flushes.push_back(flush(one));
   }
   if (!flushes.empty()) co_await do_all(group_.shard_.context(), std::move(flushes));
 }
@@ -126,6 +138,12 @@ Task<> ReplicaFetcher::flush(std::shared_ptr<Followed> one) {
   if (!flushed) failed(one, flushed.error());
   const bool went_elsewhere = !one->dropped && !partitions_.contains(one->key);
   if (went_elsewhere) group_.fetcher_of(*one).wake();
+}
+
+bool ReplicaFetcher::fetches_early(const Followed& one) const {
+  return lane_ == FetchLane::steady && one.state.may_fetch_early(one.partition->follower_log()) &&
+         flush_reports_ && flush_reports_->is_working(group_.shard_.clock().now()) &&
+         accepts_early_fetches(*group_.image_, leader_);
 }
 
 /// It catches up, and what throttled replicas may take is used up for now (KIP-73).
@@ -142,15 +160,19 @@ void ReplicaFetcher::note_wishes() {
   const Instant now = group_.shard_.clock().now();
   for (auto it = unasked_.begin(); it != unasked_.end();) {
     Followed& one = *partitions_.at(*it);
-    const bool on_disk =
-        !one.partition->flush_counts() || !one.state.must_flush(one.partition->follower_log());
-    const bool settled = on_disk && one.partition->at_rest();
+    const FollowerLog log = one.partition->follower_log();
+    const bool on_disk = !one.partition->flush_counts() || !one.state.must_flush(log);
+    const bool settled = (on_disk || fetches_early(one)) && one.partition->at_rest();
     if (one.busy || !one.state.may_ask(now) || !settled || held_back(one, now)) {
       session_.remove(*it++);
       continue;
     }
-    session_.set(
-        *it, one.state.wish(one.partition->follower_log(), group_.config_.replica.fetch_max_bytes));
+    FetchWish wish = one.state.wish(log, group_.config_.replica.fetch_max_bytes);
+    if (!on_disk) {
+      wish.durable = log.flushed;
+      one.partition->flush_while_fetching();
+    }
+    session_.set(*it, wish);
     it = unasked_.erase(it);
   }
 }
@@ -182,9 +204,8 @@ Duration ReplicaFetcher::patience() const {
 /// False: nobody knows where the leader is.
 Task<bool> ReplicaFetcher::connect() {
   if (std::exchange(other_process_, false) && peer_) {
-    const std::unique_ptr<transport::Peer> old = std::move(peer_);
     session_.on_failure();
-    co_await old->stop();
+    co_await close();
   }
   const metadata::Broker* broker = group_.image_->broker(leader_);
   const metadata::Endpoint* at =
@@ -195,8 +216,12 @@ Task<bool> ReplicaFetcher::connect() {
     options.client_id = fmt::format("broker-{}-fetcher", group_.config_.node_id);
     options.backoff_first = std::chrono::milliseconds(10);
     options.backoff_limit = group_.config_.replica.fetch_backoff;
-    peer_ = std::make_unique<transport::Peer>(group_.shard_, group_.network_,
-                                              runtime::Endpoint{at->host, at->port}, options);
+    const auto make_peer = [&] {
+      return std::make_unique<transport::Peer>(group_.shard_, group_.network_,
+                                               runtime::Endpoint{at->host, at->port}, options);
+    };
+    peer_ = make_peer();
+    flush_reports_ = std::make_unique<FlushReports>(group_, make_peer());
   }
   co_return true;
 }
@@ -241,41 +266,13 @@ Task<> ReplicaFetcher::fetch_once() {
 
 protocol::FetchRequest ReplicaFetcher::make_request(const FetcherSession::Request& asked) const {
   const config::ReplicaConfig& limits = group_.config_.replica;
-  protocol::FetchRequest request;
-  const metadata::Broker* self = group_.image_->broker(group_.config_.node_id);
-  const std::int32_t id = group_.config_.node_id.value();
-  if (fetch_version(group_.image_->metadata_version()) >= 15) {
-    request.replica_state = {.replica_id = id,
-                             .replica_epoch = self == nullptr ? -1 : self->epoch.value()};
-  } else {
-    request.replica_id = id;
-  }
+  protocol::FetchRequest request =
+      replica_fetch_request(*group_.image_, group_.config_.node_id, asked);
   request.max_wait_ms = static_cast<std::int32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(patience()).count());
   request.min_bytes = limits.fetch_min_bytes;
   request.max_bytes = limits.fetch_response_max_bytes;
   if (lane_ == FetchLane::joining) request.max_bytes = std::min(request.max_bytes, joining_bytes);
-  request.session_id = asked.session_id;
-  request.session_epoch = asked.session_epoch;
-  for (const auto& [key, wish] : asked.partitions) {
-    if (request.topics.empty() || request.topics.back().topic_id != key.topic) {
-      request.topics.emplace_back().topic_id = key.topic;
-    }
-    auto& partition = request.topics.back().partitions.emplace_back();
-    partition.partition = key.partition.value();
-    partition.current_leader_epoch = wish.current_leader_epoch.value();
-    partition.fetch_offset = wish.fetch_offset.value();
-    partition.last_fetched_epoch = wish.last_fetched_epoch.value();
-    partition.log_start_offset = wish.log_start.value();
-    partition.partition_max_bytes = wish.max_bytes;
-  }
-  for (const ReplicaKey& key : asked.forgotten) {
-    auto& forgotten = request.forgotten_topics_data;
-    if (forgotten.empty() || forgotten.back().topic_id != key.topic) {
-      forgotten.emplace_back().topic_id = key.topic;
-    }
-    forgotten.back().partitions.push_back(key.partition.value());
-  }
   return request;
 }
 
@@ -462,23 +459,6 @@ void ReplicaFetcher::back_off() {
   const replication::Backoff limits{.limit = group_.config_.replica.fetch_backoff};
   wait_ = std::clamp(wait_ * 2, std::min(limits.first, limits.limit), limits.limit);
   retry_at_ = group_.shard_.clock().now() + wait_;
-}
-
-// ---- versions ----
-
-std::int16_t fetch_version(std::int16_t level) {
-  if (level >= 27) return 18;
-  if (level >= 21) return 17;
-  if (level >= 19) return 16;
-  if (level >= 10) return 15;
-  return level >= 9 ? 14 : 13;
-}
-
-std::int16_t list_offsets_version(std::int16_t level) {
-  if (level >= 29) return 11;
-  if (level >= 25) return 10;
-  if (level >= 21) return 9;
-  return level >= 9 ? 8 : 7;
 }
 
 }  // namespace cairn::partition

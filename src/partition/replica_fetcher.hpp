@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One connection to one leader's broker, and the partitions that are followed over it: ask for all
-// in one Fetch, take what came, flush what must be on disk before its end is told, ask again.
+// in one Fetch, take what came, flush what must be on disk before its end is told, ask again. On a
+// slow disk it asks while the flush runs, and FlushReports tells the leader of the flush's end.
 // Invariant: a partition is asked for by one fetcher, and nothing of an answer is used after the
 // partition went elsewhere. Owner: ReplicaFetchers.
 #pragma once
@@ -14,27 +15,13 @@
 #include <cairn/replication/follower_state.hpp>
 #include <cairn/transport/peer.hpp>
 
+#include "flush_reports.hpp"
 #include "leader_offsets.hpp"
+#include "replica_requests.hpp"
 
 namespace cairn::partition {
 
-/// A partition that is followed, in one leader epoch.
-struct Followed {
-  std::shared_ptr<Partition> partition;
-  replication::ReplicaKey key;
-  BrokerId leader;
-  replication::FollowerState state;
-  std::int64_t bank = 0;  // of its fetchers
-  bool joins = true;      // with those who join; else with its steady fetcher
-  bool busy = false;      // an answer is being worked on
-  bool dropped = false;   // by follow, forget or stop
-};
-
 enum class FetchLane { steady, joining };
-
-/// The versions that a metadata.version fixes; brokers do not ask for them.
-std::int16_t fetch_version(std::int16_t metadata_version);
-std::int16_t list_offsets_version(std::int16_t metadata_version);
 
 class ReplicaFetcher {
  public:
@@ -43,6 +30,7 @@ class ReplicaFetcher {
 
   void add(std::shared_ptr<Followed> one);
   void remove(const replication::ReplicaKey& key);
+  void note_durable(const std::shared_ptr<Followed>& one);
   /// Looks again: someone may have caught up, or the leader's address may be known now.
   void wake() { changed_.set(); }
   /// The leader's broker is another process now, or elsewhere.
@@ -61,6 +49,7 @@ class ReplicaFetcher {
 
   runtime::Task<> flush_before_asking();
   runtime::Task<> flush(std::shared_ptr<Followed> one);
+  bool fetches_early(const Followed& one) const;
   void note_wishes();
   bool held_back(const Followed& one, Instant now) const;
   std::optional<Instant> next_retry() const;
@@ -91,6 +80,8 @@ class ReplicaFetcher {
   std::set<replication::ReplicaKey> caught_up_;  // of those who join: not yet taken
   replication::FetcherSession session_;
   std::unique_ptr<transport::Peer> peer_;
+  std::unique_ptr<FlushReports>
+      flush_reports_;  // exists with `peer_`, and connects at its first use
   /// Into a segment, by the answer that is being worked on: busy until that is saved.
   std::vector<std::shared_ptr<Followed>> log_starts_moved_;
   bool other_process_ = false;

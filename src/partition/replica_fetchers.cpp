@@ -39,6 +39,9 @@ ReplicaFetchers::ReplicaFetchers(runtime::Shard& shard, runtime::Network& networ
                                         "Bytes of batches received from leaders.")),
       requests_(shard.metrics().counter("kafka_server_fetcherstats_requests_total",
                                         "Fetch requests sent to leaders.")),
+      flush_reports_(shard.metrics().counter(
+          "cairn_follower_flush_reports_total",
+          "Requests that told a leader of a flush. Followers send them only on a slow device.")),
       tasks_(shard.context()) {
   shard_.metrics().observe(
       max_lag_metric,
@@ -114,6 +117,11 @@ void ReplicaFetchers::follow(std::shared_ptr<Partition> partition, BrokerId lead
                .bank = bank_of(key)});
   followed_.emplace(key, one);
   fetcher_of(*one).add(one);
+}
+
+void ReplicaFetchers::note_durable(const ReplicaKey& key) {
+  const auto found = followed_.find(key);
+  if (found != followed_.end()) fetcher_of(*found->second).note_durable(found->second);
 }
 
 void ReplicaFetchers::pause(const ReplicaKey& key) {

@@ -5,6 +5,7 @@
 #include <cairn/base/log.hpp>
 #include <cairn/metadata/disk_conditions.hpp>
 #include <cairn/metadata/features.hpp>
+#include <cairn/metadata/flushing.hpp>
 
 #include "replica_cluster.hpp"
 #include "small_journal.hpp"
@@ -159,6 +160,7 @@ Task<bool> ReplicaNode::enrol(std::shared_ptr<Life> life) {
   const auto finalizable = metadata::supported_features();
   std::vector<metadata::SupportedFeature> features(finalizable.begin(), finalizable.end());
   features.push_back(metadata::disk_reports_feature);
+  features.push_back(metadata::early_fetch_feature);
   for (const metadata::SupportedFeature& supported : features) {
     auto& feature = request.features.emplace_back();
     feature.name = supported.name;

@@ -12,6 +12,9 @@
 
 namespace cairn::metadata {
 
+/// As a leader, the broker accepts early fetches and flush reports (ADR 0020).
+inline constexpr SupportedFeature early_fetch_feature{"cairn.early.fetch", {0, 0}};
+
 /// What a broker with this static configuration adds to the features of its registration.
 std::vector<SupportedFeature> flush_declaration(const config::ServerConfig& server);
 

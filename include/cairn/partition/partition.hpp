@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 
+#include <cairn/partition/partition_flusher.hpp>
 #include <cairn/partition/partition_operations.hpp>
 #include <cairn/partition/partition_records.hpp>
 #include <cairn/partition/recent_readers.hpp>
@@ -66,7 +67,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   /// Ends flushes and waits; the log may be closed then.
   runtime::Task<> stop();
   /// Before stop(), for whom one flush of all logs follows: it waits for none that has not begun.
-  void end_flushes() { tasks_.cancel(); }
+  void end_flushes() { flusher_.cancel(); }
   void configure(storage::SharedLogOptions options, std::int32_t min_isr,
                  ThrottledAs throttled = {});
 
@@ -122,7 +123,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   replication::FetchWatchers& watchers() { return watchers_; }
   RecentReaders& readers() { return recent_.readers; }
   const OffsetHistory& arrivals() const { return recent_.arrivals; }  // of the high watermark
-  bool idle() const { return commit_waits_.empty() && tasks_.size() == 0; }
+  bool idle() const { return commit_waits_.empty() && flusher_.is_idle(); }
 
   // --- followers of this leader ---
 
@@ -167,6 +168,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
                                               storage::EarlierRecords earlier = {});
   runtime::Task<Result<>> flush_as_follower(Epoch epoch);
   runtime::Task<Result<>> discard_as_follower(Epoch epoch, Offset from);  // to replicate it again
+  void flush_while_fetching() { flusher_.flush_while_fetching(); }
 
   /// DeleteRecords: moves the log start; offset_out_of_range above the high watermark. -1: to the
   /// high watermark. The new log start.
@@ -177,12 +179,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
   runtime::Task<Result<Offset>> wait_deleted(Offset before, Instant deadline);
 
  private:
+  friend class PartitionFlusher;
   struct CommitWait;
   struct FollowerWork;
   struct LeaderAppend;
-  struct FlushTasks {
-    bool running = false, timer_running = false;  // the timer is for flush.ms
-  };
 
   Result<> check_follower(Epoch epoch) const;
   Result<> check_may_change(Epoch epoch) const;
@@ -193,10 +193,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void advance_high_watermark();
   void raise_high_watermark(Offset to);
   runtime::Task<Result<>> confirm_gap(BytesView batches);
-  void schedule_flush();
-  void start_flush(storage::FlushExtent extent);
-  runtime::Task<> flush_until_done(storage::FlushExtent extent);
-  runtime::Task<> flush_after(Duration delay);
   void on_append();
   void fail_waiters();
 
@@ -221,7 +217,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   runtime::Event follower_work_ended_;
   runtime::Event low_watermark_moved_;
   std::optional<Gone> retired_;
-  FlushTasks flushes_;
   bool isr_watched_ = false;  // by IsrChanges
   bool accounted_for_ = false;
   replication::FetchWatchers watchers_;
@@ -230,7 +225,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     OffsetHistory arrivals;
   } recent_;
   runtime::List<CommitWait, runtime::Hook<InCommitWaits>> commit_waits_;
-  runtime::TaskGroup tasks_;
+  PartitionFlusher flusher_;
 };
 
 }  // namespace cairn::partition

@@ -41,6 +41,8 @@ class ReplicaFetchers {
   /// log that cannot be used, or the leader would take its end for that of a replica that lives.
   void follow(std::shared_ptr<Partition> partition, BrokerId leader, Epoch epoch);
   void forget(const replication::ReplicaKey& key);
+  /// More of the partition's log has become durable since an early fetch.
+  void note_durable(const replication::ReplicaKey& key);
   /// Forgets the partition, and ignores follow() for it until resume().
   void pause(const replication::ReplicaKey& key);
   void resume(const replication::ReplicaKey& key) { paused_.erase(key); }
@@ -77,6 +79,7 @@ class ReplicaFetchers {
   void note_reach(BrokerId id, std::optional<Instant> unreachable_since);
 
  private:
+  friend class FlushReports;
   friend class ReplicaFetcher;
   struct FetcherId {
     BrokerId leader;
@@ -114,6 +117,7 @@ class ReplicaFetchers {
   Reach tell_reach_;
   Counter& bytes_in_;
   Counter& requests_;
+  Counter& flush_reports_;
   runtime::TaskGroup tasks_;
 };
 

@@ -44,6 +44,7 @@ struct FetchPartition {
   Epoch current_leader_epoch = no_epoch;
   Epoch last_fetched_epoch = no_epoch;
   Offset follower_log_start = no_offset;
+  Offset follower_durable = no_offset;  // of an early fetch (early_fetch.hpp)
   // As answered: an incremental response repeats none of it.
   Offset answered_high_watermark = no_offset;
   Offset answered_log_start = no_offset;

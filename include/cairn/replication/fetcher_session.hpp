@@ -30,6 +30,7 @@ struct FetchWish {
   Epoch last_fetched_epoch = no_epoch;
   Offset log_start{};
   std::int32_t max_bytes = 0;
+  Offset durable = no_offset;  // of an early fetch (early_fetch.hpp)
 
   bool operator==(const FetchWish&) const = default;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a leader knows of one follower: how far its log reaches and since when it has kept up. Reset
-// with every leader epoch. A follower of ours fetches only what it has flushed, so its fetch offset
-// is its flushed end. Owner: LeaderState.
+// with every leader epoch. Only what the follower has flushed counts: its fetch offset, or the
+// durable offset of an early fetch (ADR 0020). Owner: LeaderState.
 #pragma once
 
 #include <cairn/base/ids.hpp>
@@ -19,6 +19,7 @@ struct FollowerFetch {
   /// for long in a socket of a leader that stood still: only this tells that it was followed then.
   Instant answer_before{};
   BrokerEpoch broker_epoch = no_broker_epoch;
+  Offset durable = no_offset;  // of an early fetch
 };
 
 class FollowerProgress {
@@ -32,7 +33,7 @@ class FollowerProgress {
   /// The controller took it out of the ISR: it keeps up again once it fetches at the leader's end.
   void leave_isr() { last_caught_up_ = {}; }
 
-  Offset log_end() const { return log_end_; }  // no_offset: unknown
+  Offset log_end() const { return log_end_; }  // as far as it counts; no_offset: unknown
   Offset log_start() const { return log_start_; }
   Instant last_fetch() const { return last_fetch_; }
   Instant last_caught_up() const { return last_caught_up_; }
@@ -45,7 +46,8 @@ class FollowerProgress {
  private:
   Offset log_end_ = no_offset;
   Offset log_start_ = no_offset;
-  Offset leader_end_at_last_fetch_{0};
+  Offset awaited_end_{0};  // the leader's log end at `awaited_since_`
+  Instant awaited_since_{};
   Instant last_fetch_{};
   Instant last_caught_up_{};
   Instant followed_{};

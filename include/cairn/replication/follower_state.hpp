@@ -32,6 +32,7 @@ struct FollowerLog {
   /// The balancer is adding this replica. One flush of its whole log would delay the producers of
   /// all logs on its disk, so it flushes after each fetch.
   bool is_paced = false;
+  bool overlaps_writes = false;  // its disk is slow, and takes several writes at once
 };
 
 /// A partition of a Fetch response.
@@ -81,6 +82,11 @@ class FollowerState {
   /// Whether what was appended must be flushed before its end may be told to the leader: not while
   /// it lies below what the leader has committed anyway.
   bool must_flush(const FollowerLog& log) const;
+  /// Whether the follower may fetch before that flush has ended, from a leader that accepts it.
+  /// That takes more requests, so it is worthwhile only on a slow disk and at the leader's log end.
+  bool may_fetch_early(const FollowerLog& log) const {
+    return caught_up_ && log.overlaps_writes && !log.is_paced;
+  }
 
   FollowerStep on_answer(const FetchWish& asked, const FetchedPartition& answer,
                          const FollowerLog& log, Instant now);

@@ -60,6 +60,7 @@ TEST(Extensions, features_have_their_names_and_ranges) {
   EXPECT_EQ(text_of(balancer_feature), "cairn.balancer 0-0");
   EXPECT_EQ(text_of(remote_storage_feature), "cairn.remote.storage 0-0");
   EXPECT_EQ(text_of(handover_feature), "cairn.handover 0-0");
+  EXPECT_EQ(text_of(early_fetch_feature), "cairn.early.fetch 0-0");
 
   Stage stage;
   stage.declare(4, "cairn.disk.reports", {0, 1});

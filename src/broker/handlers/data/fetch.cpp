@@ -11,6 +11,7 @@
 #include <cairn/base/mutant.hpp>
 #include <cairn/partition/partition_table.hpp>
 #include <cairn/partition/tiered_logs.hpp>
+#include <cairn/replication/early_fetch.hpp>
 
 #include "apis.hpp"
 #include "authorization/access.hpp"
@@ -51,6 +52,10 @@ class Fetch {
   runtime::Task<FetchResponse> run() {
     FetchPartitions requested =
         partitions_of(request_, call_.by_id ? TopicsBy::id : TopicsBy::name, broker_.partitions);
+    if (is_follower_ && replication::is_flush_report(request_)) {
+      co_await note_flush_report(std::move(requested.named));
+      co_return FetchResponse{};
+    }
     const auto begun = co_await begin_session(requested.named.size());
     if (!begun) co_return FetchResponse{.error_code = begun.error().code};
     call_.forgotten = std::move(requested.forgotten);
@@ -64,6 +69,15 @@ class Fetch {
   }
 
  private:
+  /// A part records the follower's progress when it is created. Its next fetch gets any error.
+  runtime::Task<> note_flush_report(std::vector<replication::FetchPartition> named) {
+    distribute(std::move(named));
+    for (ShardFetch& one : shards_) {
+      co_await runtime::call_on(broker_.shard, one.broker->shard,
+                                [this, &one] { const FetchPart part(call_, one); });
+    }
+  }
+
   FetchSessionTerms terms() const {
     FetchSessionTerms terms{.is_follower = is_follower_, .uses_topic_ids = call_.by_id};
     // A follower's permission does not depend on the partitions, and is checked for each request.
@@ -198,7 +212,8 @@ class Fetch {
       }
     }
     if (call_.by_id && call_.session != nullptr && shards_.size() > 1) drop_copies(entries);
-    std::ranges::sort(entries, {}, &FetchEntry::rank);
+    if (!std::ranges::is_sorted(entries, {}, &FetchEntry::rank))
+      std::ranges::sort(entries, {}, &FetchEntry::rank);
     auto& topics = response.responses;
     for (FetchEntry* entry : entries) {
       if (topics.empty() || (call_.by_id ? topics.back().topic_id != entry->key.topic_id

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/partition/partition_table.hpp>
 
 #include "current_leader.hpp"
@@ -134,13 +135,13 @@ void FetchPart::note_follower() {
     if (!one.partition || one.error.code != ErrorCode::none) continue;
     if (one.diverging && !MUTANT("L3")) continue;
     const auto noted = one.partition->on_follower_fetch(
-        reader_.replica(),
-        {.fetch_offset = one.what.fetch_offset,
-         .follower_log_start = one.what.follower_log_start,
-         .leader_end_before = one.partition->records().log_end(),
-         .at = broker_.now(),
-         .answer_before = call_.context.answer_before,
-         .broker_epoch = BrokerEpoch(call_.request.replica_state.replica_epoch)});
+        reader_.replica(), {.fetch_offset = one.what.fetch_offset,
+                            .follower_log_start = one.what.follower_log_start,
+                            .leader_end_before = one.partition->records().log_end(),
+                            .at = broker_.now(),
+                            .answer_before = call_.context.answer_before,
+                            .broker_epoch = BrokerEpoch(call_.request.replica_state.replica_epoch),
+                            .durable = one.what.follower_durable});
     if (!noted) one.error = noted.error();
   }
 }
@@ -219,14 +220,19 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
     bytes_in_turn_ = 0;
     co_await runtime::let_others();
   }
-  PartitionReader::Data& data =
-      one.data.emplace(co_await reader_.read(one, static_cast<std::int64_t>(max_bytes), is_first));
+  one.data = co_await reader_.read(one, static_cast<std::int64_t>(max_bytes), is_first);
+  co_return count_read(one);
+}
+
+/// Returns the bytes that were read.
+std::size_t FetchPart::count_read(FetchedPartition& one) {
+  PartitionReader::Data& data = required(one.data);
   if (one.error.code != ErrorCode::none) fail_partition(one, data);
   const std::size_t size = data.records ? data.records->size() : 0;
   bytes_in_turn_ += size;
-  if (is_probe()) co_return size;
+  if (is_probe()) return size;
   if (!reader_.is_follower() && one.partition != nullptr) note_reading(one, size);
-  if (size == 0) co_return size;
+  if (size == 0) return size;
   if (reader_.is_follower()) {
     one.partition->count_sent(reader_.replica(), size);
     broker_.traffic.replication_bytes_out.add(static_cast<double>(size));
@@ -234,7 +240,7 @@ runtime::Task<std::size_t> FetchPart::read_one(FetchedPartition& one, std::size_
     broker_.traffic.bytes_out.add(static_cast<double>(size));
     one.partition->traffic().bytes_out.add(static_cast<double>(size));
   }
-  co_return size;
+  return size;
 }
 
 /// Cairn's monitoring reads one record to learn the age of a lag, which is not a consumer's
@@ -293,10 +299,17 @@ void FetchPart::fail_partition(FetchedPartition& one, PartitionReader::Data& dat
 runtime::Task<> FetchPart::finish(std::size_t spare) {
   if (!is_overtaken()) add_changed_partitions();
   for (FetchedPartition& one : wanted_) {
-    if (!one.data) spare -= std::min(spare, co_await read_one(one, spare, /*is_first=*/false));
+    if (one.data) continue;
+    one.data = reader_.read_at_end(one);
+    if (one.data) {
+      count_read(one);
+    } else {
+      spare -= std::min(spare, co_await read_one(one, spare, /*is_first=*/false));
+    }
   }
   shard_.was_overtaken = is_overtaken();
   if (shard_.was_overtaken) co_return;
+  shard_.entries.reserve(wanted_.size());
   // Nothing suspends from here on, so the session's partitions are the ones that were read.
   for (FetchedPartition& one : wanted_) {
     if (one.data) report(one, std::move(*one.data));

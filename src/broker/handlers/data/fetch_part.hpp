@@ -68,6 +68,7 @@ class FetchPart final : public ReadSource, private replication::FetchListener {
   void note_follower();
   void offer_remote(RemoteProgress& progress);
   runtime::Task<std::size_t> read_one(FetchedPartition& one, std::size_t max_bytes, bool is_first);
+  std::size_t count_read(FetchedPartition& one);
   bool is_probe() const;
   void note_reading(const FetchedPartition& one, std::size_t bytes);
   void fail_partition(FetchedPartition& one, PartitionReader::Data& data);

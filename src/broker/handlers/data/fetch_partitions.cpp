@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fetch_partitions.hpp"
 
+#include <cairn/replication/early_fetch.hpp>
+
 namespace cairn::broker {
 
 using replication::FetchKey;
@@ -13,6 +15,9 @@ FetchPartitions partitions_of(const protocol::FetchRequest& request, TopicsBy by
     return FetchKey{id, known == nullptr ? std::string() : *known, PartitionIndex(index)};
   };
   FetchPartitions all;
+  std::size_t count = 0;
+  for (const auto& topic : request.topics) count += topic.partitions.size();
+  all.named.reserve(count);
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
       all.named.push_back({.key = key_of(topic.topic_id, topic.topic, partition.partition),
@@ -20,7 +25,8 @@ FetchPartitions partitions_of(const protocol::FetchRequest& request, TopicsBy by
                            .fetch_offset = Offset(partition.fetch_offset),
                            .current_leader_epoch = Epoch(partition.current_leader_epoch),
                            .last_fetched_epoch = Epoch(partition.last_fetched_epoch),
-                           .follower_log_start = Offset(partition.log_start_offset)});
+                           .follower_log_start = Offset(partition.log_start_offset),
+                           .follower_durable = replication::durable_offset_of(partition)});
     }
   }
   for (const auto& topic : request.forgotten_topics_data) {

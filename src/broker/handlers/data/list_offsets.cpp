@@ -3,6 +3,7 @@
 // -2 earliest, -3 the largest timestamp (KIP-734), -4 earliest local (KIP-405), -5 latest tiered
 // (KIP-1005), -6 earliest pending upload (KIP-1023). Searches in remote storage run side by side,
 // within the request's timeout (KIP-1075).
+#include <algorithm>
 #include <set>
 
 #include <cairn/partition/partition_table.hpp>
@@ -161,18 +162,28 @@ runtime::Task<> store_answer(runtime::Task<OffsetAnswer> search, OffsetAnswer& a
   answer = co_await std::move(search);
 }
 
+/// Sorts instead of building a set, because clients repeat large requests while logs are loading.
+std::set<TopicPartition> named_twice(const ListOffsetsRequest& request) {
+  std::vector<std::pair<std::int32_t, std::string_view>> named;
+  for (const auto& topic : request.topics) {
+    for (const Asked& asked : topic.partitions)
+      named.emplace_back(asked.partition_index, topic.name);
+  }
+  std::ranges::sort(named);
+  std::set<TopicPartition> twice;
+  for (std::size_t i = 1; i < named.size(); ++i) {
+    if (named[i] != named[i - 1]) continue;
+    twice.insert({std::string(named[i].second), PartitionIndex(named[i].first)});
+  }
+  return twice;
+}
+
 }  // namespace
 
 runtime::Task<ListOffsetsResponse> handle(Broker& broker, const RequestContext& context,
                                           ListOffsetsRequest request) {
   ListOffsetsResponse response;
-  std::set<TopicPartition> seen, twice;
-  for (const auto& topic : request.topics) {
-    for (const Asked& asked : topic.partitions) {
-      TopicPartition id{topic.name, PartitionIndex(asked.partition_index)};
-      if (!seen.insert(id).second) twice.insert(std::move(id));
-    }
-  }
+  const std::set<TopicPartition> twice = named_twice(request);
   std::vector<runtime::Task<>> remote_searches;
   response.topics.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
@@ -183,7 +194,7 @@ runtime::Task<ListOffsetsResponse> handle(Broker& broker, const RequestContext& 
       const PartitionIndex index(asked.partition_index);
       OffsetAnswer& answer = answered.partitions.emplace_back(OffsetAnswer{
           .partition_index = asked.partition_index, .error_code = ErrorCode::invalid_request});
-      if (twice.contains({topic.name, index})) continue;
+      if (!twice.empty() && twice.contains({topic.name, index})) continue;
       auto search = answer_one(broker, context.version, topic.name, asked, request);
       const auto partition = broker.partitions.find(topic.name, index);
       if (partition != nullptr && partition->records().is_tiered()) {

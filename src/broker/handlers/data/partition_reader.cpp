@@ -138,6 +138,22 @@ runtime::Task<PartitionReader::Data> PartitionReader::read(FetchedPartition& one
   co_return data;
 }
 
+std::optional<PartitionReader::Data> PartitionReader::read_at_end(
+    const FetchedPartition& one) const {
+  if (!one.partition || one.error.code != ErrorCode::none) return std::nullopt;
+  if (one.diverging || one.nearer != no_broker) return std::nullopt;
+  const partition::PartitionRecords log = one.partition->records();
+  const Offset offset = one.what.fetch_offset;
+  if (offset != log.log_end() || offset != log.bound_of(bound_) || !check(one)) return std::nullopt;
+  Data data;
+  data.partition_index = one.what.key.partition.value();
+  data.records.emplace();
+  data.aborted_transactions.reset();
+  if (bound_ == ReadBound::last_stable) data.aborted_transactions.emplace();
+  describe(one, data);
+  return data;
+}
+
 /// A deposed leader that does not know it yet lacks its successor's records. Returning
 /// OFFSET_OUT_OF_RANGE would reset a consumer to the beginning of the log.
 bool PartitionReader::is_unknown_here(const FetchedPartition& one) const {

@@ -50,6 +50,9 @@ class PartitionReader {
   /// Reads at most `left` bytes, but at least one batch if this is the `first` read of the
   /// response. A failure is stored in `one.error`.
   runtime::Task<Data> read(FetchedPartition& one, std::int64_t left, bool first);
+  /// What read() would return for a reader at the log's end; empty for any other. A fetch without a
+  /// session names many of those, and this takes no task and no read of the log.
+  std::optional<Data> read_at_end(const FetchedPartition& one) const;
   /// Whether, after this response, the partition has nothing to report until it changes.
   bool is_fully_reported(const FetchedPartition& one,
                          const replication::FetchAnswer& reported) const;
