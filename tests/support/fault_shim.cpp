@@ -46,6 +46,7 @@ struct Control {
   std::atomic<std::uint32_t> injected;
   std::uint32_t short_reads_ppm;  // reads that bring less than there is
   std::uint32_t read_delay_us;    // each read takes so much longer
+  std::uint32_t reorder_us;       // a write that flushes begins up to so much later
   char only[32];                  // what fails does so for paths with this in them
 };
 
@@ -286,6 +287,9 @@ ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t offset, in
   Shim& here = shim();
   const OpenFile file = here.file(descriptor);
   if (!file.ours) return REAL(pwritev2)(descriptor, parts, count, offset, flags);
+  if (const std::uint32_t most = here.control->reorder_us; most > 0 && (flags & RWF_DSYNC) != 0) {
+    usleep(arc4random_uniform(most));
+  }
   if (here.fails(op_write, file.path)) return -1;
   const std::vector<iovec> now = here.cut(parts, count, here.control->short_ppm);
   std::uint64_t length = 0;

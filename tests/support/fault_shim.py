@@ -13,7 +13,7 @@ from cairn_process import BUILD
 SHIM = BUILD / "tests/libcairn_fault_shim.so"
 READ, WRITE, SYNC, OPEN, RENAME, TRUNCATE, ALLOCATE = (1 << i for i in range(7))
 FIELDS = ["failing", "error", "failures_ppm", "short_ppm", "sync_delay_us", "journal", "injected", "short_reads_ppm",
-          "read_delay_us"]
+          "read_delay_us", "reorder_us"]
 ONLY = 4 * len(FIELDS), 32
 HEADER = struct.Struct("=IIQQQQQ")
 KINDS = [None, "write", "truncate", "synced", "create", "rename", "unlink", "mkdir", "names_synced", "sync_failed"]
@@ -48,7 +48,7 @@ class FaultyDisk:
         self.set(error=error, failures_ppm=int(share * 1e6), failing=operations)
 
     def heal(self):
-        self.set(failing=0, failures_ppm=0, short_ppm=0, short_reads_ppm=0, sync_delay_us=0, read_delay_us=0)
+        self.set(failing=0, failures_ppm=0, short_ppm=0, short_reads_ppm=0, sync_delay_us=0, read_delay_us=0, reorder_us=0)
 
     @property
     def injected(self):

@@ -11,8 +11,10 @@ import pytest
 
 from cairn_process import Cairn, free_port
 from command_line import Cli
+from fault_shim import SHIM, FaultyDisk, preloaded
 from kafka_process import Kafka
 from needs import need_jars
+from node_metrics import metric, metrics
 from protection import running
 from share_streams_wire import decode, encode
 from waiting import wait_until
@@ -150,3 +152,29 @@ def test_a_kafka_broker_that_lost_its_tail_is_not_elected(folder):
         finally:
             for broker in brokers:
                 broker.kill()
+
+
+@pytest.mark.with_clients
+@pytest.mark.cluster(start=False)
+def test_cairn_on_a_slow_volume_follows_and_leads_kafka(node, folder):
+    """Kafka would take the fetch offset of an early fetch for durable, so it must get none."""
+    need_jars()
+    node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
+    disk = FaultyDisk(SHIM, node.directory)
+    node.start(environment=preloaded(disk))
+    kafka = kafka_broker(folder, 2, node)
+    try:
+        kafka.start()
+        disk.set(sync_delay_us=20_000)
+        for topic, leader, replicas in (("led", node, "1,2"), ("followed", kafka, "2,1")):
+            Cli(node.bootstrap)("--timeout", 60, "topic", "create", topic, "--assign", replicas, "--config", "min.insync.replicas=2")
+            client = Client(leader.bootstrap, 60)
+            wait_until(lambda: client.latest_offset(topic) == 0, 60, "the first election")
+            for offset, value in enumerate(VALUES[:150]):
+                began = time.monotonic()
+                assert client.produce(topic, 0, record_batch([value])) == (0, offset)
+                assert time.monotonic() - began >= 0.02, "the acknowledgement did not wait for Cairn's flush"
+        assert max(metrics(node)["cairn_journal_write_depth"].values()) > 1
+        assert metric(node, "cairn_follower_flush_reports_total") == 0
+    finally:
+        kafka.kill()
