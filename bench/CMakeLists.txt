@@ -18,3 +18,12 @@ endfunction()
 
 cairn_bench_program(cairn_floor floor cairn_base)
 cairn_bench_program(cairn_bench driver cairn_client cairn_runtime_asio cairn_protocol cairn_record cairn_metadata)
+
+# Preloaded into servers, so it is never instrumented. The process tests use it too.
+add_library(cairn_slow_flush MODULE slow_flush/slow_flush.cpp)
+target_link_libraries(cairn_slow_flush PRIVATE ${CMAKE_DL_LIBS})
+target_compile_options(cairn_slow_flush PRIVATE -fno-sanitize=all)
+target_link_options(cairn_slow_flush PRIVATE -fno-sanitize=all)
+if(NOT CAIRN_TESTS)
+  set_target_properties(cairn_slow_flush PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()

@@ -17,7 +17,7 @@ import watch
 from rows import Context, Run, Sample, Workload
 from servers import PROGRAMS, Server, evict
 
-SECONDS, WARM_UP_SECONDS = 60, 10
+WARM_UP_SECONDS, JAVA_WARM_UP_SECONDS = 5, 20
 BACKLOG_BYTES, BACKLOG_PARTITIONS = 4_000_000_000, 4
 SMALL_LOAD = ("--rate", "2000", "--size", "1000", "--linger", "0", "--partitioner", "round-robin")
 STEADY_LOAD = pathlib.Path(__file__).parent / "java/SteadyLoad.java"
@@ -42,9 +42,9 @@ def workload_of(load: Load) -> Workload:
     return lambda context, server: contextlib.nullcontext(lambda: run_on_new_topic(context, server, load))
 
 
-def start_steady(context: Context, server: Server, arguments: str, seconds: float = SECONDS) -> subprocess.Popen[str]:
+def start_steady(context: Context, server: Server, arguments: str, seconds: float | None = None) -> subprocess.Popen[str]:
     return driver.start(server, f"steady {arguments} --acks -1 --warm-up {context.seconds(WARM_UP_SECONDS)} "
-                                f"--seconds {context.seconds(seconds)}")
+                                f"--seconds {context.seconds(seconds or context.lasting_seconds)}")
 
 
 def steady(arguments: str, partitions: int) -> Workload:
@@ -58,7 +58,7 @@ def full_load(arguments: str, partitions: int, most_bytes: int) -> Workload:
     """A closed loop. Its throughput includes the time of the final write-back."""
     def load(context: Context, server: Server, topic: str) -> Sample:
         sample = driver.drive(server, f"produce {arguments} --topic {topic} --partitions {partitions} --acks -1 --warm-up 0 "
-                                      f"--seconds {context.seconds(SECONDS)} --bytes {context.size(most_bytes)}")
+                                      f"--seconds {context.seconds(context.lasting_seconds)} --bytes {context.size(most_bytes)}")
         began = time.monotonic()
         os.sync()
         sample["mb_per_s"] *= sample["seconds"] / (sample["seconds"] + time.monotonic() - began)
@@ -109,7 +109,7 @@ def java_clients(context: Context, server: Server, topic: str, clients: str, sec
     with tempfile.NamedTemporaryFile("w") as payloads:
         print(java_tools.json_lines(5000), end="", file=payloads, flush=True)
         command = [context.kafka, "java", STEADY_LOAD, server.address(), topic, payloads.name, producers, consumers, rate,
-                   context.seconds(2 * WARM_UP_SECONDS), context.seconds(seconds), *settings]
+                   context.seconds(JAVA_WARM_UP_SECONDS), context.seconds(seconds), *settings]
         with subprocess.Popen([str(word) for word in command], stdout=subprocess.PIPE, text=True) as process:
             try:
                 if process.stdout is None or process.stdout.readline() != "measuring\n":
@@ -119,8 +119,8 @@ def java_clients(context: Context, server: Server, topic: str, clients: str, sec
                 process.kill()
 
 
-def java_result(process: subprocess.Popen[str]) -> Sample:
-    output, _ = process.communicate(timeout=2 * SECONDS + 30)
+def java_result(process: subprocess.Popen[str], seconds_left: float = 0) -> Sample:
+    output, _ = process.communicate(timeout=seconds_left + 90)
     if process.returncode != 0:
         raise RuntimeError(f"the Java clients exited with {process.returncode}")
     return dict(json.loads(output))
@@ -131,8 +131,8 @@ def java(clients: str, partitions: int) -> Workload:
         if not context.kafka:
             return {}
         server.admin("topic", "create", topic, "--partitions", str(partitions))
-        with java_clients(context, server, topic, clients, SECONDS) as process:
+        with java_clients(context, server, topic, clients, context.lasting_seconds) as process:
             began, before = time.monotonic(), watch.cpu_seconds(server.pids())
-            sample = java_result(process)
+            sample = java_result(process, context.lasting_seconds)
         return sample | {"server_cores": (watch.cpu_seconds(server.pids()) - before) / (time.monotonic() - began)}
     return workload_of(load)

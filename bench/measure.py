@@ -13,7 +13,7 @@ import setups
 import watch
 from results import Result
 from rows import Context, Row, Run, Sample, Setup
-from servers import Kafka, Server
+from servers import Kafka, Server, built_commit
 
 
 def measure_rows(plan: list[tuple[Row, int]], context: Context, attempts: int) -> Generator[tuple[Row, Result | None], None, None]:
@@ -43,6 +43,7 @@ def without_kafka(context: Context) -> Context:
 
 def measure_row(row: Row, servers: list[Server], context: Context, pairs: int, attempts: int) -> Result:
     result = Result(date=time.strftime("%Y-%m-%d"), cores=watch.CORES, pairs=pairs, samples={server.label: [] for server in servers})
+    result.commit = built_commit()
     with contextlib.ExitStack() as stack:
         turns = [(server, stack.enter_context(row.workload(context, server))) for server in servers]
         for server, run in turns:

@@ -66,7 +66,9 @@ def distinct(values: Iterable[str | int]) -> str:
 def provenance(results: list[Result]) -> str:
     pairs = distinct(result.pairs for result in results)
     kafka = distinct(result.kafka_version for result in results if result.kafka_version)
-    return (f"Measured on {distinct(result.date for result in results)}, {distinct(result.cores for result in results)} cores, "
+    commit = distinct(result.commit for result in results if result.commit)
+    return (f"Measured on {distinct(result.date for result in results)}{f' at commit {commit}' if commit else ''}, "
+            f"{distinct(result.cores for result in results)} cores, "
             f"{pairs} {'pair' if pairs == '1' else 'pairs'} per row{f', Apache Kafka {kafka}' if kafka else ''}.")
 
 

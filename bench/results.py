@@ -18,6 +18,7 @@ class Result:
     pairs: int
     samples: dict[str, list[Sample]]  # by server, one per pair
     kafka_version: str = ""
+    commit: str = ""
 
     def values(self, label: str, metric: Metric) -> list[float]:
         return [sample[metric.key] * metric.scale for sample in self.samples.get(label, []) if metric.key in sample]

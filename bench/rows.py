@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The types that describe the benchmark page: a section has tables, a table has rows, a row has metrics."""
 
+import dataclasses
 import enum
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 
 from servers import Server
+
+README_PAIRS = 5  # of each row that the README quotes
 
 Sample = dict[str, float]  # the result of one run against one server
 
@@ -16,6 +19,7 @@ class Context:
     """What a workload needs to know about the invocation."""
     kafka: str | None  # the command of --with-kafka
     quick: bool
+    lasting_seconds: float = 60  # of each run of a lasting load
 
     def size(self, full: int) -> int:
         """A number of bytes, records or partitions."""
@@ -37,12 +41,17 @@ class Setup(enum.Enum):
     TLS = enum.auto()
     SHORT_RETENTION = enum.auto()  # checked every second
     LIMITED_VOLUME = enum.auto()
+    ADDED_MILLISECOND = enum.auto()  # for each flush
+    SLOW_NODE = enum.auto()  # 2 ms more for each flush, beside Cairn on the plain disk
+    SLOW_THREE_NODES = enum.auto()
+    SLOW_THREE_SHARDS = enum.auto()  # on each of three nodes
     EIGHT_SHARDS = enum.auto()  # beside one shard
     EIGHT_SHARDS_LIMITED = enum.auto()
     SHARDS = enum.auto()
     FRESH_CONSOLE = enum.auto()
     FRESH_IDLE_STORE = enum.auto()  # beside a node without remote storage
     FRESH_NODE = enum.auto()
+    FRESH_EIGHT_SHARDS = enum.auto()
     FRESH_THREE_NODES = enum.auto()
     FRESH_FOUR_NODES = enum.auto()
     FRESH_FAULTY_DISKS = enum.auto()  # three nodes, each on a LoopDisk
@@ -51,7 +60,7 @@ class Setup(enum.Enum):
     def nodes(self) -> int:
         if self is Setup.FRESH_FOUR_NODES:
             return 4
-        return 3 if self in (Setup.THREE_NODES, Setup.FRESH_THREE_NODES, Setup.FRESH_FAULTY_DISKS) else 1
+        return 3 if "THREE" in self.name or self is Setup.FRESH_FAULTY_DISKS else 1
 
 
 @dataclass(frozen=True)
@@ -74,6 +83,7 @@ class Row:
     restarts: bool = False  # stops nodes, so it follows the other rows of its set-up, and no run is repeated
     cairn_only: bool = False
     once: bool = False  # leaves its servers unusable, so it has one pair whatever --pairs says
+    pairs: int | None = None  # instead of the section's
 
 
 @dataclass(frozen=True)
@@ -108,6 +118,12 @@ class Section:
     chart: Chart | Timeline | None = None
     wide: bool = False  # its tables have a column per metric, and no ratios
     on_request: bool = False  # measured only if --section or --only names it
+    published: tuple[str, ...] = ()  # the keys of the rows on docs/BENCHMARKS.md; the page of details has all rows
 
     def rows(self) -> list[Row]:
         return [row for rows in self.tables.values() for row in rows]
+
+    def only(self, keys: Container[str]) -> "Section":
+        """With these rows, and without the tables that have none of them."""
+        tables = {heading: [row for row in rows if row.key in keys] for heading, rows in self.tables.items()}
+        return dataclasses.replace(self, tables={heading: rows for heading, rows in tables.items() if rows})

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures Cairn beside Apache Kafka, and writes docs/BENCHMARKS.md and its charts. Without a selection it measures every row
-except those of `endurance`."""
+"""Measures Cairn beside Apache Kafka. It writes the published rows to docs/BENCHMARKS.md, and all rows to build/bench/DETAILS.md.
+Without a selection it measures every row except those of `endurance`."""
 
 import argparse
 import contextlib
+import dataclasses
 import importlib.util
 import os
 import pathlib
@@ -28,6 +29,7 @@ from sections import (
     failover,
     groups,
     shards,
+    slow_volume,
     startup,
     sustained,
     tiering,
@@ -37,9 +39,10 @@ from sections import (
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/BENCHMARKS.md"
+DETAILS = ROOT / "bench/DETAILS.md"  # has the method of each section, and no figures
 SECTIONS = [module.SECTION for module in
-            (sustained, endurance, defaults, durability, compression, failover, disks, balancer, tiering, startup, transactions, groups,
-             tls, shards, console)]
+            (sustained, slow_volume, endurance, defaults, durability, compression, failover, disks, balancer, tiering, startup,
+             transactions, groups, tls, shards, console)]
 ALIASES = {"--scale": "startup", "--transactions": "transactions", "--groups": "groups", "--security": "tls", "--cores": "shards"}
 KAFKA_HELP = """COMMAND (default: $CAIRN_BENCH_KAFKA) runs Kafka. `COMMAND start DIR N` formats and starts N nodes, keeps the logs of node i
 in DIR/i and writes the process ids to DIR/pids. Node i listens on KAFKA_PORT + 2(i-1) and its controller on the next port.
@@ -53,10 +56,12 @@ def parse_options() -> argparse.Namespace:
     add("--section", action="append", choices=names, metavar="NAME", help=f"{', '.join(names)}; may be repeated")
     for flag, name in ALIASES.items():
         add(flag, dest="section", action="append_const", const=name, help=f"the same as --section {name}")
+    add("--published", action="store_true", help="only the rows of docs/BENCHMARKS.md")
+    add("--seconds", type=float, default=60, metavar="N", help="of each run of a lasting load (default: 60; at most 150)")
     add("--three", action="store_true", help="only the rows with three nodes")
     add("--only", action="append", metavar="TEXT", help="only the row with this key, or else the rows whose key or title contains TEXT")
-    add("--pairs", type=int, metavar="N", help="pairs per row (default: 5 for defaults, 2 for failover, 1 for sustained, groups and"
-        " compression, otherwise 3); disks, balancer and tiering with a store always have 1")
+    add("--pairs", type=int, metavar="N", help="pairs per row (default: 5 for defaults and for what the README quotes, otherwise 1"
+        " to 3); disks, balancer and tiering with a store always have 1")
     add("--quick", action="store_true", help="check the programs: small loads, no warm-up, results and page in build/bench/quick")
     add("--rough", action="store_true", help="do not repeat a disturbed run")
     add("--output", type=pathlib.Path, metavar="FILE", help="write this page; a missing one starts as a copy of docs/BENCHMARKS.md")
@@ -66,6 +71,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.pairs is not None and options.pairs < 1:
         parser.error("--pairs must be at least 1")
+    if not 0 < options.seconds <= 150:
+        parser.error("--seconds must be above 0, and at most 150")
     return options
 
 
@@ -77,24 +84,32 @@ def select(options: argparse.Namespace) -> list[tuple[Section, Row]]:
         return row.key == text if text in keys else text.lower() in f"{row.key} {row.title}".lower()
     return [(section, row) for section, row in everything
             if (section.name in options.section if options.section else options.only or not section.on_request)
+            and (not options.published or row.key in section.published)
             and (not options.three or row.setup.nodes == 3)
             and (not options.only or any(matches(row, text) for text in options.only))]
 
 
-def publish(section: Section, results: Results, output: pathlib.Path) -> list[str]:
-    """Writes the section if all its rows have a result, so that no published row is lost. Returns the keys of the others."""
-    missing = [row.key for row in section.rows() if row.key not in results.rows]
-    if missing:
-        return missing
+def write_section(section: Section, results: Results, output: pathlib.Path, template: pathlib.Path) -> None:
     if not output.exists():
         output.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(PAGE, output)
+        shutil.copy(template, output)
     page.replace_region(output, "machine", results.machine)
     page.replace_region(output, section.name, page.section_text(section, results.rows))
     if section.chart:
         import charts  # --help and --list work without matplotlib
         charts.draw(section.chart, results.rows, output.parent / page.CHARTS)
-    return []
+
+
+def publish(section: Section, results: Results, output: pathlib.Path) -> list[str]:
+    """Writes the measured rows to the page of details, beside the results. Writes the published rows to `output` if all of them
+    have a result, so that none is lost. Returns the keys of those that have none."""
+    if (measured := section.only(results.rows)).tables:
+        chart = section.chart if measured.rows() == section.rows() else None
+        write_section(dataclasses.replace(measured, chart=chart), results, results.path.with_name(DETAILS.name), DETAILS)
+    missing = [key for key in section.published if key not in results.rows]
+    if section.published and not missing:
+        write_section(section.only(section.published), results, output, PAGE)
+    return missing
 
 
 def measure(selected: list[tuple[Section, Row]], options: argparse.Namespace, results: Results, output: pathlib.Path) -> list[str]:
@@ -105,9 +120,10 @@ def measure(selected: list[tuple[Section, Row]], options: argparse.Namespace, re
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # unwinds, which stops the servers
     results.machine = machine.describe()
     section_of = {row.key: section for section, row in selected}
-    plan = [(row, 1 if row.once else options.pairs or section.pairs) for section, row in selected]
+    plan = [(row, 1 if row.once else options.pairs or row.pairs or section.pairs) for section, row in selected]
     failed = []
-    with contextlib.closing(measure_rows(plan, Context(options.with_kafka, options.quick), 1 if options.rough else 2)) as measured:
+    context = Context(options.with_kafka, options.quick, options.seconds)
+    with contextlib.closing(measure_rows(plan, context, 1 if options.rough else 2)) as measured:
         for row, result in measured:
             if result is None:
                 failed.append(row.key)
@@ -138,7 +154,9 @@ def main() -> int:
     failed = [] if options.redraw else measure(selected, options, results, output)
     for section in {section.name: section for section, _ in selected}.values():
         missing = publish(section, results, output)
-        print(f"{section.name}: " + (f"not written, no results for {', '.join(missing)}" if missing else f"written to {output}"))
+        if section.published:
+            print(f"{section.name}: " + (f"not published, no results for {', '.join(missing)}" if missing else f"written to {output}"))
+    print(f"all measured rows are in {directory / DETAILS.name}")
     if failed:
         print(f"failed; measure again with {' '.join(f'--only {key}' for key in failed)}", file=sys.stderr)
     return 1 if failed else 0

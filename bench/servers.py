@@ -6,6 +6,7 @@ import ctypes
 import os
 import pathlib
 import random
+import re
 import signal
 import socket
 import subprocess
@@ -20,6 +21,12 @@ SET_CHILD_SUBREAPER = 36
 CAIRN, KAFKA = "Cairn", "Kafka"
 
 Settings = dict[str, str]
+
+
+def built_commit() -> str:
+    version = subprocess.run([PROGRAMS / "cairnd", "--version"], check=True, capture_output=True, text=True).stdout
+    found = re.search(r"\b[0-9a-f]{7,40}\b", version)
+    return found[0][:8] if found else ""
 
 
 def free_port_range(count: int) -> list[int]:
@@ -42,6 +49,7 @@ class Server:
         self.label, self.directory, self.ports = label, directory, ports  # two ports per node
         self.nodes = list(range(1, len(ports) // 2 + 1))
         self.settings: Settings = {}  # read at the first start
+        self.environment: Settings = {}  # of Cairn's processes, besides that of this one
         self.listeners: dict[str, str] = {}  # further addresses of node 1, by security protocol
         self.running: dict[int, int] = {}  # process ids, by node
         self.disks: dict[int, loop_disk.LoopDisk] = {}  # by node, if its log directory is on one
@@ -70,7 +78,7 @@ class Server:
         for node in nodes or self.nodes:
             command, log = self.command(node), str(self.directory / f"{node}.log")
             output = [(os.POSIX_SPAWN_OPEN, 1, log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644), (os.POSIX_SPAWN_DUP2, 1, 2)]
-            self.running[node] = os.posix_spawnp(command[0], command, os.environ, file_actions=output)
+            self.running[node] = os.posix_spawnp(command[0], command, os.environ | self.environment, file_actions=output)
         for node in nodes or self.nodes:
             until(lambda: Client(self.address(node)), f"node {node} of {self.label} to listen")
 
@@ -127,6 +135,11 @@ class Cairn(Server):
                          "default.replication.factor": "3", "min.insync.replicas": "2"}
         overrides = [word for key, value in (settings | self.settings).items() for word in ("--override", f"{key}={value}")]
         return [str(PROGRAMS / "cairnd"), *overrides]
+
+
+def with_slow_flushes(server: Cairn, microseconds: int) -> Cairn:
+    server.environment = {"LD_PRELOAD": str(PROGRAMS.parent / "bench/libcairn_slow_flush.so"), "CAIRN_FLUSH_US": str(microseconds)}
+    return server
 
 
 class Kafka(Server):

@@ -14,12 +14,14 @@ import limited_volume
 import watch
 from protocol import SMALL_BATCH, Client, create_assigned_topic, free_port, loop_disk, until
 from rows import Context, Setup
-from servers import PROGRAMS, Cairn, Kafka, Server
+from servers import PROGRAMS, Cairn, Kafka, Server, with_slow_flushes
 
 USER, PASSWORD = "bench", "bench-secret"
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 SCRAM_LOGIN = f'{SCRAM_MODULE} username="{USER}" password="{PASSWORD}";'
-WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30, Setup.SHORT_RETENTION: 45, Setup.LIMITED_VOLUME: 30}
+WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30, Setup.SHORT_RETENTION: 45, Setup.LIMITED_VOLUME: 30,
+                   Setup.ADDED_MILLISECOND: 45, Setup.SLOW_THREE_NODES: 60}
+DATA_SHARDS = {Setup.SLOW_THREE_SHARDS: 3, Setup.FRESH_EIGHT_SHARDS: 8}
 
 
 @contextlib.contextmanager
@@ -58,7 +60,12 @@ def create(setup: Setup, context: Context, root: pathlib.Path) -> list[Server]:
         with_store.settings["cairn.remote.storage.url"] = f"file://{tempfile.mkdtemp(dir=root)}"
         return [Cairn(root / "plain", label="No store"), with_store]
     servers: list[Server] = [Kafka(root / "kafka", context.kafka, setup.nodes)] if context.kafka else []
-    servers.append(Cairn(root / "cairn", setup.nodes))
+    cairn = Cairn(root / "cairn", setup.nodes)
+    servers.append(with_slow_flushes(cairn, 1000) if setup is Setup.ADDED_MILLISECOND else cairn)
+    if setup.name.startswith("SLOW"):
+        servers.append(with_slow_flushes(Cairn(root / "slow", setup.nodes, "Cairn, 2 ms added"), 2000))
+    for server in servers if setup in DATA_SHARDS else []:
+        server.settings["cairn.data.shards"] = str(DATA_SHARDS[setup])
     if setup is Setup.TLS:
         add_secure_listeners(servers, root)
     for server in servers if setup is Setup.SHORT_RETENTION else []:

@@ -63,7 +63,7 @@ def mixed_load(context: Context, server: Server) -> Iterator[Run]:
 
 
 SECTION = Section("endurance", pairs=1, on_request=True, tables={"One node": [
-    Row("mixed-hour", "One hour of mixed load", "retention as above", Setup.SHORT_RETENTION, mixed_load, [
+    Row("mixed-hour", "One hour of mixed load", "`segment.bytes` and `retention.bytes` 16 MiB", Setup.SHORT_RETENTION, mixed_load, [
         *(Metric(f"{end}_{metric.key}", f"{minutes}: {metric.label}", metric.scale)
           for metric in SERIES for end, minutes in (("early", "minutes 11 to 20"), ("late", "minutes 51 to 60"))),
         P999, Metric("java_p99_us", "p99 of the Java clients, ms", 0.001)], cairn_only=True, once=True, restarts=True)],

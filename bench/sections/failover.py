@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 import driver
 import protocol
 from protocol import SMALL_BATCH, Client, until
-from rows import Chart, Context, Metric, Panel, Row, Run, Sample, Section, Setup, Workload
+from rows import Context, Metric, Row, Run, Sample, Section, Setup, Workload
 from servers import Server
 
 PRODUCE_PAUSE = Metric("produce_pause_ms", "longest produce pause, ms")
@@ -156,12 +156,11 @@ FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, lamb
           fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, lambda controller: controller % 3 + 1),
           fault_row("pause-leader", "SIGSTOP of the leader", signal.SIGSTOP, lambda controller: controller % 3 + 1)]
 
-SECTION = Section("failover", pairs=2, tables={
+SECTION = Section("failover", pairs=2, published=("kill-leader", "pause-leader"), tables={
     "Fault": [
         *FAULTS,
         Row("kill-many-partitions", "kill -9 of a node in a cluster with 100,000 empty partitions", "defaults, 3 replicas",
             Setup.FRESH_THREE_NODES, kill_with_many_partitions,
             [Metric("seconds", "until other nodes serve all it led, s"), Metric("partitions", "partitions it led")],
             restarts=True, cairn_only=True)],
-}, chart=Chart("failover", "The longest produce pause of Cairn and Kafka when a leader stops",
-               [[Panel("Longest produce pause, ms (less is better)", PRODUCE_PAUSE, {row.title: row.key for row in FAULTS})]]))
+})

@@ -2,6 +2,7 @@
 """Start-up and memory. Every row has new servers, and times count from the exec of the server."""
 
 import contextlib
+import dataclasses
 import os
 import signal
 import socket
@@ -13,7 +14,7 @@ import driver
 import protocol
 import watch
 from protocol import SMALL_BATCH, Client, until, wire
-from rows import Context, Metric, Row, Run, Sample, Section, Setup, Workload
+from rows import README_PAIRS, Context, Metric, Row, Run, Sample, Section, Setup, Workload
 from servers import Server, evict
 
 CONNECTIONS = 5_000
@@ -94,11 +95,15 @@ def row(key: str, title: str, workload: Workload, metrics: list[Metric], cairn_o
 
 COLD_START = [Metric("seconds", "until all partitions serve, s"), Metric("kib_per_partition", "memory per partition, KiB")]
 
-SECTION = Section("startup", tables={
+CLEAN_RESTART = row("restart-clean", "Restart after SIGTERM, one partition", clean_restart, [
+    FIRST_ACK, Metric("idle_kib", "idle memory, MiB", 1 / 1024),
+    Metric("kib_per_connection", f"memory per connection with {CONNECTIONS:,}, KiB")])
+
+SECTION = Section("startup", published=("restart-clean", "restart-eight-shards", "cold-start-100000"), tables={
     "One node": [
-        row("restart-clean", "Restart after SIGTERM, one partition", clean_restart,
-            [FIRST_ACK, Metric("idle_kib", "idle memory, MiB", 1 / 1024),
-             Metric("kib_per_connection", f"memory per connection with {CONNECTIONS:,}, KiB")]),
+        dataclasses.replace(CLEAN_RESTART, pairs=README_PAIRS),
+        dataclasses.replace(CLEAN_RESTART, key="restart-eight-shards", settings="8 shards", setup=Setup.FRESH_EIGHT_SHARDS,
+                            cairn_only=True, pairs=README_PAIRS),
         row("restart-crash", "Restart after kill -9, 1 GB just written to one partition", crash_restart,
             [FIRST_ACK, Metric("loaded_kib", "memory after writing 1 GB, MiB", 1 / 1024)]),
         row("cold-start-2000", "Cold start, 2,000 written partitions", cold_start(2_000), COLD_START),

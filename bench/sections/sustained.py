@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Loads that last for a minute, with default settings and acks=all."""
+"""Loads that last for many checkpoints of the journal, with default settings and acks=all."""
 
 from driver import CPU_PER_GB, P50, P99, THROUGHPUT
 from lasting_loads import full_load, java, steady, steady_beside_backlog
-from rows import Chart, Metric, Panel, Row, Section, Setup, Workload
+from rows import README_PAIRS, Chart, Metric, Panel, Row, Section, Setup, Workload
 
 P999 = Metric("p999_us", "p99.9, ms", 0.001)
 CORES = Metric("server_cores", "CPU, % of a core", 100)
@@ -20,7 +20,7 @@ PARTITIONS = {count: "1 partition" if count == 1 else f"{count:,} partitions" fo
 
 
 def row(key: str, title: str, workload: Workload, metrics: list[Metric], setup: Setup = Setup.ONE_NODE, settings: str = "defaults") -> Row:
-    return Row(key, title, settings, setup, workload, metrics, warm_up_runs=0)
+    return Row(key, title, settings, setup, workload, metrics, warm_up_runs=0, pairs=README_PAIRS if key == "steady-100" else None)
 
 
 STEADY = [row(f"steady-{count}", f"20 MB/s in 32 KiB batches, {PARTITIONS[count]}", steady(TWENTY_MB, count), AT_A_RATE)
@@ -28,7 +28,7 @@ STEADY = [row(f"steady-{count}", f"20 MB/s in 32 KiB batches, {PARTITIONS[count]
 FULL = [row(f"full-16k-{count}", f"16 KiB batches, {PARTITIONS[count]}", full_load(SMALL_BATCHES, count, MOST_BYTES), AT_FULL_LOAD)
         for count in (1, 12, 200)]
 
-SECTION = Section("sustained", pairs=1, wide=True, tables={
+SECTION = Section("sustained", pairs=2, wide=True, published=("steady-100", *(row.key for row in FULL)), tables={
     "At a fixed rate": [
         *STEADY,
         row("steady-retention", "20 MB/s, 12 partitions, while retention deletes", steady(f"{TWENTY_MB} {SHORT_RETENTION}", 12), AT_A_RATE,
@@ -50,5 +50,5 @@ SECTION = Section("sustained", pairs=1, wide=True, tables={
         for key, setup, settings in (("small-records", Setup.EIGHT_SHARDS, "defaults"),
                                      ("small-records-limited", Setup.EIGHT_SHARDS_LIMITED, "limited volume"))],
 }, chart=Chart("sustained", "Latency at a fixed rate, and throughput at full load, of Cairn and Kafka", [[
-    Panel("20 MB/s: p99 in ms (less is better)", P99, {PARTITIONS[count]: f"steady-{count}" for count in (12, 100, 2000)}),
+    Panel("20 MB/s: p99 in ms (less is better)", P99, {PARTITIONS[100]: "steady-100"}),
     Panel("16 KiB batches: MB/s (more is better)", THROUGHPUT, {PARTITIONS[count]: f"full-16k-{count}" for count in (1, 12, 200)})]]))

@@ -37,7 +37,20 @@ def test_row_keys_are_unique(results):
 def test_every_section_has_its_region(results, markdown):
     for section in SECTIONS.values():
         run.publish(section, results, markdown)
-    assert markdown.read_text().count("Measured on 2000-01-01") == len(SECTIONS)
+    assert markdown.read_text().count("Measured on 2000-01-01") == sum(1 for section in SECTIONS.values() if section.published)
+    assert markdown.with_name("DETAILS.md").read_text().count("Measured on 2000-01-01") == len(SECTIONS)
+
+
+def test_the_page_has_only_the_published_rows_and_the_details_have_the_measured_ones(results, markdown):
+    del results.rows["stop-leader"]
+    assert run.publish(SECTIONS["failover"], results, markdown) == []
+    published, details = markdown.read_text(), markdown.with_name("DETAILS.md").read_text()
+    assert "| kill -9 of the leader |" in published and "| kill -9 of leader and active controller |" not in published
+    assert "| kill -9 of leader and active controller |" in details and "| SIGTERM of the leader |" not in details
+
+
+def test_the_page_stays_short():
+    assert len([word for word in run.PAGE.read_text().split() if any(map(str.isalnum, word))]) <= 2500
 
 
 def test_ratio_is_the_median_of_the_pairs(results):
@@ -53,28 +66,29 @@ def test_a_wide_table_has_one_line_per_row(results):
 
 
 def test_section_with_a_missing_row_keeps_its_figures(results, markdown):
-    run.publish(SECTIONS["tls"], results, markdown)
+    run.publish(SECTIONS["startup"], results, markdown)
     before = markdown.read_text()
-    del results.rows["tls-fetch"]
-    assert run.publish(SECTIONS["tls"], results, markdown) == ["tls-fetch"]
+    del results.rows["restart-clean"]
+    assert run.publish(SECTIONS["startup"], results, markdown) == ["restart-clean"]
     assert markdown.read_text() == before
 
 
 def test_saved_results_give_the_same_page(results, markdown):
-    run.publish(SECTIONS["tls"], results, markdown)
+    run.publish(SECTIONS["startup"], results, markdown)
     before = markdown.read_text()
     results.save()
-    run.publish(SECTIONS["tls"], Results(results.path), markdown)
+    run.publish(SECTIONS["startup"], Results(results.path), markdown)
     assert markdown.read_text() == before
 
 
 def test_a_whole_key_selects_one_row():
-    selected = run.select(argparse.Namespace(section=None, three=False, only=["full-16k-1"]))
+    selected = run.select(argparse.Namespace(section=None, three=False, published=False, only=["full-16k-1"]))
     assert [row.key for _, row in selected] == ["full-16k-1"]
 
 
 def test_the_hour_is_measured_only_on_request():
     def keys(**options):
-        return {row.key for _, row in run.select(argparse.Namespace(**{"section": None, "three": False, "only": None} | options))}
+        defaults = {"section": None, "three": False, "published": False, "only": None}
+        return {row.key for _, row in run.select(argparse.Namespace(**defaults | options))}
     assert "mixed-hour" not in keys() and "steady-100" in keys()
     assert keys(section=["endurance"]) == keys(only=["mixed-hour"]) == {"mixed-hour"}
