@@ -21,7 +21,12 @@ void WriteDepth::note_write(Duration time) {
 void WriteDepth::decide(Times window) {
   constexpr int smoothing = 8, longest_wait = 256, windows_to_forgive = 8;
   constexpr int windows_between_measurements = 1024;
-  if (recent_mean_ == Duration::zero()) recent_mean_ = window.mean;
+  const auto [lower, higher] = std::minmax(single_.median, window.median);
+  if (depth_ == 1 && higher > limits_.queueing * lower) {
+    // The device itself has changed, so earlier windows say nothing about its queue.
+    recent_mean_ = window.mean;
+    windows_before_rise_ = 1;
+  }
   recent_mean_ += (window.mean - recent_mean_) / smoothing;
   if (depth_ == 1) {
     single_ = {window.median, recent_mean_};

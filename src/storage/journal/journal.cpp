@@ -33,6 +33,11 @@ runtime::Task<> continue_checkpoint(runtime::Shard& here, ShardJournal& of,
   progress = co_await runtime::call_on(here, of.shard(), step);
 }
 
+runtime::Task<> add_descriptor(std::shared_ptr<JournalFile> file, runtime::Disk& disk,
+                               std::string path) {
+  co_await file->add_descriptor(disk, std::move(path));
+}
+
 }  // namespace
 
 Journal::Journal(Environment& environment, runtime::Shard& shard, DirectoryHealth& health,
@@ -137,10 +142,6 @@ void Journal::start_writer() {
 runtime::Task<> Journal::write_records() {
   activity_.starting_writer = false;
   while (may_write()) co_await write_first_pending();
-  const std::shared_ptr<JournalFile> file = file_;
-  if (is_open() && std::cmp_less(file->descriptors(), depth_.value())) {
-    co_await file->add_descriptor(environment_.disk, path());
-  }
 }
 
 runtime::Task<> Journal::write_first_pending() {
@@ -159,6 +160,10 @@ runtime::Task<> Journal::write_first_pending() {
   const Duration time = environment_.clock.now() - began;
   meter_.note_write(time);
   depth_.note_write(time);
+  // One descriptor more than the depth keeps growth and headers from delaying records.
+  const int wanted = depth_.value() == 1 ? 1 : depth_.value() + 1;
+  if (is_open() && std::cmp_less(file_->descriptors(), wanted))
+    tasks_.spawn(add_descriptor(file_, environment_.disk, path()));
   if (written || MUTANT("J2")) {
     progress_.written.note_written(record.sequence);
     progress_.check();

@@ -83,6 +83,15 @@ TEST(WriteDepth, recovers_from_a_stall_and_follows_a_device_that_becomes_fast) {
   EXPECT_EQ(depth.value(), 1);
 }
 
+TEST(WriteDepth, is_back_within_a_few_windows_when_the_device_becomes_slower) {
+  for (const Duration before : {Duration(200us), Duration(10ms)}) {
+    WriteDepth depth;
+    run(depth, [before](int) { return before; }, 1'000);
+    run(depth, [](int) { return 30ms; }, 8 * 32);
+    EXPECT_EQ(run(depth, [](int) { return 30ms; }, 1'000), 8);
+  }
+}
+
 TEST(WriteOrder, counts_a_record_only_with_all_earlier_ones) {
   WriteOrder order;
   order.note_written(3);

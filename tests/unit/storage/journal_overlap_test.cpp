@@ -48,6 +48,20 @@ TEST_F(JournalOverlap, a_commit_does_not_wait_for_the_write_before_it) {
   EXPECT_EQ(log(0)->durable(), Offset(3));
 }
 
+using BusyJournal = testing::JournalStage;
+
+TEST_F(BusyJournal, begins_to_overlap_although_it_is_never_idle) {
+  warm_up(1);
+  machine().slowest_operation() = 0ms;
+  machine().faults().device = journal_file;
+  machine().faults().flush_delay = 10ms;
+  for (int i = 0; i < 100; ++i) {
+    append(0);
+    node.stage.world().run_for(4ms);
+  }
+  EXPECT_TRUE(log(0)->journal().overlaps_writes());
+}
+
 TEST_F(JournalOverlap, the_next_commit_does_not_wait_for_later_writes) {
   begin_commit(0, 'a');
   append(0, 'b');
