@@ -225,7 +225,8 @@ Task<> Node::Parts::watch_directories() {
     report_failed_directories();
     if (data.directories.online_count() > 0 && data.directories.metadata_directory_online())
       continue;
-    give_up("no usable log directory is left");
+    give_up(data.directories.online_count() == 0 ? "no usable log directory is left"
+                                                 : "the directory of the metadata log has failed");
   }
 }
 

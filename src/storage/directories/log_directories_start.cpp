@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include <cairn/base/event_codes.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
@@ -21,6 +22,15 @@ namespace cairn::storage {
 namespace {
 
 constexpr std::string_view remote_cache = "remote-log-index-cache";
+
+/// An only copy marks no loss, because no election depends on it. The diagnosis must still show it.
+HistoryEvent journal_loss(const TopicPartition& partition) {
+  return {.kind = EventKind::replication,
+          .code = event_code::records_lost,
+          .topic = partition.topic,
+          .partition = partition.partition.value(),
+          .detail = "the journal of its log directory was corrupt"};
+}
 
 }  // namespace
 
@@ -246,13 +256,13 @@ runtime::Task<Result<>> LogDirectories::load_log(LogDirectory& directory, Found&
     if (!co_await replaces(other, *opened, found.assigned)) co_return Result<>();
     --directory_of(*other)->log_count;
   }
+  if (directory.journal_corrupt && found.only_copy) shard_.record(journal_loss(found.partition));
   (*opened)->journal().allow();
   (*opened)->set_high_watermark(offset_of(Checkpoint::high_watermark));
   if (clean_point) (*opened)->set_clean_point(*clean_point);
   const bool void_point = clean_point > (*opened)->log_end();
   ++directory.log_count;
-  const bool known_place = directory.id == found.assigned;
-  if (!known_place && !found.assigned.is_zero()) report_later(found.key);
+  if (directory.id != found.assigned && !found.assigned.is_zero()) report_later(found.key);
   logs_[found.key] = std::move(*opened);
   ++logs_changed_;
   if (void_point && listed_) {  // once the log has grown past it, it would be believed

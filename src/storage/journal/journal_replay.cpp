@@ -77,6 +77,8 @@ class JournalReader {
       entries_ = 0;
       for (const auto& [first_record, offset] : extents) {
         CO_TRY(const std::size_t size, co_await file_.read_at(offset, extent));
+        // An extent is written whole before its first record, so no crash shortens it.
+        if (size < extent.size()) outcome_.damage = "the file was truncated";
         CO_TRY(co_await apply(BytesView(extent).first(size), pass));
       }
     }

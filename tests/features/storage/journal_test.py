@@ -9,6 +9,7 @@ import pytest
 import wire
 from cairn_process import CAIRN
 from fault_shim import SHIM, FaultyDisk, preloaded
+from waiting import wait_until
 
 PARTITIONS, RECORDS = 6, 150
 VALUES = [b"record %d" % number for number in range(RECORDS)]
@@ -82,6 +83,15 @@ def test_replay_by_the_tool(node, disk):
     assert not journals(disk) and segment_bytes(disk, "repaired") == written
     node.start()
     check(node, "repaired")
+    node.stop()
+
+
+def test_doctor_reports_a_corrupt_journal_of_a_single_node(node, disk, cli):
+    fill_and_lose_power(node, disk, "corrupt")
+    [journal] = journals(disk)
+    journal.write_bytes(journal.read_bytes().replace(VALUES[-10], b"?" * len(VALUES[-10])))
+    node.start()
+    wait_until(lambda: "replica_lost_records" in cli.attempt("doctor", "--json").stdout, 30, "a finding about lost records")
     node.stop()
 
 

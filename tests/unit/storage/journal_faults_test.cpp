@@ -85,6 +85,20 @@ TEST_F(JournalFaults, a_corrupt_journal_marks_a_loss_in_the_logs_of_its_director
   EXPECT_TRUE(log(1)->damage().loss()) << "the corrupt record may have held any log's append";
 }
 
+TEST_F(JournalFaults, a_journal_that_was_truncated_between_two_records_marks_a_loss) {
+  warm_up(1);
+  commit(0, 'a');
+  commit(0, 'b');
+  lose_unflushed(1);
+  Bytes content = *machine().content(journal_file);
+  const std::size_t block = node.journal.block_bytes;
+  content.resize(as_text(content).find("bbbbbbbbbb") / block * block);
+  machine().damage(journal_file, content);
+  ASSERT_TRUE(node.start());
+  EXPECT_EQ(log(0)->log_end(), Offset(2));
+  EXPECT_TRUE(log(0)->damage().loss());
+}
+
 TEST_F(JournalFaults, an_intact_journal_marks_no_loss) {
   warm_up(1);
   commit(0);
