@@ -50,7 +50,7 @@ runtime::Task<> PartitionFlusher::flush_until_done(FlushExtent extent) {
   const auto kept = partition_.shared_from_this();
   const storage::PartitionLog& log = partition_.log();
   do {
-    if (!co_await flush_once(extent)) {
+    while (!co_await flush_once(extent)) {
       // On a full disk, the files that go with the batches have no space, and nothing else retries.
       if (log.healthy() && co_await partition_.shard_.clock().sleep_for(pause_of_full_disk))
         continue;

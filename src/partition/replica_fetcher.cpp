@@ -48,11 +48,7 @@ void ReplicaFetcher::remove(const ReplicaKey& key) {
   session_.remove(key);
 }
 
-/// The next fetch repeats the report, in case that is lost.
 void ReplicaFetcher::note_durable(const std::shared_ptr<Followed>& one) {
-  if (!partitions_.contains(one->key)) return;
-  unasked_.insert(one->key);
-  changed_.set();
   if (flush_reports_ && lane_ == FetchLane::steady) flush_reports_->add(one);
 }
 
@@ -95,6 +91,9 @@ Task<> ReplicaFetcher::run() {
   Instant keep_connection_until;  // an idle connection may be dead without notice
   while (!co_await runtime::cancelled()) {
     if (lane_ == FetchLane::steady) group_.hand_over(*this);
+    for (const ReplicaKey& key : std::exchange(asked_early_, {})) {
+      if (partitions_.contains(key)) unasked_.insert(key);
+    }
     co_await flush_before_asking();
     note_wishes();
     const bool may_ask = group_.shard_.clock().now() >= retry_at_;
@@ -171,6 +170,7 @@ void ReplicaFetcher::note_wishes() {
     if (!on_disk) {
       wish.durable = log.flushed;
       one.partition->flush_while_fetching();
+      asked_early_.push_back(*it);
     }
     session_.set(*it, wish);
     it = unasked_.erase(it);

@@ -78,6 +78,8 @@ class ReplicaFetcher {
   std::map<replication::ReplicaKey, std::shared_ptr<Followed>> partitions_;
   std::set<replication::ReplicaKey> unasked_;    // not in the session as they stand now
   std::set<replication::ReplicaKey> caught_up_;  // of those who join: not yet taken
+  /// The next request has their durable offsets again, so nothing depends on a flush report.
+  std::vector<replication::ReplicaKey> asked_early_;
   replication::FetcherSession session_;
   std::unique_ptr<transport::Peer> peer_;
   std::unique_ptr<FlushReports>

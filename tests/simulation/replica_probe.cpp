@@ -22,6 +22,25 @@ runtime::Task<> copy_bytes(std::shared_ptr<storage::PartitionLog> log, std::shar
   *done = true;
 }
 
+std::string describe_replicas(const std::vector<ProbedNode>& nodes,
+                              const replication::ReplicaKey& key,
+                              const metadata::Partition& state) {
+  std::string text;
+  for (const ProbedNode& node : nodes) {
+    if (node.partitions == nullptr) continue;
+    const auto one = node.partitions->find(key.topic, key.partition);
+    if (one == nullptr) continue;
+    text += fmt::format("; broker {}{} ends at {}, durable {}", node.id,
+                        state.in_isr(node.id) ? "" : " (out)", one->log().log_end(),
+                        one->log().durable());
+    for (const BrokerId id : state.replicas) {
+      const auto* follower = one->leads() ? one->leader_state()->follower(id) : nullptr;
+      if (follower != nullptr) text += fmt::format(", counts {} of {}", follower->log_end(), id);
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 std::shared_ptr<Bytes> copy_log(world::World& world, runtime::Shard& shard,
@@ -228,7 +247,9 @@ std::string ReplicaProbe::unsettled(const std::vector<ProbedNode>& nodes,
                                     const replication::ReplicaKey& key,
                                     const metadata::Partition& state) {
   if (state.leader == no_broker) return "no leader";
-  if (state.isr.size() < state.replicas.size()) return fmt::format("{} in sync", state.isr.size());
+  if (state.isr.size() < state.replicas.size()) {
+    return fmt::format("{} in sync{}", state.isr.size(), describe_replicas(nodes, key, state));
+  }
   if (!state.adding_replicas.empty() || !state.removing_replicas.empty()) return "it moves";
   std::optional<Offset> end;
   for (const ProbedNode& node : nodes) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <cairn/base/assert.hpp>
 #include <cairn/base/crc32c.hpp>
 #include <cairn/runtime/event.hpp>
 
@@ -42,6 +43,31 @@ Task<> pass_time(runtime::Clock& clock, Random& random, Duration longest) {
   const auto span = static_cast<std::uint64_t>(longest.count());
   co_await wait_for(clock, Duration(static_cast<std::int64_t>(random.below(span))));
 }
+
+/// A durable write, while it is in flight. A device may apply two of them in either order.
+class WriteInFlight {
+ public:
+  WriteInFlight(const Inode& inode, std::uint64_t from, std::uint64_t to)
+      : inode_(inode), from_(from), to_(to) {
+    for (const WriteInFlight* other : all()) {
+      ASSERT(&other->inode_ != &inode_ || other->to_ <= from_ || to_ <= other->from_,
+             "two writes in flight have the same place");
+    }
+    all().push_back(this);
+  }
+  WriteInFlight(const WriteInFlight&) = delete;
+  WriteInFlight& operator=(const WriteInFlight&) = delete;
+  ~WriteInFlight() { std::erase(all(), this); }
+
+ private:
+  static std::vector<const WriteInFlight*>& all() {
+    thread_local std::vector<const WriteInFlight*> writes;
+    return writes;
+  }
+
+  const Inode& inode_;
+  std::uint64_t from_, to_;
+};
 
 /// Like a socket, it sees later changes to the file.
 class SimRegion : public runtime::FileRegion {
@@ -111,6 +137,7 @@ class SimFile : public runtime::File {
 
   /// As with direct I/O, other writes to the file do not become durable with it.
   Task<Result<>> write_durably(std::uint64_t offset, BytesView bytes) override {
+    const WriteInFlight in_flight(*inode_, offset, offset + bytes.size());
     if (machine_.faults_.late_writes > 0 && random_.chance(machine_.faults_.late_writes)) {
       co_await pass_time(clock_, random_, machine_.slowest_ * (random_.chance(0.7) ? 10 : 1000));
     }

@@ -24,6 +24,20 @@ TEST_F(ReplicasTest, flushes_again_once_a_full_disk_has_room) {
   EXPECT_EQ(partition->high_watermark(), Offset(4));
 }
 
+TEST_F(ReplicasTest, commits_what_another_task_has_flushed_while_it_waited_for_room) {
+  lead(3, {self});
+  ASSERT_TRUE(append());
+  stage.world().run_for(1s);
+  stage.machine().faults().space = stage.machine().used();
+  lead(4, {self});
+  ASSERT_TRUE(append());
+  stage.world().run_for(100ms);
+  stage.machine().faults().space.reset();
+  ASSERT_TRUE(stage.run(stage.log()->flush()));
+  stage.world().run_for(1s);
+  EXPECT_EQ(partition->high_watermark(), Offset(4));
+}
+
 TEST_F(ReplicasTest, commits_what_all_in_sync_have_flushed) {
   lead(3, {self, other});
   const auto appended = append();

@@ -85,22 +85,15 @@ TEST_F(JournalOverlap, a_record_counts_only_with_the_earlier_ones_J15) {
   EXPECT_EQ(log(0)->durable(), Offset(3));
 }
 
-TEST_F(JournalOverlap, a_late_write_does_not_land_on_a_later_record_J16) {
-  for (int round = 0; round < 30; ++round) {
-    begin_commit(0, 'a', 5s);
-    for (const Instant end = node.stage.world().now() + 4500ms; node.stage.world().now() < end;) {
-      begin_commit(1, 'b');
-      run_for(20ms);
-    }
-    const Offset end = log(1)->durable();
-    run_for(600ms);
-    lose_unflushed(2);
-    const std::vector<ReplayedJournal> replayed = replay(ReplayMode::inspect);
-    ASSERT_EQ(replayed.at(0).damage, "");
-    ASSERT_TRUE(node.start());
-    ASSERT_GE(log(1)->log_end(), end);
-    for (int i = 0; i < 60 + round; ++i) commit(i % 2);
+TEST_F(JournalOverlap, the_place_of_a_late_write_is_not_reused_J16) {
+  begin_commit(0, 'a', 5min);
+  for (int i = 0; i < 1'500; ++i) {
+    begin_commit(1, 'b');
+    run_for(100ms);
   }
+  EXPECT_EQ(log(0)->flushed(), Offset(2)) << "a checkpoint has released the late record";
+  EXPECT_TRUE(as_text(*machine().content(journal_file)).contains("aaaaaaaaaa"));
+  run_for(5min);
 }
 
 TEST_F(JournalOverlap, a_hole_among_unacknowledged_writes_is_no_corruption_J17) {
