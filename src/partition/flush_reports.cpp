@@ -51,7 +51,7 @@ replication::FetcherSession::Request FlushReports::take_due() {
     const Partition& partition = *one->partition;
     if (one->dropped || one->busy || !partition.at_rest() || !partition.log().healthy()) continue;
     // A flush that began under one leader can end under another.
-    if (!accepts_early_fetches(*group_.image_, one->leader)) continue;
+    if (!one->state.caught_up() || !accepts_early_fetches(*group_.image_, one->leader)) continue;
     const replication::FollowerLog log = partition.follower_log();
     replication::FetchWish wish = one->state.wish(log, 0);
     wish.durable = log.flushed;

@@ -49,7 +49,7 @@ void ReplicaFetcher::remove(const ReplicaKey& key) {
 }
 
 void ReplicaFetcher::note_durable(const std::shared_ptr<Followed>& one) {
-  if (flush_reports_ && lane_ == FetchLane::steady) flush_reports_->add(one);
+  if (flush_reports_) flush_reports_->add(one);
 }
 
 std::vector<std::shared_ptr<Followed>> ReplicaFetcher::take_caught_up(
@@ -140,8 +140,8 @@ Task<> ReplicaFetcher::flush(std::shared_ptr<Followed> one) {
 }
 
 bool ReplicaFetcher::fetches_early(const Followed& one) const {
-  return lane_ == FetchLane::steady && one.state.may_fetch_early(one.partition->follower_log()) &&
-         flush_reports_ && flush_reports_->is_working(group_.shard_.clock().now()) &&
+  return one.state.may_fetch_early(one.partition->follower_log()) && flush_reports_ &&
+         flush_reports_->is_working(group_.shard_.clock().now()) &&
          accepts_early_fetches(*group_.image_, leader_);
 }
 

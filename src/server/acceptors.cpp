@@ -16,12 +16,12 @@ namespace {
 constexpr Duration between_lookups = std::chrono::seconds(30);
 
 /// The most connections that another broker opens to this one. Each of its shards has its replica
-/// fetchers and their flush reports, one more for replicas that catch up, and three for
-/// coordinators. Its shard count is not in the metadata: it is taken to be this broker's, or the
-/// largest default.
+/// fetchers and one for replicas that catch up, each with its flush reports, and three connections
+/// for coordinators. Its shard count is not in the metadata: it is taken to be this broker's, or
+/// the largest default.
 std::size_t connections_of_a_broker(const config::ServerConfig& config, std::size_t shards) {
   const auto fetchers = static_cast<std::size_t>(std::max(config.replica.fetchers, 1));
-  return (2 * fetchers + 4) * std::max<std::size_t>(shards, 8);
+  return (2 * (fetchers + 1) + 3) * std::max<std::size_t>(shards, 8);
 }
 
 bool limits_connections(const config::SocketConfig& socket) {

@@ -69,3 +69,15 @@ def test_a_follower_that_fetches_and_cannot_flush_holds_back_acknowledgements():
             latencies = [record.ended - record.began for record in list(producer.records)[-3:]]
             follower.disk.recover()
             assert min(latencies) >= 0.5
+
+
+def test_a_follower_that_returns_under_load_fetches_early_again():
+    with disk_cluster(PLAIN) as cluster:
+        follower = cluster.plain_broker()
+        cluster.create("busy", places=[[node.id for node in (*cluster.others(follower), follower)]])
+        with busy(cluster):
+            for _ in range(2):
+                follower.kill()
+                slow_down([follower], PLAIN)
+                follower.start()
+                wait_until(lambda: overlaps(follower), 30, "overlapping writes and flush reports")

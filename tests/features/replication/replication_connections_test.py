@@ -12,7 +12,7 @@ from waiting import wait_for_records, wait_until
 from wire import API_VERSIONS, CREATE_TOPICS, PRODUCE, Client, array, record_batch, string
 
 SHARDS, LIMIT = 16, 24  # the limit also applies to the controllers' listener
-RESERVE = 2 * 6 * SHARDS  # for two other brokers at one address
+RESERVE = 2 * 7 * SHARDS  # for two other brokers at one address
 BROKERS, CLIENTS = "127.0.0.1", "127.0.0.2"
 
 # Broker 1 must remain the leader. With this session timeout, a stalled broker is fenced after 5 s instead of 1 s.

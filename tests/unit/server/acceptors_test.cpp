@@ -75,7 +75,7 @@ Task<> reserve(Seams& s) {
   Stage stage(s, {{"max.connections.per.ip", "2"}});
   co_await stage.open("PLAINTEXT");
   stage.acceptors.reserve_for_brokers(with_broker_at("127.0.0.1"));
-  while (stage.clients.size() < 2 + 40) co_await stage.serves_another();  // until it is looked up
+  while (stage.clients.size() < 2 + 56) co_await stage.serves_another();  // until it is looked up
   EXPECT_FALSE(co_await stage.serves_another()) << "the reserve is bounded";
   co_await stage.acceptors.stop(1s);
 }
