@@ -3,6 +3,28 @@
 #include <cairn/runtime/disk.hpp>
 
 namespace cairn::runtime {
+namespace {
+
+Task<Result<>> write_whole(File& file, const Bytes& content, Durability durability) {
+  const BytesView parts[] = {content};
+  CO_TRY(co_await file.write_at(0, parts));
+  CO_TRY(co_await file.truncate(content.size()));
+  if (durability == Durability::written) co_return Result<>{};
+  co_return co_await file.sync();
+}
+
+/// A file that is renamed unflushed must not be one that an interrupted replacement has left. A
+/// power loss could keep the rename and the earlier content, which looks valid.
+Task<Result<std::unique_ptr<File>>> open_temporary(Disk& disk, std::string path,
+                                                   Durability durability) {
+  if (durability == Durability::synced) co_return co_await disk.open(path, OpenMode::create);
+  auto created = co_await disk.open(path, OpenMode::create_new);
+  if (created || !is_already_there(created.error())) co_return created;
+  CO_TRY(co_await disk.remove(path));
+  co_return co_await disk.open(path, OpenMode::create_new);
+}
+
+}  // namespace
 
 std::string parent_directory(std::string_view path) {
   const std::size_t slash = path.rfind('/');
@@ -35,17 +57,15 @@ Task<Result<Bytes>> read_file(Disk& disk, std::string path) {
 
 Task<Result<>> write_file(Disk& disk, std::string path, Bytes content, Durability durability) {
   CO_TRY(auto file, co_await disk.open(std::move(path), OpenMode::create));
-  const BytesView parts[] = {content};
-  CO_TRY(co_await file->write_at(0, parts));
-  CO_TRY(co_await file->truncate(content.size()));
-  if (durability == Durability::written) co_return Result<>{};
-  co_return co_await file->sync();
+  co_return co_await write_whole(*file, content, durability);
 }
 
 Task<Result<>> replace_file(Disk& disk, std::string path, Bytes content, Durability durability) {
   const std::string temporary = path + ".tmp";
   const Durability first = MUTANT("L28-rename") ? Durability::written : durability;
-  CO_TRY(co_await write_file(disk, temporary, std::move(content), first));
+  CO_TRY(auto file, co_await open_temporary(disk, temporary, durability));
+  CO_TRY(co_await write_whole(*file, content, first));
+  file.reset();
   CO_TRY(co_await disk.rename(temporary, path));
   if (durability == Durability::written) co_return Result<>{};
   co_return co_await disk.sync_directory(parent_directory(path));
