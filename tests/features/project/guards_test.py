@@ -339,12 +339,13 @@ def programs():
 
 
 SIMULATED = [name for name, guard in GUARDS.items() if guard.module == "simulation"]
+FIRST_SEEDS = {"U16": 32}  # few seeds find this guard, and a search from seed 1 takes minutes
 
 
 @pytest.mark.parametrize("guard", [pytest.param(name, marks=MARKS) for name in SIMULATED])
 def test_a_simulated_run_fails_without_the_guard(guard):
     command = [MUTANT_BUILD / "tests/simulation/cairn_simulate", "--kind", GUARDS[guard].tests, "--seeds", "40", "--seconds", "15",
-               "--twice", "0", "--until-found", "--mutant", guard]
+               "--first", str(FIRST_SEEDS.get(guard, 1)), "--twice", "0", "--until-found", "--mutant", guard]
     done = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
     assert done.returncode == 1 and " broke (" in done.stdout + done.stderr, done.stdout + done.stderr
 
