@@ -65,9 +65,10 @@ void Pool::State::submit(Job& job, JobKind kind) {
   arrived_.notify_one();
 }
 
-/// Under a limit on threads, such as a container's, the work shares the threads of bulk reads.
+/// Under a limit on threads, such as a container's, the work shares the line of releases, which
+/// also runs one job at a time.
 void Pool::State::submit(Job& job, Work work) {
-  if (!work_threads_.at(static_cast<std::size_t>(work)).submit(job)) submit(job, JobKind::bulk);
+  if (!work_threads_.at(static_cast<std::size_t>(work)).submit(job)) submit(job, JobKind::release);
 }
 
 Pool::State::Line& Pool::State::line_of(JobKind kind) {

@@ -17,9 +17,11 @@ WorkThread::~WorkThread() {
 bool WorkThread::submit(Job& job) {
   {
     const std::lock_guard lock(mutex_);
+    if (has_failed_to_start_) return false;
     try {
       if (!thread_.joinable()) thread_ = start_job_thread([this] { run(); });
     } catch (const std::system_error&) {
+      has_failed_to_start_ = true;
       return false;
     }
     jobs_.push_back(&job);

@@ -21,7 +21,8 @@ class WorkThread {
   /// Waits for the jobs that are left.
   ~WorkThread();
 
-  /// False: the process may start no further thread, and the job was not taken.
+  /// False: the process may start no further thread, and the job was not taken. Later jobs are
+  /// then refused too, because they would overtake that one.
   [[nodiscard]] bool submit(Job& job);
 
  private:
@@ -31,6 +32,7 @@ class WorkThread {
   std::condition_variable arrived_;
   std::deque<Job*> jobs_;
   bool is_stopping_ = false;
+  bool has_failed_to_start_ = false;
   std::thread thread_;
 };
 

@@ -184,7 +184,7 @@ runtime::Task<> Journal::confirm_when_idle() {
       if (progress_.released < seen && begin_record(0)) start_writer();
       break;
     }
-    co_await environment_.clock.sleep_for(idle_before_confirmation);
+    if (!co_await environment_.clock.sleep_for(idle_before_confirmation)) break;
   }
   activity_.confirming = false;
 }

@@ -58,11 +58,13 @@ runtime::Task<> JournalFile::drain() {
 }
 
 runtime::Task<> JournalFile::add_descriptor(runtime::Disk& disk, std::string path) {
-  if (!std::exchange(may_open_, false)) co_return;
+  constexpr int calls_between_attempts = 100;
+  if (is_opening_ || --calls_until_attempt_ > 0) co_return;
+  is_opening_ = true;
   auto opened = co_await disk.open(std::move(path), runtime::OpenMode::write);
-  if (!opened) co_return;  // it costs only speed
-  descriptors_.emplace_back().file = *std::move(opened);
-  may_open_ = true;
+  is_opening_ = false;
+  calls_until_attempt_ = opened ? 0 : calls_between_attempts;  // a failure costs only speed
+  if (opened) descriptors_.emplace_back().file = *std::move(opened);
 }
 
 runtime::Task<Result<>> JournalFile::set_first_live(std::uint64_t record) {

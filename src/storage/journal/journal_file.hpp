@@ -33,7 +33,7 @@ class JournalFile {
   runtime::Task<Result<>> write(std::uint64_t offset, BytesView blocks);
   /// Returns when the writes that were requested before the call have ended.
   runtime::Task<> drain();
-  /// Does nothing while another call runs, or after one has failed.
+  /// Does nothing while another call runs. After a failure, it skips some calls.
   runtime::Task<> add_descriptor(runtime::Disk& disk, std::string path);
   /// Writes both copies of the header in turn. A torn write leaves the other copy valid, and a copy
   /// that is corrupted later does not bring released records back.
@@ -49,7 +49,8 @@ class JournalFile {
 
   std::deque<Descriptor> descriptors_;
   std::size_t queued_writes_ = 0;  // that found no idle descriptor
-  bool may_open_ = true;
+  bool is_opening_ = false;
+  int calls_until_attempt_ = 0;
   log::JournalHeader header_;
   std::uint64_t size_ = log::journal_extents_start;
   Result<> broken_;  // after a failure no write succeeds, as its error may belong to another
