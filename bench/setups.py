@@ -20,7 +20,7 @@ USER, PASSWORD = "bench", "bench-secret"
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 SCRAM_LOGIN = f'{SCRAM_MODULE} username="{USER}" password="{PASSWORD}";'
 WARM_UP_SECONDS = {Setup.ONE_NODE: 45, Setup.THREE_NODES: 60, Setup.TLS: 30, Setup.SHORT_RETENTION: 45, Setup.LIMITED_VOLUME: 30,
-                   Setup.ADDED_MILLISECOND: 45, Setup.SLOW_THREE_NODES: 60}
+                   Setup.ADDED_MILLISECOND: 45}
 DATA_SHARDS = {Setup.SLOW_THREE_SHARDS: 3, Setup.FRESH_EIGHT_SHARDS: 8}
 
 

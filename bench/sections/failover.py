@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 import driver
 import protocol
 from protocol import SMALL_BATCH, Client, until
-from rows import Context, Metric, Row, Run, Sample, Section, Setup, Workload
+from rows import README_PAIRS, Context, Metric, Row, Run, Sample, Section, Setup, Workload
 from servers import Server
 
 PRODUCE_PAUSE = Metric("produce_pause_ms", "longest produce pause, ms")
@@ -146,9 +146,12 @@ def kill_with_many_partitions(context: Context, server: Server) -> Iterator[Run]
     yield run
 
 
+PUBLISHED = ("kill-leader", "pause-leader")
+
+
 def fault_row(key: str, title: str, how: signal.Signals, choose_victim: Callable[[int], int]) -> Row:
     return Row(key, title, SETTINGS, Setup.THREE_NODES, stop_leader(how, choose_victim), [PRODUCE_PAUSE, COMMIT_PAUSE], warm_up_runs=0,
-               restarts=True)
+               restarts=True, pairs=README_PAIRS if key in PUBLISHED else None)
 
 
 FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, lambda controller: controller % 3 + 1),
@@ -156,7 +159,7 @@ FAULTS = [fault_row("kill-leader", "kill -9 of the leader", signal.SIGKILL, lamb
           fault_row("stop-leader", "SIGTERM of the leader", signal.SIGTERM, lambda controller: controller % 3 + 1),
           fault_row("pause-leader", "SIGSTOP of the leader", signal.SIGSTOP, lambda controller: controller % 3 + 1)]
 
-SECTION = Section("failover", pairs=2, published=("kill-leader", "pause-leader"), tables={
+SECTION = Section("failover", pairs=2, published=PUBLISHED, tables={
     "Fault": [
         *FAULTS,
         Row("kill-many-partitions", "kill -9 of a node in a cluster with 100,000 empty partitions", "defaults, 3 replicas",

@@ -9,7 +9,8 @@ ACKNOWLEDGEMENT = [Metric("ack_p50_us", "p50, ms", 0.001), Metric("ack_p99_us", 
 RECORDS = steady("--batch-bytes 1 --record-bytes 1000 --rate 1000", 12)
 
 LATENCY = [
-    Row("slow-three", "Three nodes", "defaults", Setup.SLOW_THREE_NODES, RECORDS, ACKNOWLEDGEMENT, warm_up_runs=0, pairs=README_PAIRS),
+    Row("slow-three", "Three nodes", "defaults", Setup.SLOW_THREE_NODES, RECORDS, ACKNOWLEDGEMENT, warm_up_runs=0, pairs=README_PAIRS,
+        cairn_only=True),
     Row("slow-three-shards", "Three nodes", "3 shards", Setup.SLOW_THREE_SHARDS, RECORDS, ACKNOWLEDGEMENT, cairn_only=True),
     Row("slow-one", "One node", "defaults", Setup.SLOW_NODE, RECORDS, ACKNOWLEDGEMENT, cairn_only=True)]
 THROUGHPUT = [

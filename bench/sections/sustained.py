@@ -20,7 +20,8 @@ PARTITIONS = {count: "1 partition" if count == 1 else f"{count:,} partitions" fo
 
 
 def row(key: str, title: str, workload: Workload, metrics: list[Metric], setup: Setup = Setup.ONE_NODE, settings: str = "defaults") -> Row:
-    return Row(key, title, settings, setup, workload, metrics, warm_up_runs=0, pairs=README_PAIRS if key == "steady-100" else None)
+    pairs = README_PAIRS if key in ("steady-100", "full-16k-12") else None
+    return Row(key, title, settings, setup, workload, metrics, warm_up_runs=0, pairs=pairs)
 
 
 STEADY = [row(f"steady-{count}", f"20 MB/s in 32 KiB batches, {PARTITIONS[count]}", steady(TWENTY_MB, count), AT_A_RATE)
