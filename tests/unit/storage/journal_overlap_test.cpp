@@ -62,6 +62,25 @@ TEST_F(BusyJournal, begins_to_overlap_although_it_is_never_idle) {
   EXPECT_TRUE(log(0)->journal().overlaps_writes());
 }
 
+TEST_F(BusyJournal, overlaps_its_writes_after_a_moment_without_descriptors) {
+  warm_up(1);
+  machine().slowest_operation() = 0ms;
+  machine().faults().device = journal_file;
+  machine().faults().flush_delay = 10ms;
+  machine().faults().opens = false;
+  for (int i = 0; i < 60; ++i) commit(0);
+  machine().faults().opens = true;
+  for (int i = 0; i < 120; ++i) commit(0);
+  node.stage.world().run_for(200ms);
+  append(0);
+  node.stage.start(log(0)->commit());
+  node.stage.world().run_for(1ms);
+  append(0);
+  const auto second = node.stage.start(log(0)->commit());
+  node.stage.world().run_for(11ms);
+  EXPECT_TRUE(second->has_value());
+}
+
 TEST_F(JournalOverlap, the_next_commit_does_not_wait_for_later_writes) {
   begin_commit(0, 'a');
   append(0, 'b');
