@@ -231,6 +231,14 @@ Result<RemoteStorageConfig> remote_storage_config(const ServerConfig& server) {
   return read_remote_storage(server, keys);
 }
 
+Result<RemoteStorageConfig> store_of_url(std::string_view url) {
+  TRY(RemoteStorageConfig config, read_url(url));
+  if (const auto* s3 = std::get_if<S3Location>(&config.location)) {
+    TRY(check_s3_location(*s3));
+  }
+  return config;
+}
+
 Result<> check_remote_plugins(const ServerConfig& server) {
   PluginKeys keys(server);
   return check_plugins(Values(server), keys);

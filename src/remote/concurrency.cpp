@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "concurrency.hpp"
+#include <cairn/remote/concurrency.hpp>
 
 namespace cairn::remote {
 namespace {

@@ -8,10 +8,10 @@
 #include <map>
 #include <set>
 
+#include <cairn/remote/concurrency.hpp>
 #include <cairn/remote/object_store.hpp>
 #include <cairn/runtime/link.hpp>
 
-#include "concurrency.hpp"
 #include "store_monitor.hpp"
 
 namespace cairn::remote {

@@ -12,7 +12,8 @@ namespace {
 
 class FolderStore final : public ObjectStore {
  public:
-  FolderStore(std::string root, runtime::Disk& disk) : root_(std::move(root)), disk_(disk) {
+  FolderStore(std::string root, const RemoteSeams& seams)
+      : root_(std::move(root)), disk_(seams.disk), clock_(seams.shard.clock()) {
     while (root_.size() > 1 && root_.ends_with('/')) root_.pop_back();
   }
 
@@ -40,12 +41,25 @@ class FolderStore final : public ObjectStore {
     CO_TRY(co_await check_root());
     CO_TRY(checked(co_await disk_.create_directory(runtime::parent_directory(path))));
     CO_TRY(co_await write(partial(path), size, std::move(source)));
-    CO_TRY(checked(co_await disk_.rename(partial(path), path)));
-    for (std::string folder = path; folder.size() > root_.size();) {
-      folder = runtime::parent_directory(folder);
-      CO_TRY(checked(co_await disk_.sync_directory(folder)));
-    }
-    co_return Result<>();
+    co_return co_await publish(partial(path), path);
+  }
+
+  /// The writers of a folder take turns with one partial file, so a killed one leaves only that.
+  runtime::Task<Result<>> create(std::string key, BytesView content) override {
+    CO_TRY(const std::string path, path_of(key));
+    CO_TRY(co_await check_root());
+    const std::string folder = runtime::parent_directory(path);
+    CO_TRY(checked(co_await disk_.create_directory(folder)));
+    CO_TRY(const auto turn, co_await lock(partial(folder + "/lock")));
+    const auto status = co_await disk_.stat(path);
+    if (!status) co_return failure(status.error());
+    if (status->exists) co_return existing_object();
+    const std::string unfinished = partial(folder + "/upload");
+    CO_TRY(checked(co_await disk_.remove_all(unfinished)));
+    const Result<> written = co_await write_private(unfinished, content);
+    if (written) co_return co_await publish(unfinished, path);
+    (void)co_await disk_.remove(unfinished);  // a full disk needs the space for `prune`
+    co_return checked(written);
   }
 
   /// Writers that shared a partial file would mix their bytes.
@@ -83,9 +97,13 @@ class FolderStore final : public ObjectStore {
       if (entry.is_directory || entry.name.ends_with(partial_suffix)) continue;
       const auto status = co_await disk_.stat(path + entry.name);
       if (!status) co_return failure(status.error());
-      if (status->exists) objects.push_back({folder + entry.name, status->size});
+      if (status->exists) objects.push_back({folder + entry.name, status->size, status->modified});
     }
     co_return objects;
+  }
+
+  runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string, WallTime) override {
+    co_return invalid("a folder keeps no earlier versions of its files");
   }
 
  private:
@@ -135,14 +153,42 @@ class FolderStore final : public ObjectStore {
     co_return checked(co_await (*file)->sync_behind());
   }
 
+  runtime::Task<Result<>> write_private(std::string path, BytesView content) {
+    CO_TRY(const auto file,
+           co_await disk_.open(std::move(path), runtime::OpenMode::create_private));
+    const BytesView parts[] = {content};
+    CO_TRY(co_await file->write_at(0, parts));
+    co_return co_await file->sync_behind();
+  }
+
+  runtime::Task<Result<>> publish(std::string unfinished, std::string path) {
+    CO_TRY(checked(co_await disk_.rename(std::move(unfinished), path)));
+    for (std::string folder = path; folder.size() > root_.size();) {
+      folder = runtime::parent_directory(folder);
+      CO_TRY(checked(co_await disk_.sync_directory(folder)));
+    }
+    co_return Result<>();
+  }
+
+  runtime::Task<Result<std::unique_ptr<runtime::DirectoryLock>>> lock(std::string path) {
+    for (const Instant deadline = clock_.now() + std::chrono::seconds(30);;) {
+      auto held = co_await disk_.lock(path);
+      if (held) co_return held;
+      if (!runtime::is_locked(held.error()) || clock_.now() >= deadline)
+        co_return failure(held.error());
+      if (!co_await clock_.sleep_for(std::chrono::milliseconds(20))) co_return was_cancelled();
+    }
+  }
+
   std::string root_;
   runtime::Disk& disk_;
+  runtime::Clock& clock_;
 };
 
 }  // namespace
 
-std::unique_ptr<ObjectStore> open_folder_store(std::string root, runtime::Disk& disk) {
-  return std::make_unique<FolderStore>(std::move(root), disk);
+std::unique_ptr<ObjectStore> open_folder_store(std::string root, const RemoteSeams& seams) {
+  return std::make_unique<FolderStore>(std::move(root), seams);
 }
 
 }  // namespace cairn::remote

@@ -29,6 +29,13 @@ class NamingStore final : public ObjectStore {
   runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) override {
     return store_->list(std::move(folder));
   }
+  runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string folder,
+                                                              WallTime time) override {
+    return store_->list_as_of(std::move(folder), time);
+  }
+  runtime::Task<Result<>> create(std::string key, BytesView content) override {
+    return store_->create(std::move(key), content);
+  }
 
  private:
   template <class T>
@@ -64,7 +71,7 @@ std::unique_ptr<ObjectStore> open_store(const config::RemoteStorageConfig& confi
   if (const auto* s3 = std::get_if<config::S3Location>(&config.location))
     return std::make_unique<NamingStore>(open_s3_store(*s3, seams));
   const std::string& root = std::get<config::FolderLocation>(config.location).path;
-  return std::make_unique<NamingStore>(open_folder_store(root, seams.disk));
+  return std::make_unique<NamingStore>(open_folder_store(root, seams));
 }
 
 }  // namespace cairn::remote

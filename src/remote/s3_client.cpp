@@ -90,12 +90,13 @@ runtime::Task<S3Client::Attempt> S3Client::attempt(const S3Call& call,
 }
 
 S3Client::Attempt S3Client::judge(runtime::HttpReply reply, const tiering::S3Request& request) {
-  constexpr int not_found = 404, range_not_satisfiable = 416;
+  constexpr int not_found = 404, precondition_failed = 412, range_not_satisfiable = 416;
   const bool may_hide_error = request.method == "POST" && !MUTANT("U9");
   if (reply.status / 100 == 2 && !may_hide_error) return {std::move(reply)};
   std::optional<tiering::S3Failure> failure = tiering::s3_failure(reply.status, reply.body);
   if (!failure) return {std::move(reply)};
   if (failure->status == range_not_satisfiable) return {wrong_object_size()};
+  if (failure->status == precondition_failed) return {existing_object()};
   const bool lacks_object = failure->code == "NoSuchKey" || failure->code == "NoSuchUpload" ||
                             (failure->code.empty() && request.method != "PUT");
   if (failure->status == not_found && lacks_object) return {missing_object()};

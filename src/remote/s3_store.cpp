@@ -5,8 +5,8 @@
 #include <set>
 
 #include <cairn/base/mutant.hpp>
+#include <cairn/remote/concurrency.hpp>
 
-#include "concurrency.hpp"
 #include "s3_client.hpp"
 #include "stores.hpp"
 
@@ -17,6 +17,7 @@ namespace {
 constexpr std::size_t upload_memory = std::size_t{64} << 20;
 constexpr std::size_t parts_in_flight = 4;
 constexpr std::size_t smallest_s3_part = std::size_t{5} << 20;
+constexpr std::size_t page_bytes = std::size_t{8} << 20;  // for 1,000 keys of 1 KiB, escaped
 
 class S3Store final : public ObjectStore {
  public:
@@ -32,6 +33,7 @@ class S3Store final : public ObjectStore {
       span = fmt::format("{}-{}", range->range.position, range->range.end() - 1);
       call.headers["range"] = "bytes=" + span;
       call.max_response_bytes = range->range.size;
+      if (!range->version.empty()) call.query["versionId"] = range->version;
     }
     CO_TRY(runtime::HttpReply reply, co_await client_.send(call));
     if (!range) co_return std::move(reply.body);
@@ -68,7 +70,6 @@ class S3Store final : public ObjectStore {
   }
 
   runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) override {
-    constexpr std::size_t page_bytes = std::size_t{8} << 20;  // for 1,000 keys of 1 KiB, escaped
     S3Call call{.method = "GET",
                 .key = "",
                 .query = {{"list-type", "2"}, {"prefix", folder}, {"delimiter", "/"}},
@@ -83,10 +84,42 @@ class S3Store final : public ObjectStore {
         co_return store_failure(
             "the store's response to ListObjectsV2 is not valid; check the store and the endpoint");
       }
-      for (const auto& [key, size] : page->sizes) objects.push_back({key, size});
+      for (const auto& [key, size] : page->sizes)
+        objects.push_back({key, size, page->times.at(key)});
       if (page->next_token.empty()) co_return objects;
       call.query["continuation-token"] = page->next_token;
     }
+  }
+
+  runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string folder,
+                                                              WallTime time) override {
+    S3Call call{.method = "GET",
+                .key = "",
+                .query = {{"versions", ""}, {"prefix", folder}, {"delimiter", "/"}},
+                .max_response_bytes = page_bytes};
+    tiering::S3Versions versions(folder, time);
+    while (!versions.is_complete()) {
+      CO_TRY(const runtime::HttpReply reply, co_await client_.send(call));
+      if (!versions.add_page(reply.body, call.query)) {
+        co_return store_failure(
+            "the store's response to ListObjectVersions is not valid; check that it has "
+            "versioning");
+      }
+    }
+    std::vector<ListedObject> objects;
+    for (const auto& [key, found] : versions.newest()) {
+      if (found.size) objects.push_back({key, *found.size, found.time, found.id});
+    }
+    co_return objects;
+  }
+
+  runtime::Task<Result<>> create(std::string key, BytesView content) override {
+    const S3Call call{.method = "PUT",
+                      .key = std::move(key),
+                      .headers = {{"if-none-match", "*"}},
+                      .body = content};
+    CO_TRY(co_await client_.send(call));
+    co_return Result<>();
   }
 
  private:

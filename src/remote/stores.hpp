@@ -9,7 +9,7 @@ namespace cairn::remote {
 
 std::unique_ptr<ObjectStore> open_s3_store(const config::S3Location& location,
                                            const RemoteSeams& seams);
-std::unique_ptr<ObjectStore> open_folder_store(std::string root, runtime::Disk& disk);
+std::unique_ptr<ObjectStore> open_folder_store(std::string root, const RemoteSeams& seams);
 
 /// The limit of a get() without a range.
 inline constexpr std::size_t small_object_bytes = std::size_t{1} << 20;
@@ -20,6 +20,9 @@ inline std::unexpected<Error> store_failure(std::string_view message) {
 inline std::unexpected<Error> missing_object() {
   return std::unexpected(
       Error{ErrorCode::unknown_server_error, "the object does not exist", Cause::not_found});
+}
+inline std::unexpected<Error> existing_object() {
+  return fail(ErrorCode::unknown_server_error, Cause::exists);
 }
 inline std::unexpected<Error> wrong_object_size() {
   return fail(ErrorCode::corrupt_message, "the object has the wrong size");

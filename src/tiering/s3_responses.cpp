@@ -31,7 +31,10 @@ std::optional<WallTime> parse_iso_time(std::string_view text) {
   const std::chrono::sys_days day{std::chrono::days(reader.days())};
   reader.require("Tt ");
   const std::chrono::seconds time(reader.seconds());
-  return reader.is_good() ? std::optional<WallTime>(day + time) : std::nullopt;
+  constexpr int nanosecond_digits = 9;
+  const auto fraction = std::chrono::floor<std::chrono::milliseconds>(
+      std::chrono::nanoseconds(reader.fraction(nanosecond_digits)));
+  return reader.is_good() ? std::optional<WallTime>(day + time + fraction) : std::nullopt;
 }
 
 Result<security::AwsCredentials> checked(security::AwsCredentials credentials) {
@@ -85,7 +88,7 @@ bool S3Failure::is_transient() const {
   constexpr std::array statuses{200, 408, 429, 500, 502, 503, 504};
   return std::ranges::count(statuses, status) > 0 || code == "RequestTimeout" ||
          code == "BadDigest" || code == "XAmzContentSHA256Mismatch" || code == "IncompleteBody" ||
-         code.ends_with("ThrottlingException");
+         code == "ConditionalRequestConflict" || code.ends_with("ThrottlingException");
 }
 
 bool S3Failure::concerns_credentials() const {
@@ -136,6 +139,8 @@ std::string_view s3_permission(const security::AwsRequest& request) {
     return request.query.contains("uploadId") ? "s3:AbortMultipartUpload" : "s3:DeleteObject";
   if (request.method != "GET") return "s3:PutObject";
   if (request.query.contains("uploads")) return "s3:ListBucketMultipartUploads";
+  if (request.query.contains("versions")) return "s3:ListBucketVersions";
+  if (request.query.contains("versionId")) return "s3:GetObjectVersion";
   return request.query.contains("list-type") ? "s3:ListBucket" : "s3:GetObject";
 }
 
@@ -199,9 +204,36 @@ std::optional<S3Listing> parse_listing(BytesView xml, std::string_view folder) {
     if (!size || !key.starts_with(folder)) return std::nullopt;
     // S3's console represents a folder by an empty object with the folder's key.
     const std::string_view name = key.substr(folder.size());
-    if (!name.empty() && !name.contains('/')) listing.sizes.emplace(key, *size);
+    if (name.empty() || name.contains('/')) continue;
+    listing.sizes.emplace(key, *size);
+    listing.times.emplace(key,
+                          parse_iso_time(object.child_value("LastModified")).value_or(WallTime()));
   }
   return listing;
+}
+
+bool S3Versions::add_page(BytesView xml, std::map<std::string, std::string>& query) {
+  pugi::xml_document document;
+  if (document.load_buffer(xml.data(), xml.size()).status != pugi::status_ok) return false;
+  const pugi::xml_node root = document.child("ListVersionsResult");
+  if (root.empty()) return false;
+  for (const pugi::xml_node entry : root.children()) {
+    const std::string_view kind = entry.name(), key = entry.child_value("Key");
+    if (kind != "Version" && kind != "DeleteMarker") continue;
+    const auto time = parse_iso_time(entry.child_value("LastModified"));
+    const auto size = text::number<std::uint64_t>(entry.child_value("Size"));
+    if (!time || !key.starts_with(folder_) || (kind == "Version" && !size)) return false;
+    if (*time > time_ || key.substr(folder_.size()).contains('/')) continue;
+    const Version version{entry.child_value("VersionId"), *time,
+                          kind == "Version" ? size : std::nullopt};
+    const auto [known, is_first] = newest_.try_emplace(std::string(key), version);
+    if (known->second.time < version.time) known->second = version;
+  }
+  is_complete_ = !root.child("IsTruncated").text().as_bool();
+  const auto asked = query;
+  query["key-marker"] = root.child_value("NextKeyMarker");
+  query["version-id-marker"] = root.child_value("NextVersionIdMarker");
+  return is_complete_ || (!query["key-marker"].empty() && query != asked);
 }
 
 std::vector<std::string> upload_ids(BytesView xml, std::string_view key) {

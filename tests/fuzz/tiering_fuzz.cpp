@@ -37,6 +37,8 @@ void read_everything(BytesView bytes) {
   scan_segment(fuzz::with_checksums(bytes));
   if (const auto failure = s3_failure(200, bytes)) (void)explain(*failure, {});
   (void)parse_listing(bytes, "a/");
+  std::map<std::string, std::string> query;
+  (void)S3Versions("a/", WallTime::max()).add_page(bytes, query);
   (void)upload_ids(bytes, "key");
   (void)parse_http_date(as_text(bytes));
   (void)parse_sts_credentials(bytes);

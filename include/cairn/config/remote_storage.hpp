@@ -50,6 +50,8 @@ struct RemoteStorageConfig {
 /// The error says why this node has no remote storage: it is disabled, a setting is wrong, or it
 /// needs a plug-in or a format that Cairn lacks.
 Result<RemoteStorageConfig> remote_storage_config(const ServerConfig& server);
+/// A store from its URL alone.
+Result<RemoteStorageConfig> store_of_url(std::string_view url);
 /// The part of that check which needs no rsm.config.* key, whose values Kafka hides.
 Result<> check_remote_plugins(const ServerConfig& server);
 /// Whether the configuration enables tiered storage, usable or not.

@@ -34,11 +34,14 @@ struct RemoteSeams {
 struct ObjectRange {
   tiering::ByteRange range;
   std::uint64_t object_bytes = 0;  // the size that the whole object must have
+  std::string version = {};        // from list_as_of(); empty for the current one
 };
 
 struct ListedObject {
   std::string key;
   std::uint64_t size = 0;
+  WallTime modified = {};  // by the store's clock; the epoch if it does not tell
+  std::string version = {};
 };
 
 class ObjectStore {
@@ -58,6 +61,12 @@ class ObjectStore {
   /// The complete objects directly in `folder`, a key prefix that ends with '/'. They have their
   /// full keys, and are in no particular order. An absent folder has none.
   virtual runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) = 0;
+  /// The same for the objects that a versioned bucket had at that time.
+  virtual runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string folder,
+                                                                      WallTime time) = 0;
+  /// Writes an object in one request, unless it exists: Cause::exists, also if a repeated attempt
+  /// of this call finds the first. In a folder, only the owner can read the file.
+  virtual runtime::Task<Result<>> create(std::string key, BytesView content) = 0;
 
   /// For a small object that several brokers may write at once. One of the writes wins whole.
   virtual runtime::Task<Result<>> put_shared(std::string key, Bytes content, BrokerId writer);

@@ -49,10 +49,35 @@ std::string explain(const S3Failure& failure, const S3Request& request);
 struct S3Listing {
   std::map<std::string, std::uint64_t> sizes = {};  // by key
   std::string next_token = {};                      // empty on the last page
+  std::map<std::string, WallTime> times = {};       // the epoch where the response has none
 };
 /// Keeps the objects directly in `folder`. Nothing if the response is incomplete or no listing,
 /// because an empty result would mean that the objects do not exist.
 std::optional<S3Listing> parse_listing(BytesView xml, std::string_view folder);
+
+/// The state of a folder at a past time, from the pages of ListObjectVersions.
+class S3Versions {
+ public:
+  struct Version {
+    std::string id;
+    WallTime time;
+    std::optional<std::uint64_t> size;  // nothing for a delete marker
+  };
+
+  S3Versions(std::string folder, WallTime time) : folder_(std::move(folder)), time_(time) {}
+
+  /// Sets the markers of the next request in `query`. False if the page is not valid.
+  bool add_page(BytesView xml, std::map<std::string, std::string>& query);
+  bool is_complete() const { return is_complete_; }
+  /// By key.
+  const std::map<std::string, Version>& newest() const { return newest_; }
+
+ private:
+  std::string folder_;
+  WallTime time_;
+  std::map<std::string, Version> newest_;
+  bool is_complete_ = false;
+};
 
 /// The UploadId elements of CreateMultipartUpload, or of ListMultipartUploads for exactly `key`.
 std::vector<std::string> upload_ids(BytesView xml, std::string_view key);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two tools for transfers that run side by side: a budget of bytes or connections, and a wait for
-// several tasks that a cancellation ends. Owner: an actor on the remote shard.
+// several tasks that a cancellation ends. Owner: an actor that uses a store.
 #pragma once
 
 #include <algorithm>
