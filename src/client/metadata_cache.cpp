@@ -38,10 +38,13 @@ void MetadataCache::apply(const protocol::MetadataResponse& response, Scope scop
                               .isr = broker_ids(partition.isr_nodes),
                               .offline = broker_ids(partition.offline_replicas)};
       if (old != before.end() && old->second.id == topic.id) {
-        for (const auto& known : old->second.partitions) {
-          if (known.index != fresh.index || known.leader_epoch <= fresh.leader_epoch) continue;
-          fresh.leader = known.leader;  // the broker that answered is behind
-          fresh.leader_epoch = known.leader_epoch;
+        const auto& all = old->second.partitions;
+        const auto known =
+            std::ranges::lower_bound(all, fresh.index, {}, &PartitionMetadata::index);
+        if (known != all.end() && known->index == fresh.index &&
+            known->leader_epoch > fresh.leader_epoch) {
+          fresh.leader = known->leader;  // the broker that answered is behind
+          fresh.leader_epoch = known->leader_epoch;
         }
       }
       topic.partitions.push_back(std::move(fresh));
