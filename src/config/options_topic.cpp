@@ -10,6 +10,9 @@ using enum Effect;
 
 std::span<const Option> topic() {
   static constexpr Option table[] = {
+      {"cairn.import", Type::string, "", any, cluster_wide, internal, honoured, "",
+       "Set by `cairn restore` until the topic is complete; meanwhile clients cannot use it, and "
+       "retention and compaction pause."},
       {"cleanup.policy", Type::list, "delete", list_of("compact|delete", list_no_duplicates),
        cluster_wide, listed, honoured, "log.cleanup.policy",
        "Cleanup policy for old segments: delete, compact, or both."},

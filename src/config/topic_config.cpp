@@ -189,6 +189,7 @@ TopicConfig topic_config(const ServerConfig& server, const Overrides& overrides)
   topic.min_compaction_lag = values.ms("min.compaction.lag.ms");
   topic.max_compaction_lag = values.ms("max.compaction.lag.ms");
   topic.delete_retention = values.ms("delete.retention.ms");
+  topic.is_importing = !values.text(import_key).empty();
   return topic;
 }
 

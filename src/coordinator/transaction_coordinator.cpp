@@ -172,8 +172,40 @@ Task<Granted> TransactionCoordinator::take_over(std::string transactional_id,
 }
 
 Task<Granted> TransactionCoordinator::end(std::string transactional_id, End request) {
-  co_return reply_as<Granted>(
-      co_await submit(std::move(transactional_id), std::move(request), marker_wait));
+  const int commits = request.outcome == Outcome::commit ? 1 : 0;
+  if (commits > 0 && hold_.is_held(shard_.clock().now()))
+    co_await hold_released_.wait_until(shard_.clock(), hold_.end());
+  commits_being_decided_ += commits;
+  Result<Reply> reply =
+      co_await submit(std::move(transactional_id), std::move(request), marker_wait);
+  commits_being_decided_ -= commits;
+  co_return reply_as<Granted>(std::move(reply));
+}
+
+Task<> TransactionCoordinator::hold_commits() {
+  runtime::Clock& clock = shard_.clock();
+  hold_.begin(clock.now());
+  while (hold_.is_held(clock.now()) && has_unfinished_commit()) {
+    if (!co_await clock.sleep_for(std::chrono::milliseconds(1))) co_return;
+  }
+  // The backup must find each CompleteCommit below the high watermark.
+  std::vector<std::pair<std::shared_ptr<partition::Partition>, Offset>> ends;
+  for (const auto& [index, led] : actors_.all())
+    ends.emplace_back(led.partition, led.partition->log().log_end());
+  for (const auto& [partition, end] : ends)
+    (void)co_await partition->wait_committed(end - 1, partition->leader_epoch(), hold_.end());
+}
+
+void TransactionCoordinator::release_commits() {
+  hold_.release(shard_.clock().now());
+  hold_released_.set();
+}
+
+bool TransactionCoordinator::has_unfinished_commit() const {
+  if (commits_being_decided_ > 0) return true;
+  protocol::ListTransactionsRequest request;
+  request.state_filters.emplace_back(to_string(State::prepare_commit));
+  return !list(request).transaction_states.empty();
 }
 
 /// A partition that is missing from the image would count as deleted and get no marker, so its

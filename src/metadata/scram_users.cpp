@@ -4,9 +4,11 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/required.hpp>
 #include <cairn/metadata/features.hpp>
 #include <cairn/metadata/scram_users.hpp>
 #include <cairn/metadata/topics.hpp>
+#include <cairn/protocol/backup_tags.hpp>
 
 namespace cairn::metadata {
 namespace {
@@ -40,7 +42,20 @@ ApiError check(const Image&,
   if (upsertion.iterations > most_iterations) {
     return {ErrorCode::unacceptable_credential, "Too many iterations"};
   }
+  const Bytes* restored = protocol::backup_tag_of(upsertion.unknown_tags);
+  if (restored != nullptr && !protocol::decode_credential(upsertion.mechanism, *restored))
+    return {ErrorCode::unacceptable_credential, "The stored keys are too short"};
   return {};
+}
+
+/// A restore sends the stored keys, because a backup has no password.
+protocol::StoredCredential credential_of(
+    const AlterUserScramCredentialsRequest::ScramCredentialUpsertion& upsertion,
+    const DeriveKeys& derive) {
+  if (const Bytes* restored = protocol::backup_tag_of(upsertion.unknown_tags))
+    return required(protocol::decode_credential(upsertion.mechanism, *restored));
+  DerivedKeys keys = derive(upsertion.mechanism, upsertion.salted_password);
+  return {upsertion.salt, std::move(keys.stored_key), std::move(keys.server_key)};
 }
 
 void remove_tokens(const Image& image, const std::string& user, std::vector<Record>& records) {
@@ -110,11 +125,11 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentia
   }
   for (const auto& upsertion : request.upsertions) {
     if (!users[upsertion.name].ok()) continue;
-    DerivedKeys keys = derive(upsertion.mechanism, upsertion.salted_password);
+    protocol::StoredCredential keys = credential_of(upsertion, derive);
     protocol::UserScramCredentialRecord record;
     record.name = upsertion.name;
     record.mechanism = upsertion.mechanism;
-    record.salt = upsertion.salt;
+    record.salt = std::move(keys.salt);
     record.stored_key = std::move(keys.stored_key);
     record.server_key = std::move(keys.server_key);
     record.iterations = upsertion.iterations;

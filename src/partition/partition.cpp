@@ -184,6 +184,11 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
   if (append.expected_epoch && *append.expected_epoch != epoch) {
     co_return fail(ErrorCode::not_leader_or_follower, "the leader epoch has changed");
   }
+  if (!append.is_import) {
+    CO_TRY(check_restored(ErrorCode::leader_not_available));
+  } else if (!options().is_importing) {
+    co_return fail(ErrorCode::policy_violation, "the topic is not being restored");
+  }
   if (append.acks == RequiredAcks::all) {
     CO_TRY(leader_->accepts_acks_all(min_isr_));
   }
@@ -193,7 +198,8 @@ Task<Result<PartitionAppended>> Partition::append(PartitionAppend append) {
                                        .leader_epoch = epoch,
                                        .admission = append.admission,
                                        .produce_version = append.produce_version,
-                                       .errors = append.errors});
+                                       .errors = append.errors,
+                                       .is_import = append.is_import});
   under_way.reset();
   if (!appended) {
     if (appended.error().code == ErrorCode::out_of_order_sequence_number) {

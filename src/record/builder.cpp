@@ -193,4 +193,12 @@ Result<Bytes> renumber(const BatchView& batch, Codec codec, int level,
   return builder.build();
 }
 
+Bytes empty_batch(Offset first, Offset next, Epoch epoch) {
+  Bytes batch = BatchBuilder({.base_offset = first, .leader_epoch = epoch}).build();
+  store_big_endian(batch.data() + layout::last_offset_delta,
+                   static_cast<std::int32_t>(next - first - 1));
+  stamp_crc(batch);
+  return batch;
+}
+
 }  // namespace cairn::record

@@ -20,6 +20,8 @@ enum class CompressionType : std::uint8_t { producer, uncompressed, gzip, snappy
 enum class TimestampType : std::uint8_t { create_time, log_append_time };
 
 inline constexpr std::chrono::milliseconds forever = std::chrono::milliseconds::max();
+/// A topic with a value for this key is being restored (ADR 0021).
+inline constexpr std::string_view import_key = "cairn.import";
 
 /// leader. or follower.replication.throttled.replicas.
 struct ThrottledReplicas {
@@ -71,6 +73,8 @@ struct TopicConfig {
   std::chrono::milliseconds min_compaction_lag{0};
   std::chrono::milliseconds max_compaction_lag = forever;
   std::chrono::milliseconds delete_retention{86'400'000};
+
+  bool is_importing = false;
 
   bool operator==(const TopicConfig&) const = default;
 

@@ -12,6 +12,7 @@
 
 #include <cairn/coordinator/led_actors.hpp>
 #include <cairn/coordinator/marker_sender.hpp>
+#include <cairn/transaction/commit_hold.hpp>
 #include <cairn/transaction/transaction_machine.hpp>
 
 namespace cairn::coordinator {
@@ -63,6 +64,9 @@ class TransactionCoordinator : public partition::PartitionListener {
   Described describe(const std::string& transactional_id) const;
   /// Of all partitions led here. COORDINATOR_LOAD_IN_PROGRESS if one still loads.
   protocol::ListTransactionsResponse list(const protocol::ListTransactionsRequest& request) const;
+  /// Delays new commits. Returns when the earlier ones are complete, or the hold has ended.
+  runtime::Task<> hold_commits();
+  void release_commits();
 
   /// Describes a partition that cannot be loaded, whose transactions stay open; empty if there is
   /// none.
@@ -78,6 +82,7 @@ class TransactionCoordinator : public partition::PartitionListener {
   bool knows(const std::vector<TopicPartition>& partitions) const;
   void send_markers(PartitionIndex index, std::vector<transaction::Decided> decided);
   transaction::Rules rules() const;
+  bool has_unfinished_commit() const;
 
   runtime::Shard& shard_;
   const config::ServerConfig& config_;
@@ -86,6 +91,9 @@ class TransactionCoordinator : public partition::PartitionListener {
   MarkerSender markers_;
   FreshProducerId fresh_;
   std::shared_ptr<const metadata::Image> image_;  // null before the first
+  transaction::CommitHold hold_;
+  runtime::Event hold_released_;
+  int commits_being_decided_ = 0;
 };
 
 }  // namespace cairn::coordinator

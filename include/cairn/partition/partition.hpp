@@ -88,6 +88,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<> check_leader(Epoch current = no_epoch) const;
   /// The same of any replica, leader or not.
   Result<> check_replica(Epoch current = no_epoch) const;
+  /// Fails while the topic is being restored, with a code that the request's clients retry.
+  Result<> check_restored(ErrorCode retriable) const {
+    if (!options().is_importing) return {};
+    return fail(retriable, "the topic is being restored from a backup");
+  }
 
   // --- writing ---
 

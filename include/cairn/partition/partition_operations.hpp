@@ -20,6 +20,7 @@ struct PartitionAppend {
   /// Refuse unless the partition still leads in this epoch; none: whatever it is now.
   std::optional<Epoch> expected_epoch = std::nullopt;
   std::vector<record::RecordError>* errors = nullptr;
+  bool is_import = false;  // of a restore, which is the only writer while the topic is importing
 };
 
 struct PartitionAppended : storage::Appended {

@@ -70,6 +70,10 @@ class BatchBuilder {
   std::int64_t max_timestamp_ = no_timestamp;
 };
 
+/// What compaction leaves of a batch whose records are all gone. REQUIRES: it spans 1 to 2^31
+/// offsets.
+Bytes empty_batch(Offset first, Offset next, Epoch epoch);
+
 /// Bytes of one record's encoding, its length prefix included.
 std::size_t record_size(std::int64_t timestamp_delta, std::int32_t offset_delta, OptionalBytes key,
                         OptionalBytes value, std::span<const Header> headers = {});

@@ -50,6 +50,7 @@ struct LeaderAppend {
   log::Admission admission{};
   std::int16_t produce_version = 12;
   std::vector<record::RecordError>* errors = nullptr;  // gets the records that were refused
+  bool is_import = false;  // the batches have their offsets, and are stored as they are
 };
 
 struct Appended {

@@ -25,6 +25,7 @@ struct LogOptions {
   log::ProducerStateOptions producers;
   bool deletes_by_policy = true;  // cleanup.policy has "delete"
   bool preallocate = false;       // Kafka's key: whole segments at once
+  bool is_importing = false;      // only a restore may use the log
   std::uint32_t index_interval_bytes = 4096;
   std::chrono::milliseconds file_delete_delay{60'000};
 

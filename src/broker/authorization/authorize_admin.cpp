@@ -320,6 +320,9 @@ PermitFor<IncrementalAlterConfigsRequest> authorize(const Access& access,
 
 PermitFor<DescribeUserScramCredentialsRequest> authorize(
     const Access& access, DescribeUserScramCredentialsRequest& request, std::int16_t) {
+  // Stored keys go only to those who could also fetch the metadata log, which has them.
+  if (!request.unknown_tags.empty() && !access.might_on_cluster(AclOperation::cluster_action))
+    request.unknown_tags = {};
   if (access.may_on_cluster(on_cluster<DescribeUserScramCredentialsRequest>)) return {};
   auto refused = refuse_whole<DescribeUserScramCredentialsRequest>(cluster_denied);
   if (!request.users) return refused;

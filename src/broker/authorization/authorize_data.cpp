@@ -91,6 +91,12 @@ std::vector<FetchResponse::FetchableTopicResponse> refuse_fetches(
 
 PermitFor<ProduceRequest> authorize(const Access& access, ProduceRequest& request,
                                     std::int16_t version) {
+  if (has_backup_tag(request.unknown_tags) &&
+      !access.may_on_cluster(AclOperation::cluster_action)) {
+    ProduceResponse response;
+    response.responses = refuse_records(request.topic_data, cluster_denied);
+    return {.rejection = std::move(response)};
+  }
   const std::string id = request.transactional_id.value_or("");
   if (has_transaction(request) &&
       !access.may(on_transactional_id<ProduceRequest>, AclResource::transactional_id, id)) {

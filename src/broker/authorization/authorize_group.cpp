@@ -340,8 +340,10 @@ PermitFor<DescribeTransactionsRequest> authorize(const Access& access,
   }};
 }
 
-PermitFor<ListTransactionsRequest> authorize(const Access& access, ListTransactionsRequest&,
+PermitFor<ListTransactionsRequest> authorize(const Access& access, ListTransactionsRequest& request,
                                              std::int16_t) {
+  if (has_backup_tag(request.unknown_tags) && !access.may_on_cluster(AclOperation::cluster_action))
+    return {.rejection = ListTransactionsResponse{.error_code = cluster_denied}};
   return {.amend = [access](ListTransactionsResponse& response) {
     std::erase_if(response.transaction_states, [&](const auto& state) {
       return !access.might(on_transactional_id<ListTransactionsRequest>,

@@ -8,6 +8,7 @@
 
 #include <concepts>
 
+#include <cairn/protocol/backup_tags.hpp>
 #include <cairn/protocol/error_response.hpp>
 
 #include "apis.hpp"

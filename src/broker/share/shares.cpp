@@ -89,6 +89,7 @@ Result<std::shared_ptr<SharePartition>> Shares::open(const share::ShareKey& key)
   auto partition = broker_.partitions.find(key.topic, index);
   if (!partition) return fail(broker_.partitions.why_missing(key.topic, index));
   TRY(partition->check_leader());
+  TRY(partition->check_restored(ErrorCode::not_leader_or_follower));
   auto opened = std::make_shared<SharePartition>(broker_, key, std::move(partition));
   partitions_[key] = opened;
   tasks_.spawn(SharePartition::run(opened));

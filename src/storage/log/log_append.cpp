@@ -6,6 +6,7 @@
 #include <cairn/base/assert.hpp>
 #include <cairn/base/log.hpp>
 #include <cairn/base/mutant.hpp>
+#include <cairn/log/import.hpp>
 #include <cairn/record/legacy.hpp>
 
 #include "log_allocation.hpp"
@@ -37,7 +38,18 @@ runtime::Task<Result<>> remember_gaps(LogFiles& files, DirectoryHealth& health) 
 runtime::Task<Result<Appended>> PartitionLog::append_as_leader(LeaderAppend append) {
   PendingAppend pending(append);
   CO_TRY(usable());
-  if (append.admission.origin == record::Origin::client) {
+  if (append.is_import) {
+    CO_TRY(const std::size_t stored, log::first_to_import(append.batches, log_end_));
+    if (stored == append.batches.size()) {
+      co_return Appended{.first_offset = log_end_,
+                         .last_offset = log_end_ - 1,
+                         .log_start = earliest(),
+                         .duplicate = true};
+    }
+    pending.bytes = append.batches.subspan(stored);
+    pending.first = log_end_;
+    CO_TRY(pending.measure());
+  } else if (append.admission.origin == record::Origin::client) {
     record::ProduceRules rules = options().rules;
     rules.produce_version = append.produce_version;
     rules.now_ms = environment_.now_ms();
@@ -292,6 +304,8 @@ Result<> PartitionLog::check_admission(PendingAppend& append, const Run& run) co
   if (const auto latest = epochs().latest(); latest && append.leader_epoch < latest->epoch) {
     return fail(ErrorCode::not_leader_or_follower, "the leader epoch has changed");
   }
+  if (append.first != no_offset && append.first != run.next_offset)
+    return fail(ErrorCode::offset_not_available, "another import was appended meanwhile");
   const auto batch = record::BatchView::trusted(append.bytes);
   TRY(const auto duplicate, producers_.check(batch, append.admission));
   if (duplicate) {

@@ -57,13 +57,14 @@ LogOptions log_options(const config::TopicConfig& topic,
   options.retention.retention_bytes = topic.retention_bytes.value_or(-1);
   options.flush.flush_messages = topic.flush_messages;
   options.flush.flush_ms = ms(topic.flush_interval);
-  options.cleaning.compact = topic.cleanup_compact;
+  options.cleaning.compact = topic.cleanup_compact && !topic.is_importing;
   options.cleaning.min_dirty_ratio = topic.min_cleanable_dirty_ratio;
   options.cleaning.min_lag_ms = ms(topic.min_compaction_lag);
   options.cleaning.max_lag_ms = ms(topic.max_compaction_lag);
   options.cleaning.delete_retention_ms = ms(topic.delete_retention);
   options.producers.expiration_ms = ms(producer_id_expiration);
-  options.deletes_by_policy = topic.cleanup_delete;
+  options.deletes_by_policy = topic.cleanup_delete && !topic.is_importing;
+  options.is_importing = topic.is_importing;
   options.preallocate = topic.preallocate;
   options.index_interval_bytes = static_cast<std::uint32_t>(topic.index_interval_bytes);
   options.file_delete_delay = topic.file_delete_delay;

@@ -26,7 +26,7 @@ struct PartitionLog::PendingAppend {
   bool replicates_records = false;  // and not only transaction markers
   Epoch leader_epoch = no_epoch;
   // Known before the writer looks at it.
-  Offset first = no_offset;  // of a follower, whose batches have their offsets
+  Offset first = no_offset;  // of a follower or an import, whose batches have their offsets
   std::int64_t offsets = 0;  // how many offsets the batches take
   std::int64_t max_timestamp = no_timestamp;
   std::int64_t append_time = no_timestamp;  // under LogAppendTime

@@ -26,18 +26,6 @@ std::string name_of(const std::string& directory) {
   return directory.substr(directory.rfind('/') + 1);
 }
 
-/// What compaction leaves of a batch whose records are all gone.
-Bytes empty_batch(Offset first, Offset next, Epoch epoch) {
-  record::BatchOptions options;
-  options.base_offset = first;
-  options.leader_epoch = epoch;
-  Bytes batch = record::BatchBuilder(options).build();
-  store_big_endian(batch.data() + record::layout::last_offset_delta,
-                   static_cast<std::int32_t>(next - first - 1));
-  record::stamp_crc(batch);
-  return batch;
-}
-
 struct Repairer {
   Environment& environment;
   RepairOptions options;
@@ -159,7 +147,7 @@ runtime::Task<Result<>> Repairer::copy_sound(std::string file, std::vector<Loss>
     at += loss.from - from;
     from = std::min(loss.to, size);
     if (!leaves_hole(loss)) continue;
-    const Bytes batch = empty_batch(loss.first, loss.next, loss.epoch);
+    const Bytes batch = record::empty_batch(loss.first, loss.next, loss.epoch);
     const BytesView parts[] = {batch};
     CO_TRY(co_await target->write_at(at, parts));
     at += batch.size();

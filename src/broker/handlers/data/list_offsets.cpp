@@ -87,6 +87,9 @@ Instant remote_deadline(const Broker& broker, const ListOffsetsRequest& request)
 runtime::Task<Result<TimestampHit>> look_up(std::shared_ptr<Partition> partition,
                                             std::int64_t timestamp, ReadBound bound,
                                             Instant deadline) {
+  if (bound != ReadBound::log_end) {
+    CO_TRY(partition->check_restored(ErrorCode::offset_not_available));
+  }
   const partition::PartitionRecords records = partition->records();
   switch (timestamp) {
     case latest: {

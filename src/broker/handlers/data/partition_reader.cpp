@@ -52,6 +52,9 @@ std::int32_t PartitionReader::replica_of(const RequestContext& context,
 
 Result<> PartitionReader::check(const FetchedPartition& one) const {
   const Epoch current = one.what.current_leader_epoch;
+  if (replica_ == consumer) {
+    TRY(one.partition->check_restored(ErrorCode::replica_not_available));
+  }
   if (only_leaders_) return one.partition->check_leader(current);
   TRY(one.partition->check_replica(current));
   if (replica_ != consumer || one.partition->leads()) return {};

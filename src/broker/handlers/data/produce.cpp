@@ -6,6 +6,7 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/protocol/backup_tags.hpp>
 #include <cairn/record/batch.hpp>
 #include <cairn/tiering/foreign_records.hpp>
 
@@ -151,7 +152,8 @@ class Produce {
                                   .acks = RequiredAcks(request_.acks),
                                   .admission = *admission,
                                   .produce_version = context_.version,
-                                  .errors = &errors});
+                                  .errors = &errors,
+                                  .is_import = is_import_});
     Traffic& traffic = broker_.traffic;
     if (!appended) {
       note_refusal(topic, data.index, records, appended.error());
@@ -165,21 +167,31 @@ class Produce {
       }
       co_return;
     }
-    const auto bytes = static_cast<double>(records.size());
-    const auto messages = static_cast<double>(appended->last_offset - appended->first_offset + 1);
-    traffic.bytes_in.add(bytes);
-    traffic.messages_in.add(messages);
-    (*partition)->traffic().bytes_in.add(bytes);
-    (*partition)->traffic().messages_in.add(messages);
+    count_traffic(**partition, records, *appended);
     note_if_expired(**partition, appended->max_timestamp);
     response.base_offset = appended->first_offset.value();
     response.log_append_time_ms = appended->log_append_time;
     response.log_start_offset = appended->log_start.value();
+    if (is_import_) {
+      response.base_offset = appended->last_offset.value() + 1;
+      set_backup_tag(response.unknown_tags);
+    }
     if (request_.acks == static_cast<std::int16_t>(RequiredAcks::all) ||
         (appended->needs_commit && request_.acks != 0)) {
       Unacknowledged one{&topic, std::move(*partition), *appended, &response};
       if (!one.is_acknowledged_now()) unacknowledged_.push_back(std::move(one));
     }
+  }
+
+  /// The offsets of an import include gaps, so they do not count as messages.
+  void count_traffic(Partition& partition, BytesView records, const PartitionAppended& appended) {
+    const auto bytes = static_cast<double>(records.size());
+    broker_.traffic.bytes_in.add(bytes);
+    partition.traffic().bytes_in.add(bytes);
+    if (is_import_) return;
+    const auto messages = static_cast<double>(appended.last_offset - appended.first_offset + 1);
+    broker_.traffic.messages_in.add(messages);
+    partition.traffic().messages_in.add(messages);
   }
 
   void note_if_expired(const partition::Partition& partition, std::int64_t timestamp) const {
@@ -264,6 +276,7 @@ class Produce {
   Broker& broker_;
   const RequestContext& context_;
   const ProduceRequest& request_;
+  bool is_import_ = has_backup_tag(request_.unknown_tags);
   TransactionBatches transaction_;
   ProduceResponse answer_;
   std::vector<Unacknowledged> unacknowledged_;

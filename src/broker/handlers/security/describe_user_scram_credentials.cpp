@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// DescribeUserScramCredentials (key 50), version 0. Lists the SCRAM users, without their keys.
+// DescribeUserScramCredentials (key 50), version 0. Lists the SCRAM users, without their keys. With
+// a tag, a backup also gets the stored keys.
 #include <map>
+
+#include <cairn/protocol/backup_tags.hpp>
 
 #include "handlers/admin/admin.hpp"
 
@@ -12,12 +15,17 @@ using protocol::DescribeUserScramCredentialsResponse;
 using UserCredentials = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
 using Credentials = decltype(UserCredentials::credential_infos);
 
-std::map<std::string, Credentials> credentials_by_user(const metadata::Image& image) {
+std::map<std::string, Credentials> credentials_by_user(
+    const metadata::Image& image, const DescribeUserScramCredentialsRequest& request) {
   std::map<std::string, Credentials> users;
   for (const auto& [key, credential] : image.scram) {
     auto& shown = users[key.user].emplace_back();
     shown.mechanism = key.mechanism;
     shown.iterations = credential.iterations;
+    if (!protocol::has_backup_tag(request.unknown_tags)) continue;
+    protocol::set_backup_tag(shown.unknown_tags,
+                             protocol::encode_credential(
+                                 {credential.salt, credential.stored_key, credential.server_key}));
   }
   return users;
 }
@@ -34,7 +42,7 @@ UserCredentials no_credentials(std::string user, ErrorCode code, std::string_vie
 
 runtime::Task<DescribeUserScramCredentialsResponse> handle(
     Broker& broker, const RequestContext&, DescribeUserScramCredentialsRequest request) {
-  auto users = credentials_by_user(*broker.image());
+  auto users = credentials_by_user(*broker.image(), request);
   std::map<std::string, int> requested;  // occurrences of each user in the request
   if (request.users && !request.users->empty()) {
     for (const auto& user : *request.users) ++requested[user.name];

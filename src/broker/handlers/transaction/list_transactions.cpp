@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // ListTransactions (key 66), versions 0-2: the transactions that this broker coordinates (KIP-664).
-// 1: by duration; 2: by a pattern that the whole id matches.
+// 1: by duration; 2: by a pattern that the whole id matches. A tag makes it a hold of commits.
 #include <algorithm>
 #include <set>
 
@@ -8,6 +8,7 @@
 
 #include <cairn/coordinator/transaction_coordinator.hpp>
 #include <cairn/partition/partition_table.hpp>
+#include <cairn/protocol/backup_tags.hpp>
 
 #include "handlers/admin/admin.hpp"
 
@@ -27,6 +28,11 @@ void keep_matching_ids(const std::string& pattern, protocol::ListTransactionsRes
 runtime::Task<protocol::ListTransactionsResponse> handle(
     Broker& broker, const RequestContext&, protocol::ListTransactionsRequest request) {
   protocol::ListTransactionsResponse response;
+  if (const auto hold = protocol::commit_hold_of(request.unknown_tags)) {
+    if (hold == protocol::CommitHold::release) broker.transactions.release_commits();
+    if (hold == protocol::CommitHold::begin) co_await broker.transactions.hold_commits();
+    co_return response;
+  }
   std::vector<std::string> known, unknown;
   std::set<std::string_view> seen;
   for (const std::string& state : request.state_filters) {
