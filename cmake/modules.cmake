@@ -14,7 +14,7 @@ target_link_libraries(cairn_pch_asio PRIVATE fmt::fmt Boost::headers Threads::Th
 target_precompile_headers(cairn_pch_asio PRIVATE ${PROJECT_SOURCE_DIR}/cmake/pch_asio.hpp)
 
 # Modules that read what strangers send: built so that libFuzzer sees which branches it reached.
-set(CAIRN_FUZZED protocol record log config security tiering schema)
+set(CAIRN_FUZZED protocol record log config security tiering schema backup)
 if(CAIRN_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(CAIRN_FUZZERS ON)
 endif()
@@ -28,7 +28,7 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Test")  # the contributor's build: compile time counts most
   set(CAIRN_HOT base record log)
 endif()
-set(CAIRN_EDGE config status setup diagnosis survey registry http console server cli)
+set(CAIRN_EDGE config status setup archive diagnosis survey registry http console server cli)
 string(JOIN " " CAIRN_LESS_INLINING SHELL: ${CAIRN_LOW_THRESHOLD})
 set(CAIRN_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
 

@@ -36,7 +36,9 @@ class CleanupRules {
     const Cleanup& any = *logs_.front();
     if (any.deletes) explain_retention(any);
     if (any.compacts) explain_compaction(any);
-    if (!any.deletes && !any.compacts) note("cleanup.policy is empty, so all records are kept");
+    const Subject topic{Subject::Kind::topic, any.partition.topic};
+    if (!any.deletes && !any.compacts && !exam_.has(Code::topic_being_restored, topic))
+      note("cleanup.policy is empty, so all records are kept");
   }
 
  private:

@@ -197,8 +197,9 @@ void examine_errors(Examination& exam) {
   std::set<ErrorKey> reported;
   for (const ReportedEvent* event :
        exam.events(EventKind::error_response, 2 * Examination::recent)) {
-    // The console shows its errors to its user.
-    if (event->client_id == "cairn-console" || reported.size() == most_findings) continue;
+    // The console and a backup show their errors to their users.
+    if (event->client_id == "cairn-console" || event->client_id == "cairn-backup") continue;
+    if (reported.size() == most_findings) continue;
     if (exam.question.subject.kind == Subject::Kind::client && !exam.is_about(*event)) continue;
     const ErrorKey key = error_key(*event);
     if (reported.contains(key)) continue;

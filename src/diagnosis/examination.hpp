@@ -72,6 +72,7 @@ void examine_connections(Examination& exam);
 void examine_topics(Examination& exam);
 void examine_risks(Examination& exam);
 void examine_redundancy(Examination& exam);
+void examine_backups(Examination& exam);
 void examine_balance(Examination& exam);
 void examine_tiering(Examination& exam);
 void note_topic_changes(Examination& exam);

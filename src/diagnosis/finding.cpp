@@ -148,10 +148,10 @@ std::vector<Finding> diagnose(const Facts& facts, const Question& question) {
   Examination exam{facts, question};
   // Some rules stay silent about what an earlier one has explained.
   for (const auto examine :
-       {examine_cluster, examine_partitions, examine_traffic, examine_disks, examine_cleanup,
-        examine_disk_health, examine_damage, examine_membership, examine_positions, examine_lag,
-        examine_clients, examine_topics, examine_errors, examine_connections, examine_risks,
-        examine_balance, examine_tiering}) {
+       {examine_cluster, examine_partitions, examine_backups, examine_traffic, examine_disks,
+        examine_cleanup, examine_disk_health, examine_damage, examine_membership, examine_positions,
+        examine_lag, examine_clients, examine_topics, examine_errors, examine_connections,
+        examine_risks, examine_balance, examine_tiering}) {
     examine(exam);
   }
   std::erase_if(exam.findings,
@@ -203,6 +203,12 @@ std::vector<std::string> topics_to_examine(const Facts& facts, const Question& q
     for (const auto& [partition, owner] : group->owners()) topics.add(partition.topic);
   }
   add_troubled_topics(facts, topics);
+  for (const client::TopicMetadata& topic : facts.status.topics) {
+    // The leaders of a topic that is being restored return no offsets.
+    const LogFacts* const log = facts.log({topic.name, PartitionIndex(0)});
+    if (log != nullptr && log->end == no_offset && topic.partitions.front().leader != no_broker)
+      topics.add(topic.name);
+  }
   for (const OpenTransaction& open : facts.status.open) {
     if (open_for(facts, open) >= question.stalled_after) topics.add(open.partition.topic);
   }
@@ -238,6 +244,22 @@ bool needs_connections(const Facts& facts, const Question& question) {
          });
 }
 
+namespace {
+
+void write_backups(Json& json, const Facts& facts) {
+  json.key("backups").begin_array();
+  for (const GroupFacts& group : facts.groups) {
+    if (!group.backup) continue;
+    json.begin_object().field("url", group.backup->url);
+    json.field("last_point", group.backup->point_time).key("last_exact_point");
+    group.backup->exact_time == 0 ? json.null() : json.value(group.backup->exact_time);
+    json.field("continuous", group.backup->interval_ms > 0).end_object();
+  }
+  json.end_array();
+}
+
+}  // namespace
+
 void write_diagnosis(Json& json, const std::vector<Finding>& findings, const Facts& facts,
                      std::size_t most, const std::vector<std::string>& notes) {
   json.begin_object().key("findings").begin_array();
@@ -270,6 +292,7 @@ void write_diagnosis(Json& json, const std::vector<Finding>& findings, const Fac
     json.field("backlog_segments", tiers->backlog_segments);
     json.field("backlog_bytes", tiers->backlog_bytes).end_object();
   }
+  write_backups(json, facts);
   json.key("unavailable").begin_array();
   for (const std::string& line : facts.unavailable) json.value(line);
   json.end_array().field("complete", facts.is_complete).key("notes").begin_array();

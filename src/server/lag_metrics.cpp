@@ -37,6 +37,20 @@ std::string lag_families(const diagnosis::Facts& facts) {
   return text.take();
 }
 
+std::string backup_families(const diagnosis::Facts& facts) {
+  http::MetricsText text;
+  text.family("cairn_backup_exact_point_timestamp_seconds", MetricKind::gauge,
+              "Time of a backup's newest exact restore point, in seconds since the Unix epoch; 0 "
+              "if it has none.");
+  for (const diagnosis::GroupFacts& group : facts.groups) {
+    if (!group.backup) continue;
+    text.sample({{"url", group.backup->url},
+                 {"continuous", group.backup->interval_ms > 0 ? "true" : "false"}},
+                static_cast<double>(group.backup->exact_time) / 1000);
+  }
+  return text.take();
+}
+
 }  // namespace
 
 runtime::Task<> LagMetrics::stop() {
@@ -62,7 +76,7 @@ runtime::Task<> LagMetrics::refresh(client::ClientOptions options) {
     surveyor_ = std::make_unique<survey::Surveyor>(
         shard_, network_, survey::with_short_timeouts(std::move(options)), time_for_record_ages);
   const auto facts = co_await surveyor_->survey_lag(self_);
-  text_ = facts ? lag_families(*facts) : std::string();
+  text_ = facts ? lag_families(*facts) + backup_families(*facts) : std::string();
   written_ = shard_.clock().now();
   if (!facts) {  // the node's login may have changed
     co_await surveyor_->stop();

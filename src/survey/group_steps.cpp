@@ -46,6 +46,14 @@ Task<Result<>> add_members(Inquiry& inquiry, BrokerId coordinator, Groups& group
   co_return Result<>{};
 }
 
+/// Returns whether the metadata of a commit was a backup's heartbeat.
+bool take_heartbeat(std::string_view metadata, GroupFacts& group) {
+  if (!backup::is_heartbeat_group(group.id())) return false;
+  const std::optional<backup::Heartbeat> beat = backup::Heartbeat::parse(metadata);
+  if (beat && (!group.backup || beat->point_time > group.backup->point_time)) group.backup = beat;
+  return beat.has_value();
+}
+
 Task<Result<>> add_commits(Inquiry& inquiry, BrokerId coordinator, std::span<const std::string> ids,
                            Groups& groups) {
   constexpr std::int16_t with_groups_and_names = 8;
@@ -63,6 +71,7 @@ Task<Result<>> add_commits(Inquiry& inquiry, BrokerId coordinator, std::span<con
     for (const auto& topic : fetched.topics) {
       for (const auto& one : topic.partitions) {
         if (one.error_code != ErrorCode::none || one.committed_offset < 0) continue;
+        if (take_heartbeat(one.metadata.value_or(""), group->second)) continue;
         group->second.offsets.push_back(
             {{topic.name, PartitionIndex(one.partition_index)}, Offset(one.committed_offset)});
       }

@@ -355,7 +355,7 @@ Task<Result<Facts>> Surveyor::survey_lag(BrokerId coordinator) {
     for (const diagnosis::GroupOffset& offset : group.offsets)
       topics.insert(offset.partition.topic);
   }
-  if (topics.empty()) co_return Facts{};
+  if (topics.empty()) co_return std::move(facts);
   CO_TRY(co_await add_topics(inquiry, std::move(topics)));
   std::vector<Task<>> steps;
   for (const auto& [id, node] : inquiry.cluster.metadata().brokers())

@@ -213,7 +213,7 @@ Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker) {
 Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
                                   std::vector<std::string> topics) {
   std::vector<std::string> keys = {"cleanup.policy", "retention.ms", "retention.bytes",
-                                   "remote.storage.enable"};
+                                   "remote.storage.enable", "cairn.import"};
   auto replicated = diagnosis::compare_with_remote_metadata(inquiry.facts).topics_with_more;
   for (const std::string& name : topics) replicated.erase(name);
   for (const auto& [name, replicas] : replicated) topics.push_back(name);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include <cairn/backup/heartbeat.hpp>
 #include <cairn/balance/state.hpp>
 #include <cairn/diagnosis/health.hpp>
 #include <cairn/status/report.hpp>
@@ -70,6 +71,8 @@ struct GroupFacts {
   client::GroupDescription description = {};
   std::string type = "classic";           // or consumer, share, streams
   std::vector<GroupOffset> offsets = {};  // sorted by partition
+  /// Of the group of a `cairn backup run`, which has no offsets here because it has no lag.
+  std::optional<backup::Heartbeat> backup = {};
 
   const std::string& id() const { return description.id; }
   /// Consumers that assign partitions themselves commit to a group that has never had members.

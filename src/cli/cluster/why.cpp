@@ -81,6 +81,15 @@ std::string all_clear(const Facts& facts, const Subject& subject) {
                      counted(std::ssize(facts.groups), "group"));
 }
 
+std::string backup_line(const backup::Heartbeat& beat, WallTime now) {
+  const auto age = std::max(now - from_timestamp(beat.exact_time), std::chrono::milliseconds(0));
+  return fmt::format("backup{}: {} has {}", beat.interval_ms > 0 ? "" : " with --once",
+                     printable(beat.url),
+                     beat.exact_time == 0
+                         ? "no exact restore point"
+                         : fmt::format("an exact restore point from {} ago", human_duration(age)));
+}
+
 void print(const std::vector<Finding>& findings, const Facts& facts,
            const diagnosis::Question& question, std::size_t most) {
   const Subject& subject = question.subject;
@@ -99,6 +108,10 @@ void print(const std::vector<Finding>& findings, const Facts& facts,
                          human_bytes(static_cast<double>(tiers->remote_bytes)),
                          printable(tiers->url), counted(tiers->backlog_segments, "closed segment"),
                          human_bytes(static_cast<double>(tiers->backlog_bytes))));
+  }
+  for (const diagnosis::GroupFacts& group : facts.groups) {
+    if (group.backup && subject.kind == Subject::Kind::cluster)
+      out.line(backup_line(*group.backup, facts.taken));
   }
   for (const std::string& line : facts.unavailable) out.line("not examined: " + printable(line));
   if (!facts.is_complete) out.line("if the brokers are overloaded, raise --timeout");

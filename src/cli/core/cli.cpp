@@ -30,7 +30,7 @@ client::ClientOptions Globals::client_options() const {
   auto addresses = client::parse_bootstrap(bootstrap);
   ASSERT(addresses, "run() refuses others");
   options.bootstrap = *std::move(addresses);
-  options.client_id = "cairn-cli";
+  options.client_id = client_id;
   options.security = security;
   options.api_timeout = duration_of(timeout_seconds);
   options = kafka::tuned_options(properties, options).value_or(options);  // run() has checked them
@@ -277,6 +277,8 @@ void declare(CLI::App& app, Program& program) {
   add_token(app, program);
   add_certificate(app, program);
   add_feature(app, program);
+  add_backup(app, program);
+  add_restore(app, program);
   add_tiering(app, program);
   add_migrate(app, program);
   add_local(app, program);

@@ -14,6 +14,7 @@ namespace cairn::cli {
 
 struct Globals {
   std::string bootstrap = "127.0.0.1:9092";
+  std::string client_id = "cairn-cli";  // unless the properties have one
   std::string client_properties;  // a file that says how to connect; empty: plain text, no login
   std::vector<std::string> more_properties;                    // key=value, over those of the file
   transport::ConnectionSecurity security;                      // what they say
@@ -104,6 +105,8 @@ void add_certificate(CLI::App& app, Program& program);
 void add_cluster(CLI::App& app, Program& program);
 void add_why(CLI::App& app, Program& program);
 void add_feature(CLI::App& app, Program& program);
+void add_backup(CLI::App& app, Program& program);
+void add_restore(CLI::App& app, Program& program);
 void add_tiering(CLI::App& app, Program& program);
 void add_migrate(CLI::App& app, Program& program);
 void add_local(CLI::App& app, Program& program);

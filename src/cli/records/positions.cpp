@@ -84,6 +84,8 @@ Result<StartPoint> parse_end_of_range(std::string_view text, const StartPoint& f
 
 }  // namespace
 
+std::optional<std::int64_t> parse_span(std::string_view text) { return read_span(text); }
+
 Result<std::int64_t> parse_time(std::string_view text, WallTime now) {
   text = text::trim(text);
   // A year alone, and seconds or microseconds since 1970, would be read as another time than meant.

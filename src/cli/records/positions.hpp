@@ -19,6 +19,8 @@ inline constexpr std::string_view position_forms =
     "beginning, end, an offset, -N (N records before the end), or a time such as -1h or "
     "'@2026-01-31 12:00' (UTC unless it has a zone)";
 
+/// "1h30m" or "10 minutes", in ms.
+std::optional<std::int64_t> parse_span(std::string_view text);
 /// "now", "-1h30m", "10 minutes ago", ms since 1970, or a date with an optional time and zone. The
 /// result is in ms since 1970, and never negative.
 Result<std::int64_t> parse_time(std::string_view text, WallTime now);

@@ -56,6 +56,12 @@ export interface Diagnosis {
   unavailable: string[];
   complete: boolean;
   notes: string[];
+  backups?: {
+    url: string;
+    last_point: number;
+    last_exact_point: number | null;
+    continuous: boolean;
+  }[];
   tiers?: {
     url: string;
     local_bytes: number;

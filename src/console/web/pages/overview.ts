@@ -3,7 +3,7 @@
 import type { Diagnosis, Overview } from "../api/types";
 import { type Child, h } from "../core/dom";
 import { feed } from "../core/feed";
-import { clock, count } from "../core/format";
+import { ago, clock, count } from "../core/format";
 import { href } from "../core/router";
 import type { Scope } from "../core/scope";
 import { eventLayout } from "../ui/events";
@@ -62,5 +62,7 @@ function totals(overview: Overview): HTMLElement {
     stat("Under-replicated", count(under_replicated), null,
       under_replicated > 0 ? "warning" : undefined),
     stat("Offline", count(offline), null, offline > 0 ? "critical" : undefined),
-    stat("Groups", count(overview.groups)));
+    stat("Groups", count(overview.groups)),
+    ...(overview.diagnosis.backups ?? []).map(({ url, last_exact_point: exact }) =>
+      stat("Last exact backup", exact === null ? "None" : ago(exact, overview.as_of), url)));
 }

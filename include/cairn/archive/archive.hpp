@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// The objects of a backup in its store (docs/BACKUP_FORMAT.md): one history of points and packs for
+// each source cluster. Invariant: no object is overwritten. Errors name the object; one that is
+// missing or corrupt has is_damage(). Owner: a command; one shard.
+#pragma once
+
+#include <span>
+
+#include <cairn/backup/pack.hpp>
+#include <cairn/backup/point.hpp>
+#include <cairn/remote/object_store.hpp>
+
+namespace cairn::archive {
+
+/// An s3:// or file:/// URL, or the path of a folder.
+Result<config::RemoteStorageConfig> parse_location(std::string_view text,
+                                                   std::string_view working_directory);
+/// Whether an object is missing or corrupt, as opposed to a store that fails.
+bool is_damage(const Error& error);
+
+class Archive {
+ public:
+  using Points = std::map<std::uint64_t, remote::ListedObject>;
+  /// Sees each table of contents, or why it cannot be read.
+  using Visitor =
+      std::function<void(const backup::ListedPack&, const Result<std::vector<backup::Extent>>&)>;
+
+  /// With `as_of`, it shows a versioned bucket as that was at the time.
+  Archive(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
+          std::optional<WallTime> as_of = {});
+
+  /// With its endpoint, because two stores may have buckets of the same name.
+  std::string url() const;
+  runtime::Shard& shard() { return shard_; }
+
+  /// Fails if there is none.
+  runtime::Task<Result<std::vector<std::string>>> clusters();
+  /// Lists that cluster's points. Without an ID, the backup must have only one cluster.
+  runtime::Task<Result<>> open_history(std::string cluster_id);
+  /// The same for a writer, whose history may be new.
+  runtime::Task<Result<>> begin_history(std::string cluster_id);
+  runtime::Task<Result<>> list_points();
+  /// The cluster's ID as it stands in the keys.
+  const std::string& history_name() const { return history_name_; }
+  const Points& points() const { return points_; }
+
+  runtime::Task<Result<backup::StoredPoint>> read_point(std::uint64_t number);
+  runtime::Task<std::vector<Result<backup::StoredPoint>>> read_points(
+      std::span<const std::uint64_t> numbers);
+  runtime::Task<Result<backup::Point>> load(std::uint64_t number);
+  /// The newest point that is not damaged. Its number is 0 if there is none.
+  runtime::Task<Result<backup::Point>> load_newest_intact();
+  /// The newest point that is not later than `time`.
+  runtime::Task<Result<std::uint64_t>> point_at(std::int64_t time);
+  /// Cause::exists: another writer has stored that number.
+  runtime::Task<Result<>> create_point(std::uint64_t number, BytesView point);
+  /// Fails if the point that was listed or created has disappeared.
+  runtime::Task<Result<>> check_point(std::uint64_t number);
+  runtime::Task<Result<>> remove_point(std::uint64_t number);
+
+  runtime::Task<Result<std::vector<backup::ListedPack>>> list_packs();
+  runtime::Task<Result<std::vector<backup::Extent>>> read_contents(backup::ListedPack pack);
+  /// In the order of the packs. Fails only if the store does.
+  runtime::Task<Result<>> visit_contents(std::span<const backup::ListedPack> packs, Visitor visit);
+  /// The bytes from the first extent to the last, whose checksums are verified.
+  runtime::Task<Result<Bytes>> read_extents(backup::ListedPack pack,
+                                            std::span<const backup::Extent> extents);
+  runtime::Task<Result<>> create_pack(const backup::BuiltPack& pack);
+  runtime::Task<Result<>> remove_pack(backup::PackName name);
+
+  std::uint64_t downloaded_pack_bytes() const { return downloaded_pack_bytes_; }
+
+ private:
+  using Check = std::function<Result<>(BytesView)>;
+
+  runtime::Task<Result<std::vector<remote::ListedObject>>> list(std::string folder);
+  runtime::Task<Result<Bytes>> download(std::string key, remote::ObjectRange range, Check check);
+  runtime::Task<Result<Bytes>> download_pack(backup::ListedPack pack, tiering::ByteRange range,
+                                             Check check);
+  runtime::Task<Result<>> create_folder();
+  runtime::Task<std::string> describe_cluster(std::string cluster_id);
+  std::string history() const { return location_.prefix + history_name_ + "/"; }
+  std::string point_key(std::uint64_t number) const;
+  std::string pack_key(const backup::PackName& name) const;
+  std::unexpected<Error> about(std::string_view key, const Error& error) const;
+
+  config::RemoteStorageConfig location_;
+  runtime::Shard& shard_;
+  runtime::Disk& disk_;
+  std::unique_ptr<remote::ObjectStore> store_;
+  std::optional<WallTime> as_of_;
+  std::string history_name_;
+  Points points_;
+  std::map<std::string, std::string> pack_versions_;  // by key; only with as_of_
+  std::uint64_t downloaded_pack_bytes_ = 0;
+};
+
+}  // namespace cairn::archive

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// `cairn backup verify` and `prune`. Both may run beside a writer and a restore, and may be killed
+// at any moment. REQUIRES for both: the archive's history is open.
+#pragma once
+
+#include <cairn/archive/archive.hpp>
+#include <cairn/backup/pruning.hpp>
+
+namespace cairn::archive {
+
+using OnProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
+
+enum class VerifyDepth : std::uint8_t { contents, every_byte };
+
+struct Verification {
+  std::size_t points = 0, damaged_points = 0, packs = 0;
+  std::uint64_t pack_bytes = 0;
+  /// The newest point that restores whole, and the newest exact one. 0: there is none.
+  backup::LastSeen last_good = {}, last_good_exact = {};
+  bool is_newest_good = false;
+  std::vector<std::string> problems = {};
+  std::vector<std::string> notes = {};
+};
+
+/// Fails only if the store does.
+runtime::Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth,
+                                           OnProgress on_progress = {});
+
+struct PruneOptions {
+  Duration window = std::chrono::days(7);
+  backup::Erasure erasure = backup::Erasure::when_half_unused;
+  bool is_dry_run = false;
+  OnProgress on_progress = {};
+};
+
+struct Pruned {
+  std::size_t points = 0, packs = 0, rewritten_packs = 0, kept_points = 0;
+  std::uint64_t bytes = 0;  // a dry run does not count those of rewrites
+  backup::LastSeen oldest = {};
+  std::vector<std::string> problems = {};  // packs that are kept because they are damaged
+};
+
+/// Deletes nothing while the newest points lack a pack.
+runtime::Task<Result<Pruned>> prune(Archive& archive, PruneOptions options);
+
+}  // namespace cairn::archive

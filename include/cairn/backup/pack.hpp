@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// A pack: a table of contents, and then the new batches of many partitions, as the source stores
+// them. Invariant: the extents of a copy cover its offsets without a gap, pack after pack. Pure.
+#pragma once
+
+#include <cairn/backup/state.hpp>
+#include <cairn/base/result.hpp>
+
+namespace cairn::backup {
+
+struct AbortedTransaction {
+  ProducerId producer = {};
+  Offset first = {}, marker = {};
+
+  auto fields(this auto& self) { return std::tie(self.producer, self.first, self.marker); }
+};
+
+/// The batches that a partition had between two offsets. The first may begin below `from`.
+struct Extent {
+  CopyId copy = 0;
+  Offset from = {}, to = {};
+  std::uint32_t bytes = 0, checksum = 0;
+  std::int64_t oldest = no_timestamp;            // the lowest maximum timestamp of a batch
+  std::vector<AbortedTransaction> aborted = {};  // those whose marker it has
+  std::uint64_t position = 0;                    // in the pack; not stored
+
+  auto fields(this auto& self) {
+    return std::tie(self.copy, self.from, self.to, self.bytes, self.checksum, self.oldest,
+                    self.aborted);
+  }
+};
+
+/// The parts of a pack's object name.
+struct PackName {
+  std::uint64_t number = 0;
+  std::uint64_t session = 0;     // random for each run of a writer, so names never collide
+  std::uint32_t generation = 0;  // rises with each rewrite by `prune`
+  std::uint32_t contents_bytes = 0;
+
+  std::string text() const;
+  static std::optional<PackName> parse(std::string_view text);
+  bool operator==(const PackName&) const = default;
+};
+
+struct ListedPack {
+  PackName name = {};
+  std::uint64_t bytes = 0;
+};
+
+/// Whether a point with these sessions uses the pack. Others are from an interrupted writer.
+bool belongs_to(const Rows<std::uint64_t, std::uint64_t>& sessions, const PackName& name);
+
+/// Parses the first name.contents_bytes of a pack, which may be any bytes.
+Result<std::vector<Extent>> decode_contents(const ListedPack& pack, BytesView bytes);
+/// Fails unless `bytes` are the extent's.
+Result<> check_extent(const Extent& extent, BytesView bytes);
+
+struct BuiltPack {
+  PackName name = {};
+  Bytes bytes = {};
+};
+
+class PackBuilder {
+ public:
+  /// REQUIRES: it follows the copy's previous extent. Its size and checksum are computed here.
+  void add(Extent extent, BytesView batches);
+  bool is_empty() const { return parts_.empty(); }
+  std::size_t bytes() const { return bytes_; }
+  /// Leaves the builder empty.
+  BuiltPack finish(PackName name);
+
+ private:
+  struct Part {
+    Extent extent;
+    std::vector<Bytes> pieces;
+  };
+
+  std::map<CopyId, Part> parts_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace cairn::backup

@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <numeric>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cairn/archive/archive.hpp>
+#include <cairn/base/display.hpp>
+#include <cairn/base/text.hpp>
+
+#include "gather.hpp"
+
+namespace cairn::archive {
+
+using backup::ListedPack;
+using backup::StoredPoint;
+using runtime::Task;
+
+namespace {
+
+constexpr std::uint64_t largest_download = std::uint64_t{1} << 30;
+
+/// The stores' messages name the keys of tiered storage.
+std::unexpected<Error> in_backup_terms(Error error) {
+  constexpr std::pair<std::string_view, std::string_view> terms[] = {
+      {config::remote_url_key, "the backup's URL"},
+      {"cairn.remote.storage.ca.location", "AWS_CA_BUNDLE"},
+      {"cairn.remote.storage.instance.metadata.enable=true", "add --instance-metadata"}};
+  std::string text = error.message();
+  for (const auto& [key, term] : terms) {
+    if (const std::size_t at = text.find(key); at != std::string::npos)
+      text.replace(at, key.size(), term);
+  }
+  error.detail = ErrorDetail(text);
+  return std::unexpected(std::move(error));
+}
+
+Result<> checked(const Result<>& done) {
+  if (done) return done;
+  return in_backup_terms(done.error());
+}
+
+std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }
+
+}  // namespace
+
+Result<config::RemoteStorageConfig> parse_location(std::string_view text,
+                                                   std::string_view working_directory) {
+  const bool is_url = text.contains("://") || text::lower(text).starts_with("s3:") ||
+                      text.starts_with("file:") || text.empty();
+  TRY(config::RemoteStorageConfig location,
+      config::store_of_url(is_url ? std::string(text) : "file:///"));
+  auto* folder = std::get_if<config::FolderLocation>(&location.location);
+  if (folder == nullptr) return location;
+  if (!is_url) folder->path = text;
+  if (!folder->path.starts_with('/'))
+    folder->path = fmt::format("{}/{}", working_directory, folder->path);
+  std::vector<std::string_view> parts = text::split(folder->path, '/');
+  std::erase_if(parts, [](std::string_view part) { return part.empty() || part == "."; });
+  folder->path = fmt::format("/{}", fmt::join(parts, "/"));
+  return location;
+}
+
+bool is_damage(const Error& error) {
+  return error.code == ErrorCode::corrupt_message || runtime::is_not_found(error);
+}
+
+Archive::Archive(config::RemoteStorageConfig location, const remote::RemoteSeams& seams,
+                 std::optional<WallTime> as_of)
+    : location_(std::move(location)),
+      shard_(seams.shard),
+      disk_(seams.disk),
+      store_(remote::open_store(location_, seams)),
+      as_of_(as_of) {}
+
+std::string Archive::url() const {
+  const auto* s3 = std::get_if<config::S3Location>(&location_.location);
+  if (s3 == nullptr || s3->endpoint.empty()) return location_.url();
+  return fmt::format("{}?endpoint={}", location_.url(), s3->endpoint);
+}
+
+// ---- histories ----
+
+Task<Result<std::vector<std::string>>> Archive::clusters() {
+  CO_TRY(const auto listed, co_await list(location_.prefix + "clusters/"));
+  std::vector<std::string> ids;
+  for (const remote::ListedObject& object : listed) ids.emplace_back(last_part(object.key));
+  std::ranges::sort(ids);
+  if (!ids.empty()) co_return ids;
+  co_return invalid(fmt::format(
+      "there is no backup at {}; use the URL that `cairn backup run` was given", url()));
+}
+
+Task<Result<>> Archive::open_history(std::string cluster_id) {
+  CO_TRY(const std::vector<std::string> ids, co_await clusters());
+  const std::string wanted =
+      cluster_id.empty() && ids.size() == 1 ? ids.front() : backup::history_name(cluster_id);
+  if (std::ranges::count(ids, wanted) == 0) {
+    std::string choices;
+    for (const std::string& id : ids) {
+      const std::string choice = co_await describe_cluster(id);
+      choices += "\n  --cluster=" + choice;
+    }
+    co_return invalid(
+        fmt::format("choose one of the clusters that {} has backups of:{}", url(), choices));
+  }
+  history_name_ = wanted;
+  CO_TRY(co_await list_points());
+  if (!points_.empty()) co_return Result<>();
+  co_return invalid(fmt::format(
+      "the backup at {} has no restore point; check that `cairn backup run` works", url()));
+}
+
+Task<std::string> Archive::describe_cluster(std::string cluster_id) {
+  history_name_ = cluster_id;
+  if (!co_await list_points()) co_return cluster_id;
+  const Result<backup::Point> newest = co_await load_newest_intact();
+  if (!newest || newest->header.number == 0) co_return cluster_id + "  (no restore point)";
+  co_return fmt::format("{}  ({} at {})", cluster_id,
+                        counted(std::ssize(newest->state.topics), "topic"),
+                        utc_text(newest->header.time));
+}
+
+Task<Result<>> Archive::begin_history(std::string cluster_id) {
+  CO_TRY(co_await create_folder());
+  const std::string name = backup::history_name(cluster_id);
+  history_name_ = name;
+  const Result<> created =
+      co_await store_->create(location_.prefix + "clusters/" + name, as_bytes(cluster_id));
+  if (!created && !runtime::is_already_there(created.error())) co_return checked(created);
+  co_return co_await list_points();
+}
+
+/// Only the last folder of the path is created: a missing parent is usually a missing mount.
+Task<Result<>> Archive::create_folder() {
+  const auto* folder = std::get_if<config::FolderLocation>(&location_.location);
+  if (folder == nullptr) co_return Result<>();
+  const std::string parent = runtime::parent_directory(folder->path);
+  const auto status = co_await disk_.stat(parent);
+  if (!status || !status->is_directory) co_return Result<>();  // the store then names the folder
+  Result<> created = co_await disk_.create_directory(folder->path);
+  if (created) (void)co_await disk_.sync_directory(parent);
+  if (created) co_return created;
+  co_return invalid(fmt::format("the folder {} cannot be created: {}; choose another one",
+                                folder->path, created.error().message()));
+}
+
+// ---- points ----
+
+Task<Result<>> Archive::list_points() {
+  CO_TRY(const auto listed, co_await list(history() + "points/"));
+  points_.clear();
+  for (const remote::ListedObject& object : listed) {
+    const auto number = text::number<std::uint64_t>(last_part(object.key));
+    if (number && object.key == point_key(*number)) points_[*number] = object;
+  }
+  co_return Result<>();
+}
+
+Task<Result<StoredPoint>> Archive::read_point(std::uint64_t number) {
+  const auto listed = points_.find(number);
+  if (listed == points_.end()) co_return about(point_key(number), {.cause = Cause::not_found});
+  const remote::ListedObject object = listed->second;
+  StoredPoint point;
+  Check decode = [&point, number](BytesView bytes) -> Result<> {
+    TRY(point, backup::decode_point(bytes));
+    if (point.header.number == number) return {};
+    return fail(ErrorCode::corrupt_message, "it was written under another name");
+  };
+  const remote::ObjectRange whole{{0, object.size}, object.size, object.version};
+  CO_TRY(co_await download(object.key, whole, std::move(decode)));
+  co_return point;
+}
+
+Task<std::vector<Result<StoredPoint>>> Archive::read_points(
+    std::span<const std::uint64_t> numbers) {
+  return gather_each<Result<StoredPoint>>(
+      shard_.context(), numbers, [this](std::uint64_t number) { return read_point(number); });
+}
+
+Task<Result<backup::Point>> Archive::load(std::uint64_t number) {
+  CO_TRY(StoredPoint last, co_await read_point(number));
+  std::vector<std::uint64_t> earlier(number - last.header.base);
+  std::iota(earlier.begin(), earlier.end(), last.header.base);
+  std::vector<Result<StoredPoint>> chain = co_await read_points(earlier);
+  chain.emplace_back(std::move(last));
+  backup::Point point;
+  for (const Result<StoredPoint>& stored : chain) {
+    if (!stored) co_return std::unexpected(stored.error());
+    if (const Result<> follows = point.advance(*stored); !follows)
+      co_return about(point_key(stored->header.number), follows.error());
+  }
+  co_return point;
+}
+
+Task<Result<backup::Point>> Archive::load_newest_intact() {
+  for (auto end = points_.end(); end != points_.begin();) {
+    const std::uint64_t number = (--end)->first;
+    const Result<StoredPoint> last = co_await read_point(number);
+    if (!last && !is_damage(last.error())) co_return std::unexpected(last.error());
+    if (!last) continue;
+    std::vector<std::uint64_t> numbers(number + 1 - last->header.base);
+    std::iota(numbers.begin(), numbers.end(), last->header.base);
+    const std::vector<Result<StoredPoint>> chain = co_await read_points(numbers);
+    backup::Point point;
+    for (const Result<StoredPoint>& stored : chain) {
+      if (!stored && !is_damage(stored.error())) co_return std::unexpected(stored.error());
+      if (!stored || !point.advance(*stored)) break;
+    }
+    if (point.header.number != 0) co_return point;
+    end = points_.lower_bound(last->header.base);
+  }
+  co_return backup::Point();
+}
+
+Task<Result<std::uint64_t>> Archive::point_at(std::int64_t time) {
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, object] : points_) numbers.push_back(number);
+  std::size_t low = 0, high = numbers.size();
+  std::int64_t next_time = 0;
+  while (low < high) {
+    const std::size_t middle = (low + high) / 2;
+    const Result<StoredPoint> point = co_await read_point(numbers[middle]);
+    if (!point && (!is_damage(point.error()) || high - low == 1))
+      co_return std::unexpected(point.error());
+    if (!point) {  // it may be far from the time
+      numbers.erase(numbers.begin() + static_cast<std::ptrdiff_t>(middle));
+      --high;
+    } else if (point->header.time <= time) {
+      low = middle + 1;
+    } else {
+      high = middle;
+      next_time = point->header.time;
+    }
+  }
+  if (low > 0) co_return numbers[low - 1];
+  co_return invalid(
+      fmt::format("the oldest restore point is from {}, after {}; choose a later time",
+                  utc_text(next_time), utc_text(time)));
+}
+
+Task<Result<>> Archive::create_point(std::uint64_t number, BytesView point) {
+  const std::string key = point_key(number);
+  Result<> created = co_await store_->create(key, point);
+  if (!created && runtime::is_already_there(created.error())) {
+    // A repeated request finds its own first attempt.
+    const remote::ObjectRange whole{{0, point.size()}, point.size()};
+    const Result<Bytes> stored = co_await store_->get(key, whole);
+    if (stored && std::ranges::equal(*stored, point)) created = {};
+  }
+  if (created) points_ = {{number, {key, point.size()}}};  // a writer needs only the newest
+  co_return checked(created);
+}
+
+Task<Result<>> Archive::check_point(std::uint64_t number) {
+  const remote::ListedObject object = points_.at(number);
+  const remote::ObjectRange first_byte{{0, 1}, object.size};
+  CO_TRY(co_await download(object.key, first_byte, [](BytesView) { return Result<>(); }));
+  co_return Result<>();
+}
+
+Task<Result<>> Archive::remove_point(std::uint64_t number) {
+  co_return checked(co_await store_->remove(point_key(number), 0));
+}
+
+// ---- packs ----
+
+Task<Result<std::vector<ListedPack>>> Archive::list_packs() {
+  CO_TRY(const auto listed, co_await list(history() + "packs/"));
+  std::vector<ListedPack> packs;
+  for (const remote::ListedObject& object : listed) {
+    if (const auto name = backup::PackName::parse(last_part(object.key)))
+      packs.push_back({*name, object.size});
+    if (as_of_) pack_versions_[object.key] = object.version;
+  }
+  std::ranges::sort(packs, {}, [](const ListedPack& pack) {
+    return std::tuple(pack.name.number, pack.name.session, pack.name.generation);
+  });
+  co_return packs;
+}
+
+Task<Result<std::vector<backup::Extent>>> Archive::read_contents(ListedPack pack) {
+  std::vector<backup::Extent> extents;
+  Check decode = [&](BytesView bytes) -> Result<> {
+    TRY(extents, backup::decode_contents(pack, bytes));
+    return {};
+  };
+  CO_TRY(co_await download_pack(pack, {0, pack.name.contents_bytes}, std::move(decode)));
+  co_return extents;
+}
+
+Task<Result<>> Archive::visit_contents(std::span<const ListedPack> packs, Visitor visit) {
+  const auto read = [this](const ListedPack& pack) { return read_contents(pack); };
+  while (!packs.empty()) {
+    const auto some = packs.first(std::min(packs.size(), requests_at_once));
+    const auto contents =
+        co_await gather_each<Result<std::vector<backup::Extent>>>(shard_.context(), some, read);
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      if (!contents[i] && !is_damage(contents[i].error()))
+        co_return std::unexpected(contents[i].error());
+      visit(some[i], contents[i]);
+    }
+    packs = packs.subspan(some.size());
+  }
+  co_return Result<>();
+}
+
+Task<Result<Bytes>> Archive::read_extents(ListedPack pack,
+                                          std::span<const backup::Extent> extents) {
+  const std::uint64_t first = extents.front().position;
+  const tiering::ByteRange range{first, extents.back().position + extents.back().bytes - first};
+  Check verify = [extents, first](BytesView bytes) -> Result<> {
+    for (const backup::Extent& extent : extents) {
+      TRY(backup::check_extent(extent, bytes.subspan(extent.position - first, extent.bytes)));
+    }
+    return {};
+  };
+  if (range.size == 0) co_return Bytes();
+  co_return co_await download_pack(pack, range, std::move(verify));
+}
+
+Task<Result<>> Archive::create_pack(const backup::BuiltPack& pack) {
+  const Result<> created = co_await store_->create(pack_key(pack.name), pack.bytes);
+  if (!created && runtime::is_already_there(created.error())) co_return Result<>();  // a retry
+  co_return checked(created);
+}
+
+Task<Result<>> Archive::remove_pack(backup::PackName name) {
+  co_return checked(co_await store_->remove(pack_key(name), 0));
+}
+
+// ---- the store ----
+
+Task<Result<std::vector<remote::ListedObject>>> Archive::list(std::string folder) {
+  auto listing = as_of_ ? store_->list_as_of(folder, *as_of_) : store_->list(folder);
+  auto listed = co_await std::move(listing);
+  if (!listed) co_return in_backup_terms(listed.error());
+  co_return listed;
+}
+
+/// A corrupt download is repeated, because the transfer may be at fault.
+Task<Result<Bytes>> Archive::download(std::string key, remote::ObjectRange range, Check check) {
+  constexpr int attempts = 3;
+  if (range.range.size == 0 || range.range.size > largest_download ||
+      range.range.end() > range.object_bytes)
+    co_return about(key, {ErrorCode::corrupt_message, "it has the wrong size"});
+  for (int attempt = 1;; ++attempt) {
+    Result<Bytes> bytes = co_await store_->get(key, range);
+    const Result<> good = bytes ? check(*bytes) : std::unexpected(bytes.error());
+    if (good) co_return bytes;
+    if (good.error().code != ErrorCode::corrupt_message || attempt == attempts)
+      co_return about(key, good.error());
+  }
+}
+
+Task<Result<Bytes>> Archive::download_pack(ListedPack pack, tiering::ByteRange range, Check check) {
+  downloaded_pack_bytes_ += range.size;
+  const std::string key = pack_key(pack.name);
+  return download(key, {range, pack.bytes, as_of_ ? pack_versions_[key] : ""}, std::move(check));
+}
+
+std::string Archive::point_key(std::uint64_t number) const {
+  return fmt::format("{}points/{:012}", history(), number);
+}
+
+std::string Archive::pack_key(const backup::PackName& name) const {
+  return fmt::format("{}packs/{}", history(), name.text());
+}
+
+std::unexpected<Error> Archive::about(std::string_view key, const Error& error) const {
+  const std::string_view name = key.substr(location_.prefix.size());
+  Error named = error;
+  if (runtime::is_not_found(error)) {
+    named.detail = ErrorDetail(fmt::format("the object {} is missing", name));
+  } else {
+    named.detail = ErrorDetail(fmt::format("the object {} {}: {}", name,
+                                           is_damage(error) ? "is corrupt" : "cannot be read",
+                                           error.message()));
+  }
+  return in_backup_terms(std::move(named));
+}
+
+}  // namespace cairn::archive

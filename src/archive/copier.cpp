@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "copier.hpp"
+
+#include "gather.hpp"
+
+namespace cairn::archive {
+
+using backup::CopyStep;
+using runtime::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::size_t partitions_per_fetch = 1000;
+constexpr std::int32_t bytes_in_flight = 16 << 20, largest_fetch = 4 << 20,
+                       smallest_fetch = 1 << 20;
+/// How long brokers may return nothing, as under a quota or while they read remote storage.
+constexpr Duration longest_stall = 10s;
+/// How often a long copy saves its progress.
+constexpr Duration progress_interval = 30s;
+
+}  // namespace
+
+Task<> Copier::stop() {
+  uploads_.cancel();
+  co_await uploads_.join();
+}
+
+Task<Result<>> Copier::copy(const backup::ClusterView& view, const backup::Offsets& targets,
+                            Failures& failures) {
+  CO_TRY(co_await run({view, targets, failures}));
+  for (const auto& [partition, target] : targets) {
+    const backup::Copy* const copy = recorder_.copy(partition);
+    if (copy == nullptr || copy->end != target)
+      failures.add(partition, "the copy does not end where the leader's log did");
+  }
+  co_return Result<>();
+}
+
+Task<Result<>> Copier::follow_active(const backup::ClusterView& view, Instant until) {
+  backup::Offsets targets;
+  for (const auto* partitions : {&active_, &active_before_}) {
+    for (const TopicPartition& partition : *partitions) targets[partition] = backup::log_end;
+  }
+  Failures ignored;  // the next cut meets them again
+  co_return co_await run({view, targets, ignored, until});
+}
+
+Task<Result<>> Copier::run(Pass pass) {
+  for (const auto& [partition, target] : pass.targets) enqueue(pass, partition, target);
+  Instant advanced = clock().now(), saved = advanced;
+  while (!pass.queues.empty() && clock().now() < pass.until) {
+    std::vector<Task<bool>> fetches;
+    for (auto& [broker, queue] : pass.queues) fetches.push_back(fetch_from(pass, queue));
+    const std::vector<bool> moved = co_await gather(archive_.shard().context(), std::move(fetches));
+    std::erase_if(pass.queues, [](const auto& row) { return row.second.empty(); });
+    if (co_await runtime::cancelled()) co_return fail(ErrorCode::request_timed_out, "cancelled");
+    if (std::ranges::count(moved, true) > 0) advanced = clock().now();
+    if (clock().now() - advanced > longest_stall) break;
+    if (recorder_.open_bytes() < options_.pack_bytes) continue;
+    CO_TRY(co_await upload_pack());
+    advanced = clock().now();
+    if (pass.until != Instant::max() || advanced - saved < progress_interval) continue;
+    backup::PointHeader progress{.cluster_id = pass.view.cluster_id,
+                                 .time = to_timestamp(clock().wall()),
+                                 .selection = options_.selection.words()};
+    CO_TRY(co_await store_point(std::move(progress)));
+    saved = advanced = clock().now();
+  }
+  for (const auto& [broker, queue] : pass.queues) {
+    for (const TopicPartition& partition : queue)
+      pass.failures.add(partition, "the leader returns no records; check the user's quota");
+  }
+  co_return Result<>();
+}
+
+void Copier::enqueue(Pass& pass, const TopicPartition& partition, Offset target) {
+  const backup::Copy* const copy = recorder_.copy(partition);
+  const backup::Leader leader = pass.view.leader_of(partition);
+  if (copy == nullptr || leader.broker == no_broker) return;
+  // After an unclean election, a log of the same length may have other records.
+  const auto confirmed = confirmed_.find(copy->id);
+  const bool is_confirmed =
+      copy->start == copy->end || copy->epoch == leader.epoch ||
+      (copy->id != 0 && confirmed != confirmed_.end() && confirmed->second == leader.epoch);
+  if (copy->end == target && is_confirmed) {
+    take(pass, partition, {.high_watermark = target});
+  } else {
+    pass.queues[leader.broker].push_back(partition);
+  }
+}
+
+FetchWish Copier::wish_for(const TopicPartition& partition) const {
+  const backup::Copy& copy = *recorder_.copy(partition);
+  if (copy.start == copy.end) return {partition, copy.end, no_epoch};
+  const bool compares = copy.last_checksum != 0 && !compared_.contains(partition);
+  return {partition, compares ? copy.end - 1 : copy.end, copy.epoch};
+}
+
+Task<bool> Copier::fetch_from(Pass& pass, std::deque<TopicPartition>& queue) {
+  if (!source_.is_connected(pass.view.leader_of(queue.front()).broker)) compared_.clear();
+  std::vector<FetchWish> wishes;
+  for (; !queue.empty() && wishes.size() < partitions_per_fetch; queue.pop_front())
+    wishes.push_back(wish_for(queue.front()));
+  const std::int32_t bytes =
+      std::clamp(bytes_in_flight / static_cast<std::int32_t>(pass.queues.size()), smallest_fetch,
+                 largest_fetch);
+  const Result<FetchResult> result = co_await source_.fetch(pass.view, wishes, bytes);
+  if (!result) {
+    compared_.clear();
+    for (const FetchWish& wish : wishes) pass.failures.add(wish.partition, result.error());
+    co_return true;
+  }
+  std::size_t unchanged = 0;
+  std::vector<TopicPartition> left;
+  for (const FetchWish& wish : wishes) {
+    const backup::Copy& copy = *recorder_.copy(wish.partition);
+    const Offset before = copy.end;
+    // A broker omits all partitions while the user is over its quota.
+    if (const auto row = result->partitions.find(wish.partition); row != result->partitions.end()) {
+      backup::Fetched fetched = row->second;
+      fetched.repeats_last_batch = wish.offset < before;
+      if (!take(pass, wish.partition, fetched)) continue;
+    }
+    left.push_back(wish.partition);
+    if (copy.end == before) ++unchanged;
+  }
+  // A partition is finished before the next begins, so that its extents are few and large.
+  const bool has_moved = unchanged < wishes.size();
+  queue.insert(has_moved ? queue.begin() : queue.end(), left.begin(), left.end());
+  if (!has_moved) co_await clock().sleep_for(20ms);
+  co_return has_moved;
+}
+
+bool Copier::take(Pass& pass, const TopicPartition& partition, const backup::Fetched& fetched) {
+  const backup::Copy& copy = *recorder_.copy(partition);
+  const Offset before = copy.end;
+  const std::size_t bytes_before = recorder_.open_bytes();
+  const Result<CopyStep> step =
+      recorder_.take(partition, fetched, pass.targets.at(partition), clock().wall());
+  if (!step) {
+    pass.failures.add(partition, step.error());
+    return false;
+  }
+  if (step == CopyStep::outdated) {
+    has_outdated_ = true;
+    pass.failures.add(partition, "the log no longer continues the copy, so it is copied anew");
+    return false;
+  }
+  if (!fetched.records.empty() || fetched.high_watermark < before) compared_.insert(partition);
+  if (fetched.repeats_last_batch && step == CopyStep::waiting) return true;
+  if (copy.end > before) active_.insert(partition);
+  if (const Epoch epoch = pass.view.leader_of(partition).epoch;
+      copy.start < copy.end && epoch != copy.epoch)
+    confirmed_[copy.id] = epoch;
+  if (options_.on_copied) options_.on_copied(recorder_.open_bytes() - bytes_before);
+  return step != CopyStep::done;
+}
+
+// ---- the store ----
+
+Task<Result<>> Copier::store_point(backup::PointHeader header) {
+  CO_TRY(co_await upload_pack());
+  CO_TRY(co_await await_upload());
+  const std::uint64_t last = recorder_.last_point().header.number;
+  // Points that follow a deleted folder or prefix could not be restored.
+  if (last != 0 && !recorder_.last_point().header.cluster_id.empty()) {
+    CO_TRY(co_await archive_.check_point(last));
+  }
+  const Bytes point = recorder_.encode_next(std::move(header));
+  CO_TRY(co_await archive_.create_point(last + 1, point));
+  recorder_.note_stored(point);
+  active_before_ = std::exchange(active_, {});
+  if (options_.on_point) options_.on_point(recorder_.last_point());
+  co_return Result<>();
+}
+
+/// One pack is uploaded while the next one fills.
+Task<Result<>> Copier::upload_pack() {
+  CO_TRY(co_await await_upload());
+  if (std::optional<backup::BuiltPack> pack = recorder_.close_pack()) {
+    is_uploading_ = true;
+    uploads_.spawn(upload(*std::move(pack)));
+  }
+  co_return Result<>();
+}
+
+Task<> Copier::upload(backup::BuiltPack pack) {
+  uploaded_ = co_await archive_.create_pack(pack);
+  is_uploading_ = false;
+  upload_ended_.set();
+}
+
+Task<Result<>> Copier::await_upload() {
+  while (is_uploading_) {
+    if (!co_await upload_ended_.wait()) co_return fail(ErrorCode::request_timed_out, "cancelled");
+  }
+  co_return uploaded_;
+}
+
+}  // namespace cairn::archive

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <cairn/archive/upkeep.hpp>
+
+#include "gather.hpp"
+
+namespace cairn::archive {
+
+using backup::ListedPack;
+using backup::PackFate;
+using runtime::Task;
+
+namespace {
+
+class Pruner {
+ public:
+  Pruner(Archive& archive, PruneOptions options)
+      : archive_(archive), options_(std::move(options)) {}
+
+  /// Points go first, so that no point is left without its packs.
+  Task<Result<Pruned>> run() {
+    CO_TRY(const backup::Pruning pruning, co_await plan());
+    CO_TRY(co_await remove_points(pruning));
+    CO_TRY(const std::vector<ListedPack> packs, co_await archive_.list_packs());
+    std::vector<ListedPack> doomed, examined;
+    for (const ListedPack& pack : packs) {
+      if (pruning.is_orphan(pack.name)) {
+        doomed.push_back(pack);
+      } else if (pruning.may_shrink(pack.name)) {
+        // The newest generation of a pack replaces the others.
+        if (!examined.empty() && examined.back().name.number == pack.name.number) {
+          doomed.push_back(examined.back());
+          examined.pop_back();
+        }
+        examined.push_back(pack);
+      }
+    }
+    std::vector<ListedPack> shrinking;
+    const auto judge = [&](const ListedPack& pack, const auto& extents) {
+      if (!extents) note_problem(extents.error());
+      const PackFate fate = extents ? pruning.fate_of(pack, *extents) : PackFate::keep;
+      if (fate != PackFate::keep) (fate == PackFate::remove ? doomed : shrinking).push_back(pack);
+    };
+    CO_TRY(co_await archive_.visit_contents(examined, judge));
+    CO_TRY(co_await remove_packs(doomed));
+    for (const ListedPack& pack : shrinking) {
+      if (options_.on_progress) options_.on_progress(result_.rewritten_packs, shrinking.size());
+      const Result<> rewritten = co_await rewrite(pruning, pack);
+      if (!rewritten && !is_damage(rewritten.error())) co_return std::unexpected(rewritten.error());
+      if (!rewritten) note_problem(rewritten.error());
+    }
+    co_return result_;
+  }
+
+ private:
+  /// A pack that was listed and is missing now was taken by another `prune`.
+  void note_problem(const Error& error) {
+    if (!runtime::is_not_found(error)) result_.problems.emplace_back(error.message());
+  }
+
+  /// A damaged point that it needs stops it, because missing information never allows a deletion.
+  Task<Result<backup::Pruning>> plan() {
+    std::map<std::uint64_t, WallTime> times;
+    for (const auto& [number, object] : archive_.points()) times[number] = object.modified;
+    CO_TRY(const backup::Point newest, co_await archive_.load(times.rbegin()->first));
+    CO_TRY(co_await check_complete(newest.header));
+    std::vector<backup::KeptChain> chains(1);
+    CO_TRY(const auto oldest,
+           co_await archive_.read_point(backup::oldest_to_keep(times, options_.window)));
+    CO_TRY(chains.front().base, co_await archive_.load(oldest.header.base));
+    result_.oldest = {oldest.header.base, chains.front().base.header.time};
+    const std::array fallbacks{newest.header.last_whole.point, newest.header.last_exact.point};
+    for (const std::uint64_t number : fallbacks) {
+      if (number == 0 || number >= oldest.header.base) continue;
+      CO_TRY(const auto last, co_await archive_.read_point(number));
+      CO_TRY(backup::Point base, co_await archive_.load(last.header.base));
+      result_.oldest = {base.header.number, base.header.time};
+      chains.push_back({std::move(base), number, last.header.next_pack});
+    }
+    co_return backup::Pruning(std::move(chains), newest, options_.erasure);
+  }
+
+  /// While the newest points lack records, old ones are all that can be restored.
+  Task<Result<>> check_complete(backup::PointHeader newest) {
+    CO_TRY(const Verification found, co_await verify(archive_, VerifyDepth::contents));
+    if (found.last_good.point >= newest.last_whole.point &&
+        found.last_good_exact.point >= newest.last_exact.point)
+      co_return Result<>();
+    co_return invalid(fmt::format(
+        "nothing is deleted, because the newest points cannot be restored ({}); restart `cairn "
+        "backup run` once with --recopy",
+        found.problems.empty() ? "an object is missing" : found.problems.back()));
+  }
+
+  /// The newest first, so that each remaining point still has its chain.
+  Task<Result<>> remove_points(const backup::Pruning& pruning) {
+    const Archive::Points& points = archive_.points();
+    for (auto point = points.rbegin(); point != points.rend(); ++point) {
+      const bool is_kept = pruning.keeps(point->first);
+      ++(is_kept ? result_.kept_points : result_.points);
+      if (is_kept) continue;
+      result_.bytes += point->second.size;
+      if (options_.is_dry_run) continue;
+      if (options_.on_progress) options_.on_progress(result_.points, points.size());
+      CO_TRY(co_await archive_.remove_point(point->first));
+    }
+    co_return Result<>();
+  }
+
+  Task<Result<>> remove_packs(const std::vector<ListedPack>& packs) {
+    result_.packs = packs.size();
+    for (const ListedPack& pack : packs) result_.bytes += pack.bytes;
+    if (options_.is_dry_run) co_return Result<>();
+    const auto remove = [this](const ListedPack& pack) { return archive_.remove_pack(pack.name); };
+    const auto results =
+        co_await gather_each<Result<>>(archive_.shard().context(), std::span(packs), remove);
+    for (const Result<>& removed : results) {
+      CO_TRY(removed);
+    }
+    co_return Result<>();
+  }
+
+  Task<Result<>> rewrite(const backup::Pruning& pruning, ListedPack pack) {
+    if (!options_.is_dry_run) {
+      CO_TRY(const auto extents, co_await archive_.read_contents(pack));
+      CO_TRY(const Bytes bytes, co_await archive_.read_extents(pack, extents));
+      const backup::BuiltPack smaller = pruning.rewrite(pack.name, extents, bytes);
+      CO_TRY(co_await archive_.create_pack(smaller));
+      CO_TRY(co_await archive_.remove_pack(pack.name));
+      result_.bytes += pack.bytes - std::min<std::uint64_t>(smaller.bytes.size(), pack.bytes);
+    }
+    ++result_.rewritten_packs;
+    co_return Result<>();
+  }
+
+  Archive& archive_;
+  PruneOptions options_;
+  Pruned result_;
+};
+
+}  // namespace
+
+Task<Result<Pruned>> prune(Archive& archive, PruneOptions options) {
+  Pruner pruner(archive, std::move(options));
+  co_return co_await pruner.run();
+}
+
+}  // namespace cairn::archive

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <cairn/archive/upkeep.hpp>
+#include <cairn/backup/coverage.hpp>
+#include <cairn/backup/restore_plan.hpp>
+
+#include "gather.hpp"
+
+namespace cairn::archive {
+
+using backup::ListedPack;
+using runtime::Task;
+
+namespace {
+
+class Verifier {
+ public:
+  Verifier(Archive& archive, VerifyDepth depth, OnProgress on_progress)
+      : archive_(archive), depth_(depth), on_progress_(std::move(on_progress)) {}
+
+  Task<Result<Verification>> run() {
+    CO_TRY(newest_, co_await archive_.load_newest_intact());
+    for (const auto& [copy, loss] : newest_.state.losses)
+      result_.notes.push_back(backup::describe(loss));
+    CO_TRY(co_await read_packs());
+    std::vector<std::uint64_t> numbers;
+    for (const auto& [number, object] : archive_.points()) numbers.push_back(number);
+    for (const Verification of_packs = result_;;) {
+      CO_TRY(co_await check_points(numbers));
+      if (result_.damaged_points == 0) co_return result_;
+      // A concurrent `prune` deletes the newest of its points first.
+      CO_TRY(co_await archive_.list_points());
+      const auto is_gone = [this](std::uint64_t one) { return !archive_.points().contains(one); };
+      const auto last_gone = std::find_if(numbers.rbegin(), numbers.rend(), is_gone);
+      if (last_gone == numbers.rend() || last_gone == numbers.rbegin()) co_return result_;
+      numbers.erase(numbers.begin(), last_gone.base());
+      result_ = of_packs;
+      point_ = {};
+      explained_.clear();
+    }
+  }
+
+ private:
+  using Contents = Result<std::vector<backup::Extent>>;
+
+  Task<Result<>> list_packs() {
+    CO_TRY(const std::vector<ListedPack> listed, co_await archive_.list_packs());
+    packs_ = backup::packs_of(listed, newest_.state.sessions, newest_.header.next_pack);
+    co_return Result<>();
+  }
+
+  Task<Contents> read_pack(ListedPack pack) {
+    CO_TRY(std::vector<backup::Extent> extents, co_await archive_.read_contents(pack));
+    if (depth_ == VerifyDepth::every_byte && !extents.empty()) {
+      CO_TRY(co_await archive_.read_extents(pack, extents));
+    }
+    co_return extents;
+  }
+
+  /// A pack that has disappeared since the listing may have been rewritten by `prune`.
+  Task<Result<>> read_packs() {
+    const std::size_t at_once = depth_ == VerifyDepth::contents ? requests_at_once : 2;
+    const auto read = [this](const ListedPack& pack) { return read_pack(pack); };
+    CO_TRY(co_await list_packs());
+    for (std::uint64_t next = 0, relisted_for = 0; packs_.lower_bound(next) != packs_.end();) {
+      std::vector<ListedPack> some;
+      for (auto row = packs_.lower_bound(next); row != packs_.end() && some.size() < at_once; ++row)
+        some.push_back(row->second);
+      const auto contents = co_await gather_each<Contents>(archive_.shard().context(),
+                                                           std::span(std::as_const(some)), read);
+      for (std::size_t i = 0; i < some.size(); ++i) {
+        const Contents& one = contents[i];
+        if (!one && !is_damage(one.error())) co_return std::unexpected(one.error());
+        if (!one && runtime::is_not_found(one.error()) && relisted_for != some[i].name.number) {
+          relisted_for = some[i].name.number;
+          CO_TRY(co_await list_packs());
+          break;
+        }
+        add_pack(some[i], one);
+        next = some[i].name.number + 1;
+      }
+    }
+    co_return Result<>();
+  }
+
+  Task<Result<>> check_points(std::span<const std::uint64_t> left) {
+    while (!left.empty()) {
+      const auto some = left.first(std::min(left.size(), requests_at_once));
+      const auto points = co_await archive_.read_points(some);
+      for (std::size_t i = 0; i < some.size(); ++i) {
+        if (!points[i] && !is_damage(points[i].error()))
+          co_return std::unexpected(points[i].error());
+        check_point(some[i], points[i]);
+      }
+      left = left.subspan(some.size());
+    }
+    co_return Result<>();
+  }
+
+  void add_pack(const ListedPack& pack, const Contents& extents) {
+    if (on_progress_) on_progress_(result_.packs, packs_.size());
+    ++result_.packs;
+    result_.pack_bytes += pack.bytes;
+    if (!extents) {
+      unreadable_[pack.name.number] = extents.error().message();
+      return;
+    }
+    for (backup::Extent extent : *extents) {
+      extent.aborted.clear();
+      coverage_[extent.copy].add(pack.name.number, extent);
+    }
+  }
+
+  /// Only the copies that a point changes are examined again.
+  void check_point(std::uint64_t number, const Result<backup::StoredPoint>& stored) {
+    ++result_.points;
+    const bool has_chain = stored && point_.advance(*stored);
+    const bool follows_listed = std::exchange(previous_, number) == number - 1;
+    if (!stored) {
+      add_problem(stored.error().message());
+    } else if (!has_chain && !follows_listed) {
+      add_problem(fmt::format("the object points/{:012} is missing", number - 1));
+    } else if (!has_chain && point_.header.number == number - 1) {
+      add_problem(fmt::format("point {} does not follow the previous one", number));
+    }
+    if (has_chain) {
+      if (stored->header.is_base()) broken_.clear();
+      for (const auto& [partition, copy] : stored->changes.copies) check_copy(partition, copy);
+    }
+    result_.is_newest_good = has_chain && broken_.empty();
+    if (!result_.is_newest_good) {
+      ++result_.damaged_points;
+    } else if (point_.header.kind != backup::PointKind::partial) {
+      result_.last_good = {number, point_.header.time};
+      if (point_.header.kind == backup::PointKind::exact)
+        result_.last_good_exact = result_.last_good;
+    }
+  }
+
+  void check_copy(const TopicPartition& partition, const std::optional<backup::Copy>& copy) {
+    broken_.erase(partition);
+    if (!copy || partition.topic == backup::offsets_topic) return;
+    const auto hole = coverage_[copy->id].first_hole(*copy);
+    if (!hole) return;
+    broken_.insert(partition);
+    if (explained_.insert(copy->id).second)
+      add_problem(backup::explain(partition, *hole, packs_, unreadable_));
+  }
+
+  void add_problem(std::string problem) {
+    constexpr std::size_t most_problems = 20;
+    if (result_.problems.size() < most_problems) result_.problems.push_back(std::move(problem));
+  }
+
+  Archive& archive_;
+  VerifyDepth depth_;
+  OnProgress on_progress_;
+  Verification result_;
+  std::map<std::uint64_t, ListedPack> packs_;
+  std::map<std::uint64_t, std::string> unreadable_;
+  std::map<backup::CopyId, backup::CopyCoverage> coverage_;
+  backup::Point newest_, point_;
+  std::uint64_t previous_ = 0;
+  std::set<TopicPartition> broken_;  // at point_
+  std::set<backup::CopyId> explained_;
+};
+
+}  // namespace
+
+Task<Result<Verification>> verify(Archive& archive, VerifyDepth depth, OnProgress on_progress) {
+  Verifier verifier(archive, depth, std::move(on_progress));
+  co_return co_await verifier.run();
+}
+
+}  // namespace cairn::archive

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
+
+#include <cairn/backup/pack.hpp>
+#include <cairn/base/text.hpp>
+
+#include "encoding.hpp"
+
+namespace cairn::backup {
+namespace {
+
+constexpr std::string_view pack_magic = "CAIRNPCK";
+
+}  // namespace
+
+std::string PackName::text() const {
+  return fmt::format("{:012}-{:016x}-{}-{}", number, session, generation, contents_bytes);
+}
+
+std::optional<PackName> PackName::parse(std::string_view text) {
+  const std::vector<std::string_view> parts = text::split(text, '-');
+  if (parts.size() != 4) return std::nullopt;
+  const PackName name{.number = text::number<std::uint64_t>(parts[0]).value_or(0),
+                      .session = text::number<std::uint64_t>(parts[1], 16).value_or(0),
+                      .generation = text::number<std::uint32_t>(parts[2]).value_or(0),
+                      .contents_bytes = text::number<std::uint32_t>(parts[3]).value_or(0)};
+  return name.text() == text ? std::optional(name) : std::nullopt;
+}
+
+bool belongs_to(const Rows<std::uint64_t, std::uint64_t>& sessions, const PackName& name) {
+  const auto after = sessions.upper_bound(name.number);
+  return after != sessions.begin() && std::prev(after)->second == name.session;
+}
+
+Result<std::vector<Extent>> decode_contents(const ListedPack& pack, BytesView bytes) {
+  TRY(const BytesView body, unseal(pack_magic, bytes));
+  PackName own{.contents_bytes = static_cast<std::uint32_t>(bytes.size())};
+  std::vector<Extent> extents;
+  Decoder decoder(body);
+  decoder.read(own.number, own.session, own.generation, extents);
+  if (!decoder.is_complete()) return malformed();
+  if (own != pack.name)
+    return fail(ErrorCode::corrupt_message, "it was written under another name");
+  std::uint64_t position = bytes.size();
+  for (Extent& extent : extents) {
+    if (extent.from < Offset(0) || extent.to <= extent.from) return malformed();
+    extent.position = std::exchange(position, position + extent.bytes);
+  }
+  if (position != pack.bytes) return fail(ErrorCode::corrupt_message, "it has the wrong size");
+  return extents;
+}
+
+Result<> check_extent(const Extent& extent, BytesView bytes) {
+  if (bytes.size() == extent.bytes && crc32c(bytes) == extent.checksum) return {};
+  return fail(ErrorCode::corrupt_message, "the checksum of its records does not match");
+}
+
+void PackBuilder::add(Extent extent, BytesView batches) {
+  const auto [found, is_new] = parts_.try_emplace(extent.copy);
+  Extent& whole = found->second.extent;
+  if (is_new) whole = {.copy = extent.copy, .from = extent.from};
+  whole.to = extent.to;
+  whole.bytes += static_cast<std::uint32_t>(batches.size());
+  whole.checksum = crc32c(batches, whole.checksum);
+  if (whole.oldest < 0 || (extent.oldest >= 0 && extent.oldest < whole.oldest))
+    whole.oldest = extent.oldest;
+  whole.aborted.insert(whole.aborted.end(), extent.aborted.begin(), extent.aborted.end());
+  found->second.pieces.push_back(to_bytes(batches));
+  bytes_ += batches.size();
+}
+
+BuiltPack PackBuilder::finish(PackName name) {
+  Encoder body;
+  body.write(name.number, name.session, name.generation, parts_.size());
+  for (const auto& [copy, part] : parts_) body.write(part.extent);
+  BuiltPack pack{.name = name, .bytes = seal(pack_magic, body.bytes())};
+  pack.name.contents_bytes = static_cast<std::uint32_t>(pack.bytes.size());
+  pack.bytes.reserve(pack.bytes.size() + bytes_);
+  for (const auto& [copy, part] : parts_) {
+    for (const Bytes& piece : part.pieces) append(pack.bytes, piece);
+  }
+  *this = {};
+  return pack;
+}
+
+}  // namespace cairn::backup

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <cairn/backup/point.hpp>
+
+#include "encoding.hpp"
+
+namespace cairn::backup {
+namespace {
+
+constexpr std::string_view point_magic = "CAIRNPNT";
+constexpr std::int64_t latest_time = std::int64_t{1} << 53;
+
+bool is_time(std::int64_t time) { return time >= 0 && time < latest_time; }
+
+bool is_sound(const PointHeader& header) {
+  return header.base >= 1 && header.base <= header.number &&
+         header.number - header.base < longest_chain && header.kind <= PointKind::exact &&
+         header.last_exact.point <= header.number && header.last_whole.point <= header.number &&
+         is_time(header.time) && is_time(header.last_exact.time) && is_time(header.last_whole.time);
+}
+
+bool is_sound(const Changes& changes) {
+  return std::ranges::all_of(changes.copies, [](const auto& row) {
+    const std::optional<Copy>& copy = row.second;
+    return !copy || (copy->start >= Offset(0) && copy->start <= copy->end && is_time(copy->begun));
+  });
+}
+
+}  // namespace
+
+const char* to_string(PointKind kind) {
+  if (kind == PointKind::exact) return "exact";
+  return kind == PointKind::inexact ? "inexact" : "partial";
+}
+
+std::string history_name(std::string cluster_id) {
+  const auto is_unsafe = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
+  std::ranges::replace_if(cluster_id, is_unsafe, '_');
+  return cluster_id.empty() || cluster_id == "clusters" ? cluster_id + "_" : cluster_id;
+}
+
+Bytes encode_point(const PointHeader& header, const Changes& changes) {
+  Encoder body;
+  body.write(header, changes);
+  return seal(point_magic, body.bytes());
+}
+
+Result<StoredPoint> decode_point(BytesView bytes) {
+  TRY(const BytesView body, unseal(point_magic, bytes));
+  StoredPoint point{.checksum = crc32c(body), .bytes = bytes.size()};
+  Decoder decoder(body);
+  decoder.read(point.header, point.changes);
+  if (!decoder.is_complete() || !is_sound(point.header) || !is_sound(point.changes))
+    return malformed();
+  return point;
+}
+
+Result<> Point::advance(const StoredPoint& next) {
+  if (next.header.is_base()) {
+    *this = {.base_bytes = next.bytes};
+  } else if (next.header.number == header.number + 1 && next.header.base == header.base &&
+             next.header.previous_checksum == checksum) {
+    bytes_since_base += next.bytes;
+  } else {
+    return fail(ErrorCode::corrupt_message, "it does not follow the previous point");
+  }
+  header = next.header;
+  checksum = next.checksum;
+  apply_changes(next.changes, state);
+  return {};
+}
+
+bool Point::ends_chain() const {
+  return header.number + 1 - header.base >= longest_chain || bytes_since_base >= 2 * base_bytes;
+}
+
+}  // namespace cairn::backup

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cairn/backup/restore_plan.hpp>
+#include <cairn/base/crc32c.hpp>
+#include <cairn/base/display.hpp>
+#include <cairn/base/text.hpp>
+#include <cairn/config/topic_config.hpp>
+
+namespace cairn::backup {
+namespace {
+
+/// An exact point that is so much older than an inexact one is not taken without a question.
+constexpr std::int64_t most_ignored_ms = 600'000;
+
+std::string target_name(const RestoreRequest& request, const std::string& source) {
+  return request.new_name.empty() ? source : request.new_name;
+}
+
+/// Of the options with which the topics are created.
+std::uint32_t options_checksum(const RestoreRequest& request) {
+  std::string text = request.replication_factor ? fmt::to_string(*request.replication_factor) : "";
+  for (const auto& [key, value] : request.overrides) text += fmt::format("\n{}={}", key, value);
+  return crc32c(as_bytes(text));
+}
+
+Result<> check_selection(const RestoreRequest& request, const Point& point) {
+  const auto& deleted = point.state.deleted_topics;
+  if (point.state.topics.empty() && !deleted.empty() && request.is_of_whole_cluster()) {
+    const auto first =
+        std::ranges::min_element(deleted, {}, [](const auto& row) { return row.second.point; });
+    return invalid(fmt::format(
+        "point {} has no topics, because all were deleted before; choose an earlier one with --at "
+        "or --point, such as {} of {}",
+        point.header.number, first->second.point, utc_text(first->second.time)));
+  }
+  for (const std::string& entry : request.selection.included) {
+    const auto is_named = [&](const auto& row) { return matches(entry, row.first); };
+    if (std::ranges::any_of(point.state.topics, is_named)) continue;
+    return invalid(fmt::format(
+        "point {} of {} has no topic {}; `cairn backup list` shows the last point of each topic, "
+        "which --point selects, with --inexact if it is not exact",
+        point.header.number, utc_text(point.header.time), entry));
+  }
+  return {};
+}
+
+PlannedTopic plan_topic(const RestoreRequest& request, const std::string& name, const Topic& topic,
+                        int brokers, RestorePlan& plan) {
+  PlannedTopic planned{.source = name,
+                       .target = target_name(request, name),
+                       .partitions = topic.partitions,
+                       .settings = request.overrides};
+  planned.replication_factor = request.replication_factor.value_or(
+      static_cast<std::int16_t>(std::min<int>(topic.replication_factor, brokers)));
+  for (const auto& [key, value] : topic.overrides) {
+    if (config::find(config::Scope::topic, key) == nullptr) {
+      plan.notes.push_back(fmt::format("{}: the setting {} does not exist here", name, key));
+    } else if (is_portable_setting(key)) {
+      planned.settings.try_emplace(key, value);
+    }
+  }
+  for (const char* key : inherited_keys) {
+    const auto value = topic.effective.find(key);
+    if (value != topic.effective.end() && !planned.settings.contains(key))
+      planned.inherited.insert(*value);
+  }
+  if (!topic.has_settings)
+    plan.unrestored.push_back(fmt::format("the settings of {}, which the backup lacks", name));
+  return planned;
+}
+
+Result<> plan_topics(const RestoreRequest& request, const Point& point, const TargetFacts& target,
+                     RestorePlan& plan) {
+  std::vector<std::string> existing, fewer_replicas;
+  for (const auto& [name, topic] : point.state.topics) {
+    if (!request.selection.contains(name)) continue;
+    const ImportMark mark{history_name(point.header.cluster_id),
+                          name,
+                          point.header.number,
+                          request.advance,
+                          crc32c(as_bytes(request.at_text)),
+                          options_checksum(request)};
+    const auto there = target.topics.find(target_name(request, name));
+    if (there != target.topics.end() && there->second.empty()) {
+      existing.push_back(there->first);
+      continue;
+    }
+    if (there != target.topics.end()) {
+      ImportMark other = ImportMark::parse(there->second).value_or(ImportMark());
+      other.at_checksum = mark.at_checksum;
+      if (other.text() != mark.text()) {
+        return invalid(fmt::format(
+            "{0} is incomplete after another restore, of {1} at point {2} with --advance {3}{4}; "
+            "repeat that command, or run `cairn topic delete {0}`",
+            there->first, other.topic, other.point, other.advance,
+            other.options_checksum == mark.options_checksum
+                ? ""
+                : " and another --config or --replication-factor"));
+      }
+    }
+    PlannedTopic& planned =
+        plan.topics.emplace_back(plan_topic(request, name, topic, target.brokers, plan));
+    planned.settings[std::string(config::import_key)] = mark.text();
+    planned.exists = there != target.topics.end();
+    if (!request.replication_factor && planned.replication_factor < topic.replication_factor)
+      fewer_replicas.push_back(name);
+  }
+  if (!existing.empty() && !request.skips_existing) {
+    return invalid(fmt::format(
+        "the cluster already has {}, and a restore never overwrites a topic; restore one under "
+        "another name with --topic and --as, delete it first, or add --skip-existing",
+        some_of(existing)));
+  }
+  if (!existing.empty()) plan.notes.push_back("skipped, because they exist: " + some_of(existing));
+  if (!fewer_replicas.empty()) {
+    plan.notes.push_back(fmt::format("fewer replicas than before, because the cluster has {}: {}",
+                                     counted(target.brokers, "broker"), some_of(fewer_replicas)));
+  }
+  return {};
+}
+
+void plan_offsets(const Point& point, RestorePlan& plan) {
+  std::map<std::string_view, const PlannedTopic*> planned;
+  for (const PlannedTopic& topic : plan.topics) planned[topic.source] = &topic;
+  std::set<std::string> lowered;
+  const auto add = [&](OffsetsByGroup& to, const std::string& group,
+                       const TopicPartition& partition, GroupOffset offset) {
+    const auto topic = planned.find(partition.topic);
+    const auto copy = point.state.copies.find(partition);
+    if (topic == planned.end() || copy == point.state.copies.end()) return;
+    const TopicId id = point.state.topics.at(partition.topic).id;
+    if (!offset.topic_id.is_zero() && offset.topic_id != id) return;  // of a deleted topic
+    if (offset.offset > copy->second.end) lowered.insert(group);
+    offset.offset = std::min(offset.offset, copy->second.end);
+    // An offset from OffsetFetch comes first, and is newer than one from the log.
+    to[group].try_emplace({topic->second->target, partition.partition}, std::move(offset));
+  };
+  for (const auto& [key, offset] : point.state.offsets) {
+    if (key.transaction == no_producer) add(plan.groups, key.group, key.partition, offset);
+  }
+  for (const auto& [key, start] : point.state.share_starts)
+    add(plan.share_groups, key.first, key.second, {.offset = start});
+  if (!lowered.empty()) {
+    plan.notes.push_back("offsets beyond the restored records are lowered to the log end for " +
+                         some_of({lowered.begin(), lowered.end()}));
+  }
+}
+
+/// Members would reset their offsets as soon as a topic that they subscribe to is complete.
+Result<> leave_out_active_groups(const RestoreRequest& request, const TargetFacts& target,
+                                 RestorePlan& plan) {
+  std::vector<std::string> active;
+  for (const std::string& group : target.active_groups) {
+    if (plan.groups.erase(group) + plan.share_groups.erase(group) > 0) active.push_back(group);
+  }
+  if (active.empty()) return {};
+  const std::string what = fmt::format(
+      "the offsets of {}, because only a group without members can be changed", some_of(active));
+  if (request.skips_active_groups) {
+    plan.notes.push_back("skipped: " + what);
+  } else if (!request.new_name.empty()) {
+    plan.unrestored.push_back(what);
+  } else {
+    return invalid(
+        fmt::format("cannot restore {}; stop those consumers, or add --skip-active-groups", what));
+  }
+  return {};
+}
+
+void add_notes(const RestoreRequest& request, const Point& point, RestorePlan& plan) {
+  const PointHeader& header = point.header;
+  std::set<std::string_view> sources;
+  for (const PlannedTopic& topic : plan.topics) sources.insert(topic.source);
+  for (const std::string& flaw : header.flaws)
+    plan.notes.push_back("the point is not exact: " + flaw);
+  if (header.kind == PointKind::partial)
+    plan.unrestored.emplace_back("the records that were not copied yet at this partial point");
+  if (request.is_of_whole_cluster()) {
+    if (!header.selection.empty()) plan.notes.push_back("the backup has only " + header.selection);
+    for (const std::string& omission : header.omissions)
+      plan.unrestored.push_back("the backup lacks " + omission);
+  }
+  for (const auto& [copy, loss] : point.state.losses) {
+    if (sources.contains(loss.partition.topic)) plan.notes.push_back(describe(loss));
+  }
+  std::vector<std::string> deleted;
+  for (const auto& [topic, seen] : point.state.deleted_topics) {
+    if (!request.selection.contains(topic.first)) continue;
+    deleted.push_back(fmt::format("{} (--point {})", topic.first, seen.point));
+  }
+  if (!deleted.empty())
+    plan.notes.push_back("topics that were deleted or dropped before this point: " +
+                         some_of(deleted));
+  const auto is_changelog = [](std::string_view name) { return name.ends_with("-changelog"); };
+  if (std::ranges::any_of(sources, is_changelog)) {
+    plan.notes.emplace_back(
+        "delete the state.dir of Kafka Streams applications before they start: their local state "
+        "is newer than the restored changelogs");
+  }
+}
+
+}  // namespace
+
+std::string ImportMark::text() const {
+  return fmt::format("{}:{}:{}:{:08x}:{:08x}:{}", topic, point, advance, at_checksum,
+                     options_checksum, cluster_id);
+}
+
+std::optional<ImportMark> ImportMark::parse(std::string_view text) {
+  const std::vector<std::string_view> parts = text::split(text, ':');
+  if (parts.size() < 6) return std::nullopt;
+  const ImportMark mark{.cluster_id = std::string(parts[5].data(), text.data() + text.size()),
+                        .topic = std::string(parts[0]),
+                        .point = text::number<std::uint64_t>(parts[1]).value_or(0),
+                        .advance = text::number<std::int64_t>(parts[2]).value_or(0),
+                        .at_checksum = text::number<std::uint32_t>(parts[3], 16).value_or(0),
+                        .options_checksum = text::number<std::uint32_t>(parts[4], 16).value_or(0)};
+  return mark.text() == text ? std::optional(mark) : std::nullopt;
+}
+
+std::optional<std::uint64_t> resumed_point(const RestoreRequest& request, const TargetFacts& target,
+                                           std::string_view cluster_id) {
+  for (const auto& [name, value] : target.topics) {
+    const std::optional<ImportMark> mark = ImportMark::parse(value);
+    if (mark && mark->cluster_id == cluster_id && request.selection.contains(mark->topic) &&
+        target_name(request, mark->topic) == name &&
+        mark->at_checksum == crc32c(as_bytes(request.at_text)))
+      return mark->point;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> point_before_deletion(const RestoreRequest& request,
+                                                   const Point& point) {
+  const std::vector<std::string>& names = request.selection.included;
+  if (names.size() != 1 || point.state.topics.contains(names.front())) return std::nullopt;
+  std::optional<std::uint64_t> last;
+  for (const auto& [topic, seen] : point.state.deleted_topics) {
+    if (topic.first == names.front()) last = std::max(last.value_or(0), seen.point);
+  }
+  return last;
+}
+
+Result<std::uint64_t> usable_point(const RestoreRequest& request, const PointHeader& newest) {
+  const LastSeen &exact = newest.last_exact, &whole = newest.last_whole;
+  if (whole.point == 0) {
+    return invalid(fmt::format(
+        "the first copy was not complete at point {} of {}; let `cairn backup run` finish it",
+        newest.number, utc_text(newest.time)));
+  }
+  if (request.takes_inexact) return whole.point;
+  if (exact.point != 0 && whole.time - exact.time <= most_ignored_ms) return exact.point;
+  const std::string choice = exact.point == 0
+                                 ? "no point is exact"
+                                 : fmt::format("the newest exact point is from {} (--point {})",
+                                               utc_text(exact.time), exact.point);
+  return invalid(fmt::format(
+      "{}, and the newest inexact one is from {} (--inexact); in that one, transactions may be "
+      "torn or a partition may be behind, and `cairn backup list` says why",
+      choice, utc_text(whole.time)));
+}
+
+Result<RestorePlan> plan_restore(const RestoreRequest& request, const Point& point,
+                                 const TargetFacts& target) {
+  RestorePlan plan;
+  TRY(check_selection(request, point));
+  TRY(plan_topics(request, point, target, plan));
+  plan_offsets(point, plan);
+  TRY(leave_out_active_groups(request, target, plan));
+  add_notes(request, point, plan);
+  return plan;
+}
+
+Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
+                         const TargetFacts& target) {
+  std::vector<std::string> own = target.other_topics;
+  for (const auto& [name, mark] : target.topics) {
+    if (mark.empty()) own.push_back(name);
+  }
+  if (own.empty() || plan.additions.empty() || request.changes_used_cluster) return {};
+  return invalid(fmt::format(
+      "the cluster is in use (it has {}), and the restore would add {}; restore only topics and "
+      "groups with --topic '*', or allow that with --add-settings",
+      some_of(own), some_of(plan.additions)));
+}
+
+Result<> check_retention(const RestorePlan& plan, const std::map<std::string, std::int64_t>& oldest,
+                         WallTime now) {
+  constexpr std::int64_t day_ms = 86'400'000, default_ms = 7 * day_ms;
+  std::vector<std::string> expired;
+  std::int64_t greatest_age = 0;
+  for (const PlannedTopic& topic : plan.topics) {
+    Settings all = topic.settings;
+    all.insert(topic.inherited.begin(), topic.inherited.end());
+    const std::int64_t retention = text::parse_integer(all["retention.ms"]).value_or(default_ms);
+    const bool deletes =
+        !all.contains("cleanup.policy") || all["cleanup.policy"].contains("delete");
+    const auto time = oldest.find(topic.source);
+    if (!deletes || retention < 0 || time == oldest.end() || time->second < 0) continue;
+    const std::int64_t age = to_timestamp(now) - time->second;
+    if (age <= retention) continue;
+    expired.push_back(topic.source);
+    greatest_age = std::max(greatest_age, age);
+  }
+  if (expired.empty()) return {};
+  return invalid(fmt::format(
+      "records of {} are older than retention.ms, so the brokers would delete them soon after the "
+      "restore; keep them for another day with --config retention.ms={}, or add --allow-expired",
+      some_of(expired), (greatest_age / day_ms + 2) * day_ms));
+}
+
+bool is_portable_setting(std::string_view key) {
+  return key != config::import_key && !key.contains(".throttled.") &&
+         !key.starts_with("cairn.remote.storage.") && key != "cairn.balancer.requested" &&
+         key != "cairn.balancer.drain" && key != "cairn.scram.initial.users.created";
+}
+
+std::string describe(const Loss& loss) {
+  return fmt::format("the source deleted the offsets {} to {} of {} before they were copied ({})",
+                     loss.from, loss.to - 1, loss.partition, utc_text(loss.time));
+}
+
+}  // namespace cairn::backup
