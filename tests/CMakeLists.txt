@@ -101,7 +101,7 @@ endif()
 # crash, or that disable a guard.
 set(sanitized_units log record runtime storage protocol_golden)
 # The other modules of tests/features/project/guards_test.py.
-set(guarded_units balance broker config controller coordinator group metadata partition quorum raft replication server
+set(guarded_units backup balance broker config controller coordinator group metadata partition quorum raft replication server
   share tiering transaction)
 if(CMAKE_BUILD_TYPE STREQUAL "Dev")
   add_custom_target(cairn_sanitized)

@@ -22,7 +22,7 @@ foreach(source ${targets})
     cairn_unite(${name} 0)
     # Compiled a second time: quickly, then.
     target_compile_options(${name} PRIVATE -O0)
-  elseif(name STREQUAL tiering_fuzz OR name STREQUAL schema_fuzz)
+  elseif(name MATCHES "^(tiering|schema|backup)_fuzz$")
     target_link_libraries(${name} PRIVATE cairn_${corpus})
   else()
     target_link_libraries(${name} PRIVATE cairn_metadata cairn_raft cairn_group cairn_config

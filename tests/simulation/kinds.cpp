@@ -31,6 +31,13 @@ RunResult simulate_tiering(const RunOptions& untiered) {
   return simulate_cluster(options);
 }
 
+RunResult simulate_backup(const RunOptions& without) {
+  RunOptions options = without;
+  options.has_backup = true;
+  if (options.seed % 8 == 0) return simulate_transactions_with_faulty_disk(options);
+  return simulate_transactions(options);
+}
+
 constexpr SimulatedKind all_kinds[] = {
     {RunKind::node, "node", simulate},
     {RunKind::storage, "storage", simulate_storage_rounds},
@@ -47,6 +54,7 @@ constexpr SimulatedKind all_kinds[] = {
     {RunKind::twins, "twins", simulate_twins},
     {RunKind::tiering, "tiering", simulate_tiering},
     {RunKind::operations, "operator", simulate_operator},
+    {RunKind::backup, "backup", simulate_backup},
 };
 
 }  // namespace

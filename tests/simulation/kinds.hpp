@@ -26,6 +26,7 @@ enum class RunKind : std::uint8_t {
   tiering,     // tiered_scene.hpp: a cluster with tiered storage on a faulty store
   operations,  // operator_run.hpp: arbitrary administrative requests, and a store that loses
                // objects
+  backup,      // backup_scene.hpp: transactions, with a backup, `prune` and a restore
   cleaning,    // only for mutants: the cleaner's model (tests/unit/storage/cleaning_model.hpp)
   other,       // only for mutants: no simulation, only unit tests
 };

@@ -19,6 +19,15 @@ constexpr int cleaning_steps = 60;
 constexpr Duration short_run = std::chrono::seconds(15);
 
 constexpr std::array all_mutants{
+    Mutant{"B1", RunKind::backup, "a cut is exact only if no commit was under way"},
+    Mutant{"B2", RunKind::backup, "a cut reads the groups' offsets before the records"},
+    Mutant{"B3", RunKind::other, "every broker confirms the leaders of a cut"},
+    Mutant{"B4", RunKind::backup, "a restore drops aborted transactions"},
+    Mutant{"B5", RunKind::backup, "a restore drops open transactions"},
+    Mutant{"B6", RunKind::backup, "a transaction's offsets count only after its commit"},
+    Mutant{"B7", RunKind::backup, "the packs of an interrupted writer are not used"},
+    Mutant{"B8", RunKind::backup, "prune keeps the records of its oldest point"},
+    Mutant{"B9", RunKind::other, "a cut that compaction has passed is not exact"},
     Mutant{"D1", RunKind::disks,
            "a replica that cannot prove its log does not lead on its own report"},
     Mutant{"D2", RunKind::disks, "the replica with the most complete log is elected"},

@@ -18,6 +18,7 @@ struct RunOptions {
   Duration faulty = std::chrono::seconds(60);  // virtual time under faults
   int rounds = 400;                            // of a storage run, which ignores `faulty`
   bool is_tiered = false;                      // of a whole cluster: with tiered_scene.hpp
+  bool has_backup = false;                     // of a run with transactions: backup_scene.hpp
 };
 
 struct RunResult {

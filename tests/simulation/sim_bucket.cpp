@@ -154,6 +154,10 @@ HttpReply SimBucket::respond(const runtime::HttpCall& call) {
   if (request.query.contains("list-type")) return list(request);
   if (!request.query.empty()) return respond_for_multipart(request, key, call.body);
   if (request.method == "GET") return download(request, key);
+  if (request.headers.contains("if-none-match")) {
+    if (objects_.contains(key)) return s3_error(412, "PreconditionFailed");
+    created_[key] = {to_bytes(call.body), world_.now()};
+  }
   if (request.method == "PUT") objects_[key] = to_bytes(call.body);
   if (request.method == "DELETE") objects_.erase(key);
   return {.status = request.method == "PUT" ? 200 : 204};
@@ -211,8 +215,8 @@ HttpReply SimBucket::list(const security::AwsRequest& request) const {
     if (is_covered) continue;
     const std::size_t end = delimiter.empty() ? key.npos : key.find(delimiter, prefix.size());
     if (end == key.npos) {
-      entries += fmt::format("<Contents><Key>{}</Key><Size>{}</Size></Contents>", key,
-                             object->second.size());
+      entries += fmt::format("<Contents><Key>{}</Key><Size>{}</Size>{}</Contents>", key,
+                             object->second.size(), last_modified(key));
     } else {
       common = key.substr(0, end + delimiter.size());
       entries += fmt::format("<CommonPrefixes><Prefix>{}</Prefix></CommonPrefixes>", common);
@@ -226,6 +230,15 @@ HttpReply SimBucket::list(const security::AwsRequest& request) const {
               fmt::format("<ListBucketResult><Prefix>{}</Prefix><IsTruncated>{}</IsTruncated>{}"
                           "</ListBucketResult>",
                           prefix, is_truncated, entries))};
+}
+
+std::string SimBucket::last_modified(const std::string& key) const {
+  const auto created = created_.find(key);
+  if (created == created_.end()) return "";
+  const auto seconds =
+      std::chrono::floor<std::chrono::seconds>(created->second.time.time_since_epoch()).count();
+  return fmt::format("<LastModified>2027-01-01T{:02}:{:02}:{:02}Z</LastModified>", seconds / 3600,
+                     seconds / 60 % 60, seconds % 60);
 }
 
 HttpReply SimBucket::download(const security::AwsRequest& request, const std::string& key) {

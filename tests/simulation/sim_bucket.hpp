@@ -29,6 +29,11 @@ struct BucketConditions {
 
 class SimBucket {
  public:
+  struct Created {
+    Bytes content;
+    Instant time;
+  };
+
   explicit SimBucket(world::World& world) : world_(world) {}
 
   /// What a node needs to use it.
@@ -44,6 +49,8 @@ class SimBucket {
   /// Whether the object names the cluster that owns the store, and so belongs to no segment.
   static bool is_owner_mark(std::string_view key) { return key.starts_with("cairn-owner-"); }
   const std::map<std::string, Bytes>& objects() const { return objects_; }
+  /// The objects that were written with If-None-Match, also those that were deleted since.
+  const std::map<std::string, Created>& created() const { return created_; }
   std::size_t open_uploads() const { return uploads_.size(); }
   /// Requests with a wrong signature or checksum, which no fault explains.
   std::size_t invalid_requests() const { return invalid_requests_; }
@@ -66,6 +73,7 @@ class SimBucket {
   runtime::HttpReply respond_for_multipart(const security::AwsRequest& request,
                                            const std::string& key, BytesView body);
   runtime::HttpReply list(const security::AwsRequest& request) const;
+  std::string last_modified(const std::string& key) const;
   runtime::HttpReply download(const security::AwsRequest& request, const std::string& key);
 
   world::World& world_;
@@ -73,6 +81,7 @@ class SimBucket {
   Instant outage_end_{}, slow_until_{};
   BucketConditions conditions_;
   std::map<std::string, Bytes> objects_;
+  std::map<std::string, Created> created_;
   std::map<std::string, Multipart> uploads_;  // by ID
   std::size_t started_uploads_ = 0, invalid_requests_ = 0, downloads_ = 0, writes_ = 0;
 };

@@ -8,6 +8,7 @@
 #include <cairn/record/builder.hpp>
 #include <cairn/transaction/transaction.hpp>
 
+#include "backup_scene.hpp"
 #include "cluster_nemesis.hpp"
 #include "disk_nemesis.hpp"
 #include "replica_probe.hpp"
@@ -54,6 +55,10 @@ ClusterPlan add_transactions(Random& random, ClusterPlan plan, const RunOptions&
       settings.at("offsets.topic.replication.factor");
   settings["transaction.state.log.min.isr"] = settings.at("min.insync.replicas");
   if (random.chance(0.5)) settings["transaction.state.log.load.buffer.size"] = "1";
+  if (options.has_backup) {
+    settings["log.cleaner.backoff.ms"] = "1000";
+    settings["log.initial.task.delay.ms"] = "1000";
+  }
   return options.is_tiered ? with_tiered_topics(random, std::move(plan)) : plan;
 }
 
@@ -111,6 +116,7 @@ class TransactionRun {
         stage_{.history = history_, .bootstrap = cluster_.brokers()} {
     if (plan_.faulty_disk != 0) disks_.emplace(world_, cluster_, plan_, nemesis_, probe_);
     if (options.is_tiered) tiers_.emplace(world_, cluster_, plan_);
+    if (options.has_backup) backup_.emplace(world_, cluster_, plan_, nemesis_);
     cluster_.on_loss([this](int id) { probe_.look_at(running_one(id)); });
     cluster_.on_turn([this] { look(); });
   }
@@ -125,6 +131,7 @@ class TransactionRun {
     start_reader();
     while (world_.now() - began_ < options_.faulty && sound()) {
       tend_clients();
+      if (backup_) backup_->misbehave();
       if (kills_coordinators_ && world_.random().chance(0.3)) kill_coordinator();
       nemesis_.misbehave();
       if (disks_) disks_->misbehave();
@@ -138,6 +145,7 @@ class TransactionRun {
     stage_.avoids_timeouts = true;
     if (!eventually([this] { return all_clients_commit(); }, longest_wait))
       return stuck("a commit");
+    if (backup_ && !finish_backup()) return stuck("an exact point");
     stage_.stop = true;
     if (!eventually([this] { return stage_.running.empty(); }, 2min)) return stuck("the clients");
     if (!eventually([this] { return no_transaction_is_open(); }, longest_wait))
@@ -145,8 +153,11 @@ class TransactionRun {
     if (!eventually([this] { return probe_.settled(); }, longest_wait)) return stuck("convergence");
     if (!read_back()) return stuck("the final read");
     if (tiers_) tiers_->await_clean_bucket();
+    if (backup_ && !backup_->restore_under_faults([this] { return heal_again(); }))
+      return stuck("the restore");
     RunResult result = summary();
     for (Violation& one : judge_transactions(history_)) result.violations.push_back(std::move(one));
+    if (backup_) backup_->judge(history_, result);
     return result;
   }
 
@@ -328,6 +339,18 @@ class TransactionRun {
 
   // ---- the end ----
 
+  bool finish_backup() {
+    const bool has_point =
+        eventually([this] { return backup_->has_new_exact_point(); }, longest_wait);
+    backup_->stop_writing();
+    return has_point;
+  }
+
+  bool heal_again() {
+    nemesis_.heal();
+    return eventually([this] { return all_nodes_are_up() && in_sync(); }, 3min);
+  }
+
   /// I14: all transactions have ended, those of killed clients by their timeouts. All replicated
   /// records and offsets are readable with read_committed.
   bool no_transaction_is_open() { return waiting().empty(); }
@@ -397,6 +420,7 @@ class TransactionRun {
   ClusterNemesis nemesis_;
   std::optional<DiskNemesis> disks_;
   std::optional<TieredScene> tiers_;
+  std::optional<BackupScene> backup_;
   TransactionStage stage_;
   std::map<std::string, int> owners_;  // the last on each host
   int next_owner_ = 1;

@@ -29,6 +29,15 @@ class Guard(NamedTuple):
 
 
 GUARDS = {
+    "B1": Guard("a cut is exact only if no commit was under way", "backup", "Backup.*_B1"),
+    "B2": Guard("a cut reads the groups' offsets before the records", "backup", "Backup.*_B2"),
+    "B3": Guard("every broker confirms the leaders of a cut", "backup", "Backup.*_B3"),
+    "B4": Guard("a restore drops aborted transactions", "backup", "Backup.*_B4"),
+    "B5": Guard("a restore drops open transactions", "backup", "Backup.*_B5"),
+    "B6": Guard("a transaction's offsets count only after its commit", "backup", "Backup.*_B6"),
+    "B7": Guard("the packs of an interrupted writer are not used", "backup", "Backup.*_B7"),
+    "B8": Guard("`prune` keeps the records of its oldest point", "backup", "Backup.*_B8"),
+    "B9": Guard("a cut that compaction has passed is not exact", "backup", "Backup.*_B9"),
     "D1": Guard("a replica that cannot prove its log does not lead on its own report", "metadata", "LogElections.*"),
     "D2": Guard("the replica with the most complete log is elected", "metadata", "LogElections.*"),
     "D3": Guard("a replica that knows of a loss does not count as proven", "partition", "LogEvidenceTest.*"),

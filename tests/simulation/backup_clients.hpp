@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// The processes of a simulated backup: the writer, `prune`, a restore, a producer without
+// transactions, and a reader of restored topics. Each may be killed at any step.
+// Owner: BackupScene, which outlives them.
+#pragma once
+
+#include <cairn/archive/restore.hpp>
+#include <cairn/archive/writer.hpp>
+#include <cairn/client/consumer.hpp>
+#include <cairn/client/producer.hpp>
+
+#include "backup_checkers.hpp"
+#include "sim_bucket.hpp"
+
+namespace cairn::simulation {
+
+/// A process with the clients of a backup command.
+class BackupProcess {
+ public:
+  BackupProcess(world::Process& process, SimBucket& bucket, std::vector<runtime::Endpoint> brokers);
+
+  runtime::Task<> write(archive::WriterOptions options);
+  runtime::Task<> prune(archive::PruneOptions options);
+  runtime::Task<> restore(backup::RestoreRequest request);
+  runtime::Task<> produce_plainly(PlainLedger& ledger, std::int16_t replicas);
+  /// Reads the topic `name` as if it were `source`, with the offsets of the groups in `into`.
+  runtime::Task<> read_restored(std::string name, std::string source, RestoredState& into);
+
+  /// Nothing while it runs.
+  const std::optional<Result<>>& outcome() const { return outcome_; }
+
+ private:
+  runtime::Task<Result<>> read_topic(std::string name, std::string source, RestoredState& into);
+  runtime::Task<Result<>> send_plainly(PlainLedger& ledger, int number);
+
+  world::Process& process_;
+  client::ClientOptions options_;
+  std::unique_ptr<runtime::HttpClient> http_;
+  archive::Archive archive_;
+  archive::Clients clients_;
+  runtime::Latch never_;
+  std::unique_ptr<client::Producer> producer_;
+  std::unique_ptr<client::Consumer> consumer_;
+  archive::Restoration restoration_;
+  std::optional<Result<>> outcome_;
+  bool may_trim_ = true;
+};
+
+}  // namespace cairn::simulation
