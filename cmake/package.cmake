@@ -6,9 +6,11 @@ install(DIRECTORY ${staged}/ DESTINATION . COMPONENT staged EXCLUDE_FROM_ALL)
 
 function(cairn_install_service component prefix account)
   set(configuration /etc/cairn)
-  configure_file(config/systemd/cairnd.service.in ${component}/cairnd.service @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/${component}/cairnd.service DESTINATION lib/systemd/system
-    COMPONENT ${component} EXCLUDE_FROM_ALL)
+  foreach(unit cairnd.service cairn-backup.service)
+    configure_file(config/systemd/${unit}.in ${component}/${unit} @ONLY)
+    install(FILES ${PROJECT_BINARY_DIR}/${component}/${unit} DESTINATION lib/systemd/system
+      COMPONENT ${component} EXCLUDE_FROM_ALL)
+  endforeach()
 endfunction()
 
 cairn_install_service(archive /opt/cairn DynamicUser=yes)

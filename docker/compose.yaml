@@ -63,7 +63,21 @@ services:
     ports: ["127.0.0.1:${CAIRN_PORT_3:-9096}:9092", "127.0.0.1:${CAIRN_HTTP_PORT_3:-9406}:9404"]
     volumes: ["data-3:/var/lib/cairn"]
 
+  # Optional: `docker compose --profile backup up --detach`. It writes to a volume unless CAIRN_BACKUP_URL names a bucket.
+  backup:
+    <<: *node
+    profiles: [backup]
+    command: [cairn, backup, run, "${CAIRN_BACKUP_URL:-/var/lib/cairn/backup}"]
+    environment:
+      CAIRN_BOOTSTRAP: broker-1:19092,broker-2:19092,broker-3:19092
+      AWS_ACCESS_KEY_ID:
+      AWS_SECRET_ACCESS_KEY:
+    healthcheck: {disable: true}
+    depends_on: [broker-1]
+    volumes: ["backup:/var/lib/cairn"]
+
 volumes:
+  backup:
   data-1:
   data-2:
   data-3:

@@ -25,6 +25,11 @@ tieredStorage:
   url: ""            # s3://bucket/prefix?region=eu-west-1; enables topics with remote.storage.enable=true
   secret: ""         # has the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; not needed with a role
   serviceAccountAnnotations: {}  # for a role, such as eks.amazonaws.com/role-arn
+backup:
+  url: ""            # s3://bucket/prefix?region=eu-west-1; starts a Deployment that runs `cairn backup run`
+  secret: ""         # has the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; not needed with a role
+  serviceAccountAnnotations: {}  # for a role of its own, which the brokers do not have
+  options: []        # such as [--exclude, "scratch-*"]
 resources:
   requests: {cpu: 250m, memory: 512Mi}
   limits: {memory: 2Gi}

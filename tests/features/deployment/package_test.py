@@ -60,7 +60,7 @@ def documents_are_complete(prefix):
         assert "Copyright" in (documents / f"licenses/{name}.txt").read_text(), name
     for name in ("share/man/man1/cairn.1.gz", "share/man/man1/cairnd.1.gz", "share/bash-completion/completions/cairn",
                  "share/fish/vendor_completions.d/cairn.fish", "share/doc/cairn/LICENSE", "share/doc/cairn/docs/RUNBOOK.md",
-                 "lib/systemd/system/cairnd.service"):
+                 "lib/systemd/system/cairnd.service", "lib/systemd/system/cairn-backup.service"):
         assert (prefix / name).stat().st_size > 0, name
 
 

@@ -66,6 +66,8 @@ SCENARIOS = {
                          NODE | {"request": "Produce", "quantile": "0.99"}),
     "CairnCertificateExpires": ('cairn_certificate_end_timestamp_seconds{listener="SSL"}', f"{15 * 86400}x60", f"{13 * 86400}x60",
                                 NODE | {"listener": "SSL"}),
+    "CairnBackupOverdue": ('cairn_backup_exact_point_timestamp_seconds{url="u",continuous="true"}', "0+60x60", "0+60x30 1800x29",
+                           {"url": "u"}),
     "CairnSecurityProblems": ("cairn_security_problems", ZERO, BLIP, NODE),
 }
 

@@ -20,6 +20,7 @@ EVERYTHING = SECURED | {
     "external": {"type": "TLSRoute", "host": "kafka-{id}.example.com", "port": 443, "parentRefs": [{"name": "gateway"}]},
     "monitoring": {"serviceMonitor": True, "rules": True, "dashboard": True, "tokenSecret": "scrape", "labels": {"release": "prometheus"}},
     "tieredStorage": {"url": "s3://bucket/prefix", "secret": "aws", "serviceAccountAnnotations": {"role": "brokers"}},
+    "backup": {"url": "s3://bucket/backup", "secret": "aws-backup", "options": ["--exclude", "scratch-*"]},
     "topics": [{"name": "t"}], "users": [{"name": "a: $(b)", "secret": "a"}],
     "acls": [{"principal": "a", "operations": ["Read"], "topic": "*"}]}
 REJECTED = [({"replica": 5}, "replica"), ({"replicas": "many"}, "replicas"), ({"replicas": 2}, "replicas"),
@@ -65,6 +66,17 @@ def test_the_chart_passes_the_lint_and_renders_the_same_twice(values):
 def test_a_wrong_value_is_rejected_by_name(values, name):
     done = helm("template", "cairn", CHART, values=values)
     assert done.returncode != 0 and name in done.stderr, done.stderr
+
+
+def test_a_backup_is_one_pod_with_an_account_of_its_own():
+    assert ("Deployment", "cairn-backup") not in render()
+    objects = render(EVERYTHING)
+    deployment = objects["Deployment", "cairn-backup"]["spec"]
+    pod = deployment["template"]["spec"]
+    assert (deployment["replicas"], deployment["strategy"]["type"], pod["serviceAccountName"]) == (1, "Recreate", "cairn-backup")
+    assert pod["containers"][0]["args"] == ["s3://bucket/backup", "--exclude", "scratch-*"]
+    assert pod["containers"][0]["envFrom"] == [{"secretRef": {"name": "aws-backup"}}]
+    assert "backup.sh" in objects["ConfigMap", "cairn"]["data"]
 
 
 def test_the_defaults_need_no_crd_and_no_cluster_wide_permission():

@@ -218,6 +218,16 @@ groups:
           summary: "The 99th percentile of produce requests on {{ $labels.instance }} is {{ $value }} ms."
           action: "Run: cairn doctor"
 
+  - name: cairn-backups
+    rules:
+      - alert: CairnBackupOverdue
+        expr: time() - max by (job, url) (cairn_backup_exact_point_timestamp_seconds{continuous="true"}) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup at {{ $labels.url }} has no recent exact restore point."
+          action: "Run: cairn doctor"
+
   - name: cairn-security
     rules:
       - alert: CairnCertificateExpires

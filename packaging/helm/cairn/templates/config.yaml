@@ -51,4 +51,4 @@ data:
     ssl.truststore.type=PEM
     ssl.truststore.location=/etc/cairn/certificates/ca.crt
   {{- end }}
-  {{- (.Files.Glob "scripts/{common,start,stop,provision,test}.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "scripts/{common,start,stop,provision,test,backup}.sh").AsConfig | nindent 2 }}
