@@ -19,6 +19,7 @@ from measure import measure_rows
 from results import Results
 from rows import Context, Row, Section
 from sections import (
+    backup,
     balancer,
     compression,
     console,
@@ -41,7 +42,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 PAGE = ROOT / "docs/BENCHMARKS.md"
 DETAILS = ROOT / "bench/DETAILS.md"  # has the method of each section, and no figures
 SECTIONS = [module.SECTION for module in
-            (sustained, slow_volume, endurance, defaults, durability, compression, failover, disks, balancer, tiering, startup,
+            (sustained, slow_volume, endurance, defaults, durability, compression, failover, disks, balancer, tiering, backup, startup,
              transactions, groups, tls, shards, console)]
 ALIASES = {"--scale": "startup", "--transactions": "transactions", "--groups": "groups", "--security": "tls", "--cores": "shards"}
 KAFKA_HELP = """COMMAND (default: $CAIRN_BENCH_KAFKA) runs Kafka. `COMMAND start DIR N` formats and starts N nodes, keeps the logs of node i

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A backup into a folder on the node's own disk, and its restore. Each figure has its plain counterpart from the same run."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+import driver
+import watch
+from lasting_loads import start_steady
+from rows import Context, Metric, Row, Sample, Section, Setup, Workload
+from sections.sustained import TWENTY_MB
+from servers import PROGRAMS, Server
+
+Points = list[tuple[float, dict[str, object]]]  # each with the time at which it was stored
+
+
+def folder_of(server: Server) -> pathlib.Path:
+    return server.directory.parent / "backup"
+
+
+@contextlib.contextmanager
+def beside(server: Server, *words: str, output: int = subprocess.DEVNULL) -> Iterator[subprocess.Popen[str]]:
+    with subprocess.Popen([PROGRAMS / "cairn", "-b", server.address(), *words], stdout=output, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+@contextlib.contextmanager
+def backing_up(server: Server) -> Iterator[tuple[int, Points]]:
+    """Yields the process ID, and a list that receives the points."""
+    points: Points = []
+    with beside(server, "backup", "run", str(folder_of(server)), "--json", output=subprocess.PIPE) as process:
+        def read() -> None:
+            for line in process.stdout or ():
+                points.append((time.time(), json.loads(line)))
+        threading.Thread(target=read, daemon=True).start()
+        yield process.pid, points
+
+
+def each_run(measure: Callable[[Context, Server], Sample]) -> Workload:
+    def workload(context: Context, server: Server) -> contextlib.nullcontext[Callable[[], Sample]]:
+        def run() -> Sample:
+            try:
+                return measure(context, server)
+            finally:
+                shutil.rmtree(folder_of(server), ignore_errors=True)
+        return contextlib.nullcontext(run)
+    return workload
+
+
+def steady_load(context: Context, server: Server) -> Sample:
+    """A disaster costs most just before a point is stored."""
+    load = f"{TWENTY_MB} --partitions 12 --topic"
+    with driver.temporary_topic(server) as topic, start_steady(context, server, f"{load} {topic}") as process:
+        time.sleep(1)
+        with beside(server, "consume", topic, "-f", ""):
+            plain = driver.finish(process)
+    os.sync()
+    with driver.temporary_topic(server) as topic, start_steady(context, server, f"{load} {topic}") as process:
+        time.sleep(1)
+        with backing_up(server) as (_, points):
+            copied = driver.finish(process)
+    losses = [stored - float(str(earlier["time"])) / 1000 for (_, earlier), (stored, _) in zip(points, points[1:], strict=False)]
+    return {"plain_p99_us": plain["ack_p99_us"], "p99_us": copied["ack_p99_us"], "loss_s": max(losses, default=0)}
+
+
+def timed(server: Server, size: int, *words: str) -> float:
+    """MB/s, including the final write-back."""
+    began = time.monotonic()
+    server.admin(*words)
+    os.sync()
+    return size / 1e6 / (time.monotonic() - began)
+
+
+def rates(context: Context, server: Server) -> Sample:
+    size, url = context.size(4_000_000_000), str(folder_of(server))
+    with driver.temporary_topic(server) as topic, driver.temporary_topic(server) as small:
+        for name in (topic, small):
+            server.admin("topic", "create", name, "--partitions", "12")
+        records = ("--records", str(size // 1000))
+        sample = {"produce": timed(server, size, "perf", "produce", topic, *records, "--size", "1000"),
+                  "consume": timed(server, size, "perf", "consume", topic, *records)}
+        server.admin("perf", "produce", small, "--records", str(size // 100_000), "--size", "1000")
+        sample["backup"] = timed(server, size, "backup", "run", url, "--once")
+        for name in (topic, small):
+            server.delete_topic(name)
+        sample["restore"] = timed(server, size, "restore", url, "--topic", topic)
+        restored = json.loads(server.admin("restore", url, "--topic", small, "--json"))
+    return sample | {"downloaded": restored["downloaded_bytes"] / restored["topics"][0]["bytes"]}
+
+
+def idle_partitions(count: int) -> Callable[[Context, Server], Sample]:
+    def measure(context: Context, server: Server) -> Sample:
+        with driver.temporary_topic(server) as idle, driver.temporary_topic(server) as active:
+            driver.fill(server, idle, 1024 * context.size(count), context.size(count))
+            with (start_steady(context, server, f"--batch-bytes 1 --rate 100 --partitions 4 --topic {active}", 45) as process,
+                  backing_up(server) as (pid, points)):
+                began = watch.cpu_seconds([pid])
+                driver.finish(process)
+                status = pathlib.Path(f"/proc/{pid}/status").read_text()
+                return {"objects": len(list(folder_of(server).glob("*/p*/0*"))) / len(points),
+                        "peak_kib": int(status.partition("VmHWM:")[2].split()[0]),
+                        "cpu_s": (watch.cpu_seconds([pid]) - began) / len(points)}
+    return measure
+
+
+def transactions(context: Context, server: Server) -> Sample:
+    def load() -> Sample:
+        with driver.temporary_topic(server) as topic:
+            return driver.drive(server, f"transactions --topic {topic} --record-bytes 100 --connections 10 --partitions 6 --warm-up 1 "
+                                        f"--seconds {context.seconds(context.lasting_seconds)}")
+    plain = load()
+    with backing_up(server) as (_, points):
+        copied = load()
+    exact = sum(point["kind"] == "exact" for _, point in points) / len(points)
+    return copied | {f"without_{key}": value for key, value in plain.items()} | {"exact": exact}
+
+
+def row(key: str, title: str, measure: Callable[[Context, Server], Sample], *metrics: Metric) -> Row:
+    return Row(key, title, "defaults", Setup.FRESH_NODE, each_run(measure), list(metrics), warm_up_runs=0, restarts=True, cairn_only=True)
+
+
+def with_and_without(key: str, label: str, scale: float = 1) -> list[Metric]:
+    return [Metric(f"without_{key}", f"{label}: no backup", scale), Metric(key, f"{label}: beside a backup", scale)]
+
+
+ROWS = [
+    row("backup-steady", "20 MB/s, 12 partitions", steady_load, Metric("loss_s", "most that a disaster would lose, s"),
+        Metric("plain_p99_us", "producer's p99 beside a consumer, ms", 0.001), Metric("p99_us", "beside a backup, ms", 0.001)),
+    row("backup-rates", "4 GB, 12 partitions", rates, Metric("consume", "`cairn perf consume`, MB/s"), Metric("backup", "first backup, MB/s"),
+        Metric("produce", "`cairn perf produce`, MB/s"), Metric("restore", "restore, MB/s"),
+        Metric("downloaded", "bytes read per byte of a topic of 40 MB")),
+    *(row(f"backup-{count}", f"{count:,} partitions, 4 active", idle_partitions(count), Metric("objects", "objects per point"),
+          Metric("peak_kib", "peak memory, MiB", 1 / 1024), Metric("cpu_s", "CPU per point, s")) for count in (1_000, 10_000)),
+    row("backup-transactions", "10 producers, a record per transaction", transactions, *with_and_without("records_per_s", "commits/s"),
+        *with_and_without("p99_us", "p99, ms", 0.001), *with_and_without("longest_pause_ms", "longest pause, ms"),
+        Metric("exact", "exact points, %", 100))]
+
+SECTION = Section("backup", pairs=2, published=tuple(one.key for one in ROWS), tables={"One node": ROWS})
