@@ -41,6 +41,13 @@ Result<> checked(const Result<>& done) {
   return in_backup_terms(done.error());
 }
 
+/// Some stores normalize such a key when they write it, but not when they list it.
+Result<> check_prefix(std::string_view prefix) {
+  const std::string path = fmt::format("/{}", prefix);
+  if (!path.contains("//") && !path.contains("/./") && !path.contains("/../")) return {};
+  return invalid("the URL has two slashes in a row, or a part that is . or ..; remove that");
+}
+
 std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }
 
 }  // namespace
@@ -52,7 +59,10 @@ Result<config::RemoteStorageConfig> parse_location(std::string_view text,
   TRY(config::RemoteStorageConfig location,
       config::store_of_url(is_url ? std::string(text) : "file:///"));
   auto* folder = std::get_if<config::FolderLocation>(&location.location);
-  if (folder == nullptr) return location;
+  if (folder == nullptr) {
+    TRY(check_prefix(location.prefix));
+    return location;
+  }
   if (!is_url) folder->path = text;
   if (!folder->path.starts_with('/'))
     folder->path = fmt::format("{}/{}", working_directory, folder->path);
@@ -86,6 +96,7 @@ Task<Result<std::vector<std::string>>> Archive::clusters() {
   CO_TRY(const auto listed, co_await list(location_.prefix + "clusters/"));
   std::vector<std::string> ids;
   for (const remote::ListedObject& object : listed) ids.emplace_back(last_part(object.key));
+  std::erase_if(ids, [](const std::string& id) { return id != backup::history_name(id); });
   std::ranges::sort(ids);
   if (!ids.empty()) co_return ids;
   co_return invalid(fmt::format(

@@ -117,8 +117,9 @@ class Restore {
     const std::uint64_t whole = limit.header.last_whole.point;
     if (request().selection.included.size() == 1 && archive_.points().contains(whole)) {
       CO_TRY(const backup::Point point, co_await archive_.load(whole));
-      if (const auto last = backup::point_before_deletion(request(), point))
-        co_return co_await load_before_deletion(*last);
+      CO_TRY(const auto last,
+             backup::point_before_deletion(request(), point, archive_.points().begin()->first));
+      if (last) co_return co_await load_before_deletion(*last);
     }
     co_return co_await load_usable(newest);
   }
@@ -184,6 +185,12 @@ class Restore {
       return {};
     if (answer.message.contains(config::import_key))
       return invalid("the target must be Cairn 0.4.0 or later; Apache Kafka cannot import offsets");
+    if (answer.message.contains("Tiered Storage")) {
+      return invalid(
+          fmt::format("{} was tiered, and this cluster has no tiered storage; add "
+                      "--config remote.storage.enable=false",
+                      answer.name));
+    }
     return fail(answer.error, "a topic cannot be created",
                 fmt::format("the topic {} cannot be created ({}: {}); --config and "
                             "--replication-factor change what is requested",

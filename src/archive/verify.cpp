@@ -123,10 +123,10 @@ class Verifier {
       add_problem(fmt::format("point {} does not follow the previous one", number));
     }
     if (has_chain) {
-      if (stored->header.is_base()) broken_.clear();
+      if (stored->header.is_base()) result_.incomplete.clear();
       for (const auto& [partition, copy] : stored->changes.copies) check_copy(partition, copy);
     }
-    result_.is_newest_good = has_chain && broken_.empty();
+    result_.is_newest_good = has_chain && result_.incomplete.empty();
     if (!result_.is_newest_good) {
       ++result_.damaged_points;
     } else if (point_.header.kind != backup::PointKind::partial) {
@@ -137,11 +137,11 @@ class Verifier {
   }
 
   void check_copy(const TopicPartition& partition, const std::optional<backup::Copy>& copy) {
-    broken_.erase(partition);
+    result_.incomplete.erase(partition);
     if (!copy || partition.topic == backup::offsets_topic) return;
     const auto hole = coverage_[copy->id].first_hole(*copy);
     if (!hole) return;
-    broken_.insert(partition);
+    result_.incomplete.insert(partition);
     if (explained_.insert(copy->id).second)
       add_problem(backup::explain(partition, *hole, packs_, unreadable_));
   }
@@ -160,7 +160,6 @@ class Verifier {
   std::map<backup::CopyId, backup::CopyCoverage> coverage_;
   backup::Point newest_, point_;
   std::uint64_t previous_ = 0;
-  std::set<TopicPartition> broken_;  // at point_
   std::set<backup::CopyId> explained_;
 };
 

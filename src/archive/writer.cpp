@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cairn/archive/upkeep.hpp>
 #include <cairn/archive/writer.hpp>
 #include <cairn/backup/heartbeat.hpp>
 #include <cairn/backup/restore_plan.hpp>
+#include <cairn/base/display.hpp>
 
 #include "cutter.hpp"
 
@@ -75,6 +77,8 @@ class Writer {
     CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
     const std::string cluster_id = cluster.metadata().cluster_id();
     CO_TRY(co_await archive_.begin_history(cluster_id));
+    co_await note_other_clusters();
+    CO_TRY(const std::set<TopicPartition> incomplete, co_await find_incomplete());
     CO_TRY(backup::Point last, co_await archive_.load_newest_intact());
     const std::uint64_t newest = archive_.points().empty() ? 0 : archive_.points().rbegin()->first;
     if (last.header.number != newest) {
@@ -88,13 +92,39 @@ class Writer {
     }
     CO_TRY(check_selection(last.state));
     backup::Recorder recorder(std::move(last), archive_.shard().random()());
-    if (options_.copies_all_anew) recorder.copy_all_anew();
+    for (const auto& [partition, copy] : recorder.state().copies) {
+      if (options_.copies_all_anew || incomplete.contains(partition)) recorder.copy_anew(partition);
+    }
     Source source(cluster);
     Copier copier(archive_, source, recorder, options_);
     Cutter cutter(clients_, source, recorder, copier, options_, cluster_id);
     const Result<> ended = co_await write_points(recorder, copier, cutter);
     co_await copier.stop();
     co_return ended;
+  }
+
+  Task<> note_other_clusters() {
+    if (!archive_.points().empty()) co_return;
+    const auto clusters = co_await archive_.clusters();
+    if (!clusters || clusters->size() < 2) co_return;
+    report(
+        {fmt::format("{} also has the backup of another cluster, so `verify`, `prune` and "
+                     "`restore` need --cluster={} for this one",
+                     archive_.url(), archive_.history_name())});
+  }
+
+  /// A single run reports by its exit code, so it checks the packs that its point builds on. That
+  /// would delay the restart of a continuous writer, whose packs are many.
+  Task<Result<std::set<TopicPartition>>> find_incomplete() {
+    if (!options_.runs_once || archive_.points().empty()) co_return std::set<TopicPartition>();
+    CO_TRY(Verification found, co_await verify(archive_, VerifyDepth::contents));
+    if (!found.incomplete.empty()) {
+      report(
+          {fmt::format("objects are missing or corrupt, so the backup copies {} anew; `cairn "
+                       "backup verify` names them",
+                       counted(std::ssize(found.incomplete), "partition"))});
+    }
+    co_return std::move(found.incomplete);
   }
 
   Task<Result<>> write_points(backup::Recorder& recorder, Copier& copier, Cutter& cutter) {

@@ -58,7 +58,7 @@ Result<StoredPoint> decode_point(BytesView bytes) {
 
 Result<> Point::advance(const StoredPoint& next) {
   if (next.header.is_base()) {
-    *this = {.base_bytes = next.bytes};
+    *this = {.base_bytes = next.bytes, .base_time = next.header.time};
   } else if (next.header.number == header.number + 1 && next.header.base == header.base &&
              next.header.previous_checksum == checksum) {
     bytes_since_base += next.bytes;
@@ -71,8 +71,10 @@ Result<> Point::advance(const StoredPoint& next) {
   return {};
 }
 
-bool Point::ends_chain() const {
-  return header.number + 1 - header.base >= longest_chain || bytes_since_base >= 2 * base_bytes;
+bool Point::ends_chain(std::int64_t next_time) const {
+  constexpr std::int64_t longest_chain_ms = 3'600'000;
+  return header.number + 1 - header.base >= longest_chain || bytes_since_base >= 2 * base_bytes ||
+         std::abs(next_time - base_time) >= longest_chain_ms;
 }
 
 }  // namespace cairn::backup

@@ -205,10 +205,6 @@ void Recorder::refresh_compacted(Duration age, WallTime now) {
   if (oldest != nullptr) outdated_.insert(*oldest);
 }
 
-void Recorder::copy_all_anew() {
-  for (const auto& [partition, copy] : state_.copies) outdated_.insert(partition);
-}
-
 // ---- records ----
 
 Result<CopyStep> Recorder::take(const TopicPartition& partition, const Fetched& fetched,
@@ -324,7 +320,7 @@ Bytes Recorder::encode_next(PointHeader header) const {
   ASSERT(open_pack_.is_empty(), "a point follows its packs");
   const PointHeader& last = last_.header;
   header.number = last.number + 1;
-  header.base = last_.ends_chain() ? header.number : last.base;
+  header.base = last_.ends_chain(header.time) ? header.number : last.base;
   header.previous_checksum = last_.checksum;
   const LastSeen own{header.number, header.time};
   header.last_exact = header.kind == PointKind::exact ? own : last.last_exact;

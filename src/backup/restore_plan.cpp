@@ -234,15 +234,24 @@ std::optional<std::uint64_t> resumed_point(const RestoreRequest& request, const 
   return std::nullopt;
 }
 
-std::optional<std::uint64_t> point_before_deletion(const RestoreRequest& request,
-                                                   const Point& point) {
+Result<std::optional<std::uint64_t>> point_before_deletion(const RestoreRequest& request,
+                                                           const Point& point,
+                                                           std::uint64_t oldest) {
   const std::vector<std::string>& names = request.selection.included;
   if (names.size() != 1 || point.state.topics.contains(names.front())) return std::nullopt;
   std::optional<std::uint64_t> last;
+  std::vector<std::string> choices;
   for (const auto& [topic, seen] : point.state.deleted_topics) {
-    if (topic.first == names.front()) last = std::max(last.value_or(0), seen.point);
+    if (topic.first != names.front()) continue;
+    last = std::max(last.value_or(0), seen.point);
+    if (seen.point >= oldest)
+      choices.push_back(fmt::format("--point {} ({})", seen.point, utc_text(seen.time)));
   }
-  return last;
+  if (choices.size() < 2 || request.at) return last;
+  return invalid(fmt::format(
+      "several topics named {} were deleted, as when a producer creates one again; choose the last "
+      "point of one: {}",
+      names.front(), some_of(choices)));
 }
 
 Result<std::uint64_t> usable_point(const RestoreRequest& request, const PointHeader& newest) {

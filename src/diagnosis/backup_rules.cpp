@@ -17,7 +17,7 @@ void examine_restores(Examination& exam) {
                        "its command",
               .evidence = {"cairn.import=" + mark->second},
               .next_command = command_on("cairn topic describe", name),
-              .later = {{"to abandon the restore", command_on("cairn topic delete", name)}}});
+              .later = {{"abandon the restore", command_on("cairn topic delete", name)}}});
   }
 }
 
@@ -45,8 +45,8 @@ void examine_points(Examination& exam) {
         .next_command = command_on("cairn backup list", beat.url),
         .related = {group_subject(group.id())}};
     if (!is_writing) {
-      finding.later.push_back(
-          {"if that backup is no longer wanted", command_on("cairn group delete", group.id())});
+      finding.later.push_back({"forget a backup that is no longer wanted",
+                               command_on("cairn group delete", group.id())});
     }
     exam.add(std::move(finding));
   }

@@ -3,6 +3,8 @@
 // at any moment. REQUIRES for both: the archive's history is open.
 #pragma once
 
+#include <set>
+
 #include <cairn/archive/archive.hpp>
 #include <cairn/backup/pruning.hpp>
 
@@ -18,6 +20,7 @@ struct Verification {
   /// The newest point that restores whole, and the newest exact one. 0: there is none.
   backup::LastSeen last_good = {}, last_good_exact = {};
   bool is_newest_good = false;
+  std::set<TopicPartition> incomplete = {};  // in the newest point that can be loaded
   std::vector<std::string> problems = {};
   std::vector<std::string> notes = {};
 };

@@ -62,11 +62,13 @@ struct Point {
   State state = {};
   std::uint32_t checksum = 0;
   std::size_t base_bytes = 0, bytes_since_base = 0;
+  std::int64_t base_time = 0;
 
   /// Becomes the next point. Fails if that is neither a base nor the successor of this one.
   Result<> advance(const StoredPoint& next);
-  /// Whether the next point should be a base: the chain is long, or larger than its base.
-  bool ends_chain() const;
+  /// Whether the next point should be a base: the chain is long, larger than its base, or old.
+  /// `prune` deletes only whole chains.
+  bool ends_chain(std::int64_t next_time) const;
 };
 
 }  // namespace cairn::backup

@@ -55,7 +55,7 @@ class Recorder {
   void note_starts(const Offsets& starts, WallTime now);
   /// Has the oldest copy of a compacted partition begin anew, if it is that old.
   void refresh_compacted(Duration age, WallTime now);
-  void copy_all_anew();
+  void copy_anew(const TopicPartition& partition) { outdated_.insert(partition); }
 
   Result<CopyStep> take(const TopicPartition& partition, const Fetched& fetched, Offset target,
                         WallTime now);

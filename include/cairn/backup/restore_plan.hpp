@@ -68,9 +68,11 @@ struct RestorePlan {
 /// The point of the interrupted restore that this request continues, if there is one.
 std::optional<std::uint64_t> resumed_point(const RestoreRequest& request, const TargetFacts& target,
                                            std::string_view cluster_id);
-/// If the request names one topic and `point` lacks it: the last point that has it.
-std::optional<std::uint64_t> point_before_deletion(const RestoreRequest& request,
-                                                   const Point& point);
+/// If the request names one topic and `point` lacks it: the last point that has it. Fails if the
+/// points from `oldest` on have several topics of that name, and the request has no time.
+Result<std::optional<std::uint64_t>> point_before_deletion(const RestoreRequest& request,
+                                                           const Point& point,
+                                                           std::uint64_t oldest);
 /// The point to restore, given the newest that the request allows.
 Result<std::uint64_t> usable_point(const RestoreRequest& request, const PointHeader& newest);
 

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import pytest
-from backups import Backup, await_point, bounds, lines, records, refusal, values
+from backups import await_point, bounds, lines, records, refusal, values
 from s3_mock import KEY_ID, SECRET, S3Mock
 
 import wire
@@ -44,6 +44,7 @@ def s3(monkeypatch):
 @pytest.mark.cluster(shared=True)
 def test_a_wrong_location_has_one_message_with_the_remedy(cli, folder, s3, monkeypatch):
     assert "use s3://BUCKET/PREFIX" in refusal(cli, "backup", "run", "gs://bucket", code=2)
+    assert "two slashes in a row" in refusal(cli, "backup", "run", f"s3://bucket//prefix?endpoint={s3.endpoint}", code=2)
     assert "does not exist; mount or create it" in refusal(cli, "backup", "run", folder / "unmounted/backup")
     assert "there is no backup at" in refusal(cli, "restore", folder)
     assert "create it, or correct the backup's URL" in refusal(cli, "backup", "run", f"s3://other?endpoint={s3.endpoint}")
@@ -64,6 +65,15 @@ def test_a_missing_pack_is_named_before_a_topic_is_created_and_a_new_copy_repair
     assert "nothing is deleted" in refusal(cli, "backup", "prune", backup.url, "--keep", "0s")
     target("restore", backup.url, "--point", 1, "-t", "t", "--as", "first")
     assert values(target, "first") == lines(0, 10).split()
+    assert "copies 1 partition anew" in refusal(cli, "backup", "run", backup.url, "--once", code=0)
+    (backup.url / "clusters/.DS_Store").touch()
+    target("restore", backup.url)
+    assert records(target, "t") == records(cli, "t")
+
+
+def test_a_new_copy_replaces_a_corrupt_pack(cli, backup, target):
+    fill_in_steps(cli, backup)
+    flip(backup.files("packs")[1], -3)
     backup.once("--recopy")
     target("restore", backup.url)
     assert records(target, "t") == records(cli, "t")
@@ -204,7 +214,7 @@ def test_two_writers_and_two_clusters_overwrite_nothing(cli, backup, target, fol
     backup.once()
     cli("backup", "verify", backup.url, "--read")
     source = backup.listed()["cluster_id"]
-    Backup(target, backup.url).once()
+    assert "also has the backup of another cluster" in refusal(target, "backup", "run", backup.url, "--once", code=0)
     assert f"--cluster={source}  (1 topic at" in refusal(target, "restore", backup.url)
     target("restore", backup.url, f"--cluster={source}")
     assert records(target, "t") == records(cli, "t")

@@ -107,6 +107,9 @@ def test_a_topic_returns_as_it_was_before_bad_records_and_after_its_deletion(cli
         listed = wait_until(lambda: len((found := backup.listed())["topics"]) == 2 and found, 30, "the new topic's copy")
     old, = listed["deleted_topics"]
     assert old["name"] == "orders" and old["id"] not in [topic["id"] for topic in listed["topics"]]
+    cli("topic", "delete", "orders")
+    backup.once()
+    assert "several topics named orders were deleted" in refusal(cli, "restore", backup.url, "--topic", "orders")
 
 
 def test_a_group_with_members_is_named(cli, backup):

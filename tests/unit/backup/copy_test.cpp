@@ -175,6 +175,13 @@ TEST_F(Backup, prunes_only_what_its_oldest_point_does_not_need_B8) {
   EXPECT_EQ(restored(oldest), (Values{{2, "c"}}));
 }
 
+TEST_F(Backup, begins_a_chain_after_an_hour_so_that_rare_points_can_be_pruned) {
+  store_point();
+  EXPECT_FALSE(store_point().header.is_base());
+  now += 1h;
+  EXPECT_TRUE(store_point().header.is_base());
+}
+
 TEST_F(Backup, ages_points_by_the_stores_time_and_not_by_their_count) {
   std::map<std::uint64_t, WallTime> stored{{1, now - 10h}, {2, now - 9h}, {3, now - 1h}};
   for (std::uint64_t forged = 4; forged < 1'000; ++forged) stored[forged] = now;
