@@ -136,7 +136,8 @@ def with_and_without(key: str, label: str, scale: float = 1) -> list[Metric]:
 ROWS = [
     row("backup-steady", "20 MB/s, 12 partitions", steady_load, Metric("loss_s", "most that a disaster would lose, s"),
         Metric("plain_p99_us", "producer's p99 beside a consumer, ms", 0.001), Metric("p99_us", "beside a backup, ms", 0.001)),
-    row("backup-rates", "4 GB, 12 partitions", rates, Metric("consume", "`cairn perf consume`, MB/s"), Metric("backup", "first backup, MB/s"),
+    row("backup-rates", "4 GB, 12 partitions", rates, Metric("consume", "`cairn perf consume`, MB/s"),
+        Metric("backup", "first backup, MB/s"),
         Metric("produce", "`cairn perf produce`, MB/s"), Metric("restore", "restore, MB/s"),
         Metric("downloaded", "bytes read per byte of a topic of 40 MB")),
     *(row(f"backup-{count}", f"{count:,} partitions, 4 active", idle_partitions(count), Metric("objects", "objects per point"),

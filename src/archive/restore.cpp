@@ -14,6 +14,13 @@ using runtime::Task;
 
 namespace {
 
+std::string or_exact(const backup::PointHeader& header) {
+  const backup::LastSeen& exact = header.last_exact;
+  if (exact.point == 0) return "";
+  return fmt::format(", or take the exact one of {} with --point {}", utc_text(exact.time),
+                     exact.point);
+}
+
 class Restore {
  public:
   Restore(Archive& archive, Clients& target, RestoreOptions options, Restoration& result)
@@ -31,9 +38,8 @@ class Restore {
     CO_TRY(co_await records.check());
     for (const PlannedTopic& topic : plan().topics)
       result_.bytes[topic.source] = records.bytes_of(topic.source);
-    if (!request().allows_expired) {
-      CO_TRY(backup::check_retention(plan(), records.oldest(), archive_.shard().clock().wall()));
-    }
+    CO_TRY(backup::plan_retention(request(), plan(), records.oldest(),
+                                  archive_.shard().clock().wall()));
     CO_TRY(co_await create_topics(client::Admin::Effect::validate_only));
     CO_TRY(co_await plan_additions());
     CO_TRY(backup::check_additions(request(), plan(), facts));
@@ -103,8 +109,8 @@ class Restore {
       co_return Result<>();
     co_return invalid(fmt::format(
         "point {} is {}, so transactions may be torn and partitions may be behind; add --inexact "
-        "to restore it, or choose another",
-        *number, to_string(kind)));
+        "to restore it{}",
+        *number, to_string(kind), or_exact(result_.point.header)));
   }
 
   Task<Result<>> choose_by_time() {
@@ -127,10 +133,10 @@ class Restore {
   Task<Result<>> load_before_deletion(std::uint64_t last) {
     CO_TRY(const backup::StoredPoint limit, co_await read_kept(last));
     if (limit.header.last_whole != limit.header.last_exact && !request().takes_inexact) {
-      co_return invalid(fmt::format(
-          "the topic was deleted, and the last point that has it, {}, is not exact; add --inexact, "
-          "or choose an earlier one with --point",
-          limit.header.last_whole.point));
+      co_return invalid(
+          fmt::format("the topic was deleted, and the last point that has it, {}, is not exact; "
+                      "add --inexact{}",
+                      limit.header.last_whole.point, or_exact(limit.header)));
     }
     plan().notes.emplace_back("the topic was deleted later, so this is the last point that has it");
     co_return co_await load_usable(last);

@@ -106,8 +106,10 @@ Task<Result<>> SettingsRestore::restore_inherited() {
       }
     }
     if (changes.empty()) continue;
-    for (const auto& [key, value] : changes)
-      topics_by_change[key + "=" + value.value_or("")].push_back(topic.target);
+    for (const auto& [key, value] : changes) {
+      if (!topic.settings.contains(key))
+        topics_by_change[key + "=" + value.value_or("")].push_back(topic.target);
+    }
     const auto answer = co_await target_.admin.alter_configs(client::ResourceKind::topic,
                                                              topic.target, std::move(changes));
     CO_TRY(outcome_of(answer));

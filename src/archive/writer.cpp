@@ -132,7 +132,7 @@ class Writer {
       const Instant next = clock().now() + options_.interval;
       CO_TRY(const backup::PointHeader header, co_await cutter.cut_and_copy());
       const backup::Point& last = recorder.last_point();
-      report(problems_of(header, last.state, recorder.state()));
+      report(problems_of(header, last, recorder.state()));
       if (is_first || recorder.has_changed(header) ||
           std::abs(header.time - last.header.time) >= longest_idle_ms) {
         CO_TRY(co_await copier.store_point(header));
@@ -151,12 +151,14 @@ class Writer {
   }
 
   static std::set<std::string> problems_of(const backup::PointHeader& header,
-                                           const backup::State& before, const backup::State& now) {
+                                           const backup::Point& last, const backup::State& now) {
     std::set<std::string> problems;
+    if (header.time < last.header.time - 1'000)
+      problems.insert("this machine's clock is behind the previous point, so --at is imprecise");
     for (const std::string& flaw : header.flaws) problems.insert("the point is not exact: " + flaw);
     for (const std::string& what : header.omissions) problems.insert("the backup lacks " + what);
     for (const auto& [copy, loss] : now.losses) {
-      if (!before.losses.contains(copy)) problems.insert(backup::describe(loss));
+      if (!last.state.losses.contains(copy)) problems.insert(backup::describe(loss));
     }
     return problems;
   }

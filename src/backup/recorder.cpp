@@ -14,6 +14,7 @@ namespace cairn::backup {
 namespace {
 
 constexpr std::size_t most_losses = 100, most_deleted_topics = 1000;
+constexpr std::int64_t longest_clock_jump_ms = 86'400'000;
 
 /// The batches of a response that begin below the target.
 struct Taken {
@@ -320,6 +321,9 @@ Bytes Recorder::encode_next(PointHeader header) const {
   ASSERT(open_pack_.is_empty(), "a point follows its packs");
   const PointHeader& last = last_.header;
   header.number = last.number + 1;
+  // A search by time needs rising times. After a longer jump, the earlier clock was the wrong one.
+  if (last.time - header.time < longest_clock_jump_ms)
+    header.time = std::max(header.time, last.time);
   header.base = last_.ends_chain(header.time) ? header.number : last.base;
   header.previous_checksum = last_.checksum;
   const LastSeen own{header.number, header.time};

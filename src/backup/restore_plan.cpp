@@ -297,12 +297,11 @@ Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
       some_of(own), some_of(plan.additions)));
 }
 
-Result<> check_retention(const RestorePlan& plan, const std::map<std::string, std::int64_t>& oldest,
-                         WallTime now) {
+Result<> plan_retention(const RestoreRequest& request, RestorePlan& plan,
+                        const std::map<std::string, std::int64_t>& oldest, WallTime now) {
   constexpr std::int64_t day_ms = 86'400'000, default_ms = 7 * day_ms;
   std::vector<std::string> expired;
-  std::int64_t greatest_age = 0;
-  for (const PlannedTopic& topic : plan.topics) {
+  for (PlannedTopic& topic : plan.topics) {
     Settings all = topic.settings;
     all.insert(topic.inherited.begin(), topic.inherited.end());
     const std::int64_t retention = text::parse_integer(all["retention.ms"]).value_or(default_ms);
@@ -313,13 +312,18 @@ Result<> check_retention(const RestorePlan& plan, const std::map<std::string, st
     const std::int64_t age = to_timestamp(now) - time->second;
     if (age <= retention) continue;
     expired.push_back(topic.source);
-    greatest_age = std::max(greatest_age, age);
+    if (!request.extends_retention) continue;
+    // As an inherited key, it is also set on a topic from an interrupted run.
+    const std::string longer = fmt::to_string((age / day_ms + 2) * day_ms);
+    topic.settings["retention.ms"] = topic.inherited["retention.ms"] = longer;
+    plan.notes.push_back(
+        fmt::format("{}: retention.ms is raised from {} to {}", topic.target, retention, longer));
   }
-  if (expired.empty()) return {};
+  if (expired.empty() || request.extends_retention || request.allows_expired) return {};
   return invalid(fmt::format(
       "records of {} are older than retention.ms, so the brokers would delete them soon after the "
-      "restore; keep them for another day with --config retention.ms={}, or add --allow-expired",
-      some_of(expired), (greatest_age / day_ms + 2) * day_ms));
+      "restore; keep them for another day with --extend-retention, or add --allow-expired",
+      some_of(expired)));
 }
 
 bool is_portable_setting(std::string_view key) {

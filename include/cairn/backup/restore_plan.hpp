@@ -19,6 +19,7 @@ struct RestoreRequest {
   std::optional<std::uint64_t> point = {};
   bool takes_inexact = false;
   bool skips_existing = false, skips_active_groups = false, allows_expired = false;
+  bool extends_retention = false;
   bool changes_used_cluster = false;  // adds settings, ACLs, quotas and users beside other topics
   std::int64_t advance = 0;
   std::optional<std::int16_t> replication_factor = {};
@@ -81,10 +82,10 @@ Result<RestorePlan> plan_restore(const RestoreRequest& request, const Point& poi
 /// Fails if the plan's additions would apply to topics that the target has already.
 Result<> check_additions(const RestoreRequest& request, const RestorePlan& plan,
                          const TargetFacts& target);
-/// Fails if retention would delete records as soon as they are restored. `oldest` has the lowest
-/// timestamp of each source topic.
-Result<> check_retention(const RestorePlan& plan, const std::map<std::string, std::int64_t>& oldest,
-                         WallTime now);
+/// Finds the topics whose records retention would delete as soon as they are restored. Fails, or
+/// raises their retention in the plan. `oldest` has the lowest timestamp of each source topic.
+Result<> plan_retention(const RestoreRequest& request, RestorePlan& plan,
+                        const std::map<std::string, std::int64_t>& oldest, WallTime now);
 /// False for the state of a cluster, as opposed to an operator's choice.
 bool is_portable_setting(std::string_view key);
 std::string describe(const Loss& loss);

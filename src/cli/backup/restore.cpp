@@ -152,6 +152,8 @@ void add_restore(CLI::App& app, Program& program) {
       ->check(positive);
   command->add_option("-c,--config", arguments->configs, "Set key=value on each topic; repeatable")
       ->check(key_value);
+  command->add_flag("--extend-retention", request.extends_retention,
+                    "Raise retention.ms on the topics whose restored records it would delete");
   command->add_flag("--allow-expired", request.allows_expired,
                     "Go on although retention will delete restored records");
   command->add_flag("--skip-existing", request.skips_existing, "Leave out topics that exist");

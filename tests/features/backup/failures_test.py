@@ -135,7 +135,8 @@ def test_records_that_retention_took_first_are_named(cli, backup, target):
     cli("topic", "trim", "t", "--before", 25)
     loss = "the source deleted the offsets 10 to 24 of t-0"
     assert loss in refusal(cli, "backup", "run", backup.url, "--once", code=3)
-    assert loss in cli("backup", "list", backup.url) and loss in cli("backup", "verify", backup.url) and loss in target("restore", backup.url)
+    assert loss in cli("backup", "list", backup.url) and loss in cli("backup", "verify", backup.url)
+    assert loss in target("restore", backup.url)
     assert values(target, "t") == lines(25, 30).split()
 
 

@@ -133,8 +133,11 @@ def test_expired_records_and_the_sources_defaults_are_not_lost(cli, backup, targ
         cli("produce", topic, "--timestamp", "-30d", stdin="old\n")
     backup.once()
     assert "retention.ms=-1 was the source's default" in target("restore", backup.url, "-t", "forever")
-    assert "--config retention.ms=2764800000" in refusal(target, "restore", backup.url, "-t", "short*")
-    assert "delete the state.dir" in target("restore", backup.url, "-t", "short*", "--config", "retention.ms=2764800000")
+    target("topic", "delete", "forever")
+    assert "--extend-retention" in refusal(target, "restore", backup.url, "-t", "*")
+    assert "delete the state.dir" in target("restore", backup.url, "-t", "*", "--extend-retention")
+    assert "2764800000" in target("config", "get", "topic", "short-changelog")
+    assert "2764800000" not in target("config", "get", "topic", "forever")
 
 
 def test_a_single_run_reads_the_settings_of_all_topics(cli, backup, target):

@@ -182,6 +182,12 @@ TEST_F(Backup, begins_a_chain_after_an_hour_so_that_rare_points_can_be_pruned) {
   EXPECT_TRUE(store_point().header.is_base());
 }
 
+TEST_F(Backup, keeps_the_times_of_points_in_order_when_the_clock_goes_back) {
+  const std::int64_t first = store_point().header.time;
+  now -= 2h;
+  EXPECT_EQ(store_point().header.time, first);
+}
+
 TEST_F(Backup, ages_points_by_the_stores_time_and_not_by_their_count) {
   std::map<std::uint64_t, WallTime> stored{{1, now - 10h}, {2, now - 9h}, {3, now - 1h}};
   for (std::uint64_t forged = 4; forged < 1'000; ++forged) stored[forged] = now;

@@ -84,11 +84,12 @@ TEST(RestorePlan, takes_an_inexact_or_much_older_point_only_on_request) {
 TEST(RestorePlan, stops_before_retention_would_delete_records) {
   const Point point = point_with_orders();
   const auto check = [&](const RestoreRequest& request, std::int64_t now) {
-    const RestorePlan plan = plan_restore(request, point, {}).value();
-    return refusal_of(check_retention(plan, {{"orders", 0}}, from_timestamp(now)));
+    RestorePlan plan = plan_restore(request, point, {}).value();
+    return refusal_of(plan_retention(request, plan, {{"orders", 0}}, from_timestamp(now)));
   };
   EXPECT_EQ(check({}, 1'000), "");
-  EXPECT_THAT(check({}, 1'001), HasSubstr("--config retention.ms=172800000"));
+  EXPECT_THAT(check({}, 1'001), HasSubstr("--extend-retention"));
+  EXPECT_EQ(check({.extends_retention = true}, 1'001), "");
   EXPECT_EQ(check({.overrides = {{"retention.ms", "-1"}}}, 1'001), "");
   EXPECT_EQ(check({.overrides = {{"cleanup.policy", "compact"}}}, 1'001), "");
 }
