@@ -107,6 +107,8 @@ class FolderStore final : public ObjectStore {
   }
 
  private:
+  /// Files are flushed in small steps, because the folder may share a device with the logs.
+  static constexpr std::uint64_t step = std::uint64_t{1} << 20;
   static constexpr const char* partial_suffix = ".partial";
   static std::string partial(const std::string& path) { return path + partial_suffix; }
 
@@ -138,9 +140,7 @@ class FolderStore final : public ObjectStore {
                     root_, config::remote_url_key));
   }
 
-  /// Flushes in small steps, because the folder may share a device with the logs.
   runtime::Task<Result<>> write(std::string path, std::uint64_t size, Source source) {
-    constexpr std::uint64_t step = std::uint64_t{1} << 20;
     const auto file = co_await disk_.open(std::move(path), runtime::OpenMode::create);
     if (!file) co_return failure(file.error());
     CO_TRY(checked(co_await (*file)->truncate(0)));
@@ -156,8 +156,11 @@ class FolderStore final : public ObjectStore {
   runtime::Task<Result<>> write_private(std::string path, BytesView content) {
     CO_TRY(const auto file,
            co_await disk_.open(std::move(path), runtime::OpenMode::create_private));
-    const BytesView parts[] = {content};
-    CO_TRY(co_await file->write_at(0, parts));
+    for (std::uint64_t at = 0; at < content.size(); at += step) {
+      const BytesView parts[] = {content.subspan(at, std::min(step, content.size() - at))};
+      CO_TRY(co_await file->write_at(at, parts));
+      CO_TRY(co_await file->write_back(at, parts[0].size()));
+    }
     co_return co_await file->sync_behind();
   }
 
