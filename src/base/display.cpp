@@ -4,6 +4,7 @@
 
 #include <cairn/base/display.hpp>
 #include <cairn/base/text_encoding.hpp>
+#include <cairn/base/utc.hpp>
 
 namespace cairn {
 
@@ -18,8 +19,7 @@ std::string human_bytes(double bytes) {
 }
 
 std::string utc_text(std::int64_t ms) {
-  return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC",
-                     std::chrono::floor<std::chrono::seconds>(from_timestamp(ms)));
+  return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", in_utc(from_timestamp(ms)));
 }
 
 std::string shell_word(std::string_view text) {

@@ -6,6 +6,7 @@
 #include <fmt/chrono.h>
 
 #include <cairn/base/log.hpp>
+#include <cairn/base/utc.hpp>
 #include <cairn/transport/tls_files.hpp>
 
 namespace cairn::server {
@@ -93,11 +94,12 @@ std::string Certificates::why_not_valid(const Use& use, const security::TlsConte
   const WallTime now = shard_.clock().wall();
   if (is_same) return {};
   if (next->expires < now) {
-    return fmt::format("the certificate {} expired on {:%F %R} UTC", next->subject, next->expires);
+    return fmt::format("the certificate {} expired on {:%F %R} UTC", next->subject,
+                       in_utc(next->expires));
   }
   if (next->valid_from <= now + clock_skew) return {};
   return fmt::format("the certificate {} is not valid before {:%F %R} UTC", next->subject,
-                     next->valid_from);
+                     in_utc(next->valid_from));
 }
 
 void Certificates::configure(const config::ServerConfig& effective) {
@@ -133,9 +135,9 @@ Task<bool> Certificates::renew(Use& use) {
   use.rejected = made ? "" : made.error().message();
   if (made) {
     const auto& own = made->context->own_certificate();
-    logging::info(
-        "new certificates for {}: {}", use.name,
-        own ? fmt::format("{}, valid until {:%F}", own->subject, own->expires) : "truststore only");
+    logging::info("new certificates for {}: {}", use.name,
+                  own ? fmt::format("{}, valid until {:%F}", own->subject, in_utc(own->expires))
+                      : "truststore only");
   } else if (has_changed) {
     logging::error("keeping the current certificates because the new ones cannot be used: {}: {}",
                    use.name, use.rejected);
@@ -195,7 +197,7 @@ std::vector<std::string> Certificates::problems() const {
     const auto& own = use.context->own_certificate();
     if (use.to || !own || own->expires >= shard_.clock().wall()) continue;
     lines.push_back(fmt::format("{} uses the certificate {}, which expired on {:%F %R} UTC",
-                                use.name, own->subject, own->expires));
+                                use.name, own->subject, in_utc(own->expires)));
   }
   return lines;
 }
@@ -222,7 +224,7 @@ void Certificates::report_ends() {
     if (own->expires - now > ends_soon) continue;
     logging::warn("{}: certificate {} {} {:%F %R} UTC; clients reject expired certificates",
                   use.name, own->subject, own->expires < now ? "expired on" : "expires on",
-                  own->expires);
+                  in_utc(own->expires));
   }
 }
 

@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/utc.hpp>
+
 #include "core/output.hpp"
 
 namespace cairn::cli {
@@ -157,7 +159,7 @@ std::string health_as_text(const ClusterStatus& status, const std::vector<Proble
   }
   for (const auto& [broker, facts] : status.ending) {
     out += fmt::format("  broker {}: certificate {} expires on {:%F %R} UTC\n", broker,
-                       facts.subject, facts.expires);
+                       facts.subject, in_utc(facts.expires));
   }
   for (const status::Directory& directory : status.storage.directories) {
     if (!directory.is_filling()) continue;
@@ -196,8 +198,7 @@ std::string health_as_json(const ClusterStatus& status, const std::vector<Proble
   json.key("ending_certificates").begin_array();
   for (const auto& [broker, facts] : status.ending) {
     json.begin_object().field("broker", broker.value()).field("subject", facts.subject);
-    json.field("ends",
-               fmt::format("{:%FT%TZ}", std::chrono::floor<std::chrono::seconds>(facts.expires)));
+    json.field("ends", fmt::format("{:%FT%TZ}", in_utc(facts.expires)));
     json.end_object();
   }
   json.end_array();

@@ -4,6 +4,8 @@
 
 #include <fmt/chrono.h>
 
+#include <cairn/base/utc.hpp>
+
 #include "certificate_files.hpp"
 #include "core/output.hpp"
 #include "core/program.hpp"
@@ -46,7 +48,7 @@ Task<int> make_certificate(Session& session, Globals, CertificateArguments argum
     fmt::print(stderr, "cairn: {}\n", made.error().message());
     co_return 1;
   }
-  say("# Certificate for {}; it expires on {:%F}.\n", arguments.name, now + valid_for);
+  say("# Certificate for {}; it expires on {:%F}.\n", arguments.name, in_utc(now + valid_for));
   say("# The CA's private key is stored unencrypted in the same directory. Use this CA for\n");
   say("# development and tests only, not in production.\n");
   say("ssl.keystore.type=PEM\nssl.keystore.location={}\n", files.key_store(arguments.name));
