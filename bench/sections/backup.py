@@ -42,8 +42,11 @@ def backing_up(server: Server) -> Iterator[tuple[int, Points]]:
         def read() -> None:
             for line in process.stdout or ():
                 points.append((time.time(), json.loads(line)))
-        threading.Thread(target=read, daemon=True).start()
+        reader = threading.Thread(target=read, daemon=True)
+        reader.start()
         yield process.pid, points
+        process.terminate()
+        reader.join()
 
 
 def each_run(measure: Callable[[Context, Server], Sample]) -> Workload:

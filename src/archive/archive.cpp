@@ -55,7 +55,7 @@ std::string_view last_part(std::string_view key) { return key.substr(key.rfind('
 Result<config::RemoteStorageConfig> parse_location(std::string_view text,
                                                    std::string_view working_directory) {
   const bool is_url = text.contains("://") || text::lower(text).starts_with("s3:") ||
-                      text.starts_with("file:") || text.empty();
+                      text.starts_with("file:") || text.contains('?') || text.empty();
   TRY(config::RemoteStorageConfig location,
       config::store_of_url(is_url ? std::string(text) : "file:///"));
   auto* folder = std::get_if<config::FolderLocation>(&location.location);
@@ -130,7 +130,7 @@ Task<std::string> Archive::describe_cluster(std::string cluster_id) {
   if (!newest || newest->header.number == 0) co_return cluster_id + "  (no restore point)";
   co_return fmt::format("{}  ({} at {})", cluster_id,
                         counted(std::ssize(newest->state.topics), "topic"),
-                        utc_text(newest->header.time));
+                        backup::time_text(newest->header.time));
 }
 
 Task<Result<>> Archive::begin_history(std::string cluster_id) {
@@ -248,7 +248,7 @@ Task<Result<std::uint64_t>> Archive::point_at(std::int64_t time) {
   if (low > 0) co_return numbers[low - 1];
   co_return invalid(
       fmt::format("the oldest restore point is from {}, after {}; choose a later time",
-                  utc_text(next_time), utc_text(time)));
+                  backup::time_text(next_time), utc_text(time)));
 }
 
 Task<Result<>> Archive::create_point(std::uint64_t number, BytesView point) {

@@ -17,7 +17,7 @@ namespace {
 std::string or_exact(const backup::PointHeader& header) {
   const backup::LastSeen& exact = header.last_exact;
   if (exact.point == 0) return "";
-  return fmt::format(", or take the exact one of {} with --point {}", utc_text(exact.time),
+  return fmt::format(", or take the exact one of {} with --point {}", backup::time_text(exact.time),
                      exact.point);
 }
 
@@ -148,7 +148,7 @@ class Restore {
     if (const backup::LastSeen& whole = limit.header.last_whole; whole.point != number) {
       plan().notes.push_back(
           fmt::format("there is a newer point from {}, which is not exact; --inexact takes it",
-                      utc_text(whole.time)));
+                      backup::time_text(whole.time)));
     }
     CO_TRY(co_await read_kept(number));
     CO_TRY(result_.point, co_await archive_.load(number));

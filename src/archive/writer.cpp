@@ -77,7 +77,7 @@ class Writer {
     CO_TRY(co_await cluster.refresh(cluster.api_deadline()));
     const std::string cluster_id = cluster.metadata().cluster_id();
     CO_TRY(co_await archive_.begin_history(cluster_id));
-    co_await note_other_clusters();
+    co_await note_new_backup();
     CO_TRY(const std::set<TopicPartition> incomplete, co_await find_incomplete());
     CO_TRY(backup::Point last, co_await archive_.load_newest_intact());
     const std::uint64_t newest = archive_.points().empty() ? 0 : archive_.points().rbegin()->first;
@@ -103,8 +103,11 @@ class Writer {
     co_return ended;
   }
 
-  Task<> note_other_clusters() {
+  Task<> note_new_backup() {
     if (!archive_.points().empty()) co_return;
+    // An earlier backup may be on a volume that is not mounted.
+    report(
+        {fmt::format("{} has no points of this cluster, so a new backup begins", archive_.url())});
     const auto clusters = co_await archive_.clusters();
     if (!clusters || clusters->size() < 2) co_return;
     report(

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <cairn/backup/point.hpp>
+#include <cairn/base/display.hpp>
 
 #include "encoding.hpp"
 
@@ -33,6 +34,8 @@ const char* to_string(PointKind kind) {
   if (kind == PointKind::exact) return "exact";
   return kind == PointKind::inexact ? "inexact" : "partial";
 }
+
+std::string time_text(std::int64_t time) { return utc_text(time + 999); }
 
 std::string history_name(std::string cluster_id) {
   const auto is_unsafe = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };

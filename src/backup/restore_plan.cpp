@@ -35,7 +35,7 @@ Result<> check_selection(const RestoreRequest& request, const Point& point) {
     return invalid(fmt::format(
         "point {} has no topics, because all were deleted before; choose an earlier one with --at "
         "or --point, such as {} of {}",
-        point.header.number, first->second.point, utc_text(first->second.time)));
+        point.header.number, first->second.point, time_text(first->second.time)));
   }
   for (const std::string& entry : request.selection.included) {
     const auto is_named = [&](const auto& row) { return matches(entry, row.first); };
@@ -43,7 +43,7 @@ Result<> check_selection(const RestoreRequest& request, const Point& point) {
     return invalid(fmt::format(
         "point {} of {} has no topic {}; `cairn backup list` shows the last point of each topic, "
         "which --point selects, with --inexact if it is not exact",
-        point.header.number, utc_text(point.header.time), entry));
+        point.header.number, time_text(point.header.time), entry));
   }
   return {};
 }
@@ -238,20 +238,24 @@ Result<std::optional<std::uint64_t>> point_before_deletion(const RestoreRequest&
                                                            const Point& point,
                                                            std::uint64_t oldest) {
   const std::vector<std::string>& names = request.selection.included;
-  if (names.size() != 1 || point.state.topics.contains(names.front())) return std::nullopt;
+  if (names.size() != 1) return std::nullopt;
   std::optional<std::uint64_t> last;
   std::vector<std::string> choices;
   for (const auto& [topic, seen] : point.state.deleted_topics) {
     if (topic.first != names.front()) continue;
     last = std::max(last.value_or(0), seen.point);
     if (seen.point >= oldest)
-      choices.push_back(fmt::format("--point {} ({})", seen.point, utc_text(seen.time)));
+      choices.push_back(fmt::format("--point {} ({})", seen.point, time_text(seen.time)));
+  }
+  if (point.state.topics.contains(names.front())) {
+    last.reset();
+    choices.push_back(fmt::format("--point {} (the newest)", point.header.number));
   }
   if (choices.size() < 2 || request.at) return last;
-  return invalid(fmt::format(
-      "several topics named {} were deleted, as when a producer creates one again; choose the last "
-      "point of one: {}",
-      names.front(), some_of(choices)));
+  return invalid(
+      fmt::format("the backup has several topics named {}, as when a producer creates a deleted "
+                  "one again; choose the last point of one: {}",
+                  names.front(), some_of(choices)));
 }
 
 Result<std::uint64_t> usable_point(const RestoreRequest& request, const PointHeader& newest) {
@@ -259,18 +263,18 @@ Result<std::uint64_t> usable_point(const RestoreRequest& request, const PointHea
   if (whole.point == 0) {
     return invalid(fmt::format(
         "the first copy was not complete at point {} of {}; let `cairn backup run` finish it",
-        newest.number, utc_text(newest.time)));
+        newest.number, time_text(newest.time)));
   }
   if (request.takes_inexact) return whole.point;
   if (exact.point != 0 && whole.time - exact.time <= most_ignored_ms) return exact.point;
   const std::string choice = exact.point == 0
                                  ? "no point is exact"
                                  : fmt::format("the newest exact point is from {} (--point {})",
-                                               utc_text(exact.time), exact.point);
+                                               time_text(exact.time), exact.point);
   return invalid(fmt::format(
       "{}, and the newest inexact one is from {} (--inexact); in that one, transactions may be "
       "torn or a partition may be behind, and `cairn backup list` says why",
-      choice, utc_text(whole.time)));
+      choice, time_text(whole.time)));
 }
 
 Result<RestorePlan> plan_restore(const RestoreRequest& request, const Point& point,

@@ -116,7 +116,7 @@ cairn_long_simulation(storage 1000 --kind storage)
 cairn_long_simulation(mutants --most 1000 --mutants
   G2,G6,J3,J5,J9,L10,L27-end,L28-rename,L31,L33-sequence,L33-swap-readers,L33-tombstone,L34,L35,L39,L39-hole)
 cairn_long_simulation(operator_mutants --most 1000 --mutants P3,P4,P5,P6,P7,P8,P9,P12,U19,U23,U25,U27)
-cairn_long_simulation(backup_mutants --most 1000 --seconds 15 --mutants B1,B2,B4,B5,B6,B7,B8)
+cairn_long_simulation(backup_mutants --most 1000 --seconds 15 --mutants B1,B4,B5,B6,B7,B8)
 cairn_long_simulation(disk_mutants --most 1000 --seconds 15 --mutants D1,D2,D3,D4,D5,D6,D8,D9,D10,D11,D13)
 
 # Chosen scenarios of whole quorums, each with what must come of it.

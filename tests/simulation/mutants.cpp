@@ -20,7 +20,7 @@ constexpr Duration short_run = std::chrono::seconds(15);
 
 constexpr std::array all_mutants{
     Mutant{"B1", RunKind::backup, "a cut is exact only if no commit was under way"},
-    Mutant{"B2", RunKind::backup, "a cut reads the groups' offsets before the records"},
+    Mutant{"B2", RunKind::other, "a cut reads the groups' offsets before the records"},
     Mutant{"B3", RunKind::other, "every broker confirms the leaders of a cut"},
     Mutant{"B4", RunKind::backup, "a restore drops aborted transactions"},
     Mutant{"B5", RunKind::backup, "a restore drops open transactions"},

@@ -49,6 +49,8 @@ struct StoredPoint {
 /// So many points at most are read for one restore.
 inline constexpr std::uint64_t longest_chain = 360;
 
+/// A point's time, rounded up to a second, so that --at with this text finds the point.
+std::string time_text(std::int64_t time);
 /// The cluster ID, which may be any text, as a part of an object's key.
 std::string history_name(std::string cluster_id);
 

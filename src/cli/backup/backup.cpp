@@ -138,7 +138,7 @@ void write_point(Json& json, std::string_view name, const backup::LastSeen& poin
 std::string point_words(const backup::LastSeen& point, WallTime now) {
   if (point.point == 0) return "none";
   const std::int64_t age_ms = std::max<std::int64_t>(to_timestamp(now) - point.time, 0);
-  return fmt::format("point {} of {} ({} ago)", point.point, utc_text(point.time),
+  return fmt::format("point {} of {} ({} ago)", point.point, backup::time_text(point.time),
                      human_duration(std::chrono::milliseconds(age_ms)));
 }
 

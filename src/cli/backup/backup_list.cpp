@@ -95,7 +95,8 @@ void print_history(const std::string& cluster, const ListedHistory& history, Wal
   if (!topics.empty()) say("\n{}", topics.text());
   Table points({">POINT", "TIME", "KIND"});
   for (const backup::PointHeader& point : history.headers)
-    points.add({fmt::to_string(point.number), utc_text(point.time), to_string(point.kind)});
+    points.add(
+        {fmt::to_string(point.number), backup::time_text(point.time), to_string(point.kind)});
   if (!points.empty()) say("\n{}", points.text());
   print_lines("note", remarks_on(history));
 }

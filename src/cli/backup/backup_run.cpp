@@ -35,6 +35,7 @@ class BackupRunPrinter {
   void note_problem(const std::string& problem) {
     progress_.clear();
     fmt::print(stderr, "cairn: {}\n", printable(problem));
+    next_line_ = {};  // the next point shows that the backup goes on
   }
 
   void note_point(const backup::Point& point) {
@@ -50,7 +51,7 @@ class BackupRunPrinter {
     const std::int64_t topics = std::ssize(point.state.topics);
     if (!is_json_) {
       say("point {} ({}) at {}: {}, {} copied in this run\n", header.number, to_string(header.kind),
-          utc_text(header.time), counted(topics, "topic"),
+          backup::time_text(header.time), counted(topics, "topic"),
           human_bytes(static_cast<double>(bytes_)));
       return;
     }

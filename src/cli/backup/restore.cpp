@@ -71,6 +71,15 @@ void write_restoration(const archive::Restoration& restoration, bool is_dry_run,
   Printer().line(json.end_object().text());
 }
 
+const char* remains_after(const archive::Restoration& restoration, const Error& error) {
+  if (!restoration.has_incomplete_topics) return "No topic was created.";
+  return archive::is_damage(error)
+             ? "Clients cannot use the incomplete topics. Repeat the command if you can repair the "
+               "object. Otherwise delete them, and restore another point."
+             : "Clients cannot use the incomplete topics. Repeat the command to continue, or "
+               "delete them.";
+}
+
 runtime::Task<int> run_restore(Session& session, Globals globals, RestoreArguments arguments,
                                archive::Clients& target) {
   const auto archive = co_await open_backup(session, arguments.location);
@@ -93,11 +102,7 @@ runtime::Task<int> run_restore(Session& session, Globals globals, RestoreArgumen
   progress.clear();
   if (!restored) {
     report_backup(session, "restore", restored.error());
-    fmt::print(stderr, "  {}\n",
-               restoration.has_incomplete_topics
-                   ? "Clients cannot use the incomplete topics. Repeat the command to continue, or "
-                     "delete them."
-                   : "No topic was created.");
+    fmt::print(stderr, "  {}\n", remains_after(restoration, restored.error()));
     co_return 1;
   }
   if (globals.json)
@@ -145,7 +150,9 @@ void add_restore(CLI::App& app, Program& program) {
       ->excludes(at);
   command->add_flag("--inexact", request.takes_inexact, "Also take a point that is not exact");
   command->add_option("--advance", request.advance, "End each log this many offsets later")
-      ->check(CLI::Range(std::int64_t{0}, std::int64_t{100'000'000'000}));
+      ->check(CLI::Range(
+          std::int64_t{0},
+          std::int64_t{10'000'000'000}));  // librdkafka fails on a longer run of empty batches
   command
       ->add_option("-r,--replication-factor", request.replication_factor,
                    "Replicas of each partition; by default the source's, at most one per broker")

@@ -108,8 +108,16 @@ def test_a_topic_returns_as_it_was_before_bad_records_and_after_its_deletion(cli
     old, = listed["deleted_topics"]
     assert old["name"] == "orders" and old["id"] not in [topic["id"] for topic in listed["topics"]]
     cli("topic", "delete", "orders")
-    backup.once()
-    assert "several topics named orders were deleted" in refusal(cli, "restore", backup.url, "--topic", "orders")
+    for _ in ("before the backup knows of the deletion", "after"):
+        assert "several topics named orders" in refusal(cli, "restore", backup.url, "--topic", "orders")
+        backup.once()
+
+
+def test_a_printed_time_selects_its_point_in_any_time_zone(cli, backup, monkeypatch):
+    monkeypatch.setenv("TZ", "WEST+5")
+    cli("topic", "create", "t")
+    printed = cli("backup", "run", backup.url, "--once").partition(" at ")[2].partition(" UTC")[0]
+    assert cli.json("restore", backup.url, "-t", "t", "--as", "copy", "--at", printed)["point"] == 1
 
 
 def test_a_group_with_members_is_named(cli, backup):
