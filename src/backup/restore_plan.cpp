@@ -14,7 +14,7 @@ namespace cairn::backup {
 namespace {
 
 /// An exact point that is so much older than an inexact one is not taken without a question.
-constexpr std::int64_t most_ignored_ms = 600'000;
+constexpr std::int64_t most_ignored_ms = 30'000;
 
 std::string target_name(const RestoreRequest& request, const std::string& source) {
   return request.new_name.empty() ? source : request.new_name;

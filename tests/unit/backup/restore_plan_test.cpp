@@ -76,7 +76,7 @@ TEST(RestorePlan, takes_an_inexact_or_much_older_point_only_on_request) {
   PointHeader header{.last_exact = {3, 1'000}, .last_whole = {5, 21'000}};
   EXPECT_EQ(usable_point({}, header), 3U);
   EXPECT_EQ(usable_point({.takes_inexact = true}, header), 5U);
-  header.last_whole.time = 3'600'000;
+  header.last_whole.time = 61'000;
   EXPECT_THAT(refusal_of(usable_point({}, header)), HasSubstr("(--point 3)"));
   EXPECT_THAT(refusal_of(usable_point({}, {})), HasSubstr("first copy was not complete"));
 }
