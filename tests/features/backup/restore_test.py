@@ -164,6 +164,7 @@ def test_a_cluster_in_use_gets_settings_and_users_only_on_request(cli, backup, t
     backup.once()
     target("topic", "create", "ledger")
     assert "would add log.retention.ms=3600000 for all brokers, the SCRAM user alice" in refusal(target, "restore", backup.url)
+    target("restore", backup.url, "--add-settings", "--dry-run")
     target("restore", backup.url, "--topic", "*")
     assert "3600000" not in target("config", "get", "broker", "default") and "alice" not in target("user", "list")
     assert "adds: the SCRAM user alice" in target("restore", backup.url, "--skip-existing", "--add-settings")

@@ -36,6 +36,8 @@ ONLINE = [
 OFFLINE = ["log repair", "log rescue"]
 # These have something to change only after a loss, which tiering/deletion_proofs_test.py stages.
 TIERED = ["tiering claim", "tiering rebuild"]
+# These need a backup, so backup/failures_test.py and backup/restore_test.py check them.
+WITH_A_BACKUP = ["backup prune", "restore"]
 
 
 def commands_with_a_dry_run():
@@ -46,7 +48,7 @@ def commands_with_a_dry_run():
 
 
 def test_the_forms_cover_every_command():
-    forms = ONLINE + OFFLINE + TIERED
+    forms = ONLINE + OFFLINE + TIERED + WITH_A_BACKUP
     missing = [command for command in commands_with_a_dry_run() if not any(form.startswith(command) for form in forms)]
     assert not missing
 

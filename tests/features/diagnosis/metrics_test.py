@@ -173,9 +173,12 @@ def test_readers_of_committed_transactions_wait_for_an_open_one(cluster):
         assert slowest >= average > 0, (coordinator, slowest, average)
 
 
-def test_the_page_says_what_metrics_say_of_themselves(cluster):
+def test_the_page_says_what_metrics_say_of_themselves(cluster, tmp_path):
     served = {}  # a node without traffic has fewer labels
     with open_transaction(cluster, "shown-undecided"):
+        Cli(cluster.nodes[0].bootstrap)("backup", "run", tmp_path / "backup", "--once", "--topic", "shown-undecided")
+        wait_until(lambda: any("cairn_backup_exact_point_timestamp_seconds" in metrics(node) for node in cluster.nodes), PATIENCE,
+                   "the backup's metric")
         for node in cluster.nodes:
             for name, row in rows(node).items():
                 served[name] = max(row, served.get(name, ""), key=len)

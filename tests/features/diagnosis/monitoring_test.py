@@ -219,7 +219,7 @@ def test_promtool_accepts_the_lag_of_a_group_with_a_hostile_name(cluster):
     run(PROMTOOL, "check", "metrics", stdin=lag)
 
 
-def test_nodes_serve_every_metric_and_label_that_the_files_name(cluster, cli):
+def test_nodes_serve_every_metric_and_label_that_the_files_name(cluster, cli, tmp_path):
     fill(cluster, "named", minutes_ago(1))
     member = member_of(cluster, "named", "named").commit_at(1)
     # Errors and throttling have series only once they have occurred.
@@ -239,7 +239,8 @@ def test_nodes_serve_every_metric_and_label_that_the_files_name(cluster, cli):
             wanted = [one for one in re.findall(r'(\w+)(!?=)"([^"]*)"', selector) if one[0] != "job"]
             assert any(name == found and all((labels.get(key, "") == value) == (operator == "=") for key, operator, value in wanted)
                        for found, labels, _ in served), name + selector
-    eventually(check)
+    with cli.in_background("backup", "run", tmp_path / "backup", "--topic", "named", "--interval", "1s"):
+        eventually(check)
 
 
 def test_lag_moves_with_the_coordinator(cluster):
