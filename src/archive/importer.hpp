@@ -33,7 +33,7 @@ class Importer {
   void note_failure(const ImportedPartition& partition, ErrorCode code, std::string_view why);
 
   client::Cluster& cluster_;
-  Result<> failure_;  // of this round; one that a retry cannot mend comes first
+  Result<> failure_;  // of this round; one that is not retriable comes first
   bool has_advanced_ = false;
 };
 

@@ -35,7 +35,7 @@ bool has_members(ErrorCode code) {
 protocol::AlterUserScramCredentialsRequest upsertion_of(const backup::UserKey& user,
                                                         const backup::Credential& credential) {
   protocol::AlterUserScramCredentialsRequest request;
-  // A controller that ignored the tag would store a password that nobody knows.
+  // A controller that ignores the tag stores a random password, which cannot be guessed.
   request.upsertions.push_back({.name = user.first,
                                 .mechanism = user.second,
                                 .iterations = credential.iterations,
