@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The encoding of a backup's values (docs/BACKUP_FORMAT.md): zigzag varints, counted lists, and
+// The encoding of a backup's values (BACKUP_FORMAT.md): zigzag varints, counted lists, and
 // structs as the sequence of their fields(). The decoder accepts any bytes, and allocates only for
 // those that it has read. Private to this module.
 #pragma once

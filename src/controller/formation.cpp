@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An empty node finds its cluster, and one that has a cluster makes sure that it is still there: it
 // asks all controllers it is configured with, over and over, until raft::decide_formation or
-// raft::decide_return knows what to do (docs/adr/0005). It asks what any tool asks: DescribeQuorum
+// raft::decide_return knows what to do (ADR 0005). It asks what any tool asks: DescribeQuorum
 // for voters and their directories, DescribeCluster for the cluster id, which is empty on a node
 // whose directories are.
 #include "formation.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who votes (KIP-853): changes that are asked of the active controller, by Kafka's tool or by a
-// controller without a vote, and what this node asks for while it is one (docs/adr/0006). The rules
+// controller without a vote, and what this node asks for while it is one (ADR 0006). The rules
 // are raft's; the driver appends what was decided.
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The objects of a backup in its store (docs/BACKUP_FORMAT.md): one history of points and packs for
+// The objects of a backup in its store (BACKUP_FORMAT.md): one history of points and packs for
 // each source cluster. Invariant: no object is overwritten. Errors name the object; one that is
 // missing or corrupt has is_damage(). Owner: a command; one shard.
 #pragma once

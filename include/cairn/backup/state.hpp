@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a backup knows of a cluster at a restore point, apart from the records. The order of the
-// tables and of each struct's fields() is format 1 (docs/BACKUP_FORMAT.md). Values; pure.
+// tables and of each struct's fields() is format 1 (BACKUP_FORMAT.md). Values; pure.
 #pragma once
 
 #include <map>

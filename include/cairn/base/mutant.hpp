@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // MUTANT("L3"): true while a test has switched off the guard of that name, to show that its
-// checkers notice (docs/SIMULATION.md). Constant false, and compiled away, in what people run.
+// checkers notice (SIMULATION.md). Constant false, and compiled away, in what people run.
 //
 //   if (diverging && !MUTANT("L3")) return;
 #pragma once

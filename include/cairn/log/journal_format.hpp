@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bytes of a write-ahead journal (docs/STORAGE.md, storage format 2). Integers are big-endian.
+// The bytes of a write-ahead journal (STORAGE.md, storage format 2). Integers are big-endian.
 //
 //   file    two copies of the header, 4096 bytes each; then extents of equal size
 //   header  "CAIRNJNL", version:4, block size:4, extent size:4, salt:8, first live record:8, CRC:4

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How several controllers with empty directories become one quorum without a format command, how an
 // empty node finds the cluster it belongs to, and how one that has a cluster makes sure that it is
-// still there (docs/adr/0005). A node asks every controller it is configured with which cluster it
+// still there (ADR 0005). A node asks every controller it is configured with which cluster it
 // is of and which voters it knows, and decides from all the answers together. Pure: reports in, one
 // step out.
 //
