@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Modules stand in the order of docs/ARCHITECTURE.md: each links only modules above it.
+# Modules stand in the order of docs/internals/ARCHITECTURE.md: each links only modules above it.
 cmake_minimum_required(VERSION 3.25)
 include(cmake/choose_compiler.cmake)
 project(cairn VERSION 0.4.0 LANGUAGES CXX)

@@ -7,7 +7,7 @@ target_link_libraries(cairn_world PUBLIC cairn_runtime)
 cairn_precompile(cairn_world ON)
 cairn_unite(cairn_world 8)
 
-# The simulator (docs/SIMULATION.md): production code and our own clients on simulated seams. With no seeds of its
+# The simulator (docs/internals/SIMULATION.md): production code and our own clients on simulated seams. With no seeds of its
 # own it is a program; the tests run fixed sets.
 add_executable(cairn_simulate simulate.cpp run.cpp plan.cpp node.cpp nemesis.cpp workload.cpp workload_admin.cpp
   checkers.cpp checkers_topics.cpp storage_run.cpp storage_host.cpp storage_keys.cpp storage_model.cpp

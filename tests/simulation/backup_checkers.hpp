@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the restore points of a simulated run would restore, and whether the cluster ever had that
-// state (I62 to I64 of docs/SIMULATION.md). Pure. Owner: none.
+// state (I62 to I64 of SIMULATION.md). Pure. Owner: none.
 #pragma once
 
 #include <cairn/backup/point.hpp>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The invariants of a run, judged from outside by what clients saw. Each is a pure function of the
-// History that returns what is broken, in words; the ids are those of docs/SIMULATION.md. Owner:
+// History that returns what is broken, in words; the ids are those of SIMULATION.md. Owner:
 // none.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The faults of the one bad disk of a cluster (docs/SIMULATION.md): flipped bits, lost log ends,
+// The faults of the one bad disk of a cluster (SIMULATION.md): flipped bits, lost log ends,
 // rollbacks, and a device that hangs, is slow or is full. They overlap with those of
 // ClusterNemesis. Afterwards one more fault runs alone, to measure the cluster's progress, or in an
 // outage whose order is the most dangerous one. Invariant: no fault destroys a record or a vote

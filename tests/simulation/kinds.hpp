@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The kinds of run (docs/SIMULATION.md), their names, and the function that runs one seed of each.
+// The kinds of run (SIMULATION.md), their names, and the function that runs one seed of each.
 // Owner: none.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn_simulate: runs seeds of one kind, or searches for the seeds that fail without a guard. See
-// `usage` below and docs/SIMULATION.md.
+// `usage` below and SIMULATION.md.
 #include <atomic>
 #include <charconv>
 #include <chrono>
@@ -37,7 +37,7 @@ constexpr std::string_view usage = R"(Usage: cairn_simulate [OPTION]...
   --twice N        run every Nth seed twice and compare the traces (default: 10; 0: none)
   --until-found    stop at the first seed that fails
   --log            print the logs of the nodes and clients
-  --mutant ID      disable this guard (docs/GUARDS.md)
+  --mutant ID      disable this guard (docs/internals/GUARDS.md)
   --mutants IDS    for each guard (all, or ID,ID), search for a seed that fails without it
   --most N         the number of seeds in each such search (default: 1000)
   --help           print this text
@@ -99,7 +99,7 @@ bool is_mutant_id(std::string_view id) {
 /// Empty if the guard can be disabled.
 std::string why_no_mutant(std::string_view id) {
   if (is_mutant_id(id)) return std::string(why_no_mutants);
-  return fmt::format("unknown mutant \"{}\"; docs/GUARDS.md lists the IDs", id);
+  return fmt::format("unknown mutant \"{}\"; docs/internals/GUARDS.md lists the IDs", id);
 }
 
 /// Empty if the kind and the mutants exist.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The invariants of transactions, checked on what their clients observed. As in the Elle checker, a
 // partition is a list, and each value identifies the transaction that appended it. Pure; the IDs
-// are those of docs/SIMULATION.md. Owner: none.
+// are those of SIMULATION.md. Owner: none.
 #pragma once
 
 #include "checkers.hpp"

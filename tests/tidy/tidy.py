@@ -15,7 +15,7 @@ from awaits import portable_code
 from classes import class_sizes
 from includes import includes
 
-# In order: a module may include only itself and modules above it (docs/ARCHITECTURE.md).
+# In order: a module may include only itself and modules above it (docs/internals/ARCHITECTURE.md).
 MODULES = ["base", "protocol", "record", "log", "config", "status", "balance", "raft", "metadata", "replication", "machine",
            "group", "share", "transaction", "security", "tiering", "schema", "backup", "runtime", "storage", "transport", "remote",
            "registry", "setup", "client", "archive", "diagnosis", "survey", "controller", "partition", "coordinator", "broker", "http",
@@ -206,11 +206,11 @@ def dead_headers(root, files):
 
 
 def documentation(root, files):
-    architecture = root / "docs/ARCHITECTURE.md"
+    architecture = root / "docs/internals/ARCHITECTURE.md"
     text = architecture.read_text() if architecture.exists() else ""
     for module in sorted({file.module for file in files if file.module in MODULES}):
         if f"`{module}`" not in text:
-            yield "docs/ARCHITECTURE.md", 1, f"the module `{module}` is not described"
+            yield "docs/internals/ARCHITECTURE.md", 1, f"the module `{module}` is not described"
     metrics = root / "docs/METRICS.md"
     text = metrics.read_text() if metrics.exists() else ""
     metric = re.compile(r'"((?:kafka|cairn)_[a-z0-9_]+)"')
@@ -226,7 +226,7 @@ def named_documents(root, files):
     for file in files:
         for number, line in enumerate(file.lines, 1):
             for name in re.findall(r'[\w./-]+\.md\b', line.partition("//")[2]):
-                if not (root / name).exists() and not (root / "docs" / name).exists():
+                if not any((root / folder / name).exists() for folder in (".", "docs", "docs/internals")):
                     yield file.name, number, f"there is no {name} here: name the KIP, or say the fact itself"
 
 

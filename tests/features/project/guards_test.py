@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Disables each guard of the production code (MUTANT("L31")) and requires the tests listed for it to fail.
-CAIRN_MUTANT selects the guard (tests/support/chosen_mutant.cpp). CAIRN_WRITE_GUARDS=1 regenerates the table in docs/GUARDS.md."""
+CAIRN_MUTANT selects the guard (tests/support/chosen_mutant.cpp). CAIRN_WRITE_GUARDS=1 regenerates the table in docs/internals/GUARDS.md."""
 import os
 import pathlib
 import re
@@ -15,7 +15,7 @@ from cmake_projects import cached
 
 pytestmark = pytest.mark.seconds(200)
 
-PAGE = ROOT / "docs/GUARDS.md"
+PAGE = ROOT / "docs/internals/GUARDS.md"
 # The release programs cannot disable a guard, so scripts/test --with-clients takes those of the sanitizer build.
 HAS_MUTANTS = cached("CAIRN_MUTANTS") == "ON"
 MUTANT_BUILD = BUILD if HAS_MUTANTS else ROOT / "build/dev"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Pins docs/EXTENSIONS.md. Released nodes read and write these literals, so they must not change.
+// Pins EXTENSIONS.md. Released nodes read and write these literals, so they must not change.
 // A new field or type is added to them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

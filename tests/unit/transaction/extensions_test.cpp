@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Pins docs/EXTENSIONS.md. Released nodes read and write these literals, so they must not change.
+// Pins EXTENSIONS.md. Released nodes read and write these literals, so they must not change.
 #include <cairn/transaction/transaction.hpp>
 
 #include "tests/unit/protocol/frozen_bytes.hpp"
