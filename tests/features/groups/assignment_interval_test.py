@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A second member joins a consumer group, a share group and a streams group within the assignment interval, on Cairn and
-on Kafka. CONSUMER_GROUPS.md explains the deliberate differences."""
+on Kafka. GROUPS.md explains the deliberate differences."""
 import time
 
 import pytest
