@@ -48,6 +48,10 @@ Result<> check_prefix(std::string_view prefix) {
   return invalid("the URL has two slashes in a row, or a part that is . or ..; remove that");
 }
 
+remote::RemoteSeams with_disk(const remote::RemoteSeams& seams, runtime::Disk& disk) {
+  return {seams.shard, disk, seams.http, seams.environment, seams.part_bytes, seams.identify_file};
+}
+
 std::string_view last_part(std::string_view key) { return key.substr(key.rfind('/') + 1); }
 
 }  // namespace
@@ -80,8 +84,9 @@ Archive::Archive(config::RemoteStorageConfig location, const remote::RemoteSeams
                  std::optional<WallTime> as_of)
     : location_(std::move(location)),
       shard_(seams.shard),
-      disk_(seams.disk),
-      store_(remote::open_store(location_, seams)),
+      pooled_disk_(seams.disk.isolate({.needs_pool = [] { return true; }})),
+      disk_(pooled_disk_ ? *pooled_disk_ : seams.disk),
+      store_(remote::open_store(location_, with_disk(seams, disk_))),
       as_of_(as_of) {}
 
 std::string Archive::url() const {
@@ -163,8 +168,7 @@ Task<Result<>> Archive::list_points() {
   CO_TRY(const auto listed, co_await list(history() + "points/"));
   points_.clear();
   for (const remote::ListedObject& object : listed) {
-    const auto number = text::number<std::uint64_t>(last_part(object.key));
-    if (number && object.key == point_key(*number)) points_[*number] = object;
+    if (const auto number = point_number(object.key)) points_[*number] = object;
   }
   co_return Result<>();
 }
@@ -264,8 +268,13 @@ Task<Result<>> Archive::create_point(std::uint64_t number, BytesView point) {
   co_return checked(created);
 }
 
-Task<Result<>> Archive::check_point(std::uint64_t number) {
+Task<Result<>> Archive::check_is_newest(std::uint64_t number) {
   const remote::ListedObject object = points_.at(number);
+  const auto later = co_await store_->list_after(history() + "points/", object.key);
+  if (!later) co_return in_backup_terms(later.error());
+  for (const remote::ListedObject& one : *later) {
+    if (point_number(one.key)) co_return about(one.key, {.cause = Cause::exists});
+  }
   const remote::ObjectRange first_byte{{0, 1}, object.size};
   CO_TRY(co_await download(object.key, first_byte, [](BytesView) { return Result<>(); }));
   co_return Result<>();
@@ -373,6 +382,11 @@ Task<Result<Bytes>> Archive::download_pack(ListedPack pack, tiering::ByteRange r
 
 std::string Archive::point_key(std::uint64_t number) const {
   return fmt::format("{}points/{:012}", history(), number);
+}
+
+std::optional<std::uint64_t> Archive::point_number(const std::string& key) const {
+  const auto number = text::number<std::uint64_t>(last_part(key));
+  return number && key == point_key(*number) ? number : std::nullopt;
 }
 
 std::string Archive::pack_key(const backup::PackName& name) const {

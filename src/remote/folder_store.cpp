@@ -84,7 +84,8 @@ class FolderStore final : public ObjectStore {
     co_return Result<>();
   }
 
-  runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) override {
+  runtime::Task<Result<std::vector<ListedObject>>> list_after(std::string folder,
+                                                              std::string key) override {
     CO_TRY(const std::string path, path_of(folder));
     std::vector<ListedObject> objects;
     const auto entries = co_await disk_.list(path);
@@ -95,6 +96,7 @@ class FolderStore final : public ObjectStore {
     if (!entries) co_return failure(entries.error());
     for (const runtime::DirectoryEntry& entry : *entries) {
       if (entry.is_directory || entry.name.ends_with(partial_suffix)) continue;
+      if (folder + entry.name <= key) continue;
       const auto status = co_await disk_.stat(path + entry.name);
       if (!status) co_return failure(status.error());
       if (status->exists) objects.push_back({folder + entry.name, status->size, status->modified});

@@ -26,8 +26,9 @@ class NamingStore final : public ObjectStore {
   runtime::Task<Result<>> remove(std::string key, std::uint64_t size) override {
     co_return with_key(key, "deleted", co_await store_->remove(key, size));
   }
-  runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) override {
-    return store_->list(std::move(folder));
+  runtime::Task<Result<std::vector<ListedObject>>> list_after(std::string folder,
+                                                              std::string key) override {
+    return store_->list_after(std::move(folder), std::move(key));
   }
   runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string folder,
                                                               WallTime time) override {

@@ -69,11 +69,13 @@ class S3Store final : public ObjectStore {
     co_return ignoring_absence(co_await client_.send(call));
   }
 
-  runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) override {
+  runtime::Task<Result<std::vector<ListedObject>>> list_after(std::string folder,
+                                                              std::string key) override {
     S3Call call{.method = "GET",
                 .key = "",
                 .query = {{"list-type", "2"}, {"prefix", folder}, {"delimiter", "/"}},
                 .max_response_bytes = page_bytes};
+    if (!key.empty()) call.query["start-after"] = key;
     std::vector<ListedObject> objects;
     std::set<std::string> tokens;
     while (true) {
@@ -84,8 +86,9 @@ class S3Store final : public ObjectStore {
         co_return store_failure(
             "the store's response to ListObjectsV2 is not valid; check the store and the endpoint");
       }
-      for (const auto& [key, size] : page->sizes)
-        objects.push_back({key, size, page->times.at(key)});
+      for (const auto& [listed, size] : page->sizes) {
+        if (listed > key) objects.push_back({listed, size, page->times.at(listed)});
+      }
       if (page->next_token.empty()) co_return objects;
       call.query["continuation-token"] = page->next_token;
     }

@@ -174,6 +174,7 @@ class S3Mock(http.server.ThreadingHTTPServer):
     def list_objects(self, query):
         """ListObjectsV2 with the delimiter "/". A token is the last key of its page."""
         prefix, after = query["prefix"], base64.b64decode(query.get("continuation-token", "")).decode()
+        after = max(after, query.get("start-after", ""))
         rest = sorted((key, len(content)) for key, content in self.objects.copy().items()
                       if key.startswith(prefix) and "/" not in key.removeprefix(prefix) and key > after)
         page, is_truncated = rest[:self.page_size], len(rest) > self.page_size

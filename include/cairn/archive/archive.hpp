@@ -54,8 +54,9 @@ class Archive {
   runtime::Task<Result<std::uint64_t>> point_at(std::int64_t time);
   /// Cause::exists: another writer has stored that number.
   runtime::Task<Result<>> create_point(std::uint64_t number, BytesView point);
-  /// Fails if the point that was listed or created has disappeared.
-  runtime::Task<Result<>> check_point(std::uint64_t number);
+  /// Fails if the point that was listed or created has disappeared. Cause::exists: another writer
+  /// has stored a later one, so `prune` may have freed the next number.
+  runtime::Task<Result<>> check_is_newest(std::uint64_t number);
   runtime::Task<Result<>> remove_point(std::uint64_t number);
 
   runtime::Task<Result<std::vector<backup::ListedPack>>> list_packs();
@@ -81,11 +82,15 @@ class Archive {
   runtime::Task<std::string> describe_cluster(std::string cluster_id);
   std::string history() const { return location_.prefix + history_name_ + "/"; }
   std::string point_key(std::uint64_t number) const;
+  /// Nothing for a foreign object.
+  std::optional<std::uint64_t> point_number(const std::string& key) const;
   std::string pack_key(const backup::PackName& name) const;
   std::unexpected<Error> about(std::string_view key, const Error& error) const;
 
   config::RemoteStorageConfig location_;
   runtime::Shard& shard_;
+  /// A folder is written on other threads, so that the next pack is fetched meanwhile.
+  std::unique_ptr<runtime::Disk> pooled_disk_;
   runtime::Disk& disk_;
   std::unique_ptr<remote::ObjectStore> store_;
   std::optional<WallTime> as_of_;

@@ -60,7 +60,12 @@ class ObjectStore {
   virtual runtime::Task<Result<>> remove(std::string key, std::uint64_t size) = 0;
   /// The complete objects directly in `folder`, a key prefix that ends with '/'. They have their
   /// full keys, and are in no particular order. An absent folder has none.
-  virtual runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) = 0;
+  runtime::Task<Result<std::vector<ListedObject>>> list(std::string folder) {
+    return list_after(std::move(folder), "");
+  }
+  /// Only those whose keys sort after `key`.
+  virtual runtime::Task<Result<std::vector<ListedObject>>> list_after(std::string folder,
+                                                                      std::string key) = 0;
   /// The same for the objects that a versioned bucket had at that time.
   virtual runtime::Task<Result<std::vector<ListedObject>>> list_as_of(std::string folder,
                                                                       WallTime time) = 0;

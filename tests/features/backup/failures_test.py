@@ -2,6 +2,7 @@
 """Backups and restores that are interrupted, damaged, or run against a cluster that fails."""
 import os
 import shutil
+import signal
 import subprocess
 import time
 
@@ -219,6 +220,22 @@ def test_two_writers_and_two_clusters_overwrite_nothing(cli, backup, target, fol
     assert f"--cluster={source}  (1 topic at" in refusal(target, "restore", backup.url)
     target("restore", backup.url, f"--cluster={source}")
     assert records(target, "t") == records(cli, "t")
+
+
+def test_a_suspended_writer_does_not_fill_the_numbers_that_prune_has_freed(cli, backup, folder):
+    cli("topic", "create", "t")
+    with backup.running(folder / "log", interval="1s") as (process, points):
+        await_point(points, 0)
+        process.send_signal(signal.SIGSTOP)
+        last = int(backup.files("points")[-1].name)
+        for _ in range(2):
+            cli("produce", "t", stdin="x\n")
+            newest = backup.once()["point"]
+        backup.files("points")[last].unlink()
+        process.send_signal(signal.SIGCONT)
+        cli("produce", "t", stdin="x\n")
+        written = wait_until(lambda: [one["point"] for one in points() if one["point"] > last], 30, "the next point")
+    assert min(written) > newest
 
 
 def test_a_single_run_neither_stops_a_writer_nor_drops_its_topics(cli, backup, folder):

@@ -91,6 +91,8 @@ def test_a_writer_needs_no_deletions_and_a_versioned_bucket_survives_them(cli, e
     time.sleep(0.01)
     for key in re.findall("<Key>(.*?)</Key>", call("GET", "")):
         call("DELETE", f"/{key}")
+        if key.endswith("/points/000000000001"):  # foreign objects fill the first page of versions
+            call("PUT", f"/{key.removesuffix('000000000001')}-[1-1100]", "-d", "x")
     assert "there is no backup" in refusal(target, "restore", backup.url)
     target("restore", backup.url, "--store-time", intact)
     assert records(target, "t") == records(cli, "t")

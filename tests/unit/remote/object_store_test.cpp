@@ -51,8 +51,10 @@ class Stores : public ::testing::Test {
     return open_store({.location = config::FolderLocation{std::move(root)}}, seams);
   }
   /// "key:size" of each object, or the error.
-  std::vector<std::string> listed(ObjectStore& store, std::string name) {
-    const auto objects = run(store.list(std::move(name)));
+  std::vector<std::string> listed(ObjectStore& store, std::string name, std::string after = "") {
+    return texts_of(run(store.list_after(std::move(name), std::move(after))));
+  }
+  static std::vector<std::string> texts_of(const Result<std::vector<ListedObject>>& objects) {
     if (!objects) return {objects.error().message()};
     std::vector<std::string> texts;
     for (const ListedObject& one : *objects)
@@ -94,6 +96,35 @@ TEST_F(Stores, a_bucket_is_listed_page_by_page) {
   add_page("a/c", "");
   EXPECT_THAT(listed(*bucket(), "a/"), ElementsAre("a/b:7", "a/c:7"));
   EXPECT_THAT(server.urls.back(), HasSubstr("continuation-token=t%2B&"));
+}
+
+TEST_F(Stores, a_listing_begins_after_a_key_even_if_the_store_ignores_that) {
+  const auto store = folder("/data");
+  for (const char* key : {"a/b", "a/c", "a/d"}) ASSERT_TRUE(run(store->put_bytes(key, Bytes(3))));
+  EXPECT_THAT(listed(*store, "a/", "a/c"), ElementsAre("a/d:3"));
+  add_page("a/d", "t");
+  add_page("a/c", "");
+  EXPECT_THAT(listed(*bucket(), "a/", "a/c"), ElementsAre("a/d:7"));
+  EXPECT_THAT(server.urls.back(), HasSubstr("start-after=a%2Fc"));
+}
+
+TEST_F(Stores, versions_are_chosen_by_their_time_across_pages_in_any_order) {
+  const auto entry = [](std::string_view kind, std::string_view key, int second) {
+    return fmt::format(
+        "<{0}><Key>{1}</Key><VersionId>{2}</VersionId><Size>{2}</Size>"
+        "<LastModified>1970-01-01T00:00:0{2}.000Z</LastModified></{0}>",
+        kind, key, second);
+  };
+  server.add(200,
+             "<ListVersionsResult><IsTruncated>true</IsTruncated><NextKeyMarker>a/b"
+             "</NextKeyMarker><NextVersionIdMarker>1</NextVersionIdMarker>" +
+                 entry("Version", "a/c", 1) + entry("DeleteMarker", "a/b", 6) +
+                 entry("Version", "a/b", 1) + "</ListVersionsResult>");
+  server.add(200, "<ListVersionsResult>" + entry("Version", "a/b", 3) + entry("Version", "a/b", 2) +
+                      entry("DeleteMarker", "a/c", 4) + "</ListVersionsResult>");
+  EXPECT_THAT(texts_of(run(bucket()->list_as_of("a/", from_timestamp(5'000)))),
+              ElementsAre("a/b:3"));
+  EXPECT_THAT(server.urls.back(), HasSubstr("key-marker=a%2Fb&"));
 }
 
 TEST_F(Stores, a_listing_that_repeats_its_token_fails) {
