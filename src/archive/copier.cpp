@@ -163,9 +163,9 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
   CO_TRY(co_await upload_pack());
   CO_TRY(co_await await_upload());
   const std::uint64_t last = recorder_.last_point().header.number;
-  // Points that follow a deleted folder or prefix could not be restored.
+  // A point that follows a deleted one, or fills a gap that `prune` left, could not be restored.
   if (last != 0 && !recorder_.last_point().header.cluster_id.empty()) {
-    CO_TRY(co_await archive_.check_point(last));
+    CO_TRY(co_await archive_.check_is_newest(last));
   }
   const Bytes point = recorder_.encode_next(std::move(header));
   CO_TRY(co_await archive_.create_point(last + 1, point));
@@ -178,7 +178,7 @@ Task<Result<>> Copier::store_point(backup::PointHeader header) {
 /// One pack is uploaded while the next one fills.
 Task<Result<>> Copier::upload_pack() {
   CO_TRY(co_await await_upload());
-  if (std::optional<backup::BuiltPack> pack = recorder_.close_pack()) {
+  if (std::optional<backup::BuiltPack> pack = recorder_.close_pack(std::move(spare_))) {
     is_uploading_ = true;
     uploads_.spawn(upload(*std::move(pack)));
   }
@@ -187,6 +187,7 @@ Task<Result<>> Copier::upload_pack() {
 
 Task<> Copier::upload(backup::BuiltPack pack) {
   uploaded_ = co_await archive_.create_pack(pack);
+  spare_ = std::move(pack.bytes);
   is_uploading_ = false;
   upload_ended_.set();
 }

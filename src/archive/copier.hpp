@@ -61,6 +61,7 @@ class Copier {
   std::set<TopicPartition> active_, active_before_;
   bool has_outdated_ = false, is_uploading_ = false;
   Result<> uploaded_;
+  Bytes spare_;  // the memory of the last uploaded pack
   runtime::Event upload_ended_;
   runtime::TaskGroup uploads_{archive_.shard().context()};
 };

@@ -11,6 +11,13 @@ namespace {
 
 constexpr std::string_view pack_magic = "CAIRNPCK";
 
+/// Keeps the buffer's memory, unless `bytes` do not fit or would leave nearly all of it unused.
+void clear_for(Bytes& buffer, std::size_t bytes) {
+  if (bytes > buffer.capacity() || bytes < buffer.capacity() / 16) buffer = Bytes();
+  buffer.clear();
+  if (buffer.capacity() == 0) buffer.reserve(bytes + (bytes / 4));
+}
+
 }  // namespace
 
 std::string PackName::text() const {
@@ -65,21 +72,25 @@ void PackBuilder::add(Extent extent, BytesView batches) {
   if (whole.oldest < 0 || (extent.oldest >= 0 && extent.oldest < whole.oldest))
     whole.oldest = extent.oldest;
   whole.aborted.insert(whole.aborted.end(), extent.aborted.begin(), extent.aborted.end());
-  found->second.pieces.push_back(to_bytes(batches));
-  bytes_ += batches.size();
+  found->second.pieces.push_back({batches_.size(), batches.size()});
+  append(batches_, batches);
 }
 
-BuiltPack PackBuilder::finish(PackName name) {
+BuiltPack PackBuilder::finish(PackName name, Bytes spare) {
   Encoder body;
   body.write(name.number, name.session, name.generation, parts_.size());
   for (const auto& [copy, part] : parts_) body.write(part.extent);
-  BuiltPack pack{.name = name, .bytes = seal(pack_magic, body.bytes())};
-  pack.name.contents_bytes = static_cast<std::uint32_t>(pack.bytes.size());
-  pack.bytes.reserve(pack.bytes.size() + bytes_);
+  const Bytes contents = seal(pack_magic, body.bytes());
+  name.contents_bytes = static_cast<std::uint32_t>(contents.size());
+  BuiltPack pack{.name = name, .bytes = std::move(spare)};
+  clear_for(pack.bytes, contents.size() + batches_.size());
+  append(pack.bytes, contents);
   for (const auto& [copy, part] : parts_) {
-    for (const Bytes& piece : part.pieces) append(pack.bytes, piece);
+    for (const Piece& piece : part.pieces)
+      append(pack.bytes, BytesView(batches_).subspan(piece.position, piece.size));
   }
-  *this = {};
+  parts_.clear();
+  clear_for(batches_, batches_.size());
   return pack;
 }
 

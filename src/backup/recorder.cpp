@@ -301,11 +301,11 @@ std::vector<TopicPartition> Recorder::compacted_past(const Offsets& cut) const {
 
 // ---- packs and points ----
 
-std::optional<BuiltPack> Recorder::close_pack() {
+std::optional<BuiltPack> Recorder::close_pack(Bytes spare) {
   if (open_pack_.is_empty()) return std::nullopt;
   const PackName name{.number = next_pack_++, .session = session_};
   if (!belongs_to(state_.sessions, name)) state_.sessions[name.number] = session_;
-  return open_pack_.finish(name);
+  return open_pack_.finish(name, std::move(spare));
 }
 
 bool Recorder::has_changed(const PointHeader& header) const {

@@ -65,18 +65,22 @@ class PackBuilder {
   /// REQUIRES: it follows the copy's previous extent. Its size and checksum are computed here.
   void add(Extent extent, BytesView batches);
   bool is_empty() const { return parts_.empty(); }
-  std::size_t bytes() const { return bytes_; }
-  /// Leaves the builder empty.
-  BuiltPack finish(PackName name);
+  std::size_t bytes() const { return batches_.size(); }
+  /// Leaves the builder empty. The pack reuses the memory of `spare`: page faults on fresh memory
+  /// would cost a long copy more than all its other work.
+  BuiltPack finish(PackName name, Bytes spare = {});
 
  private:
+  struct Piece {
+    std::size_t position = 0, size = 0;  // in batches_
+  };
   struct Part {
     Extent extent;
-    std::vector<Bytes> pieces;
+    std::vector<Piece> pieces;
   };
 
   std::map<CopyId, Part> parts_;
-  std::size_t bytes_ = 0;
+  Bytes batches_;  // in the order of their arrival
 };
 
 }  // namespace cairn::backup

@@ -66,7 +66,7 @@ class Recorder {
 
   std::size_t open_bytes() const { return open_pack_.bytes(); }
   /// Nothing if it is empty. The caller stores it before the next point.
-  std::optional<BuiltPack> close_pack();
+  std::optional<BuiltPack> close_pack(Bytes spare = {});
   /// Whether a point would restore anything else than the last one.
   bool has_changed(const PointHeader& header) const;
   /// Completes the header. REQUIRES: no pack is open.

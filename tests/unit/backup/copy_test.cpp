@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a point restores of a log.
+#include <zlib.h>
+
 #include <cairn/backup/pruning.hpp>
 
 #include "backup_stage.hpp"
@@ -7,6 +9,25 @@
 namespace cairn::backup {
 
 using record::ControlType;
+
+/// Without a key.
+Bytes legacy_message(std::uint64_t offset, std::uint8_t magic, std::string_view value) {
+  const auto put = [](Bytes& bytes, std::uint64_t number, int width) {
+    while (width-- > 0) bytes.push_back(static_cast<Bytes::value_type>(number >> (8 * width)));
+  };
+  Bytes body, message;
+  put(body, magic, 1);
+  put(body, 0, 1);
+  if (magic == 1) put(body, 1'000, 8);
+  put(body, UINT32_MAX, 4);
+  put(body, value.size(), 4);
+  append(body, as_bytes(value));
+  put(message, offset, 8);
+  put(message, body.size() + 4, 4);
+  put(message, crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size()), 4);
+  append(message, body);
+  return message;
+}
 
 TEST_F(Backup, copies_up_to_the_cut_and_no_further) {
   EXPECT_EQ(take(orders, {batch_of(0, "ab"), batch_of(2, "c")}, 2, 3), CopyStep::done);
@@ -107,6 +128,19 @@ TEST_F(Backup, tells_a_log_that_was_rolled_back_by_its_last_batch) {
   EXPECT_EQ(repeat(batch_of(2, "c")), CopyStep::waiting) << "compaction has removed it";
   EXPECT_EQ(repeat(batch_of(0, "ax")), CopyStep::outdated);
   EXPECT_EQ(repeat(batch_of(1, "bc")), CopyStep::outdated);
+}
+
+TEST_F(Backup, restores_messages_of_the_formats_0_and_1) {
+  take(orders, {legacy_message(0, 0, "a"), legacy_message(1, 1, "b"), batch_of(2, "c")}, 3);
+  EXPECT_EQ(restored(store_point()), (Values{{0, "a"}, {1, "b"}, {2, "c"}}));
+}
+
+TEST_F(Backup, leaves_nothing_of_an_earlier_pack_in_reused_memory) {
+  take(orders, {batch_of(0, "abc")}, 3);
+  store_pack();
+  take(orders, {batch_of(3, "d")}, 4);
+  packs.push_back(recorder.close_pack(packs.back().bytes).value_or(BuiltPack()));
+  EXPECT_EQ(restored(store_point()), (Values{{0, "a"}, {1, "b"}, {2, "c"}, {3, "d"}}));
 }
 
 TEST_F(Backup, names_the_offsets_that_retention_deleted_first) {
