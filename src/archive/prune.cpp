@@ -81,7 +81,7 @@ class Pruner {
 
   /// While the newest points lack records, old ones are all that can be restored.
   Task<Result<>> check_complete(backup::PointHeader newest) {
-    CO_TRY(const Verification found, co_await verify(archive_, VerifyDepth::contents));
+    CO_TRY(const Verification found, co_await verify(archive_, VerifyDepth::newest_points));
     if (found.last_good.point >= newest.last_whole.point &&
         found.last_good_exact.point >= newest.last_exact.point)
       co_return Result<>();

@@ -22,8 +22,7 @@ class Verifier {
     for (const auto& [copy, loss] : newest_.state.losses)
       result_.notes.push_back(backup::describe(loss));
     CO_TRY(co_await read_packs());
-    std::vector<std::uint64_t> numbers;
-    for (const auto& [number, object] : archive_.points()) numbers.push_back(number);
+    CO_TRY(std::vector<std::uint64_t> numbers, co_await points_to_check());
     for (const Verification of_packs = result_;;) {
       CO_TRY(co_await check_points(numbers));
       if (result_.damaged_points == 0) co_return result_;
@@ -42,6 +41,24 @@ class Verifier {
  private:
   using Contents = Result<std::vector<backup::Extent>>;
 
+  Task<Result<std::vector<std::uint64_t>>> points_to_check() {
+    const backup::PointHeader& newest = newest_.header;
+    const std::uint64_t first = depth_ == VerifyDepth::newest_points ? newest.base : 0;
+    std::map<std::uint64_t, std::uint64_t> chains{{UINT64_MAX, first}};  // last point to base
+    const std::array fallbacks{newest.last_whole.point, newest.last_exact.point};
+    for (const std::uint64_t number : fallbacks) {
+      if (number == 0 || number >= first) continue;
+      const Result<backup::StoredPoint> last = co_await archive_.read_point(number);
+      if (!last && !is_damage(last.error())) co_return std::unexpected(last.error());
+      chains[number] = last ? last->header.base : number;
+    }
+    std::vector<std::uint64_t> numbers;
+    for (const auto& [number, object] : archive_.points()) {
+      if (number >= chains.lower_bound(number)->second) numbers.push_back(number);
+    }
+    co_return numbers;
+  }
+
   Task<Result<>> list_packs() {
     CO_TRY(const std::vector<ListedPack> listed, co_await archive_.list_packs());
     packs_ = backup::packs_of(listed, newest_.state.sessions, newest_.header.next_pack);
@@ -58,7 +75,7 @@ class Verifier {
 
   /// A pack that has disappeared since the listing may have been rewritten by `prune`.
   Task<Result<>> read_packs() {
-    const std::size_t at_once = depth_ == VerifyDepth::contents ? requests_at_once : 2;
+    const std::size_t at_once = depth_ == VerifyDepth::every_byte ? 2 : requests_at_once;
     const auto read = [this](const ListedPack& pack) { return read_pack(pack); };
     CO_TRY(co_await list_packs());
     for (std::uint64_t next = 0, relisted_for = 0; packs_.lower_bound(next) != packs_.end();) {

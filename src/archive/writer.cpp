@@ -120,7 +120,7 @@ class Writer {
   /// would delay the restart of a continuous writer, whose packs are many.
   Task<Result<std::set<TopicPartition>>> find_incomplete() {
     if (!options_.runs_once || archive_.points().empty()) co_return std::set<TopicPartition>();
-    CO_TRY(Verification found, co_await verify(archive_, VerifyDepth::contents));
+    CO_TRY(Verification found, co_await verify(archive_, VerifyDepth::newest_points));
     if (!found.incomplete.empty()) {
       report(
           {fmt::format("objects are missing or corrupt, so the backup copies {} anew; `cairn "

@@ -12,7 +12,11 @@ namespace cairn::archive {
 
 using OnProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 
-enum class VerifyDepth : std::uint8_t { contents, every_byte };
+enum class VerifyDepth : std::uint8_t {
+  newest_points,  // only the chains of the newest point, and of the newest whole and exact ones
+  contents,
+  every_byte,
+};
 
 struct Verification {
   std::size_t points = 0, damaged_points = 0, packs = 0;
