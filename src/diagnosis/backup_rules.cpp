@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Backups whose newest restore point is too old, and restores that are not complete.
+#include <cairn/config/topic_config.hpp>
+
 #include "examination.hpp"
 
 namespace cairn::diagnosis {
@@ -8,7 +10,7 @@ namespace {
 
 void examine_restores(Examination& exam) {
   for (const auto& [name, settings] : exam.facts.topic_settings) {
-    const auto mark = settings.find("cairn.import");
+    const auto mark = settings.find(std::string(config::import_key));
     if (mark == settings.end() || mark->second.empty()) continue;
     exam.add({.code = Code::topic_being_restored,
               .subject = {Subject::Kind::topic, name},

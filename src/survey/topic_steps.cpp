@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of a survey that are about topics: metadata, settings and offsets.
+#include <cairn/config/topic_config.hpp>
 #include <cairn/diagnosis/remote_metadata_replicas.hpp>
 #include <cairn/protocol/messages/describe_configs.hpp>
 #include <cairn/protocol/messages/describe_topic_partitions.hpp>
@@ -213,7 +214,7 @@ Task<Result<>> add_min_isr(Inquiry& inquiry, BrokerId broker) {
 Task<Result<>> add_topic_settings(Inquiry& inquiry, BrokerId broker,
                                   std::vector<std::string> topics) {
   std::vector<std::string> keys = {"cleanup.policy", "retention.ms", "retention.bytes",
-                                   "remote.storage.enable", "cairn.import"};
+                                   "remote.storage.enable", std::string(config::import_key)};
   auto replicated = diagnosis::compare_with_remote_metadata(inquiry.facts).topics_with_more;
   for (const std::string& name : topics) replicated.erase(name);
   for (const auto& [name, replicas] : replicated) topics.push_back(name);
