@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A backup into a folder on the node's own disk, and its restore. Each figure has its plain counterpart from the same run."""
+"""A backup into a folder, and its restore. Each figure has its plain counterpart from the same run."""
 
 import contextlib
 import json
@@ -7,6 +7,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -25,6 +26,11 @@ def folder_of(server: Server) -> pathlib.Path:
     return server.directory.parent / "backup"
 
 
+def other_device() -> tempfile.TemporaryDirectory[str]:
+    """Memory stands for a store that does not compete for the node's disk."""
+    return tempfile.TemporaryDirectory(prefix="cairn-bench-", dir="/dev/shm")
+
+
 @contextlib.contextmanager
 def beside(server: Server, *words: str, output: int = subprocess.DEVNULL) -> Iterator[subprocess.Popen[str]]:
     with subprocess.Popen([PROGRAMS / "cairn", "-b", server.address(), *words], stdout=output, text=True) as process:
@@ -35,16 +41,15 @@ def beside(server: Server, *words: str, output: int = subprocess.DEVNULL) -> Ite
 
 
 @contextlib.contextmanager
-def backing_up(server: Server) -> Iterator[tuple[int, Points]]:
-    """Yields the process ID, and a list that receives the points."""
-    points: Points = []
-    with beside(server, "backup", "run", str(folder_of(server)), "--json", output=subprocess.PIPE) as process:
+def backing_up(server: Server, points: Points, url: str | None = None) -> Iterator[int]:
+    """Yields the process ID, and adds each point to `points`."""
+    with beside(server, "backup", "run", url or str(folder_of(server)), "--json", output=subprocess.PIPE) as process:
         def read() -> None:
             for line in process.stdout or ():
                 points.append((time.time(), json.loads(line)))
         reader = threading.Thread(target=read, daemon=True)
         reader.start()
-        yield process.pid, points
+        yield process.pid
         process.terminate()
         reader.join()
 
@@ -62,18 +67,22 @@ def each_run(measure: Callable[[Context, Server], Sample]) -> Workload:
 
 def steady_load(context: Context, server: Server) -> Sample:
     """A disaster costs most just before a point is stored."""
-    load = f"{TWENTY_MB} --partitions 12 --topic"
-    with driver.temporary_topic(server) as topic, start_steady(context, server, f"{load} {topic}") as process:
-        time.sleep(1)
-        with beside(server, "consume", topic, "-f", ""):
-            plain = driver.finish(process)
-    os.sync()
-    with driver.temporary_topic(server) as topic, start_steady(context, server, f"{load} {topic}") as process:
-        time.sleep(1)
-        with backing_up(server) as (_, points):
-            copied = driver.finish(process)
+    def p99_beside(reader: contextlib.AbstractContextManager[object], topic: str) -> float:
+        os.sync()
+        with start_steady(context, server, f"{TWENTY_MB} --partitions 12 --topic {topic}") as process:
+            time.sleep(1)
+            with reader:
+                return driver.finish(process)["ack_p99_us"]
+
+    points: Points = []
+    with driver.temporary_topic(server) as topic:
+        sample = {"plain_p99_us": p99_beside(beside(server, "consume", topic, "-f", ""), topic)}
+    with driver.temporary_topic(server) as topic, other_device() as url:
+        sample["p99_us"] = p99_beside(backing_up(server, points, url), topic)
+    with driver.temporary_topic(server) as topic:
+        sample["same_disk_p99_us"] = p99_beside(backing_up(server, []), topic)
     losses = [stored - float(str(earlier["time"])) / 1000 for (_, earlier), (stored, _) in zip(points, points[1:], strict=False)]
-    return {"plain_p99_us": plain["ack_p99_us"], "p99_us": copied["ack_p99_us"], "loss_s": max(losses, default=0)}
+    return sample | {"loss_s": max(losses, default=0)}
 
 
 def timed(server: Server, size: int, *words: str) -> float:
@@ -85,14 +94,16 @@ def timed(server: Server, size: int, *words: str) -> float:
 
 
 def rates(context: Context, server: Server) -> Sample:
-    size, url = context.size(4_000_000_000), str(folder_of(server))
-    with driver.temporary_topic(server) as topic, driver.temporary_topic(server) as small:
+    size = context.size(4_000_000_000)
+    with driver.temporary_topic(server) as topic, driver.temporary_topic(server) as small, other_device() as url:
         for name in (topic, small):
             server.admin("topic", "create", name, "--partitions", "12")
         records = ("--records", str(size // 1000))
         sample = {"produce": timed(server, size, "perf", "produce", topic, *records, "--size", "1000"),
                   "consume": timed(server, size, "perf", "consume", topic, *records)}
         server.admin("perf", "produce", small, "--records", str(size // 100_000), "--size", "1000")
+        sample["same_disk_backup"] = timed(server, size, "backup", "run", str(folder_of(server)), "--once")
+        shutil.rmtree(folder_of(server))
         sample["backup"] = timed(server, size, "backup", "run", url, "--once")
         for name in (topic, small):
             server.delete_topic(name)
@@ -103,10 +114,11 @@ def rates(context: Context, server: Server) -> Sample:
 
 def idle_partitions(count: int) -> Callable[[Context, Server], Sample]:
     def measure(context: Context, server: Server) -> Sample:
+        points: Points = []
         with driver.temporary_topic(server) as idle, driver.temporary_topic(server) as active:
             driver.fill(server, idle, 1024 * context.size(count), context.size(count))
             with (start_steady(context, server, f"--batch-bytes 1 --rate 100 --partitions 4 --topic {active}", 45) as process,
-                  backing_up(server) as (pid, points)):
+                  backing_up(server, points) as pid):
                 began = watch.cpu_seconds([pid])
                 driver.finish(process)
                 status = pathlib.Path(f"/proc/{pid}/status").read_text()
@@ -122,7 +134,8 @@ def transactions(context: Context, server: Server) -> Sample:
             return driver.drive(server, f"transactions --topic {topic} --record-bytes 100 --connections 10 --partitions 6 --warm-up 1 "
                                         f"--seconds {context.seconds(context.lasting_seconds)}")
     plain = load()
-    with backing_up(server) as (_, points):
+    points: Points = []
+    with backing_up(server, points):
         copied = load()
     exact = sum(point["kind"] == "exact" for _, point in points) / len(points)
     return copied | {f"without_{key}": value for key, value in plain.items()} | {"exact": exact}
@@ -138,9 +151,10 @@ def with_and_without(key: str, label: str, scale: float = 1) -> list[Metric]:
 
 ROWS = [
     row("backup-steady", "20 MB/s, 12 partitions", steady_load, Metric("loss_s", "most that a disaster would lose, s"),
-        Metric("plain_p99_us", "producer's p99 beside a consumer, ms", 0.001), Metric("p99_us", "beside a backup, ms", 0.001)),
+        Metric("plain_p99_us", "producer's p99 beside a consumer, ms", 0.001), Metric("p99_us", "beside a backup, ms", 0.001),
+        Metric("same_disk_p99_us", "beside a backup to the node's disk, ms", 0.001)),
     row("backup-rates", "4 GB, 12 partitions", rates, Metric("consume", "`cairn perf consume`, MB/s"),
-        Metric("backup", "first backup, MB/s"),
+        Metric("backup", "first backup, MB/s"), Metric("same_disk_backup", "first backup to the node's disk, MB/s"),
         Metric("produce", "`cairn perf produce`, MB/s"), Metric("restore", "restore, MB/s"),
         Metric("downloaded", "bytes read per byte of a topic of 40 MB")),
     *(row(f"backup-{count}", f"{count:,} partitions, 4 active", idle_partitions(count), Metric("objects", "objects per point"),
