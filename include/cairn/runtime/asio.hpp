@@ -115,7 +115,7 @@ class Processes : public runtime::Processes {
  public:
   Result<ProcessId> launch(Launch launch) override;
   std::optional<RunningProcess> look(ProcessId id) override;
-  Result<> terminate(const RunningProcess& process) override;
+  Result<> signal(const RunningProcess& process, Signal signal) override;
   std::string own_folder() override;
   std::string absolute(std::string path) override;
   std::string canonical(std::string path) override;
@@ -152,6 +152,9 @@ class ShardThread {
 /// death by a pipe that nobody reads, and that what it opens does not pass for a standard stream
 /// that was closed.
 std::size_t prepare_process();
+/// In the portable archive, tells the bundled OpenSSL where its modules and the machine's CA
+/// certificates are. Elsewhere it does nothing. REQUIRES: one thread.
+void locate_bundled_libraries();
 
 /// Gives pages that were freed back to the system. It briefly stalls all threads that allocate.
 void return_unused_memory();

@@ -20,7 +20,10 @@ struct RunningProcess {
   std::uint64_t started = 0;  // tells two processes of one number apart
   std::string program;        // the path of what it runs
   std::vector<std::string> arguments;
+  bool is_paused = false;
 };
+
+enum class Signal : std::uint8_t { terminate, kill, pause, resume };
 
 /// What this process has used since it started.
 struct ProcessUsage {
@@ -41,13 +44,16 @@ class Processes {
     std::string output;   // a file that standard output goes to, made anew
     std::string errors;   // a file that standard error is added to
     std::string without;  // variables whose names begin so are not passed on; empty: all are
+    /// The process writes its ID here itself, so that it is recorded even if the caller is killed.
+    std::string pid_file = {};
   };
   /// Starts a process in a session of its own, with no input and nothing else of ours open.
   virtual Result<ProcessId> launch(Launch launch) = 0;
   /// Nothing if there is none, or it has ended.
   virtual std::optional<RunningProcess> look(ProcessId id) = 0;
-  /// SIGTERM, to just this process; succeeds if it has ended meanwhile.
-  virtual Result<> terminate(const RunningProcess& process) = 0;
+  /// To just this process; succeeds if it has ended meanwhile.
+  virtual Result<> signal(const RunningProcess& process, Signal signal) = 0;
+  Result<> terminate(const RunningProcess& process) { return signal(process, Signal::terminate); }
 
   /// The folder of the program that runs.
   virtual std::string own_folder() = 0;

@@ -7,10 +7,8 @@
 #include <iterator>
 #include <sstream>
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -18,6 +16,8 @@
 
 #include <cairn/base/log.hpp>
 #include <cairn/runtime/asio.hpp>
+
+#include "spawn.hpp"
 
 namespace cairn::runtime::asio {
 
@@ -55,43 +55,11 @@ std::uint64_t start_of(const std::string& stat) {
   return started;
 }
 
-/// What a child gets of us: the environment, and nothing that is open.
-class SpawnSetup {
- public:
-  SpawnSetup() {
-    ::posix_spawn_file_actions_init(&files);
-    ::posix_spawnattr_init(&attributes);
-  }
-  SpawnSetup(const SpawnSetup&) = delete;
-  SpawnSetup& operator=(const SpawnSetup&) = delete;
-  ~SpawnSetup() {
-    ::posix_spawn_file_actions_destroy(&files);
-    ::posix_spawnattr_destroy(&attributes);
-  }
-
-  void redirect(const Processes::Launch& launch) {
-    constexpr int create = O_WRONLY | O_CREAT;
-    constexpr mode_t mode = 0644;
-    ::posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
-    ::posix_spawn_file_actions_addopen(&files, 1, launch.output.c_str(), create | O_TRUNC, mode);
-    ::posix_spawn_file_actions_addopen(&files, 2, launch.errors.c_str(), create | O_APPEND, mode);
-    ::posix_spawn_file_actions_addclosefrom_np(&files, 3);
-    ::posix_spawn_file_actions_addchdir_np(&files, "/");
-  }
-  void detach() {
-    sigset_t none;
-    sigset_t all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    ::posix_spawnattr_setsigmask(&attributes, &none);
-    ::posix_spawnattr_setsigdefault(&attributes, &all);
-    ::posix_spawnattr_setflags(&attributes,
-                               POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  }
-
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t attributes;
-};
+/// The state is the first field behind the name.
+bool is_stopped(const std::string& stat) {
+  const std::size_t bracket = stat.rfind(')');
+  return bracket != std::string::npos && stat.substr(bracket + 1).starts_with(" T");
+}
 
 /// The system lets go of whoever starts a program a moment before the new one shows its arguments;
 /// looked at in between it would pass for another. One that has ended shows none any more.
@@ -104,14 +72,44 @@ void await_arguments(ProcessId id) {
   }
 }
 
-/// By number: the header of glibc 2.36 cannot be used from C++.
-int open_process(ProcessId id) { return static_cast<int>(::syscall(SYS_pidfd_open, id, 0)); }
+/// The headers of older systems lack these calls, which have one number on all architectures.
+constexpr long pidfd_send_signal_call = 424, pidfd_open_call = 434;
+
+int open_process(ProcessId id) { return static_cast<int>(::syscall(pidfd_open_call, id, 0)); }
+
+int number_of(Signal signal) {
+  switch (signal) {
+    case Signal::terminate:
+      return SIGTERM;
+    case Signal::kill:
+      return SIGKILL;
+    case Signal::pause:
+      return SIGSTOP;
+    case Signal::resume:
+      return SIGCONT;
+  }
+  return 0;
+}
+
+/// Before Linux 5.3, only /proc shows that the last thread of a process has ended.
+void poll_for_end(ProcessId id, int most_ms) {
+  const std::string folder = "/proc/" + std::to_string(id);
+  for (int waited = 0; waited < most_ms; ++waited) {
+    const std::string status = content_of(folder + "/status");
+    if (status.empty() || (status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n")))
+      return;
+    ::poll(nullptr, 0, 1);
+  }
+}
 
 /// One that ends loses its program first, its files and ports only then.
 void await_end(ProcessId id) {
   constexpr int patience_ms = 1000;
   const int descriptor = open_process(id);
-  if (descriptor < 0) return;
+  if (descriptor < 0) {
+    poll_for_end(id, patience_ms);
+    return;
+  }
   pollfd end{.fd = descriptor, .events = POLLIN, .revents = 0};
   ::poll(&end, 1, patience_ms);
   ::close(descriptor);
@@ -120,22 +118,7 @@ void await_end(ProcessId id) {
 }  // namespace
 
 Result<ProcessId> Processes::launch(Launch launch) {
-  SpawnSetup setup;
-  setup.redirect(launch);
-  setup.detach();
-  std::vector<char*> arguments = {launch.program.data()};
-  for (auto& argument : launch.arguments) arguments.push_back(argument.data());
-  arguments.push_back(nullptr);
-  std::vector<char*> variables;
-  for (char** at = environ; *at != nullptr; ++at) {
-    const bool left_out =
-        !launch.without.empty() && std::string_view(*at).starts_with(launch.without);
-    if (!left_out) variables.push_back(*at);
-  }
-  variables.push_back(nullptr);
-  pid_t id = 0;
-  const int error = ::posix_spawn(&id, launch.program.c_str(), &setup.files, &setup.attributes,
-                                  arguments.data(), variables.data());
+  const auto [id, error] = spawn(launch);
   if (error != 0) {
     logging::warn("cannot start {}: {}", launch.program, std::strerror(error));
     return fail(ErrorCode::unknown_server_error,
@@ -157,24 +140,27 @@ std::optional<RunningProcess> Processes::look(ProcessId id) {
   }
   RunningProcess out;
   out.id = id;
-  out.started = start_of(content_of(folder + "/stat"));
+  const std::string stat = content_of(folder + "/stat");
+  out.started = start_of(stat);
+  out.is_paused = is_stopped(stat);
   out.program = program.string();
   out.arguments = split_zeros(content_of(folder + "/cmdline"));
   return out;
 }
 
-Result<> Processes::terminate(const RunningProcess& process) {
-  // Through a descriptor, so that the number cannot become another process's in between.
+Result<> Processes::signal(const RunningProcess& process, Signal signal) {
+  // Through a descriptor, so that the number cannot become another process's in between. Linux
+  // before 5.3 and some containers have no such descriptors.
   const int descriptor = open_process(process.id);
-  if (descriptor < 0) {
-    if (errno == ESRCH) return {};
-    return fail(ErrorCode::unknown_server_error, "the process cannot be signalled");
-  }
   const auto now = look(process.id);
-  const bool same = now && now->started == process.started;
-  const long sent = same ? ::syscall(SYS_pidfd_send_signal, descriptor, SIGTERM, nullptr, 0) : 0;
+  long sent = 0;
+  if (now && now->started == process.started) {
+    sent = descriptor < 0
+               ? ::kill(process.id, number_of(signal))
+               : ::syscall(pidfd_send_signal_call, descriptor, number_of(signal), nullptr, 0);
+  }
   const bool gone = sent < 0 && errno == ESRCH;
-  ::close(descriptor);
+  if (descriptor >= 0) ::close(descriptor);
   if (sent < 0 && !gone) {
     return fail(ErrorCode::unknown_server_error, "not permitted to signal the process");
   }
