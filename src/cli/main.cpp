@@ -78,14 +78,14 @@ class StandardInput : public cli::Input {
         boost::asio::buffer(into.data(), into.size()),
         boost::asio::redirect_error(runtime::use_task, error));
     if (error == boost::asio::error::eof) co_return std::size_t{0};
-    if (error) co_return fail(ErrorCode::unknown_server_error, ::strerrordesc_np(error.value()));
+    if (error) co_return fail(ErrorCode::unknown_server_error, std::strerror(error.value()));
     co_return count;
   }
   bool is_terminal() override { return ::isatty(STDIN_FILENO) != 0; }
   /// Returns once somebody writes to the pipe, as a shell's redirection does.
   Result<> open(const std::string& path) override {
     const int opened = ::open(path.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC);
-    if (opened < 0) return fail(ErrorCode::unknown_server_error, ::strerrordesc_np(errno));
+    if (opened < 0) return fail(ErrorCode::unknown_server_error, std::strerror(errno));
     ::dup2(opened, STDIN_FILENO);
     ::close(opened);
     return {};
@@ -115,7 +115,7 @@ class StandardOutput : public cli::Output {
                                       boost::asio::redirect_error(runtime::use_task, error));
     if (error == boost::asio::error::broken_pipe) co_return false;
     if (error == boost::asio::error::operation_aborted) co_return false;
-    if (error) co_return fail(ErrorCode::unknown_server_error, ::strerrordesc_np(error.value()));
+    if (error) co_return fail(ErrorCode::unknown_server_error, std::strerror(error.value()));
     co_return true;
   }
   Task<bool> abandoned() override {
@@ -237,7 +237,7 @@ class RealMachine : public cli::Machine {
     for (const auto& argument : arguments) words.push_back(const_cast<char*>(argument.c_str()));
     words.push_back(nullptr);
     ::execvp(path.c_str(), words.data());
-    return path + ": " + ::strerrordesc_np(errno);
+    return path + ": " + std::strerror(errno);
   }
   bool errors_go_to_terminal() override { return ::isatty(STDERR_FILENO) != 0; }
   void log_to_stderr(logging::Level lowest) override { runtime::asio::log_to_stderr(lowest); }
@@ -247,6 +247,7 @@ class RealMachine : public cli::Machine {
 
 int main(int argc, char** argv) {
   runtime::asio::prepare_process();
+  runtime::asio::locate_bundled_libraries();
   RealMachine machine;
   return cli::run(argc, argv, machine);
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <cstdlib>
+
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cairn/runtime/curl_library.hpp>
 #include <cairn/runtime/symbols.hpp>
@@ -40,6 +43,19 @@ Result<Curl> open_curl() {
 const Result<Curl>& loaded_curl() {
   static const auto loaded = open_curl();
   return loaded;
+}
+
+/// The libcurl of the portable archive names a CA file that does not exist.
+CURL* new_curl_handle() {
+  CURL* const handle = curl().easy_init();
+  const char* const chosen = std::getenv("SSL_CERT_FILE");
+  char* usual = nullptr;
+  if (handle != nullptr && chosen != nullptr &&
+      curl().easy_getinfo(handle, CURLINFO_CAINFO, &usual) == CURLE_OK && usual != nullptr &&
+      ::access(usual, R_OK) != 0) {
+    curl().easy_setopt(handle, CURLOPT_CAINFO, chosen);
+  }
+  return handle;
 }
 
 }  // namespace cairn::runtime

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cairn/base/log.hpp>
@@ -77,8 +78,9 @@ struct RemoteThread {
 /// Linux applies a nice value to one thread, so this one yields the CPU to requests.
 void start_in_background(Thread& thread, std::string name, int nice) {
   thread.shard.start(std::move(name));
-  runtime::post(thread.shard.shard(),
-                [nice] { ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), nice); });
+  runtime::post(thread.shard.shard(), [nice] {
+    ::setpriority(PRIO_PROCESS, static_cast<id_t>(::syscall(SYS_gettid)), nice);
+  });
 }
 
 /// What the process runs on.
@@ -219,14 +221,19 @@ runtime::Task<> return_memory_after_bursts(runtime::Clock& clock) {
 }
 
 /// What test harnesses for containers wait for in the log: Kafka's own words when it serves.
-void tell_harnesses(BrokerId id) {
-  logging::info(
+void tell_harnesses(BrokerId id, const CommandLine& line) {
+  const std::string message = fmt::format(
       "startup message for Kafka tools: [KafkaServer id={}] started, Kafka Server started, "
       "Transitioning from RECOVERY to RUNNING",
       id);
+  logging::info("{}", message);
+  if (!line.image_variables) return;
+  std::printf("%s\n", message.c_str());  // some harnesses read only a container's standard output
+  std::fflush(stdout);
 }
 
-runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
+runtime::Task<int> run_node(Machine& machine, config::ServerConfig config,
+                            const CommandLine& line) {
   if (const std::string file = config::value_of(config, "cairn.audit.log").value_or("");
       !file.empty()) {
     if (const auto kept = runtime::asio::audit_to(file); !kept) {
@@ -249,7 +256,7 @@ runtime::Task<int> run_node(Machine& machine, config::ServerConfig config) {
   if (course.started) {
     std::printf("%s\n", node.ready_line().c_str());
     std::fflush(stdout);
-    if (broker) tell_harnesses(id);
+    if (broker) tell_harnesses(id, line);
     if (!machine.more_data.empty()) {
       logging::info("data shards: {}", machine.more_data.size() + 1);
     }
@@ -279,7 +286,7 @@ runtime::Task<> run(Machine& machine, CommandLine line, int& exit_code) {
       std::fputs(config::print_config(*config, config::PrintFormat::text).c_str(), stdout);
       exit_code = 0;
     } else {
-      exit_code = co_await run_node(machine, *std::move(config));
+      exit_code = co_await run_node(machine, *std::move(config), line);
     }
   }
   machine.data.shard.stop();
@@ -295,6 +302,7 @@ int main(int argc, char** argv) {
   if (!line) return exit_code;
   runtime::asio::log_to_stderr(line->log_level);
   server::configure_libraries();
+  runtime::asio::locate_bundled_libraries();
   const std::size_t descriptors = runtime::asio::prepare_process();
   (void)runtime::asio::process_usage();  // the first look says when the process started
   server::Machine machine;

@@ -44,7 +44,7 @@ void HttpTransfer::set_pem(CURLoption option, const std::string& pem) {
 HttpTransfer::HttpTransfer(const security::ProviderEndpoint& endpoint,
                            const security::ExportedTls& tls,
                            const std::optional<security::TokenRequest>& request)
-    : multi_(curl().multi_init()), easy_(curl().easy_init()) {
+    : multi_(curl().multi_init()), easy_(runtime::new_curl_handle()) {
   set(CURLOPT_URL, endpoint.url.text.c_str());
   set(CURLOPT_USERAGENT, "cairn");
   set(CURLOPT_NOSIGNAL, 1L);

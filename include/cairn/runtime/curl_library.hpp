@@ -34,5 +34,7 @@ struct Curl {
 const Result<Curl>& loaded_curl();
 /// REQUIRES: loaded_curl() has succeeded.
 inline const Curl& curl() { return *loaded_curl(); }
+/// A handle that trusts the machine's CAs, or null. REQUIRES: loaded_curl() has succeeded.
+CURL* new_curl_handle();
 
 }  // namespace cairn::runtime

@@ -143,7 +143,7 @@ class CurlTransfer : public std::enable_shared_from_this<CurlTransfer> {
 
   CURLM* multi_;
   const HttpCall& call_;
-  CURL* easy_ = curl().easy_init();
+  CURL* easy_ = new_curl_handle();
   curl_slist* headers_ = nullptr;
   HttpReply reply_;
   std::optional<CURLcode> code_;

@@ -83,8 +83,13 @@ std::uint64_t resident_memory() {
 }
 
 std::uint64_t allocated_memory() {
+#if __GLIBC_PREREQ(2, 33)
   const struct mallinfo2 heap = ::mallinfo2();
   return heap.uordblks + heap.hblkhd;
+#else  // These counts wrap at 4 GiB, which at worst makes the caller trim the heap in vain.
+  const struct mallinfo heap = ::mallinfo();
+  return std::uint64_t{static_cast<unsigned>(heap.uordblks)} + static_cast<unsigned>(heap.hblkhd);
+#endif
 }
 
 std::string working_directory() {
