@@ -32,7 +32,7 @@ COPY --from=system / /
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 COPY --from=build /source/build/release/bin/cairnd /source/build/release/bin/cairn /usr/local/bin/
 COPY docker/single.properties /etc/cairn/
-COPY docker/client-files docker/health docker/layout docker/run docker/start /usr/local/lib/cairn/
+COPY docker/client-files docker/health docker/layout docker/probe docker/run docker/start /usr/local/lib/cairn/
 RUN /usr/local/lib/cairn/layout && cairnd --version
 
 # The user cairn; as a number, for Kubernetes can only tell from that that it is not root.
@@ -43,5 +43,6 @@ ENV XDG_DATA_HOME=/var/lib
 VOLUME /var/lib/cairn
 # Clients, controllers, metrics and health.
 EXPOSE 9092 9093 9404
-HEALTHCHECK --interval=5s --timeout=5s --start-period=60s --retries=3 CMD ["/usr/local/lib/cairn/health"]
+# docker/probe sets the pace. With a start period, newer engines would wait 5 s for the first check.
+HEALTHCHECK --interval=500ms --timeout=5s --retries=20 CMD ["/usr/local/lib/cairn/probe"]
 ENTRYPOINT ["/usr/local/lib/cairn/start"]

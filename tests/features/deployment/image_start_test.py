@@ -25,9 +25,10 @@ mkdir "$0/upper" "$0/work" "$0/root"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$0/upper,workdir=$0/work" "$0/root"
 cd "$0/root"
 mount -t proc proc proc && mount --rbind /dev dev && mount -t tmpfs -o mode=1777 tmpfs tmp
+mount -t tmpfs -o mode=1777 tmpfs dev/shm
 rm -f usr/local/bin/cairn usr/local/bin/cairnd
 mkdir -p usr/local/lib/cairn etc/cairn
-cp "$source"/docker/{client-files,health,run,start} usr/local/lib/cairn/
+cp "$source"/docker/{client-files,health,probe,run,start} usr/local/lib/cairn/
 cp "$source/docker/single.properties" etc/cairn/
 for program in cairn cairnd; do touch usr/local/bin/$program && mount --bind "$programs/$program" usr/local/bin/$program; done
 "$source/docker/layout" "$PWD"
@@ -92,6 +93,13 @@ def expect_error(*words, **options):
 
 def test_the_default_is_one_node_that_the_host_can_reach():
     expect({"advertised.listeners": "PLAINTEXT://localhost:9092", "log.dirs": "/var/lib/cairn"})
+
+
+def test_only_the_default_node_has_no_initial_rebalance_delay():
+    key = "group.initial.rebalance.delay.ms"
+    expect({key: "0"})
+    expect({key: "500"}, KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS="500")
+    expect({key: "3000"}, KAFKA_NODE_ID="1")
 
 
 def test_variables_of_other_images_map_to_kafkas_keys():
@@ -228,3 +236,63 @@ def test_root_switches_to_the_owner_of_the_data():
     command = start_and_stop("/etc/kafka/docker/run") + "\nstat --format 'owner %u' /bitnami/kafka/data/meta.properties"
     status, text = container("bash", "-c", command, user=0, volumes=["/bitnami/kafka/data:1001"])
     assert status == 0 and "owner 1001" in text, text
+
+
+CONFLUENT = "/etc/confluent/docker"
+ADD_USER = (f"echo 'kafka-storage format --ignore-formatted -t 4L6g3nShT-eMCtK--X86sw -c /etc/kafka/kafka.properties "
+            f"--add-scram \"SCRAM-SHA-512=[name=app,password=word]\"' >>{CONFLUENT}/configure\n")
+LIST_USERS = f"""{CONFLUENT}/run & node=$!
+{AWAIT_HEALTH}
+kafka-configs --bootstrap-server localhost:9092 --describe --entity-type users || exit 8
+{STOP}
+"""
+HAS_USER = "user-principal 'app'"
+
+
+@pytest.mark.parametrize("user", [1000, 0])
+def test_a_changed_configure_adds_scram_users(user):
+    """They are still there after a restart, and root leaves no file of its own."""
+    command = ADD_USER + LIST_USERS * 2 + "find /var/lib/kafka/data -user 0 -printf 'of root: %p\\n'"
+    status, text = container("bash", "-c", command, user=user, volumes=["/var/lib/kafka/data"])
+    assert status == 0 and text.count(HAS_USER) == 2 and "of root: " not in text, text
+
+
+def test_a_changed_configure_leaves_existing_data_alone():
+    status, text = container("bash", "-c", LIST_USERS + ADD_USER + LIST_USERS)
+    assert status == 0 and HAS_USER not in text, text
+
+
+def test_a_failed_configure_stops_the_node_only_if_it_adds_users():
+    status, text = container("bash", "-c", f"echo 'dub ensure X' >>{CONFLUENT}/configure\n{LIST_USERS}")
+    assert status == 0 and "dub: command not found" in text and "configure failed" in text, text
+    status, text = container("bash", "-c", ADD_USER.replace(",password=word", "") + f"echo true >>{CONFLUENT}/configure; {CONFLUENT}/run")
+    assert status == 1 and "SCRAM users may be missing" in text.splitlines()[-1], text
+
+
+def test_launch_does_not_repeat_configure():
+    command = f"echo 'echo was configured' >>{CONFLUENT}/configure; {CONFLUENT}/configure\n" + start_and_stop(f"{CONFLUENT}/launch")
+    status, text = container("bash", "-c", command)
+    assert status == 0 and text.count("was configured") == 1, text
+
+
+PROBED = f"""mkdir /tmp/bin; printf '#!/bin/sh\\necho "pause $1" >>/tmp/pauses' >/tmp/bin/sleep; chmod +x /tmp/bin/sleep
+state=/dev/shm/cairn-health-$HOSTNAME
+probe() {{ # CASE [EVENT SECONDS_AGO]
+  [ $# = 1 ] || echo "$2 $((${{EPOCHREALTIME/./}} / 1000 - $3 * 1000))" >$state
+  : >/tmp/pauses; PATH=/tmp/bin:$PATH /usr/local/lib/cairn/probe >/dev/null
+  echo "$1:" $? $(cut -d ' ' -f 1 $state) $(sort -u /tmp/pauses)
+}}
+probe starting; probe 'never ready' began 30
+/etc/kafka/docker/run & node=$!
+{AWAIT_HEALTH}
+probe ready; probe soon passed -60; probe later passed 2
+{STOP}
+probe failing passed 2; probe failed passed 30"""
+
+
+def test_the_probe_checks_often_only_while_the_state_changes():
+    """`sleep` only records its argument, and the time of the last event is set, so that the machine's speed does not matter."""
+    status, text = container("bash", "-c", PROBED)
+    lines = {"starting: 1 began pause 0.1", "never ready: 1 began pause 3", "ready: 0 passed", "soon: 0 passed pause 4",
+             "later: 0 passed", "failing: 1 passed", "failed: 1 passed pause 3"}
+    assert status == 0 and lines <= set(text.splitlines()), text
