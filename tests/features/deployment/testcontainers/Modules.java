@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// java Modules.java IMAGE: starts IMAGE by each class that Testcontainers has for Kafka, as a substitute for
-// the image that the class is for, and sends a record through it.
+// Testcontainers for Java: each class that it has for Kafka, with the image as a substitute for the one that the
+// class is for. ../harnesses.py describes the arguments and the output.
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -10,6 +11,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.kafka.ConfluentKafkaContainer;
 import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.utility.DockerImageName;
@@ -17,28 +19,38 @@ import org.testcontainers.utility.DockerImageName;
 class Modules {
   public static void main(String[] arguments) throws Exception {
     var image = DockerImageName.parse(arguments[0]);
-    var confluent = image.asCompatibleSubstituteFor("confluentinc/cp-kafka");
-    try (var apache = new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka"))) {
-      check("KafkaContainer", apache, apache::getBootstrapServers);
-    }
-    try (var kafka = new ConfluentKafkaContainer(confluent)) {
-      check("ConfluentKafkaContainer", kafka, kafka::getBootstrapServers);
-    }
-    try (var kafka = new org.testcontainers.containers.KafkaContainer(confluent).withKraft()) {
-      check("containers.KafkaContainer with KRaft", kafka, kafka::getBootstrapServers);
-    }
-    try (var kafka = new org.testcontainers.containers.KafkaContainer(confluent)) {
-      check("containers.KafkaContainer", kafka, kafka::getBootstrapServers);
+    for (String name : List.of(arguments).subList(1, arguments.length)) {
+      try (var container = define(name, image)) {
+        long began = System.nanoTime();
+        container.start();
+        long reached = name.equals("empty") ? System.nanoTime() : passRecord(bootstrapOf(container));
+        System.out.printf(Locale.ROOT, "%s %.3f%n", name, (reached - began) / 1e9);
+      }
     }
   }
 
-  interface Address { String get(); }
+  static GenericContainer<?> define(String name, DockerImageName image) {
+    var confluent = image.asCompatibleSubstituteFor("confluentinc/cp-kafka");
+    return switch (name) {
+      case "empty" -> new GenericContainer<>(image).withCommand("sh", "-c", "echo up; exec sleep 600")
+          .withExposedPorts(9092).waitingFor(Wait.forLogMessage("up\n", 1));
+      case "default" -> new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka"));
+      case "confluent" -> new ConfluentKafkaContainer(confluent);
+      case "deprecated" -> new org.testcontainers.containers.KafkaContainer(confluent);
+      case "deprecated-kraft" -> new org.testcontainers.containers.KafkaContainer(confluent).withKraft();
+      default -> throw new IllegalArgumentException(name);
+    };
+  }
 
-  static void check(String name, GenericContainer<?> container, Address address) throws Exception {
-    long began = System.nanoTime();
-    container.start();
-    System.out.printf("%s: started in %.1f s%n", name, (System.nanoTime() - began) / 1e9);
-    Map<String, Object> settings = Map.of("bootstrap.servers", address.get(), "group.id", "test",
+  static String bootstrapOf(GenericContainer<?> container) {
+    if (container instanceof KafkaContainer kafka) return kafka.getBootstrapServers();
+    if (container instanceof ConfluentKafkaContainer kafka) return kafka.getBootstrapServers();
+    return ((org.testcontainers.containers.KafkaContainer) container).getBootstrapServers();
+  }
+
+  /** Returns the time at which the record was read. */
+  static long passRecord(String bootstrap) throws Exception {
+    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "group.id", "test",
         "auto.offset.reset", "earliest");
     try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
@@ -46,10 +58,10 @@ class Modules {
       consumer.subscribe(List.of("greetings"));
       for (long until = System.nanoTime() + 30_000_000_000L; System.nanoTime() < until;) {
         for (var record : consumer.poll(Duration.ofMillis(100))) {
-          if (record.value().equals("hello")) return;
+          if (record.value().equals("hello")) return System.nanoTime();
         }
       }
-      throw new AssertionError(name + ": no record came");
+      throw new AssertionError("no record came");
     }
   }
 }
