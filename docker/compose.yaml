@@ -72,8 +72,10 @@ services:
       CAIRN_BOOTSTRAP: broker-1:19092,broker-2:19092,broker-3:19092
       AWS_ACCESS_KEY_ID:
       AWS_SECRET_ACCESS_KEY:
+      AWS_SESSION_TOKEN:
+      AWS_REGION:
     healthcheck: {disable: true}
-    depends_on: [broker-1]
+    depends_on: {broker-1: {condition: service_healthy}}  # the writer exits if it cannot write its first point
     volumes: ["backup:/var/lib/cairn"]
 
 volumes:

@@ -29,6 +29,10 @@ services:
   broker-3:
     <<: *protected
     ports: ["127.0.0.1:${CAIRN_CONSOLE_PORT_3:-9409}:9400"]
+  backup:  # only with --profile backup; it logs in as the administrator
+    environment:
+      CAIRN_COMMAND_CONFIG: /etc/cairn/certificates/client.properties
+    volumes: ["certificates:/etc/cairn/certificates:ro"]
 
 volumes:
   certificates:
