@@ -17,8 +17,7 @@ cairn_install_service(archive /opt/cairn DynamicUser=yes)
 install(FILES config/cairn.yaml DESTINATION share/cairn COMPONENT archive EXCLUDE_FROM_ALL)
 install(FILES config/completion/_cairn DESTINATION share/zsh/site-functions COMPONENT archive EXCLUDE_FROM_ALL)
 
-cairn_install_service(debian /usr
-  "User=cairn\nGroup=cairn\nStateDirectoryMode=0750\nNoNewPrivileges=yes\nProtectSystem=full\nPrivateTmp=yes")
+cairn_install_service(debian /usr "User=cairn\nGroup=cairn\nStateDirectoryMode=0750\nProtectSystem=full")
 install(FILES config/cairn.yaml DESTINATION /etc/cairn COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES config/completion/_cairn DESTINATION share/zsh/vendor-completions COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES packaging/debian/copyright DESTINATION share/doc/cairn COMPONENT debian EXCLUDE_FROM_ALL)
