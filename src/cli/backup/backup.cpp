@@ -100,6 +100,24 @@ runtime::Task<Result<std::unique_ptr<archive::Archive>>> open_backup(Session& se
   co_return archive;
 }
 
+runtime::Task<Result<>> check_folder_owner(Session& session, BackupLocation location) {
+  CO_TRY(const config::RemoteStorageConfig store,
+         archive::parse_location(location.url, session.processes.absolute(".")));
+  const auto* folder = std::get_if<config::FolderLocation>(&store.location);
+  if (folder == nullptr || session.processes.owns(folder->path + "/clusters")) co_return Result<>();
+  // Some network file systems give every file the same owner, which only a new file shows.
+  const std::string probe = folder->path + "/clusters/owner.partial";
+  const bool is_created =
+      (co_await session.disk.open(probe, runtime::OpenMode::create)).has_value();
+  const bool differs = is_created && session.processes.owns(probe);
+  if (is_created) static_cast<void>(co_await session.disk.remove(probe));
+  if (!differs) co_return Result<>();
+  co_return invalid(
+      fmt::format("the files in {} belong to another user, who could not read new ones; run the "
+                  "command as that user, with `sudo -u`",
+                  folder->path));
+}
+
 int report_backup(const Session& session, std::string_view doing, const Error& error) {
   if (session.stop.is_set()) return report_stopped("it was complete");
   std::fflush(stdout);

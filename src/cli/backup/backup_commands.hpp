@@ -43,6 +43,8 @@ Result<std::unique_ptr<archive::Archive>> open_archive(Session& session,
 /// The same with the history of one cluster open.
 runtime::Task<Result<std::unique_ptr<archive::Archive>>> open_backup(Session& session,
                                                                      BackupLocation location);
+/// Fails if this user would write files into a folder whose writer could not read them.
+runtime::Task<Result<>> check_folder_owner(Session& session, BackupLocation location);
 /// One message with the cause and the remedy; returns 1.
 int report_backup(const Session& session, std::string_view doing, const Error& error);
 void print_lines(std::string_view label, const std::vector<std::string>& lines);

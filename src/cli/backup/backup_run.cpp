@@ -82,6 +82,8 @@ runtime::Task<int> run_backup(Session& session, Globals globals, BackupRunArgume
                               archive::Clients& source) {
   const auto archive = open_archive(session, arguments.location);
   if (!archive) co_return report_backup(session, "open the backup", archive.error());
+  const Result<> is_own = co_await check_folder_owner(session, arguments.location);
+  if (!is_own) co_return report_backup(session, "open the backup", is_own.error());
   BackupRunPrinter printer(session, globals);
   archive::WriterOptions options{
       .selection = arguments.selection,

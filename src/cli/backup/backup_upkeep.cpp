@@ -69,6 +69,10 @@ runtime::Task<int> verify_backup(Session& session, Globals globals,
 runtime::Task<int> prune_backup(Session& session, Globals globals, BackupPruneArguments arguments) {
   const auto archive = co_await open_backup(session, arguments.location);
   if (!archive) co_return report_backup(session, "open the backup", archive.error());
+  if (!arguments.dry_run) {
+    const Result<> is_own = co_await check_folder_owner(session, arguments.location);
+    if (!is_own) co_return report_backup(session, "prune the backup", is_own.error());
+  }
   Progress progress(globals.errors_go_to_terminal);
   archive::PruneOptions options{
       .window = backup_span(arguments.keep),

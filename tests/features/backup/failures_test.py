@@ -11,8 +11,9 @@ from backups import await_point, bounds, lines, records, refusal, values
 from s3_mock import KEY_ID, SECRET, S3Mock
 
 import wire
-from cairn_process import CAIRN
+from cairn_process import CAIRN, run
 from findings import Operator
+from needs import skip
 from transaction_wire import Owner
 from waiting import wait_until
 
@@ -236,6 +237,18 @@ def test_a_suspended_writer_does_not_fill_the_numbers_that_prune_has_freed(cli, 
         cli("produce", "t", stdin="x\n")
         written = wait_until(lambda: [one["point"] for one in points() if one["point"] > last], 30, "the next point")
     assert min(written) > newest
+
+
+def test_root_writes_nothing_into_the_folder_of_another_user(cli, backup):
+    if os.geteuid() != 0:
+        skip("needs root")
+    cli("topic", "create", "t")
+    backup.once()
+    run("chown", "-R", "1234", backup.url)
+    for words in (("run", "--once"), ("prune", "--keep", "0s")):
+        assert "belong to another user" in refusal(cli, "backup", *words, backup.url)
+    cli("backup", "verify", backup.url)
+    assert {path.stat().st_uid for path in backup.url.rglob("*")} == {1234}
 
 
 def test_a_single_run_neither_stops_a_writer_nor_drops_its_topics(cli, backup, folder):
