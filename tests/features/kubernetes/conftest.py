@@ -3,17 +3,14 @@
 import os
 import shutil
 import subprocess
-import sys
 
 import pytest
 
-from cairn_process import ROOT, run
+from cairn_process import run
 from container_image import built_image, need_engine, succeeds
 from kubernetes_cluster import KUBE, Kubernetes, image_name
 from needs import need_jars, skip
 from pod_clients import build_clients_image
-
-sys.path.append(str(ROOT / "tests/features/deployment"))  # for backup_steps.py
 
 
 @pytest.fixture(scope="session")
