@@ -60,7 +60,7 @@ const CASES = {
     check: (container, reached) => reached(),
   }),
   default: (image) => plain(new KafkaContainer(image)),
-  health: (image) => plain(new KafkaContainer(image).withWaitStrategy(Wait.forHealthCheck())), // the default of version 12
+  health: (image) => plain(new KafkaContainer(image).withWaitStrategy(Wait.forHealthCheck())),
   sasl: withSasl,
 };
 
