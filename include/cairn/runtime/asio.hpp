@@ -152,7 +152,7 @@ class ShardThread {
 /// death by a pipe that nobody reads, and that what it opens does not pass for a standard stream
 /// that was closed.
 std::size_t prepare_process();
-/// In the portable archive, tells the bundled OpenSSL where its modules and the machine's CA
+/// In the portable archive, tells the bundled OpenSSL and libcurl where the machine's CA
 /// certificates are. Elsewhere it does nothing. REQUIRES: one thread.
 void locate_bundled_libraries();
 

@@ -205,10 +205,9 @@ class HelpFormatter : public CLI::Formatter {
  public:
   HelpFormatter() { label("Positionals", "Arguments"); }
   std::string make_subcommand(const CLI::App* command) const override {
-    std::stringstream out;
-    CLI::detail::format_help(out, command->get_name(), command->get_description(),
-                             get_column_width());
-    return out.str();
+    std::string name = "  " + command->get_name();
+    if (name.size() >= get_column_width()) name += "\n" + std::string(get_column_width(), ' ');
+    return fmt::format("{:<{}}{}\n", name, get_column_width(), command->get_description());
   }
   std::string make_option_opts(const CLI::Option* option) const override {
     std::string text = CLI::Formatter::make_option_opts(option);

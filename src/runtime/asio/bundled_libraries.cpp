@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cstdlib>
-#include <filesystem>
 
 #include <unistd.h>
 
@@ -9,11 +8,8 @@
 namespace cairn::runtime::asio {
 
 void locate_bundled_libraries() {
-  const std::filesystem::path bundle =
-      std::filesystem::path(Processes().own_folder()).parent_path() / "lib/cairn";
-  const std::string modules = bundle / "ossl-modules", own_certificates = bundle / "cacert.pem";
-  if (::access(modules.c_str(), F_OK) != 0) return;
-  ::setenv("OPENSSL_MODULES", modules.c_str(), /*replace=*/0);
+  const std::string own_certificates = Processes().own_folder() + "/../lib/cairn/cacert.pem";
+  if (::access(own_certificates.c_str(), F_OK) != 0) return;
   // The machine's file comes first, because it has the CAs that its administrator has added.
   for (const char* const file : {"/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch
                                  "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Red Hat

@@ -12,6 +12,9 @@ namespace cairn::runtime::asio {
 
 namespace {
 
+constexpr std::uint64_t mount_root_attribute =
+    0x2000;  // STATX_ATTR_MOUNT_ROOT, which old headers lack
+
 /// Kernels before 5.8 do not report mount roots, so a change of the device counts too.
 std::string mount_point_of(const std::string& path) {
   std::error_code error;
@@ -23,7 +26,7 @@ std::string mount_point_of(const std::string& path) {
       return {};
     const bool is_other_device =
         own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor;
-    if (is_other_device || (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) break;
+    if (is_other_device || (own.stx_attributes & mount_root_attribute) != 0) break;
   }
   return at.string();
 }
