@@ -42,6 +42,28 @@ jobs:
         run: |
           git config --global --add safe.directory '*'
           .ci/run
+  ubuntu:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        release: ["24.04", "22.04"]  # the first has everything in apt, and the second needs conda-forge
+    container:
+      image: ubuntu:${{ matrix.release }}
+      options: --privileged --init
+    steps:
+      - name: Install what the checkout needs
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates git
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Run the README's two commands
+        run: |
+          git config --global --add safe.directory '*'
+          scripts/quickstart
+          scripts/test
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest

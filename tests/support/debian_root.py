@@ -12,6 +12,8 @@ import tempfile
 from cairn_process import CACHE, run
 
 RELEASES = {12: "bookworm", 13: "trixie"}
+OLDEST = 11  # that the mirror has; only the portable archive runs there
+SUITES = {OLDEST: "bullseye", **RELEASES}
 MIRROR = "http://deb.debian.org/debian"
 SOURCES = """Types: deb
 URIs: {mirror}
@@ -64,6 +66,13 @@ class Root:
         assert done.returncode == 0, f"{script}\nended with {done.returncode}:\n{done.stdout[-8000:]}"
         return done.stdout
 
+    def copy_micromamba(self):
+        """With the host's CAs for it and for npm, because a minimal Debian has none."""
+        shutil.copy(shutil.which("micromamba"), self.path / "usr/bin")
+        shutil.copyfile("/etc/ssl/certs/ca-certificates.crt", self.path / "etc/host-ca.crt")
+        (self.path / "root/.condarc").write_text("ssl_verify: /etc/host-ca.crt\n")
+        (self.path / "root/.npmrc").write_text("cafile=/etc/host-ca.crt\n")
+
     def copy_pip_configuration(self):
         """Lets pip reach the host's package index. Of the host's configuration files and PIP_* variables, the variables win."""
         listed = (line.split("=", 1) for line in run(sys.executable, "-m", "pip", "config", "list").splitlines())
@@ -81,7 +90,7 @@ class Root:
 @contextlib.contextmanager
 def debian(release):
     with tempfile.TemporaryDirectory(prefix=f"cairn-debian-{release}-") as folder:
-        run("tar", "-C", folder, "-xf", archive_of(RELEASES[release]), seconds=300)
+        run("tar", "-C", folder, "-xf", archive_of(SUITES[release]), seconds=300)
         for name in ("etc/resolv.conf", "etc/hosts"):
             shutil.copyfile(f"/{name}", f"{folder}/{name}")
         yield Root(pathlib.Path(folder))

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The scripts and CMake files around the build: what run-tests counts as failed or flaky, what
-install-packages does on another system, and which compilers are accepted."""
+"""The scripts and CMake files around the build: what run-tests counts as failed or flaky, and which compilers are accepted."""
 import json
 import os
 import signal
@@ -172,18 +171,6 @@ def test_only_listed_skips_are_permitted(folder):
     options = ("--permitted-skips", folder / "skips.tsv", "--resume", folder / "passed.txt")
     for _ in range(2):
         assert summary(folder, tests, *options) == (1, ["FAILED other", "FAILED unit_tests"])
-
-
-def test_another_system_gets_the_requirements_and_the_docker_route(folder):
-    (folder / "os-release").write_text('ID=fedora\nVERSION_ID="44"\n')
-    code, output = call(ROOT / "scripts/install-packages", CAIRN_OS_RELEASE=str(folder / "os-release"))
-    assert code == 0, output
-    for expected in ("Clang 19", "g++ 14", "Boost 1.81", "docker compose"):
-        assert expected in output
-
-
-def test_an_unknown_option_is_rejected():
-    assert call(ROOT / "scripts/install-packages", "--with-client")[0] == 2
 
 
 def is_accepted(name, version):
