@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// cairn local start|stop|status; start is in local_start.cpp.
+// The command line of `cairn local`, and its command `status`.
+#include <set>
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cluster/health_report.hpp"
 #include "core/output.hpp"
 #include "local_commands.hpp"
 #include "local_security.hpp"
+#include "local_watcher.hpp"
 
 namespace cairn::cli {
 
@@ -26,6 +30,35 @@ Task<std::expected<std::optional<LocalCluster>, int>> local_cluster_in(Session& 
         refuse(fmt::format("{}: {}", place.description_file(), cluster.error())));
   }
   co_return *std::move(cluster);
+}
+
+Task<std::expected<LocalCluster, int>> existing_local_cluster(Session& session,
+                                                              std::string directory) {
+  auto found = co_await local_cluster_in(session, directory);
+  if (!found) co_return std::unexpected(found.error());
+  if (!*found) {
+    fmt::print(stderr, "cairn: {} contains no local cluster: see `cairn local start --help`\n",
+               directory);
+    co_return std::unexpected(1);
+  }
+  co_return **std::move(found);
+}
+
+std::string local_directory(Session& session, const LocalArguments& arguments) {
+  std::string directory = session.processes.absolute(arguments.directory);
+  while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
+  return directory;
+}
+
+std::expected<std::vector<int>, int> chosen_nodes(const LocalCluster& cluster,
+                                                  const LocalArguments& arguments) {
+  const std::set<int> named(arguments.nodes.begin(), arguments.nodes.end());
+  for (const int id : named) {
+    if (id >= 1 && id <= cluster.brokers) continue;
+    return std::unexpected(refuse(fmt::format("there is no node {}; the cluster in {} has: {}", id,
+                                              cluster.directory, fmt::join(cluster.ids(), ", "))));
+  }
+  return named.empty() ? cluster.ids() : std::vector(named.begin(), named.end());
 }
 
 Task<std::expected<std::unique_ptr<runtime::DirectoryLock>, int>> lock_local_cluster(
@@ -50,14 +83,15 @@ void print_local_nodes(const Globals& globals, const LocalCluster& cluster,
   json.field("bootstrap", cluster.bootstrap()).key("nodes").begin_array();
   for (const auto& node : nodes) {
     const auto at = [](int port) { return fmt::format("127.0.0.1:{}", port); };
-    const char* state = !node.process ? "stopped" : node.serves ? "running" : "starting";
+    const char* state = node.serves ? "running" : "starting";
+    if (!node.is_running()) state = node.process ? "paused" : "stopped";
     table.add({fmt::to_string(node.id), node.process ? fmt::to_string(node.process->id) : "-",
                state, at(cluster.broker_port(node.id)), at(cluster.controller_port(node.id)),
                at(cluster.metrics_port(node.id)), cluster.log_file(node.id)});
     // Scripts compare the released value.
     json.begin_object()
         .field("id", node.id)
-        .field("state", node.process && node.serves ? "serves" : state)
+        .field("state", node.is_running() && node.serves ? "serves" : state)
         .key("pid");
     node.process ? json.value(node.process->id) : json.null();
     json.field("clients", at(cluster.broker_port(node.id)));
@@ -73,52 +107,6 @@ void print_local_nodes(const Globals& globals, const LocalCluster& cluster,
 }
 
 namespace {
-
-/// The cluster of the directory, which must hold one.
-Task<std::expected<LocalCluster, int>> existing(Session& session, std::string directory) {
-  auto found = co_await local_cluster_in(session, directory);
-  if (!found) co_return std::unexpected(found.error());
-  if (!*found) {
-    fmt::print(stderr, "cairn: {} contains no local cluster: see `cairn local start --help`\n",
-               directory);
-    co_return std::unexpected(1);
-  }
-  co_return **std::move(found);
-}
-
-Task<int> stop(Session& session, Globals globals, LocalArguments arguments) {
-  const auto cluster = co_await existing(session, session.processes.absolute(arguments.directory));
-  if (!cluster) co_return cluster.error();
-  const auto lock = co_await lock_local_cluster(session, *cluster);
-  if (!lock) co_return lock.error();
-  LocalNodes nodes(session, *cluster);
-  const auto before = co_await nodes.look_at_all();
-  int code = 0;
-  for (const auto& node : before) {
-    if (!node.process) continue;
-    const auto asked = session.processes.terminate(*node.process);
-    if (!asked) code = report(globals, fmt::format("stop node {}", node.id), asked.error());
-  }
-  const Instant deadline = patience_of(session, arguments);
-  for (const auto& node : before) {
-    if (!node.process) {
-      if (!globals.json) say("node {} was not running\n", node.id);
-      co_await nodes.forget(node.id);
-    } else if (co_await nodes.await_end(node.id, deadline)) {
-      if (!globals.json) say("stopped node {} (pid {})\n", node.id, node.process->id);
-      co_await nodes.forget(node.id);
-    } else {
-      fmt::print(stderr, "cairn: node {} (pid {}) has not exited after {} s; see {}\n", node.id,
-                 node.process->id, arguments.patience_seconds, cluster->log_file(node.id));
-      code = 1;
-    }
-  }
-  if (globals.json) {
-    const auto after = co_await nodes.look_at_all();
-    print_local_nodes(globals, *cluster, after, "");
-  }
-  co_return code;
-}
 
 /// What the cluster says of itself.
 struct LocalHealth {
@@ -150,15 +138,16 @@ Task<LocalHealth> health_of(Session& session, Globals globals, const LocalCluste
 }
 
 Task<int> status(Session& session, Globals globals, LocalArguments arguments) {
-  const auto cluster = co_await existing(session, session.processes.absolute(arguments.directory));
+  const auto cluster =
+      co_await existing_local_cluster(session, local_directory(session, arguments));
   if (!cluster) co_return cluster.error();
   LocalNodes nodes(session, *cluster);
   const auto seen = co_await nodes.look_at_all();
   bool all_serve = true;
   bool one_runs = false;
   for (const auto& node : seen) {
-    all_serve &= node.process && node.serves;
-    one_runs |= node.process.has_value();
+    all_serve &= node.is_running() && node.serves;
+    one_runs |= node.is_running();
   }
   LocalHealth health;
   if (one_runs) health = co_await health_of(session, globals, *cluster);
@@ -167,39 +156,35 @@ Task<int> status(Session& session, Globals globals, LocalArguments arguments) {
   co_return all_serve&& health.healthy ? 0 : 1;
 }
 
-}  // namespace
+template <runtime::Signal signal>
+Task<int> send_local(Session& session, Globals globals, LocalArguments arguments) {
+  return signal_local(session, std::move(globals), std::move(arguments), signal);
+}
 
-void add_local(CLI::App& app, Program& program) {
-  auto arguments = std::make_shared<LocalArguments>();
-  const auto variable = [&](const char* name) {
-    return program.machine.variable(name).value_or("");
-  };
-  arguments->directory = usual_local_directory(variable("XDG_DATA_HOME"), variable("HOME"));
-  arguments->search_path = variable("PATH");
-  auto* local = add_command(app, "local", "Start, stop and inspect a cluster on this machine",
-                            "cairn local start");
-  local->require_subcommand(1);
-  local->callback([&program] { program.needs_cluster = false; });
-  const auto common = [&](CLI::App* command) {
-    command
-        ->add_option("--directory", arguments->directory,
-                     "Directory for the cluster's configuration, data and log files")
-        ->capture_default_str();
-  };
-  const auto patience = [&](CLI::App* command) {
-    command
-        ->add_option("--wait", arguments->patience_seconds,
-                     "Maximum time to wait for the nodes, in seconds")
-        ->check(positive)
-        ->capture_default_str();
-  };
+void add_local_directory(CLI::App& command, LocalArguments& arguments) {
+  command
+      .add_option("--directory", arguments.directory,
+                  "Directory for the cluster's configuration, data and log files")
+      ->capture_default_str();
+}
 
-  auto* command = add_command(*local, "start",
-                              "Start all nodes that are not running, creating the cluster if "
+void add_local_nodes(CLI::App& command, LocalArguments& arguments, const std::string& what) {
+  command.add_option("nodes", arguments.nodes, what)->type_name("NODE");
+  add_local_directory(command, arguments);
+  command
+      .add_option("--wait", arguments.patience_seconds,
+                  "Maximum time to wait for the nodes, in seconds")
+      ->check(positive)
+      ->capture_default_str();
+}
+
+void add_local_start(CLI::App& local, Program& program,
+                     const std::shared_ptr<LocalArguments>& arguments) {
+  auto* command = add_command(local, "start",
+                              "Start the nodes that are not running, creating the cluster if "
                               "necessary, and wait until they are ready",
                               "cairn local start --brokers 3");
-  common(command);
-  patience(command);
+  add_local_nodes(*command, *arguments, "IDs of the nodes to start; default: all");
   command
       ->add_option("--brokers", arguments->brokers,
                    "Number of nodes, each both broker and controller; default: 3, or the size of "
@@ -215,23 +200,75 @@ void add_local(CLI::App& app, Program& program) {
       "Enable TLS, SASL authentication and ACLs; clients need the generated client.properties");
   command->add_flag("--tiered", arguments->tiered,
                     "Enable tiered storage, with a folder in the directory as the store");
+  command
+      ->add_option("--override", arguments->overrides,
+                   "Set a configuration key for the nodes that start now and later, in place of "
+                   "all earlier overrides; may be repeated")
+      ->type_name("KEY=VALUE")
+      ->allow_extra_args(false);
+  command
+      ->add_option("--owner", arguments->owner,
+                   "Kill all nodes when this process ends, so that a killed test leaves none")
+      ->type_name("PID");
   add_json(*command, program);
   choose(*command, program, arguments, start_local);
+}
 
-  command = add_command(*local, "stop", "Stop the nodes with SIGTERM and wait until they exit",
-                        "cairn local stop");
-  common(command);
-  patience(command);
+void add_local_signals(CLI::App& local, Program& program,
+                       const std::shared_ptr<LocalArguments>& arguments) {
+  using runtime::Signal;
+  auto* command = add_command(local, "stop", "Stop nodes with SIGTERM and wait until they exit",
+                              "cairn local stop");
+  add_local_nodes(*command, *arguments, "IDs of the nodes to stop; default: all");
   add_json(*command, program);
-  choose(*command, program, arguments, stop);
+  choose(*command, program, arguments, send_local<Signal::terminate>);
 
-  command = add_command(*local, "status",
-                        "Show the nodes and the cluster's health; exit code 0 if all nodes are "
-                        "ready and the cluster is healthy, 1 otherwise",
-                        "cairn local status");
-  common(command);
+  const auto add_fault = [&](const std::string& name, const std::string& what,
+                             Action<LocalArguments> action) {
+    auto* fault = add_command(local, name, what, fmt::format("cairn local {} 2", name));
+    add_local_nodes(*fault, *arguments, "IDs of the nodes");
+    fault->add_flag("--all", arguments->all, "All nodes");
+    add_json(*fault, program);
+    choose(*fault, program, arguments, action, [](const LocalArguments& given) {
+      if (given.nodes.empty() != given.all)
+        throw CLI::ValidationError("give either IDs of nodes or --all");
+    });
+  };
+  add_fault("kill", "Kill nodes with SIGKILL, as in a crash; `start` brings them back",
+            send_local<Signal::kill>);
+  add_fault("pause", "Freeze nodes with SIGSTOP: their connections stay open but get no response",
+            send_local<Signal::pause>);
+  add_fault("resume", "Let paused nodes continue", send_local<Signal::resume>);
+}
+
+}  // namespace
+
+void add_local(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<LocalArguments>();
+  const auto variable = [&](const char* name) {
+    return program.machine.variable(name).value_or("");
+  };
+  arguments->directory = usual_local_directory(variable("XDG_DATA_HOME"), variable("HOME"));
+  arguments->search_path = variable("PATH");
+  auto* local = add_command(app, "local", "Start, stop and inspect a cluster on this machine",
+                            "cairn local start");
+  local->require_subcommand(1);
+  local->callback([&program] { program.needs_cluster = false; });
+  add_local_start(*local, program, arguments);
+  add_local_signals(*local, program, arguments);
+
+  auto* command = add_command(*local, "status",
+                              "Show the nodes and the cluster's health; exit code 0 if all nodes "
+                              "are ready and the cluster is healthy, 1 otherwise",
+                              "cairn local status");
+  add_local_directory(*command, *arguments);
   add_json(*command, program);
   choose(*command, program, arguments, status);
+
+  command = local->add_subcommand("watch")->group("");  // `start --owner` runs it
+  add_local_directory(*command, *arguments);
+  command->add_option("--owner", arguments->owner)->required();
+  choose(*command, program, arguments, watch_local);
 }
 
 }  // namespace cairn::cli

@@ -2,6 +2,7 @@
 #include "local_cluster.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -17,6 +18,19 @@ constexpr int last_port_there_is = 65535;
 std::string in_quotes(std::string_view text) { return std::move(Json().value(text).text()); }
 
 }  // namespace
+
+std::optional<int> LocalCluster::reservation_port() const {
+  static_assert(most_brokers * ports_each < block_ports);
+  const int place = port - first_block;
+  if (place < 0 || place >= blocks * block_ports || place % block_ports != 0) return std::nullopt;
+  return port + block_ports - 1;
+}
+
+std::vector<int> LocalCluster::ids() const {
+  std::vector<int> all(static_cast<std::size_t>(brokers));
+  std::iota(all.begin(), all.end(), 1);
+  return all;
+}
 
 std::string LocalCluster::folder(int id) const { return fmt::format("{}/node-{}", directory, id); }
 
@@ -70,6 +84,11 @@ std::string LocalCluster::description() const {
   json.field("port", std::int64_t{port});
   if (secure) json.field("secure", true);
   if (tiered) json.field("tiered", true);
+  if (!overrides.empty()) {
+    json.key("overrides").begin_array();
+    for (const std::string& one : overrides) json.value(one);
+    json.end_array();
+  }
   return std::move(json.end_object().text()) + '\n';
 }
 
@@ -86,11 +105,17 @@ std::expected<LocalCluster, std::string> LocalCluster::parse(std::string directo
       port + ports_each * brokers - 1 > last_port_there_is) {
     return std::unexpected("\"brokers\" or \"port\" is missing or out of range");
   }
+  std::vector<std::string> overrides;
+  for (const auto& one : root.value("overrides", nlohmann::json::array())) {
+    if (!one.is_string()) return std::unexpected("\"overrides\" is not a list of texts");
+    overrides.push_back(one.get<std::string>());
+  }
   return LocalCluster{.directory = std::move(directory),
                       .brokers = static_cast<int>(brokers),
                       .port = static_cast<std::uint16_t>(port),
                       .secure = root.value("secure", false),
-                      .tiered = root.value("tiered", false)};
+                      .tiered = root.value("tiered", false),
+                      .overrides = std::move(overrides)};
 }
 
 std::string usual_local_directory(const std::string& data_home, const std::string& home) {

@@ -5,8 +5,10 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace cairn::cli {
 
@@ -14,17 +16,24 @@ struct LocalCluster {
   static constexpr int most_brokers = 15;
   static constexpr int ports_each = 3;
   static constexpr std::uint16_t usual_port = 9092;
+  /// --port 0 takes one of these blocks: above the ports of services, and below those that the
+  /// system gives to connections. A listener on its last port reserves a block.
+  static constexpr int first_block = 20000, block_ports = 48, blocks = 250;
 
   std::string directory;  // absolute
   int brokers = 3;
-  std::uint16_t port = usual_port;  // the first; brokers, controllers, metrics in turn
-  bool secure = false;              // with TLS and logins
-  bool tiered = false;              // with a folder as remote storage
+  std::uint16_t port = usual_port;          // the first; brokers, controllers, metrics in turn
+  bool secure = false;                      // with TLS and logins
+  bool tiered = false;                      // with a folder as remote storage
+  std::vector<std::string> overrides = {};  // KEY=VALUE
 
   int broker_port(int id) const { return port + id - 1; }
   int controller_port(int id) const { return port + brokers + id - 1; }
   int metrics_port(int id) const { return port + 2 * brokers + id - 1; }
   int last_port() const { return port + ports_each * brokers - 1; }
+  /// Nothing unless the ports begin a block.
+  std::optional<int> reservation_port() const;
+  std::vector<int> ids() const;
 
   std::string folder(int id) const;
   std::string config_file(int id) const { return folder(id) + "/cairn.yaml"; }
@@ -36,6 +45,7 @@ struct LocalCluster {
   std::string client_file() const { return directory + "/client.properties"; }
   std::string remote_folder() const { return directory + "/remote"; }
   std::string lock_file() const { return directory + "/lock"; }
+  std::string watcher_pid_file() const { return directory + "/watcher.pid"; }
 
   /// "127.0.0.1:9092,127.0.0.1:9093,...".
   std::string bootstrap() const;

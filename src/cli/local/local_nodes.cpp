@@ -17,11 +17,16 @@ namespace {
 
 /// Whether a process is this node of this cluster. A program that was replaced since has "
 /// (deleted)" behind its path.
-bool is_node(const runtime::RunningProcess& process, const std::string& config_file) {
+bool is_node(runtime::Processes& processes, const runtime::RunningProcess& process,
+             const std::string& config_file) {
   std::string_view name = process.program;
   if (name.ends_with(" (deleted)")) name.remove_suffix(std::string_view(" (deleted)").size());
   return name.substr(name.rfind('/') + 1) == "cairnd" &&
-         std::ranges::count(process.arguments, config_file) > 0;
+         std::ranges::any_of(process.arguments, [&](const std::string& argument) {
+           return argument == config_file ||
+                  (argument.starts_with('/') &&
+                   processes.canonical(argument) == processes.canonical(config_file));
+         });
 }
 
 runtime::ProcessId parse_pid(BytesView content) {
@@ -36,7 +41,7 @@ Task<LocalNode> LocalNodes::look(int id) {
   const auto pid = co_await runtime::read_file(session_.disk, cluster_.pid_file(id));
   if (!pid) co_return node;
   node.process = session_.processes.look(parse_pid(*pid));
-  if (!node.process || !is_node(*node.process, cluster_.config_file(id))) {
+  if (!node.process || !is_node(session_.processes, *node.process, cluster_.config_file(id))) {
     node.process.reset();
     co_return node;
   }
@@ -82,13 +87,12 @@ Task<Result<runtime::ProcessId>> LocalNodes::start(int id, std::string program) 
   runtime::Processes::Launch launch;
   launch.program = std::move(program);
   launch.arguments = {"--config", cluster_.config_file(id)};
+  for (const std::string& one : cluster_.overrides) launch.arguments.push_back("--override=" + one);
+  launch.pid_file = cluster_.pid_file(id);
   launch.output = cluster_.ready_file(id);
   launch.errors = cluster_.log_file(id);
   launch.without = "KAFKA_";  // these would overrule the node's own file
-  CO_TRY(const auto pid, session_.processes.launch(std::move(launch)));
-  Bytes text = to_bytes(fmt::format("{}\n", pid));
-  CO_TRY(co_await runtime::replace_file(session_.disk, cluster_.pid_file(id), std::move(text)));
-  co_return pid;
+  co_return session_.processes.launch(std::move(launch));
 }
 
 Task<bool> LocalNodes::await_end(int id, Instant deadline) {
@@ -97,7 +101,17 @@ Task<bool> LocalNodes::await_end(int id, Instant deadline) {
     const LocalNode node = co_await look(id);
     if (!node.process) co_return true;
     if (clock.now() >= deadline) co_return false;
-    if (!co_await clock.sleep_for(std::chrono::milliseconds(20))) co_return false;
+    if (!co_await clock.sleep_for(look_again)) co_return false;
+  }
+}
+
+Task<bool> LocalNodes::await_paused(int id, bool is_paused, Instant deadline) {
+  auto& clock = session_.shard.clock();
+  while (true) {
+    const LocalNode node = co_await look(id);
+    if (!node.process || clock.now() >= deadline) co_return false;
+    if (node.is_paused() == is_paused) co_return true;
+    if (!co_await clock.sleep_for(look_again)) co_return false;
   }
 }
 

@@ -11,11 +11,16 @@
 
 namespace cairn::cli {
 
+inline constexpr std::chrono::milliseconds look_again(5);
+
 /// A node at one time.
 struct LocalNode {
   int id = 0;
   std::optional<runtime::RunningProcess> process;
   bool serves = false;  // it has said it is ready
+
+  bool is_paused() const { return process && process->is_paused; }
+  bool is_running() const { return process && !process->is_paused; }
 };
 
 class LocalNodes {
@@ -36,6 +41,8 @@ class LocalNodes {
   runtime::Task<Result<runtime::ProcessId>> start(int id, std::string program);
   /// Until it is gone.
   runtime::Task<bool> await_end(int id, Instant deadline);
+  /// Until the process is paused, or runs again. False if it has ended.
+  runtime::Task<bool> await_paused(int id, bool is_paused, Instant deadline);
   /// Removes the pid file of a node that runs no more.
   runtime::Task<> forget(int id);
 

@@ -11,6 +11,7 @@
 #include "core/profiles.hpp"
 #include "local_commands.hpp"
 #include "local_security.hpp"
+#include "local_watcher.hpp"
 
 namespace cairn::cli {
 
@@ -18,7 +19,7 @@ namespace {
 
 using runtime::Task;
 
-constexpr std::chrono::milliseconds look_again(20);
+using PortReservation = std::unique_ptr<runtime::Listener>;
 
 /// The cairnd beside this program, else the first one in PATH.
 Task<std::optional<std::string>> find_cairnd(Session& session, std::string search_path) {
@@ -33,16 +34,16 @@ Task<std::optional<std::string>> find_cairnd(Session& session, std::string searc
   co_return std::nullopt;
 }
 
-/// A first port from which on all are free; 0 if none is found.
-Task<std::uint16_t> free_ports(Session& session, int brokers) {
-  constexpr int attempts = 200;
-  constexpr int lowest = 20000;   // above what services use,
-  constexpr int highest = 32000;  // below what the system gives to connections
-  for (int attempt = 0; attempt < attempts; attempt++) {
+/// The first port of a free block, which is then reserved; 0 if there is none.
+Task<std::uint16_t> free_ports(Session& session, int brokers, PortReservation& reservation) {
+  const auto first = static_cast<int>(session.shard.random().between(0, LocalCluster::blocks));
+  for (int block = first; block < first + LocalCluster::blocks; block++) {
     LocalCluster cluster{.directory = "", .brokers = brokers};
-    cluster.port = static_cast<std::uint16_t>(session.shard.random().between(lowest, highest));
+    cluster.port = static_cast<std::uint16_t>(
+        LocalCluster::first_block + (block % LocalCluster::blocks * LocalCluster::block_ports));
+    reservation = co_await reserve_ports(session, cluster);
     LocalNodes nodes(session, cluster);
-    bool free = true;
+    bool free = reservation != nullptr;
     for (int id = 1; free && id <= brokers; id++) {
       const auto taken = co_await nodes.taken_port(id);
       free = !taken;
@@ -54,7 +55,8 @@ Task<std::uint16_t> free_ports(Session& session, int brokers) {
 
 /// One that begins now.
 Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string directory,
-                                                   LocalArguments arguments) {
+                                                   LocalArguments arguments,
+                                                   PortReservation& reservation) {
   const auto entries = co_await session.disk.list(directory);
   if (entries && std::ranges::any_of(*entries, [](const auto& e) { return e.name != "lock"; })) {
     co_return std::unexpected(refuse(
@@ -66,7 +68,7 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
   cluster.brokers = arguments.brokers.value_or(cluster.brokers);
   const int port = arguments.port.value_or(cluster.port);
   cluster.port = static_cast<std::uint16_t>(port);
-  if (port == 0) cluster.port = co_await free_ports(session, cluster.brokers);
+  if (port == 0) cluster.port = co_await free_ports(session, cluster.brokers, reservation);
   if (cluster.port == 0 || cluster.last_port() > 65535) {
     co_return std::unexpected(
         refuse(fmt::format("--port {}: {} nodes need {} consecutive free ports", port,
@@ -76,17 +78,20 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
 }
 
 /// The one that the directory holds, if it is what was asked for, or a new one.
-Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session,
-                                                        LocalArguments arguments) {
-  std::string directory = session.processes.absolute(arguments.directory);
-  while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
+Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalArguments arguments,
+                                                        PortReservation& reservation) {
+  const std::string directory = local_directory(session, arguments);
   if (directory.contains(',')) {
     co_return std::unexpected(refuse(
         "--directory: the path must not contain a comma, which is the separator in log.dirs"));
   }
   const auto found = co_await local_cluster_in(session, directory);
   if (!found) co_return std::unexpected(found.error());
-  if (!*found) co_return co_await new_cluster(session, directory, std::move(arguments));
+  // A mistyped directory must not turn the restart of one node into a new cluster.
+  if (!*found && !arguments.nodes.empty())
+    co_return co_await existing_local_cluster(session, directory);
+  if (!*found)
+    co_return co_await new_cluster(session, directory, std::move(arguments), reservation);
   const LocalCluster& cluster = **found;
   if (arguments.brokers.value_or(cluster.brokers) != cluster.brokers) {
     co_return std::unexpected(
@@ -113,22 +118,27 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session,
 
 class Starting {
  public:
-  /// `protection`: for the configuration of each node.
+  /// `protection`: for the configuration of each node. `ids`: the nodes that shall run.
   Starting(Session& session, const Globals& globals, const LocalCluster& cluster,
-           std::string protection, Instant deadline)
+           std::string protection, std::vector<int> ids, Instant deadline)
       : session_(session),
         globals_(globals),
         nodes_(session, cluster, std::move(protection)),
+        ids_(std::move(ids)),
         deadline_(deadline) {}
 
-  Task<int> run(std::string program);
+  /// `stored`: the cluster's description until its nodes have accepted new overrides.
+  Task<int> run(std::string program, LocalCluster stored, std::optional<runtime::ProcessId> owner);
 
  private:
-  Task<bool> note_down();
+  Task<bool> can_start(const std::vector<LocalNode>& nodes);
+  Task<bool> note_down(const LocalCluster& cluster);
   Task<bool> launch(int id, std::string program);
   Task<bool> await_ready(int id);
   Task<bool> await_brokers();
+  Task<bool> await_brokers_at(const Globals& broker);
   Task<> take_back();
+  bool is_chosen(const LocalNode& node) const { return std::ranges::count(ids_, node.id) > 0; }
   bool out_of_patience() const {
     return session_.stop.is_set() || session_.shard.clock().now() >= deadline_;
   }
@@ -137,42 +147,62 @@ class Starting {
   Session& session_;
   const Globals& globals_;
   LocalNodes nodes_;
+  std::vector<int> ids_;
   Instant deadline_;
   std::vector<int> started_;
+  bool has_quorum_ = false;
 };
 
-Task<int> Starting::run(std::string program) {
+Task<int> Starting::run(std::string program, LocalCluster stored,
+                        std::optional<runtime::ProcessId> owner) {
+  const LocalCluster& cluster = nodes_.cluster();
   const auto before = co_await nodes_.look_at_all();
-  for (const auto& node : before) {  // before any starts: all or none
-    if (node.process) continue;
+  if (!co_await can_start(before)) co_return 1;
+  if (!co_await note_down(stored)) co_return 1;
+  if (owner) {
+    const Result<> watched = co_await appoint_watcher(session_, cluster, *owner);
+    if (!watched) co_return report(globals_, "start `cairn` for --owner", watched.error());
+  }
+  const auto will_run = [this](const auto& node) { return node.is_running() || is_chosen(node); };
+  has_quorum_ = std::ranges::count_if(before, will_run) > cluster.brokers / 2;
+  bool well = true;
+  for (const auto& node : before) {
+    if (!node.process && is_chosen(node) && well) well = co_await launch(node.id, program);
+  }
+  for (const auto& node : before) {
+    if (well && has_quorum_ && will_run(node)) well = co_await await_ready(node.id);
+  }
+  if (well && has_quorum_) well = co_await await_brokers();
+  if (well && stored.overrides != cluster.overrides) well = co_await note_down(cluster);
+  const auto after = co_await nodes_.look_at_all();
+  if (well) co_return conclude(after);
+  co_await take_back();
+  if (std::ranges::none_of(before, [](const auto& node) { return node.process.has_value(); }))
+    co_await dismiss_watcher(session_, cluster);
+  co_return 1;
+}
+
+/// Before any node starts, so that all of them do or none.
+Task<bool> Starting::can_start(const std::vector<LocalNode>& nodes) {
+  for (const auto& node : nodes) {
+    if (!is_chosen(node) || node.is_running()) continue;
+    if (node.is_paused()) {
+      fmt::print(stderr, "cairn: node {0} is paused; run `cairn local resume {0}`\n", node.id);
+      co_return false;
+    }
     const auto taken = co_await nodes_.taken_port(node.id);
     if (!taken) continue;
     fmt::print(stderr,
                "cairn: port {}, which node {} needs, is in use: stop the process that listens on "
                "it, or create another cluster with --port and --directory\n",
                *taken, node.id);
-    co_return 1;
+    co_return false;
   }
-  if (!co_await note_down()) co_return 1;
-  bool well = true;
-  for (const auto& node : before) {
-    if (!node.process && well) well = co_await launch(node.id, program);
-  }
-  for (const auto& node : before) {
-    if (well) well = co_await await_ready(node.id);
-  }
-  if (well) well = co_await await_brokers();
-  if (!well) {
-    co_await take_back();
-    co_return 1;
-  }
-  const auto after = co_await nodes_.look_at_all();
-  co_return conclude(after);
+  co_return true;
 }
 
 /// From now on the directory holds this cluster.
-Task<bool> Starting::note_down() {
-  const auto& cluster = nodes_.cluster();
+Task<bool> Starting::note_down(const LocalCluster& cluster) {
   Bytes text = to_bytes(cluster.description());
   const auto written =
       co_await runtime::replace_file(session_.disk, cluster.description_file(), std::move(text));
@@ -218,24 +248,35 @@ Task<bool> Starting::await_ready(int id) {
 
 /// Until each of them is a broker of the cluster, so that a topic may have as many replicas.
 Task<bool> Starting::await_brokers() {
-  const auto globals = co_await globals_of(session_, globals_, nodes_.cluster());
+  auto globals = co_await globals_of(session_, globals_, nodes_.cluster());
   if (!globals) {
     fmt::print(stderr, "cairn: {}\n", globals.error().message());
     co_return false;
   }
-  client::Admin admin(session_.shard, session_.network, globals->client_options());
-  bool all = false;
-  while (!all) {
-    const auto described = co_await admin.describe_cluster();
-    all = described &&
-          described->brokers.size() == static_cast<std::size_t>(nodes_.cluster().brokers);
-    if (all || out_of_patience()) break;
-    co_await session_.shard.clock().sleep_for(look_again);
+  bool all = true;
+  for (std::size_t i = 0; all && i < ids_.size(); ++i) {
+    // Each broker is asked itself, because a client may read its first metadata from any of them.
+    globals->bootstrap = fmt::format("127.0.0.1:{}", nodes_.cluster().broker_port(ids_[i]));
+    all = co_await await_brokers_at(*globals);
   }
-  co_await admin.stop();
   if (!all) {
     fmt::print(stderr,
                "cairn: the nodes are running, but not all of them have become live brokers\n");
+  }
+  co_return all;
+}
+
+Task<bool> Starting::await_brokers_at(const Globals& broker) {
+  bool all = false;
+  while (!all && !out_of_patience()) {
+    client::Admin admin(session_.shard, session_.network, broker.client_options());
+    const auto described = co_await admin.describe_cluster();
+    co_await admin.stop();
+    all = described && std::ranges::all_of(ids_, [&](int id) {
+            return std::ranges::any_of(described->brokers,
+                                       [id](const auto& one) { return one.id == BrokerId(id); });
+          });
+    if (!all) co_await session_.shard.clock().sleep_for(look_again);
   }
   co_return all;
 }
@@ -260,10 +301,15 @@ int Starting::conclude(const std::vector<LocalNode>& nodes) const {
   const auto& cluster = nodes_.cluster();
   print_local_nodes(globals_, cluster, nodes, "");
   if (globals_.json) return 0;
-  say("{}; all {} nodes are ready, files are in {}\n",
-      started_.empty() ? "nothing to start"
-                       : fmt::format("started node {}", fmt::join(started_, ", ")),
-      cluster.brokers, cluster.directory);
+  const std::string started = started_.empty()
+                                  ? "nothing to start"
+                                  : fmt::format("started node {}", fmt::join(started_, ", "));
+  if (!std::ranges::all_of(nodes, &LocalNode::is_running)) {
+    say("{}{}\n", started,
+        has_quorum_ ? "" : "; the cluster serves again when a majority of its nodes runs");
+    return 0;
+  }
+  say("{}; all {} nodes are ready, files are in {}\n", started, cluster.brokers, cluster.directory);
   say("the web console is at http://127.0.0.1:{}/console/\n", cluster.metrics_port(1));
   if (cluster.tiered) {
     say("topics with remote.storage.enable=true upload their segments to {}\n",
@@ -282,8 +328,15 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
     fmt::print(stderr, "cairn: cannot find cairnd in the directory of this program or in PATH\n");
     co_return 1;
   }
-  const auto cluster = co_await cluster_to_start(session, arguments);
+  const auto refuse_owner = [&] {
+    return refuse(fmt::format("--owner {}: this user has no such process", *arguments.owner));
+  };
+  if (arguments.owner && !session.processes.look(*arguments.owner)) co_return refuse_owner();
+  PortReservation reservation;
+  const auto cluster = co_await cluster_to_start(session, arguments, reservation);
   if (!cluster) co_return cluster.error();
+  auto ids = chosen_nodes(*cluster, arguments);
+  if (!ids) co_return ids.error();
   const auto made = co_await session.disk.create_directory(cluster->directory);
   if (!made) {
     fmt::print(stderr, "cairn: cannot create {}: {}\n", cluster->directory, made.error().why);
@@ -291,6 +344,8 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   }
   const auto lock = co_await lock_local_cluster(session, *cluster);
   if (!lock) co_return lock.error();
+  // The watcher of an owner that has ended may already have had the lock.
+  if (arguments.owner && !session.processes.look(*arguments.owner)) co_return refuse_owner();
   Result<std::string> protection;
   if (cluster->secure) protection = co_await protect_local_cluster(session, *cluster);
   if (!protection) {
@@ -304,9 +359,11 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
                "use --none`, or export CAIRN_BOOTSTRAP\n",
                printable(*current));
   }
-  Starting starting(session, globals, *cluster, *std::move(protection),
+  LocalCluster wanted = *cluster;
+  if (!arguments.overrides.empty()) wanted.overrides = arguments.overrides;
+  Starting starting(session, globals, wanted, *std::move(protection), *std::move(ids),
                     patience_of(session, arguments));
-  co_return co_await starting.run(*program);
+  co_return co_await starting.run(*program, *cluster, arguments.owner);
 }
 
 }  // namespace cairn::cli
