@@ -9,7 +9,9 @@ from collections.abc import Callable
 from typing import TypeVar
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "packaging/python"))
 import bit_flips  # noqa: E402
+import cairn_testing  # noqa: E402
 import loop_disk  # noqa: E402
 import s3_mock  # noqa: E402
 import steady_clients  # noqa: E402
@@ -19,7 +21,7 @@ from cairn_process import free_port  # noqa: E402
 from share_streams_wire import NewerGroup  # noqa: E402
 from wire import Client, array, compact, compact_array, data, record_batch, string  # noqa: E402
 
-__all__ = ["Client", "bit_flips", "free_port", "loop_disk", "record_batch", "s3_mock", "steady_clients", "waiting", "wire"]
+__all__ = ["Client", "bit_flips", "cairn_testing", "free_port", "loop_disk", "record_batch", "s3_mock", "steady_clients", "waiting", "wire"]
 
 ELECT_LEADERS, DESCRIBE_QUORUM = 43, 55
 TOPIC_ALREADY_EXISTS = 36

@@ -4,18 +4,20 @@
 import contextlib
 import dataclasses
 import os
+import pathlib
 import signal
 import socket
 import struct
+import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import driver
 import protocol
 import watch
-from protocol import SMALL_BATCH, Client, until, wire
+from protocol import SMALL_BATCH, Client, cairn_testing, until, wire
 from rows import README_PAIRS, Context, Metric, Row, Run, Sample, Section, Setup, Workload
-from servers import Server, evict
+from servers import PROGRAMS, Kafka, Server, evict
 
 CONNECTIONS = 5_000
 PER_TOPIC = 1_000  # partitions
@@ -89,6 +91,33 @@ def cold_start(partitions: int) -> Workload:
     return workload
 
 
+def pass_record(cairn: Callable[..., str]) -> None:
+    cairn("topic", "create", "orders", "--partitions", "6")
+    cairn("produce", "orders", stdin="first\n")
+    cairn("consume", "orders", "--group", "readers", "--count", "1")
+
+
+def new_cluster(nodes: int) -> Workload:
+    """Cairn is started as by the pytest fixture, and Kafka by the command of --with-kafka, which also formats it."""
+    def workload(context: Context, server: Server) -> contextlib.nullcontext[Run]:
+        os.environ["CAIRN_PROGRAMS"] = str(PROGRAMS)
+
+        def run() -> Sample:
+            with contextlib.ExitStack() as stack:
+                folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=server.directory)))
+                began = time.monotonic()
+                if isinstance(server, Kafka):
+                    fresh = Kafka(folder / "kafka", server.tool, nodes)
+                    stack.callback(fresh.stop, how=signal.SIGKILL)
+                    fresh.start()
+                    pass_record(fresh.admin)
+                else:
+                    pass_record(stack.enter_context(cairn_testing.Cluster(nodes, parent=folder)).run)
+                return {"seconds": time.monotonic() - began}
+        return contextlib.nullcontext(run)
+    return workload
+
+
 def row(key: str, title: str, workload: Workload, metrics: list[Metric], cairn_only: bool = False) -> Row:
     return Row(key, title, "defaults", Setup.FRESH_NODE, workload, metrics, warm_up_runs=0, restarts=True, cairn_only=cairn_only)
 
@@ -99,7 +128,7 @@ CLEAN_RESTART = row("restart-clean", "Restart after SIGTERM, one partition", cle
     FIRST_ACK, Metric("idle_kib", "idle memory, MiB", 1 / 1024),
     Metric("kib_per_connection", f"memory per connection with {CONNECTIONS:,}, KiB")])
 
-SECTION = Section("startup", published=("restart-clean", "restart-eight-shards", "cold-start-100000"), tables={
+SECTION = Section("startup", published=("restart-clean", "restart-eight-shards", "cold-start-100000", "new-1", "new-3"), tables={
     "One node": [
         dataclasses.replace(CLEAN_RESTART, pairs=README_PAIRS),
         dataclasses.replace(CLEAN_RESTART, key="restart-eight-shards", settings="8 shards", setup=Setup.FRESH_EIGHT_SHARDS,
@@ -108,4 +137,7 @@ SECTION = Section("startup", published=("restart-clean", "restart-eight-shards",
             [FIRST_ACK, Metric("loaded_kib", "memory after writing 1 GB, MiB", 1 / 1024)]),
         row("cold-start-2000", "Cold start, 2,000 written partitions", cold_start(2_000), COLD_START),
         row("cold-start-100000", "Cold start, 100,000 written partitions", cold_start(100_000), COLD_START, cairn_only=True)],
+    "A new cluster for a test": [
+        row(f"new-{nodes}", title, new_cluster(nodes), [Metric("seconds", "until a group has read a record, s")])
+        for nodes, title in ((1, "One broker"), (3, "Three brokers"))],
 })

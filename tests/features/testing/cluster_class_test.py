@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: Apache-2.0
+"""cairn_testing.Cluster, and through it the commands of `cairn local` for single nodes."""
+import concurrent.futures
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+
+import pytest
+from cairn_testing import CairnError, Cluster
+
+from cairn_process import CAIRN, ROOT
+from waiting import wait_until
+
+pytestmark = pytest.mark.seconds(25)
+
+
+def local(directory, *words, code=0):
+    done = subprocess.run([CAIRN, "local", *map(str, words), "--directory", directory], capture_output=True, text=True, timeout=120)
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def processes_of(directory):
+    def mentions(file):
+        try:
+            return str(directory).encode() in file.read_bytes()
+        except OSError:
+            return False
+    return [int(file.parent.name) for file in pathlib.Path("/proc").glob("[0-9]*/cmdline") if mentions(file)]
+
+
+@pytest.fixture
+def three(folder):
+    with Cluster(3, {"orders": 6}, parent=folder) as cluster:
+        yield cluster
+    assert not processes_of(folder) and not cluster.directory.exists()
+
+
+@pytest.mark.parametrize(("fault", "remedy"), [("kill", "start"), ("stop", "start"), ("pause", "resume")])
+def test_records_survive_a_fault_of_the_leader(three, fault, remedy):
+    three.run("produce", "orders", "--partition", 0, stdin="before\n")
+    victim = three.leader("orders", 0)
+    getattr(three, fault)(victim)
+    assert three.leader("orders", 0) != victim
+    three.run("produce", "orders", "--partition", 0, stdin="after\n")
+    with pytest.raises(CairnError, match=f"node {victim} is down"):
+        three.wait_until_healthy()
+    getattr(three, remedy)(victim)
+    three.wait_until_healthy()
+    assert three.run("consume", "orders", "--exit") == "before\nafter\n"
+
+
+def test_nodes_start_one_by_one_after_all_were_killed(three):
+    three.run("produce", "orders", stdin="kept\n")
+    three.kill(*three.nodes)
+    assert "when a majority of its nodes runs" in local(three.directory, "start", 3)
+    three.start(1)
+    three.start()
+    three.wait_until_healthy()
+    assert three.run("consume", "orders", "--exit") == "kept\n"
+
+
+def test_a_paused_node_is_shown_and_can_be_stopped(three, folder):
+    three.pause(2)
+    assert "paused" in local(three.directory, "status", "--timeout", 1, code=1)
+    with pytest.raises(CairnError, match="node 2 is paused; run `cairn local resume 2`"):
+        three.start()
+    (folder / "link").symlink_to(three.directory)
+    assert local(f"{folder}/link/", "stop").count("stopped node") == 3
+    assert not processes_of(three.directory)
+
+
+def test_mistakes_are_named_and_change_nothing(three, folder):
+    assert "there is no node 4" in local(three.directory, "kill", 1, 4, code=2)
+    assert "--all" in local(three.directory, "kill", code=2)
+    assert "contains no local cluster" in local(folder / "typo", "start", 1, code=1)
+    assert "no such process" in local(folder / "typo", "start", "--owner", 2**22 + 1, code=2)
+    assert not (folder / "typo").exists()
+    with pytest.raises(ValueError, match=r"no node 0; the IDs are \[1, 2, 3\]"):
+        three.kill(0)
+    with pytest.raises(ValueError, match="no partition 6"):
+        three.leader("orders", 6)
+    three.wait_until_healthy()
+    three.kill(1)
+    with pytest.raises(CairnError, match="node 1 is not running"):
+        three.pause(1)
+
+
+def test_a_failed_start_shows_the_error_of_the_node(folder):
+    with pytest.raises(CairnError, match="(?s)exited before it was ready.*num.partitions"):
+        Cluster(3, config={"num.partitions": "many"}, parent=folder)
+    assert not processes_of(folder) and not list(folder.iterdir())
+
+
+def test_settings_outlast_a_restart_and_a_rejected_override(folder):
+    with Cluster(config={"num.partitions": 7, "auto.create.topics.enable": True}, parent=folder) as cluster:
+        cluster.kill(1)
+        local(cluster.directory, "start", "--override", "no.such.key=1", code=1)
+        cluster.start()
+        cluster.run("produce", "new", stdin="x\n")
+        assert len(json.loads(cluster.run("topic", "describe", "new", "--json"))[0]["partitions"]) == 7
+
+
+def test_the_users_variables_do_not_reach_the_cluster(folder, monkeypatch):
+    for name in ("CAIRN_BOOTSTRAP", "CAIRN_PROFILE", "CAIRN_COMMAND_CONFIG", "KAFKA_NODE_ID"):
+        monkeypatch.setenv(name, "/absent")
+    with Cluster(topics={"t": 1}, parent=folder) as cluster:
+        assert cluster.leader("t") == 1
+
+
+def test_parallel_clusters_have_ports_of_their_own_also_while_their_nodes_are_down(folder):
+    def start(number):
+        return Cluster(topics={f"t{number}": 1}, parent=folder)
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        clusters = list(pool.map(start, range(8)))
+    try:
+        assert [one.leader(f"t{number}") for number, one in enumerate(clusters)] == [1] * 8
+        assert len({one.bootstrap for one in clusters}) == 8
+        clusters[0].kill(1)
+        def is_reserved():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", int(clusters[0].bootstrap.rpartition(":")[2]) + 47)) == 0
+        wait_until(is_reserved, 30, "the reservation of the ports")
+    finally:
+        for one in clusters:
+            one.close()
+
+
+OWNER = "import sys, time, cairn_testing; cairn_testing.Cluster(3, parent=sys.argv[1]).pause(2); print(flush=True); time.sleep(300)"
+
+
+@pytest.mark.parametrize("moment", ["starting", "paused"])
+@pytest.mark.parametrize("kill", [os.kill, os.killpg])
+def test_a_killed_test_leaves_no_process(folder, moment, kill):
+    with subprocess.Popen([sys.executable, "-c", OWNER, folder], stdout=subprocess.PIPE, start_new_session=True,
+                          env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}) as owner:
+        if moment == "paused":
+            assert owner.stdout.readline()
+        while not any(folder.glob("*/node-1/pid")):
+            assert owner.poll() is None
+        kill(owner.pid, signal.SIGKILL)
+    wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
+
+
+def test_the_nodes_end_when_their_directory_is_deleted(folder):
+    cluster = Cluster(topics={"t": 1}, parent=folder)
+    cluster.pause(1)
+    port = int(cluster.bootstrap.rpartition(":")[2])
+    wait_until(lambda: socket.socket().connect_ex(("127.0.0.1", port + 47)) == 0, 30, "the watcher's first look")
+    shutil.rmtree(cluster.directory)
+    wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
