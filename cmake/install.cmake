@@ -12,13 +12,22 @@ install(TARGETS cairnd cairn COMPONENT programs)
 install(FILES config/completion/cairn.bash DESTINATION share/bash-completion/completions RENAME cairn COMPONENT programs)
 install(FILES config/completion/cairn.fish DESTINATION share/fish/vendor_completions.d COMPONENT programs)
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md LICENSE DESTINATION share/doc/cairn COMPONENT programs)
-install(DIRECTORY docs DESTINATION share/doc/cairn COMPONENT programs)
+# The manual, and the samples that it links to.
+install(DIRECTORY docs docker examples DESTINATION share/doc/cairn COMPONENT programs)
+install(FILES config/cairn.yaml DESTINATION share/doc/cairn/config COMPONENT programs)
+install(DIRECTORY config/cluster config/monitoring DESTINATION share/doc/cairn/config COMPONENT programs)
+install(DIRECTORY packaging/helm DESTINATION share/doc/cairn/packaging COMPONENT programs)
+install(FILES bench/DETAILS.md DESTINATION share/doc/cairn/bench COMPONENT programs)
 install(DIRECTORY config/monitoring DESTINATION share/cairn COMPONENT programs)
 
 # The systemd service and a first configuration. Their paths depend on the prefix, which is known only at installation.
 install(CODE "set(source ${PROJECT_SOURCE_DIR})\nset(build ${PROJECT_BINARY_DIR})")
 install(SCRIPT cmake/install_service.cmake)
 install(FILES config/completion/_cairn DESTINATION share/zsh/site-functions)
+if(NOT CMAKE_CROSSCOMPILING)  # the man pages are made from the programs' help texts
+  install(CODE "execute_process(COMMAND \"${Python3_EXECUTABLE}\" \"${PROJECT_SOURCE_DIR}/scripts/reference\"
+    \"${PROJECT_BINARY_DIR}/bin\" --man \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/man/man1\")")
+endif()
 
 # The client, all that it stands on, and the Asio backend, which a program hands to it.
 foreach(module base protocol record log config machine group security runtime runtime_asio transport client)
@@ -44,4 +53,3 @@ write_basic_package_version_file(CairnConfigVersion.cmake COMPATIBILITY SameMajo
 install(EXPORT CairnTargets NAMESPACE Cairn:: DESTINATION lib/cmake/Cairn)
 install(FILES cmake/CairnConfig.cmake cmake/check_compiler.cmake cmake/compiler_versions.cmake
   ${CMAKE_CURRENT_BINARY_DIR}/CairnConfigVersion.cmake DESTINATION lib/cmake/Cairn)
-install(DIRECTORY examples DESTINATION share/doc/cairn)

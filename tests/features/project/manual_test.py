@@ -1,23 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """The manual matches the programs: docs/CLI.md is up to date, the man pages are complete, and all links resolve."""
-import collections
 import difflib
-import functools
 import re
 import shutil
 import subprocess
 import sys
-import urllib.parse
 
 import pytest
 
 from cairn_process import CAIRN, ROOT, run
+from markdown_links import broken_links
 
 REFERENCE = ROOT / "scripts/reference"
 PAGES = [*(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "docker/README.md")),
          *sorted(ROOT.glob("docs/**/*.md"))]
-# Inline links and images, link definitions, and HTML attributes.
-LINK = re.compile(r"""\]\(\s*<?([^\s)>]+)|^ {0,3}\[[^]^]+\]:[ \t]+<?([^\s>]+)|\b(?:href|src|srcset)="([^"]+)["]""", re.MULTILINE)
 
 # Options as CLI11 2.1 and CLI11 2.4 print them, and the table row that both must produce.
 LAYOUTS = [
@@ -42,41 +38,6 @@ def commands(*words):
         yield from commands(*words, name)
 
 
-def blank_out(pattern, text):
-    """Removes the matches but keeps the line numbers."""
-    return re.sub(pattern, lambda match: "\n" * match[0].count("\n"), text, flags=re.MULTILINE | re.DOTALL)
-
-
-def prose(page):
-    return blank_out(r"^[ \t]*(```+|~~~+).*?^[ \t]*\1|<!--.*?-->", page.read_text())
-
-
-@functools.cache
-def anchors(page):
-    """The anchors that GitHub derives from a page's headings, and the explicit ones."""
-    text = prose(page)
-    found = set(re.findall(r'<a (?:id|name)="([^"]+)"', text))
-    seen = collections.Counter()
-    for heading in re.findall(r"^#{1,6} +(.*?)[ #]*$", text, re.MULTILINE):
-        slug = re.sub(r"[^\w -]", "", re.sub(r"\]\([^)]*\)", "", heading).lower()).replace(" ", "-")
-        found.add(f"{slug}-{seen[slug]}" if seen[slug] else slug)
-        seen[slug] += 1
-    return found
-
-
-def broken_links(page):
-    """The line number and target of each relative link that does not resolve."""
-    text = blank_out(r"(`+)(?:(?!\n\n).)+?\1", prose(page))
-    for match in LINK.finditer(text):
-        link = match[match.lastindex]
-        url = urllib.parse.urlsplit(link)
-        if url.scheme or url.netloc:
-            continue
-        target = page.parent / urllib.parse.unquote(url.path) if url.path else page
-        if not target.exists() or (url.fragment and target.suffix == ".md" and urllib.parse.unquote(url.fragment) not in anchors(target)):
-            yield text.count("\n", 0, match.start()) + 1, link
-
-
 @pytest.fixture(scope="module")
 def directory(tmp_path_factory):
     """Contains the generated reference and man pages."""
@@ -99,7 +60,7 @@ def test_man_pages_name_every_command(directory):
     assert re.findall(r'^\.SS "(.*)"$', page, re.MULTILINE) == subcommands
     for program in ("cairn", "cairnd"):
         page = (directory / f"{program}.1").read_text().replace(r"\-", "-")
-        assert f".SH NAME\n{program} - " in page
+        assert f".SH NAME\n{program} - " in page and ".SH ENVIRONMENT" in page and ".SH FILES" in page
         for option in re.findall(r"^  (?:-\w,)?(--[\w-]+)", run(CAIRN.parent / program, "--help"), re.MULTILINE):
             assert option in page
 
