@@ -42,7 +42,7 @@ jobs:
           docker run --rm --volume "$PWD:/source" --workdir /source debian:12 bash -euc '
             apt-get update -qq && apt-get install -y -qq --no-install-recommends git
             git config --global --add safe.directory /source
-            scripts/package'
+            scripts/package --debian'
           mkdir dist
           cp build/packages/*.deb build/packages/*.tar.gz dist
           cp build/packages/THIRD-PARTY.md "dist/THIRD-PARTY-$ARCHITECTURE.md"
@@ -56,8 +56,28 @@ jobs:
           docker save "$image" | gzip >"dist/cairn-image-${GITHUB_REF_NAME#v}-$ARCHITECTURE.tar.gz"
       - uses: actions/upload-artifact@v6
         with: {name: "${{ matrix.architecture }}", path: dist/*}
+  portable:
+    needs: chart
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Build the portable archive and the wheel, and run the wheel's example
+        run: |
+          scripts/package --portable
+          python3 -m venv /tmp/environment
+          /tmp/environment/bin/pip install build/packages/*.whl pytest confluent-kafka
+          cp examples/testing/failover_test.py /tmp
+          cd /tmp && environment/bin/pytest failover_test.py
+      - uses: actions/upload-artifact@v6
+        with:
+          name: portable
+          path: |
+            build/packages/*.tar.gz
+            build/packages/*.whl
   publish:
-    needs: build
+    needs: [build, portable]
     runs-on: ubuntu-latest
     permissions:
       contents: write
@@ -85,5 +105,7 @@ jobs:
             docker tag "cairn:$version-$architecture" "$REGISTRY/cairn:$version-$architecture"
             docker push "$REGISTRY/cairn:$version-$architecture"
           done
-          docker buildx imagetools create --tag "$REGISTRY/cairn:$version" "$REGISTRY/cairn:$version"-{amd64,arm64}
+          # Some Testcontainers modules read the tag as Confluent's version, and need 8 or more: 0.4.0 is also 8.4.0.
+          docker buildx imagetools create --tag "$REGISTRY/cairn:$version" --tag "$REGISTRY/cairn:$((8 + ${version%%.*})).${version#*.}" \
+            "$REGISTRY/cairn:$version"-{amd64,arm64}
           helm push "dist/cairn-$version.tgz" "oci://$REGISTRY/charts"

@@ -11,6 +11,7 @@ import http.server
 import json
 import pathlib
 import re
+import ssl
 import threading
 import time
 import urllib.parse
@@ -87,7 +88,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         fields = dict(part.split("=", 1) for part in self.headers["authorization"].split(" ", 1)[1].split(", "))
         key_id, *scope = fields["Credential"].split("/")
         headers = "".join(f"{name}:{self.headers[name]}\n" for name in fields["SignedHeaders"].split(";"))
-        request = "\n".join([self.command, path, query, headers, fields["SignedHeaders"], hashlib.sha256(body).hexdigest()])
+        is_unsigned = isinstance(self.connection, ssl.SSLSocket) and self.headers["x-amz-content-sha256"] == "UNSIGNED-PAYLOAD"
+        payload = "UNSIGNED-PAYLOAD" if is_unsigned else hashlib.sha256(body).hexdigest()
+        request = "\n".join([self.command, path, query, headers, fields["SignedHeaders"], payload])
         key = f"AWS4{SECRET}".encode()
         for part in scope:
             key = hmac.digest(key, part.encode(), "sha256")

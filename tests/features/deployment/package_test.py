@@ -5,12 +5,14 @@ import re
 import shutil
 
 import pytest
+from packaged import cluster_produces_and_consumes, documents_are_complete
 
 from cairn_process import ROOT, free_port, run
 from debian_root import RELEASES, debian
 from needs import skip
 
 PACKAGES = ROOT / "build/packages"
+CONTAINED = {"Boost", "fmt", "ISA-L"}
 APT = "apt-get -y -qq --no-install-recommends"
 
 pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.seconds(300)]
@@ -34,41 +36,14 @@ def root(request, debootstrap, packages):
 
 
 def test_the_checksums_match(packages):
-    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=packages).splitlines()) == 3
-
-
-def cluster_produces_and_consumes(root, programs):
-    output = root.shell(f"""
-        PATH={programs}:$PATH
-        eval "$(cairn local start --brokers 3 --port 0 --directory /tmp/cluster | grep '^export CAIRN_BOOTSTRAP=')"
-        cairn topic create orders --partitions 3 --replicas 3
-        seq 1000 | cairn produce orders -z snappy
-        cairn consume 'ord.*' --regex --group billing --exit | sort -n | cmp - <(seq 1000)
-        cairn cluster health --wait 30
-        cairn local stop --directory /tmp/cluster
-        cairnd --version""")
-    assert output.count("stopped node") == 3, output
-    assert "brokers 3" in output and re.search(r"^cairnd \d+\.\d+\.\d+ .*commit [0-9a-f]{7}", output, re.M), output
-
-
-def documents_are_complete(prefix):
-    documents = prefix / "share/doc/cairn"
-    table = (documents / "THIRD-PARTY.md").read_text()
-    contained = re.findall(r"^\| (\S+) \| \S+ \| .+ \| (?:compiled in|bundled).*\|$", table, re.M)
-    assert {"Boost", "fmt", "ISA-L"} <= set(contained) and "| OpenSSL | 3." in table, table
-    for name in contained:
-        assert "Copyright" in (documents / f"licenses/{name}.txt").read_text(), name
-    for name in ("share/man/man1/cairn.1.gz", "share/man/man1/cairnd.1.gz", "share/bash-completion/completions/cairn",
-                 "share/fish/vendor_completions.d/cairn.fish", "share/doc/cairn/LICENSE", "share/doc/cairn/docs/RUNBOOK.md",
-                 "lib/systemd/system/cairnd.service", "lib/systemd/system/cairn-backup.service"):
-        assert (prefix / name).stat().st_size > 0, name
+    assert len(run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=packages).splitlines()) == 5
 
 
 def test_archive_runs(root):
     root.shell(f"""
         apt-get update -qq && {APT} install libssl3
-        mkdir /opt/cairn && tar -C /opt/cairn --strip-components=1 -xf /tmp/packages/*.tar.gz""")
-    documents_are_complete(root.path / "opt/cairn")
+        mkdir /opt/cairn && tar -C /opt/cairn --strip-components=1 -xf /tmp/packages/*-$(uname -m).tar.gz""")
+    documents_are_complete(root.path / "opt/cairn", CONTAINED)
     cluster_produces_and_consumes(root, "/opt/cairn/bin")
 
 
@@ -86,7 +61,7 @@ def with_service(root, port, commands):
 
 def test_deb_keeps_data_and_configuration(root):
     root.shell(f"apt-get update -qq && {APT} install /tmp/packages/*.deb")
-    documents_are_complete(root.path / "usr")
+    documents_are_complete(root.path / "usr", CONTAINED)
     cluster_produces_and_consumes(root, "/usr/bin")
     assert root.shell("stat -c '%U %G %a' /var/lib/cairn /etc/cairn").split() == "cairn cairn 750 root cairn 750".split()
 
