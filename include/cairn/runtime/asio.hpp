@@ -115,6 +115,9 @@ class Processes : public runtime::Processes {
  public:
   Result<ProcessId> launch(Launch launch) override;
   std::optional<RunningProcess> look(ProcessId id) override;
+  Result<> terminate(const RunningProcess& process) override {
+    return signal(process, Signal::terminate);
+  }
   Result<> signal(const RunningProcess& process, Signal signal) override;
   std::string own_folder() override;
   std::string absolute(std::string path) override;

@@ -51,9 +51,13 @@ class Processes {
   virtual Result<ProcessId> launch(Launch launch) = 0;
   /// Nothing if there is none, or it has ended.
   virtual std::optional<RunningProcess> look(ProcessId id) = 0;
-  /// To just this process; succeeds if it has ended meanwhile.
-  virtual Result<> signal(const RunningProcess& process, Signal signal) = 0;
-  Result<> terminate(const RunningProcess& process) { return signal(process, Signal::terminate); }
+  /// SIGTERM, to just this process; succeeds if it has ended meanwhile.
+  virtual Result<> terminate(const RunningProcess& process) = 0;
+  /// The same for any signal. The default serves implementations that were written without it.
+  virtual Result<> signal(const RunningProcess& process, Signal signal) {
+    if (signal == Signal::terminate) return terminate(process);
+    return fail(ErrorCode::unknown_server_error, "the signal is not supported");
+  }
 
   /// The folder of the program that runs.
   virtual std::string own_folder() = 0;
