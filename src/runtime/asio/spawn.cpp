@@ -46,7 +46,10 @@ class Child {
         !redirect(STDERR_FILENO, launch_.errors.c_str(), create_for_writing | O_APPEND) ||
         ::chdir("/") != 0)
       return;
-    for (int number = 1; number < NSIG; ++number) ::signal(number, SIG_DFL);
+    for (int number = 1; number < NSIG; ++number) {
+      ::signal(number, SIG_IGN);  // discards a signal that was sent to the parent's process group
+      ::signal(number, SIG_DFL);
+    }
     sigset_t none;
     sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);

@@ -101,6 +101,44 @@ TEST(Processes, write_into_their_files_and_inherit_nothing_they_should_not) {
   EXPECT_EQ(content(folder.file("err")), "0\n1\n2\n3\n");  // 3: the folder that ls reads
 }
 
+TEST(Processes, record_their_id_and_are_paused_resumed_and_killed) {
+  const Folder folder;
+  asio::Processes processes;
+  auto launch = shell(folder, "while :; do sleep 0.05; done");
+  launch.pid_file = folder.file("pid");
+  const auto id = processes.launch(std::move(launch));
+  ASSERT_TRUE(id);
+  EXPECT_EQ(content(folder.file("pid")), std::to_string(*id) + "\n");
+  const auto look = [&] { return processes.look(*id).value_or(RunningProcess()); };
+  for (const Signal signal : {Signal::pause, Signal::resume, Signal::pause}) {
+    EXPECT_TRUE(processes.signal(look(), signal));
+    for (int i = 0; i < 10'000 && look().is_paused != (signal == Signal::pause); ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    EXPECT_EQ(look().is_paused, signal == Signal::pause);
+  }
+  EXPECT_TRUE(processes.signal(look(), Signal::kill));
+  EXPECT_TRUE(ends(processes, *id));
+}
+
+/// The launcher has a process group of its own, which gets SIGTERM all the time.
+TEST(Processes, are_not_hit_by_a_signal_to_the_group_that_starts_them) {
+  const Folder folder;
+  const auto launch_under_signals = [&] {
+    ::setpgid(0, 0);
+    ::signal(SIGTERM, [](int) {});
+    std::thread([] {
+      while (::kill(0, SIGTERM) == 0) std::this_thread::sleep_for(std::chrono::microseconds(20));
+    }).detach();
+    asio::Processes processes;
+    for (int i = 0; i < 20; ++i) {
+      const auto id = processes.launch(shell(folder, "echo ran"));
+      if (!id || !ends(processes, *id) || content(folder.file("out")) != "ran\n") ::_exit(1);
+    }
+    ::_exit(0);
+  };
+  EXPECT_EXIT(launch_under_signals(), ::testing::ExitedWithCode(0), "");
+}
+
 TEST(Processes, of_another_start_are_not_signalled) {
   const Folder folder;
   asio::Processes processes;
