@@ -110,6 +110,7 @@ int answer_mistake(const CLI::App& app, const CLI::ParseError& error) {
     path += " " + at->get_name();
   }
   auto left = app.remaining(true);  // of a nested command it may have fallen through
+  std::erase(left, "--");
   const bool asks_for_help = !left.empty() && left.front() == "help";
   if (asks_for_help) left.erase(left.begin());
   const auto is_option = [](const std::string& word) { return word.starts_with('-'); };

@@ -62,8 +62,14 @@ std::expected<std::vector<int>, int> chosen_nodes(const LocalCluster& cluster,
 }
 
 Task<std::expected<std::unique_ptr<runtime::DirectoryLock>, int>> lock_local_cluster(
-    Session& session, const LocalCluster& cluster) {
+    Session& session, const LocalCluster& cluster, Instant deadline) {
+  runtime::Clock& clock = session.shard.clock();
   auto lock = co_await session.disk.lock(cluster.lock_file());
+  while (!lock && runtime::is_locked(lock.error()) && clock.now() < deadline &&
+         !session.stop.is_set()) {
+    co_await clock.sleep_for(look_again);
+    lock = co_await session.disk.lock(cluster.lock_file());
+  }
   if (lock) co_return *std::move(lock);
   const char* why = runtime::is_locked(lock.error()) ? "locked by another `cairn local` command"
                                                      : lock.error().why;
@@ -202,16 +208,22 @@ void add_local_start(CLI::App& local, Program& program,
                     "Enable tiered storage, with a folder in the directory as the store");
   command
       ->add_option("--override", arguments->overrides,
-                   "Set a configuration key for the nodes that start now and later, in place of "
-                   "all earlier overrides; may be repeated")
+                   "Set a configuration key for this and later starts, in place of all earlier "
+                   "overrides; may be repeated")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
   command
       ->add_option("--owner", arguments->owner,
                    "Kill all nodes when this process ends, so that a killed test leaves none")
+      ->check([](const std::string& pid) { return pid.empty() ? "the process ID is empty" : ""; })
       ->type_name("PID");
   add_json(*command, program);
   choose(*command, program, arguments, start_local);
+}
+
+void check_local_choice(const LocalArguments& given) {
+  if (given.nodes.empty() != given.all)
+    throw CLI::ValidationError("give either IDs of nodes or --all");
 }
 
 void add_local_signals(CLI::App& local, Program& program,
@@ -220,8 +232,12 @@ void add_local_signals(CLI::App& local, Program& program,
   auto* command = add_command(local, "stop", "Stop nodes with SIGTERM and wait until they exit",
                               "cairn local stop");
   add_local_nodes(*command, *arguments, "IDs of the nodes to stop; default: all");
+  command->add_flag("--all", arguments->all, "All nodes");
   add_json(*command, program);
-  choose(*command, program, arguments, send_local<Signal::terminate>);
+  choose(*command, program, arguments, send_local<Signal::terminate>,
+         [](const LocalArguments& given) {
+           if (given.all) check_local_choice(given);
+         });
 
   const auto add_fault = [&](const std::string& name, const std::string& what,
                              Action<LocalArguments> action) {
@@ -229,10 +245,7 @@ void add_local_signals(CLI::App& local, Program& program,
     add_local_nodes(*fault, *arguments, "IDs of the nodes");
     fault->add_flag("--all", arguments->all, "All nodes");
     add_json(*fault, program);
-    choose(*fault, program, arguments, action, [](const LocalArguments& given) {
-      if (given.nodes.empty() != given.all)
-        throw CLI::ValidationError("give either IDs of nodes or --all");
-    });
+    choose(*fault, program, arguments, action, check_local_choice);
   };
   add_fault("kill", "Kill nodes with SIGKILL, as in a crash; `start` brings them back",
             send_local<Signal::kill>);

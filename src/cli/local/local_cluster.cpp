@@ -72,10 +72,26 @@ std::string LocalCluster::configuration(int id) const {
       "default.replication.factor: {7}\n"
       "offsets.topic.replication.factor: {7}\n"
       "min.insync.replicas: {8}\n"
+      "transaction.state.log.replication.factor: {7}\n"
+      "transaction.state.log.min.isr: {8}\n"
+      "share.coordinator.state.topic.replication.factor: {7}\n"
+      "share.coordinator.state.topic.min.isr: {8}\n"
       "group.initial.rebalance.delay.ms: 0\n{10}",
       id, brokers, voters, broker_port(id), controller_port(id), metrics_port(id),
       in_quotes(folder(id) + "/data"), replicas, replicas == 3 ? 2 : 1,
       secure ? "SASL_SSL" : "PLAINTEXT", tiering);
+}
+
+std::optional<std::string> LocalCluster::directory_in(std::string_view configuration, int id) {
+  constexpr std::string_view key = "\nlog.dirs: ";
+  const std::size_t at = configuration.find(key);
+  if (at == std::string_view::npos) return std::nullopt;
+  const std::string_view rest = configuration.substr(at + key.size());
+  const auto value = nlohmann::json::parse(rest.substr(0, rest.find('\n')), nullptr, false);
+  const std::string path = value.is_string() ? value.get<std::string>() : "";
+  const std::string own_part = fmt::format("/node-{}/data", id);
+  if (!path.ends_with(own_part)) return std::nullopt;
+  return path.substr(0, path.size() - own_part.size());
 }
 
 std::string LocalCluster::description() const {

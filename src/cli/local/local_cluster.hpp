@@ -50,6 +50,8 @@ struct LocalCluster {
   /// "127.0.0.1:9092,127.0.0.1:9093,...".
   std::string bootstrap() const;
   std::string configuration(int id) const;
+  /// The directory for which a node's configuration was written; nothing if log.dirs was edited.
+  static std::optional<std::string> directory_in(std::string_view configuration, int id);
   /// What description_file() holds.
   std::string description() const;
   static std::expected<LocalCluster, std::string> parse(std::string directory,

@@ -34,9 +34,10 @@ std::string local_directory(Session& session, const LocalArguments& arguments);
 /// The nodes that the command line names, or else all; the exit code if one does not exist.
 std::expected<std::vector<int>, int> chosen_nodes(const LocalCluster& cluster,
                                                   const LocalArguments& arguments);
-/// Held while nodes are started or stopped; the exit code if another command holds it.
+/// Held while nodes are started or stopped; the exit code if another command holds it until the
+/// deadline.
 runtime::Task<std::expected<std::unique_ptr<runtime::DirectoryLock>, int>> lock_local_cluster(
-    Session& session, const LocalCluster& cluster);
+    Session& session, const LocalCluster& cluster, Instant deadline);
 Instant patience_of(Session& session, const LocalArguments& arguments);
 
 /// A table, or JSON with `health` (JSON, or empty) in it.

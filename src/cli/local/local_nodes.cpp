@@ -59,6 +59,16 @@ Task<std::vector<LocalNode>> LocalNodes::look_at_all() {
   co_return out;
 }
 
+Task<std::optional<std::string>> LocalNodes::other_directory(int id) {
+  const auto text = co_await runtime::read_file(session_.disk, cluster_.config_file(id));
+  const auto data = co_await session_.disk.stat(cluster_.folder(id) + "/data");
+  if (!text || !data || !data->exists) co_return std::nullopt;
+  const std::optional<std::string> named = LocalCluster::directory_in(as_text(*text), id);
+  const bool differs = named && session_.processes.canonical(*named) !=
+                                    session_.processes.canonical(cluster_.directory);
+  co_return differs ? named : std::nullopt;
+}
+
 Task<std::optional<int>> LocalNodes::taken_port(int id) {
   for (const int port :
        {cluster_.broker_port(id), cluster_.controller_port(id), cluster_.metrics_port(id)}) {

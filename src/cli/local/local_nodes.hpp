@@ -34,6 +34,8 @@ class LocalNodes {
   runtime::Task<LocalNode> look(int id);
   runtime::Task<std::vector<LocalNode>> look_at_all();
 
+  /// The directory from which the node was moved or copied, if its configuration still names that.
+  runtime::Task<std::optional<std::string>> other_directory(int id);
   /// The first port of a node that somebody else listens at.
   runtime::Task<std::optional<int>> taken_port(int id);
   /// Its folder and configuration; one that is there stays as it is.

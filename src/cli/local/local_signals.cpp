@@ -56,7 +56,7 @@ Task<int> signal_local(Session& session, Globals globals, LocalArguments argumen
   if (!cluster) co_return cluster.error();
   const auto chosen = chosen_nodes(*cluster, arguments);
   if (!chosen) co_return chosen.error();
-  const auto lock = co_await lock_local_cluster(session, *cluster);
+  const auto lock = co_await lock_local_cluster(session, *cluster, patience_of(session, arguments));
   if (!lock) co_return lock.error();
   LocalNodes nodes(session, *cluster);
   std::vector<LocalNode> before = co_await nodes.look_at_all();

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/text_encoding.hpp>
 #include <cairn/client/admin.hpp>
 
 #include "core/output.hpp"
@@ -81,6 +82,8 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
 Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalArguments arguments,
                                                         PortReservation& reservation) {
   const std::string directory = local_directory(session, arguments);
+  if (find_not_utf8(directory) != std::string_view::npos)
+    co_return std::unexpected(refuse("--directory: the path must be UTF-8; choose another one"));
   if (directory.contains(',')) {
     co_return std::unexpected(refuse(
         "--directory: the path must not contain a comma, which is the separator in log.dirs"));
@@ -134,7 +137,8 @@ class Starting {
   Task<bool> can_start(const std::vector<LocalNode>& nodes);
   Task<bool> note_down(const LocalCluster& cluster);
   Task<bool> launch(int id, std::string program);
-  Task<bool> await_ready(int id);
+  Task<bool> await_ready(std::vector<int> ids);
+  Task<> quote_log(int id, std::string what);
   Task<bool> await_brokers();
   Task<bool> await_brokers_at(const Globals& broker);
   Task<> take_back();
@@ -157,28 +161,33 @@ Task<int> Starting::run(std::string program, LocalCluster stored,
                         std::optional<runtime::ProcessId> owner) {
   const LocalCluster& cluster = nodes_.cluster();
   const auto before = co_await nodes_.look_at_all();
+  const bool any_runs =
+      std::ranges::any_of(before, [](const auto& node) { return node.process.has_value(); });
+  if (stored.overrides != cluster.overrides && (any_runs || ids_.size() < before.size()))
+    co_return refuse(
+        "--override changes all nodes: run `cairn local stop`, and then start all of them");
   if (!co_await can_start(before)) co_return 1;
   if (!co_await note_down(stored)) co_return 1;
   if (owner) {
     const Result<> watched = co_await appoint_watcher(session_, cluster, *owner);
     if (!watched) co_return report(globals_, "start `cairn` for --owner", watched.error());
   }
-  const auto will_run = [this](const auto& node) { return node.is_running() || is_chosen(node); };
-  has_quorum_ = std::ranges::count_if(before, will_run) > cluster.brokers / 2;
+  std::vector<int> running;
+  for (const auto& node : before) {
+    if (node.is_running() || is_chosen(node)) running.push_back(node.id);
+  }
+  has_quorum_ = std::ssize(running) > cluster.brokers / 2;
   bool well = true;
   for (const auto& node : before) {
     if (!node.process && is_chosen(node) && well) well = co_await launch(node.id, program);
   }
-  for (const auto& node : before) {
-    if (well && has_quorum_ && will_run(node)) well = co_await await_ready(node.id);
-  }
+  if (well && has_quorum_) well = co_await await_ready(std::move(running));
   if (well && has_quorum_) well = co_await await_brokers();
   if (well && stored.overrides != cluster.overrides) well = co_await note_down(cluster);
   const auto after = co_await nodes_.look_at_all();
   if (well) co_return conclude(after);
   co_await take_back();
-  if (std::ranges::none_of(before, [](const auto& node) { return node.process.has_value(); }))
-    co_await dismiss_watcher(session_, cluster);
+  if (!any_runs) co_await dismiss_watcher(session_, cluster);
   co_return 1;
 }
 
@@ -188,6 +197,13 @@ Task<bool> Starting::can_start(const std::vector<LocalNode>& nodes) {
     if (!is_chosen(node) || node.is_running()) continue;
     if (node.is_paused()) {
       fmt::print(stderr, "cairn: node {0} is paused; run `cairn local resume {0}`\n", node.id);
+      co_return false;
+    }
+    if (const auto origin = co_await nodes_.other_directory(node.id)) {
+      fmt::print(stderr,
+                 "cairn: this cluster was moved or copied from {}, and would use the data there: "
+                 "move it back, or replace that path in {} and the other nodes' files\n",
+                 printable(*origin), nodes_.cluster().config_file(node.id));
       co_return false;
     }
     const auto taken = co_await nodes_.taken_port(node.id);
@@ -226,24 +242,30 @@ Task<bool> Starting::launch(int id, std::string program) {
   co_return true;
 }
 
-/// Until it has said that it serves. False, and said, if it ended or does not get there.
-Task<bool> Starting::await_ready(int id) {
-  const auto& cluster = nodes_.cluster();
+/// Every node is examined in each round, because one that has exited can keep the others waiting.
+Task<bool> Starting::await_ready(std::vector<int> ids) {
   while (true) {
-    const auto node = co_await nodes_.look(id);
-    if (node.process && node.serves) co_return true;
-    if (!node.process) {
-      const std::string tail = co_await nodes_.log_tail(id);
-      fmt::print(stderr, "cairn: node {} exited before it was ready; last lines of {}:\n{}\n", id,
-                 cluster.log_file(id), tail);
+    std::optional<int> unready;
+    for (const int id : ids) {
+      const auto node = co_await nodes_.look(id);
+      if (!node.serves && !unready) unready = id;
+      if (node.process) continue;
+      co_await quote_log(id, "exited before it was ready");
       co_return false;
     }
+    if (!unready) co_return true;
     if (out_of_patience()) {
-      fmt::print(stderr, "cairn: node {} is not ready yet; see {}\n", id, cluster.log_file(id));
+      co_await quote_log(*unready, "is not ready yet");
       co_return false;
     }
     co_await session_.shard.clock().sleep_for(look_again);
   }
+}
+
+Task<> Starting::quote_log(int id, std::string what) {
+  const std::string tail = co_await nodes_.log_tail(id);
+  fmt::print(stderr, "cairn: node {} {}; last lines of {}:\n{}\n", id, what,
+             nodes_.cluster().log_file(id), tail);
 }
 
 /// Until each of them is a broker of the cluster, so that a topic may have as many replicas.
@@ -342,7 +364,12 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
     fmt::print(stderr, "cairn: cannot create {}: {}\n", cluster->directory, made.error().why);
     co_return 1;
   }
-  const auto lock = co_await lock_local_cluster(session, *cluster);
+  // A command that has the lock of a new directory creates its own cluster there, so waiting is in
+  // vain.
+  const auto described = co_await session.disk.stat(cluster->description_file());
+  const bool may_wait = described && described->exists && !reservation;
+  const auto lock = co_await lock_local_cluster(
+      session, *cluster, may_wait ? patience_of(session, arguments) : Instant());
   if (!lock) co_return lock.error();
   // The watcher of an owner that has ended may already have had the lock.
   if (arguments.owner && !session.processes.look(*arguments.owner)) co_return refuse_owner();
