@@ -9,12 +9,14 @@ import pathlib
 import shutil
 import tempfile
 import time
+import weakref
 from collections.abc import Mapping
 from typing import Any, Protocol
 
 from .programs import CairnError, run_cairn
 
 COMMAND_SECONDS = 120
+open_clusters: weakref.WeakSet[Cluster] = weakref.WeakSet()
 
 
 def settings_as(option: str, settings: Mapping[str, object] | None) -> list[str]:
@@ -47,6 +49,7 @@ class Cluster:
         except BaseException:
             self.close()
             raise
+        open_clusters.add(self)
 
     def __enter__(self) -> Cluster:
         return self
@@ -74,7 +77,12 @@ class Cluster:
 
     def leader(self, topic: str, partition: int = 0, timeout: float = 30) -> int:
         """The node that leads the partition. After a fault, waits until a running node does."""
-        return self._await_leader(topic, partition, self._running(), timeout)
+        try:
+            return self._await_leader(topic, partition, self._running(), timeout)
+        except CairnError as error:
+            if 2 * len(running := self._running()) > len(self._nodes):
+                raise
+            raise CairnError(f"{error}\nAn election needs a majority of the nodes, but the running ones are {running}.") from None
 
     def kill(self, node: int, *more: int) -> None:
         """A crash: SIGKILL."""
@@ -112,6 +120,7 @@ class Cluster:
     def close(self) -> None:
         if os.getpid() != self._owner:  # a forked child
             return
+        open_clusters.discard(self)
         if (self.directory / "cluster.json").exists():
             self._local("kill", "--all")
             self._local("stop")
@@ -124,7 +133,14 @@ class Cluster:
         return [str(node) for node in nodes]
 
     def _running(self) -> list[int]:
-        return [node for node, status in self._nodes.items() if status["state"] in ("serves", "starting")]
+        """Read anew each time, because a node may also crash. `cairn local status` would wait for a cluster that has no quorum."""
+        def runs(node: int) -> bool:
+            try:
+                pid = int((self.directory / f"node-{node}/pid").read_bytes())
+                return pathlib.Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[0] not in (b"T", b"Z")
+            except (OSError, ValueError):
+                return False
+        return [node for node in self._nodes if runs(node)]
 
     def _local(self, *arguments: str) -> None:
         if not self.directory.exists():
@@ -139,7 +155,7 @@ class Cluster:
         return run_cairn(arguments, self.directory, {"CAIRN_BOOTSTRAP": bootstrap}, stdin, timeout)
 
     def _await_leader(self, topic: str, partition: int, asked: list[int], timeout: float) -> int:
-        deadline = time.monotonic() + timeout
+        deadline = os.times().elapsed + timeout  # tests often freeze time.monotonic()
         while True:
             described, = json.loads(self._run_at(asked, ["topic", "describe", "--json", "--", topic], "", COMMAND_SECONDS))
             leaders: dict[int, int] = {one["partition"]: one["leader"] for one in described["partitions"]}
@@ -147,9 +163,8 @@ class Cluster:
                 raise ValueError(f"{topic} has no partition {partition!r}; it has {len(leaders)}")
             if leaders[partition] in self._running():
                 return leaders[partition]
-            if time.monotonic() > deadline:
-                raise CairnError(f"no running node leads {topic}-{partition} after {timeout:g} s; an election needs a majority of the "
-                                 f"nodes, and {len(self._running())} of {len(self._nodes)} are running")
+            if os.times().elapsed > deadline:
+                raise CairnError(f"no running node leads {topic}-{partition} after {timeout:g} s")
             time.sleep(0.02)
 
 

@@ -9,32 +9,28 @@ from typing import Any
 
 import pytest
 
-from .cluster import Cluster, ClusterFactory
+from .cluster import Cluster, ClusterFactory, open_clusters
 
 LOG_LINES = 20
-CLUSTERS = "cairn_clusters"  # an attribute of the test's item
 
 
 @pytest.fixture
-def cairn_cluster(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterFactory]:
+def cairn_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterFactory]:
     """Starts clusters that end with the test: cairn_cluster(brokers=3, topics={"orders": 6}, config={...})."""
-    clusters: list[Cluster] = []
-    setattr(request.node, CLUSTERS, clusters)
     with contextlib.ExitStack() as stack:
         def start(brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None) -> Cluster:
-            clusters.append(stack.enter_context(Cluster(brokers, topics, config, parent=tmp_path_factory.getbasetemp())))
-            return clusters[-1]
+            return stack.enter_context(Cluster(brokers, topics, config, parent=tmp_path_factory.getbasetemp()))
         yield start
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport() -> Generator[None, Any, None]:
     """A failed test shows the end of each node's log, because the files are deleted afterwards."""
     report = (yield).get_result()
     if not report.failed:
         return
-    for cluster in getattr(item, CLUSTERS, ()):
+    for cluster in list(open_clusters):
         for node in cluster.nodes:
-            with contextlib.suppress(FileNotFoundError):  # the test has closed the cluster
+            with contextlib.suppress(FileNotFoundError):  # the test has deleted the files
                 lines = cluster.log(node).splitlines()[-LOG_LINES:]
                 report.sections.append((f"Cairn node {node} of {cluster.directory.name}, end of its log", "\n".join(lines)))

@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 
 import pytest
 from cairn_testing import CairnError, Cluster
@@ -59,6 +60,8 @@ def test_nodes_start_one_by_one_after_all_were_killed(three):
     three.run("produce", "orders", stdin="kept\n")
     three.kill(*three.nodes)
     assert "when a majority of its nodes runs" in local(three.directory, "start", 3)
+    with pytest.raises(CairnError, match="needs a majority"):
+        three.leader("orders")
     three.start(1)
     three.start()
     three.wait_until_healthy()
@@ -80,6 +83,8 @@ def test_mistakes_are_named_and_change_nothing(three, folder):
     assert "--all" in local(three.directory, "kill", code=2)
     assert "contains no local cluster" in local(folder / "typo", "start", 1, code=1)
     assert "no such process" in local(folder / "typo", "start", "--owner", 2**22 + 1, code=2)
+    assert "process ID is empty" in local(folder / "typo", "start", "--owner", "", code=2)
+    assert "--all" in local(three.directory, "stop", 1, "--all", code=2)
     assert not (folder / "typo").exists()
     with pytest.raises(ValueError, match=r"no node 0; the IDs are \[1, 2, 3\]"):
         three.kill(0)
@@ -94,16 +99,51 @@ def test_mistakes_are_named_and_change_nothing(three, folder):
 def test_a_failed_start_shows_the_error_of_the_node(folder):
     with pytest.raises(CairnError, match="(?s)exited before it was ready.*num.partitions"):
         Cluster(3, config={"num.partitions": "many"}, parent=folder)
+    with tempfile.TemporaryDirectory() as shared, pytest.raises(CairnError, match="exited before it was ready"):
+        Cluster(3, config={"log.dirs": shared}, parent=folder)  # one node gets the directory, and waits for the others
+    with pytest.raises(CairnError, match="topic name|partitions"):
+        Cluster(topics={"t": -1}, parent=folder)
+    with pytest.raises(CairnError, match="UTF-8"), tempfile.TemporaryDirectory(os.fsdecode(b"\xff"), dir=folder) as odd:
+        Cluster(parent=odd)
     assert not processes_of(folder) and not list(folder.iterdir())
 
 
 def test_settings_outlast_a_restart_and_a_rejected_override(folder):
     with Cluster(config={"num.partitions": 7, "auto.create.topics.enable": True}, parent=folder) as cluster:
+        assert "cairn local stop" in local(cluster.directory, "start", "--override", "num.partitions=2", code=2)
         cluster.kill(1)
         local(cluster.directory, "start", "--override", "no.such.key=1", code=1)
         cluster.start()
         cluster.run("produce", "new", stdin="x\n")
         assert len(json.loads(cluster.run("topic", "describe", "new", "--json"))[0]["partitions"]) == 7
+
+
+def test_two_brokers_serve_transactions_and_share_groups(folder):
+    with Cluster(2, {"t": 1}, parent=folder) as cluster:
+        cluster.run("produce", "t", "--transactional-id", "writer", stdin="x\n")
+        assert cluster.run("consume", "t", "--share", "workers", "--count", 1) == "x\n"
+
+
+def test_commands_wait_for_each_other_and_a_crash_is_noticed(three):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(three.stop, three.nodes[:2]))
+    three.start()
+    three.wait_until_healthy()
+    victim = three.leader("orders")
+    os.kill(int((three.directory / f"node-{victim}/pid").read_text()), signal.SIGKILL)
+    wait_until(lambda: three.leader("orders") != victim, 30, "another leader")
+    with pytest.raises(CairnError, match=f"node {victim} is down"):
+        three.wait_until_healthy()
+
+
+def test_a_copy_of_the_directory_does_not_start_on_the_original_data(folder):
+    with Cluster(topics={"t": 1}, parent=folder) as cluster:
+        cluster.stop(1)
+        shutil.copytree(cluster.directory, folder / "copy")
+        assert f"moved or copied from {cluster.directory}" in local(folder / "copy", "start", code=1)
+        (folder / "link").symlink_to(cluster.directory)
+        local(folder / "link", "start")
+        assert cluster.leader("t") == 1
 
 
 def test_the_users_variables_do_not_reach_the_cluster(folder, monkeypatch):
