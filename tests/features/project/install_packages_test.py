@@ -31,8 +31,8 @@ def install(folder, system, offered=(), *options, has_conda=True, **variables):
     for path, script in mocks.items():
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
-    done = subprocess.run([scripts / "install-packages", *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120,
-                          env={"PATH": str(programs), "CAIRN_OS_RELEASE": str(folder / "os-release"), **variables})
+    done = subprocess.run([scripts / "install-packages", *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          timeout=120, env={"PATH": str(programs), "CAIRN_OS_RELEASE": str(folder / "os-release"), **variables})
     return done.returncode, done.stdout
 
 
