@@ -46,6 +46,7 @@ class Processes {
     std::string without;  // variables whose names begin so are not passed on; empty: all are
     /// The process writes its ID here itself, so that it is recorded even if the caller is killed.
     std::string pid_file = {};
+    std::string working_directory = "/";
   };
   /// Starts a process in a session of its own, with no input and nothing else of ours open.
   virtual Result<ProcessId> launch(Launch launch) = 0;

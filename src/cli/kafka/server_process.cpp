@@ -61,6 +61,7 @@ Task<int> launch_server(Session& session, std::string folder, std::vector<std::s
   runtime::Processes::Launch launch;
   launch.program = fmt::format("{}/{}", session.processes.own_folder(), server_program);
   launch.arguments = std::move(arguments);
+  launch.working_directory = ".";  // the arguments and log.dirs may be relative
   launch.output = folder + "/kafkaServer.ready";
   launch.errors = folder + "/kafkaServer.out";
   const auto pid = session.processes.launch(std::move(launch));

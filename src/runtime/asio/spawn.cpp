@@ -44,7 +44,7 @@ class Child {
     if (!write_pid() || !redirect(STDIN_FILENO, "/dev/null", O_RDONLY) ||
         !redirect(STDOUT_FILENO, launch_.output.c_str(), create_for_writing | O_TRUNC) ||
         !redirect(STDERR_FILENO, launch_.errors.c_str(), create_for_writing | O_APPEND) ||
-        ::chdir("/") != 0)
+        ::chdir(launch_.working_directory.c_str()) != 0)
       return;
     for (int number = 1; number < NSIG; ++number) {
       ::signal(number, SIG_IGN);  // discards a signal that was sent to the parent's process group
