@@ -3,20 +3,20 @@
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import pathlib
 import shutil
 import tempfile
 import time
-import weakref
 from collections.abc import Mapping
 from typing import Any, Protocol
 
 from .programs import CairnError, run_cairn
 
 COMMAND_SECONDS = 120
-open_clusters: weakref.WeakSet[Cluster] = weakref.WeakSet()
+open_clusters: set[Cluster] = set()
 
 
 def settings_as(option: str, settings: Mapping[str, object] | None) -> list[str]:
@@ -37,8 +37,8 @@ class Cluster:
 
     def __init__(self, brokers: int = 1, topics: Mapping[str, int] | None = None, config: Mapping[str, object] | None = None,
                  *, parent: str | os.PathLike[str] | None = None) -> None:
-        if topics is not None and not isinstance(topics, Mapping):
-            raise TypeError('topics maps names to numbers of partitions, such as {"orders": 6}')
+        if not all(isinstance(one or {}, Mapping) for one in (topics, config)):
+            raise TypeError('topics and config must be mappings, such as {"orders": 6} and {"num.partitions": 3}')
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="cairn-", dir=parent)).absolute()
         self._owner = os.getpid()
         self._nodes: dict[int, dict[str, Any]] = {}
@@ -111,7 +111,10 @@ class Cluster:
 
     def run(self, *arguments: object, stdin: str = "", timeout: float = COMMAND_SECONDS) -> str:
         """Runs a `cairn` command against the cluster, and returns its output: run("consume", "orders", "--exit")."""
-        return self._run_at(self._running(), [str(one) for one in arguments], stdin, timeout)
+        words = [str(one) for one in arguments]
+        if words[:1] == ["local"]:
+            return run_cairn([*words, f"--directory={self.directory}"], self.directory, {}, stdin, timeout)
+        return self._run_at(self._running(), words, stdin, timeout)
 
     def log(self, node: int) -> str:
         self._ids(node)
@@ -128,7 +131,7 @@ class Cluster:
 
     def _ids(self, *nodes: int) -> list[str]:
         for node in nodes:
-            if node not in self._nodes:
+            if node not in self.nodes:
                 raise ValueError(f"there is no node {node!r}; the IDs are {self.nodes}")
         return [str(node) for node in nodes]
 
@@ -166,6 +169,12 @@ class Cluster:
             if os.times().elapsed > deadline:
                 raise CairnError(f"no running node leads {topic}-{partition} after {timeout:g} s")
             time.sleep(0.02)
+
+
+@atexit.register
+def close_all() -> None:
+    for cluster in list(open_clusters):
+        cluster.close()
 
 
 class ClusterFactory(Protocol):

@@ -26,9 +26,9 @@ def program(name: str) -> pathlib.Path:
 
 
 def run_cairn(arguments: Sequence[str], home: pathlib.Path, variables: dict[str, str], stdin: str, timeout: float) -> str:
-    """Ignores the user's variables and profiles, which may lead to a real cluster."""
+    """Ignores the user's variables, profiles and local cluster, which may lead to a real cluster."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("CAIRN_", "KAFKA_"))}
-    environment.update(variables, XDG_CONFIG_HOME=str(home))
+    environment.update(variables, XDG_CONFIG_HOME=str(home), XDG_DATA_HOME=str(home))
     command = shlex.join(["cairn", *arguments])
     try:
         done = subprocess.run([str(program("cairn")), *arguments], env=environment, input=stdin.encode(), capture_output=True,
