@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/required.hpp>
+
 #include "cluster/health_report.hpp"
 #include "core/output.hpp"
 #include "local_commands.hpp"
@@ -41,7 +43,7 @@ Task<std::expected<LocalCluster, int>> existing_local_cluster(Session& session,
                directory);
     co_return std::unexpected(1);
   }
-  co_return **std::move(found);
+  co_return required(*found);
 }
 
 std::string local_directory(Session& session, const LocalArguments& arguments) {
@@ -278,7 +280,10 @@ void add_local(CLI::App& app, Program& program) {
   add_json(*command, program);
   choose(*command, program, arguments, status);
 
-  command = local->add_subcommand("watch")->group("");  // `start --owner` runs it
+  command =
+      add_command(*local, "watch", "Kill the nodes when a process ends; `start --owner` runs it",
+                  "cairn local watch --owner 4321")
+          ->group("");
   add_local_directory(*command, *arguments);
   command->add_option("--owner", arguments->owner)->required();
   choose(*command, program, arguments, watch_local);

@@ -18,15 +18,14 @@ namespace {
 /// Whether a process is this node of this cluster. A program that was replaced since has "
 /// (deleted)" behind its path.
 bool is_node(runtime::Processes& processes, const runtime::RunningProcess& process,
-             const std::string& config_file) {
+             const LocalCluster& cluster, int id) {
   std::string_view name = process.program;
   if (name.ends_with(" (deleted)")) name.remove_suffix(std::string_view(" (deleted)").size());
-  return name.substr(name.rfind('/') + 1) == "cairnd" &&
-         std::ranges::any_of(process.arguments, [&](const std::string& argument) {
-           return argument == config_file ||
-                  (argument.starts_with('/') &&
-                   processes.canonical(argument) == processes.canonical(config_file));
-         });
+  if (name.substr(name.rfind('/') + 1) != "cairnd") return false;
+  // The open file still identifies the node if the directory was moved, or is named by a link.
+  return std::ranges::count(process.arguments, cluster.config_file(id)) > 0 ||
+         processes.canonical(fmt::format("/proc/{}/fd/1", process.id)) ==
+             processes.canonical(cluster.ready_file(id));
 }
 
 runtime::ProcessId parse_pid(BytesView content) {
@@ -41,7 +40,7 @@ Task<LocalNode> LocalNodes::look(int id) {
   const auto pid = co_await runtime::read_file(session_.disk, cluster_.pid_file(id));
   if (!pid) co_return node;
   node.process = session_.processes.look(parse_pid(*pid));
-  if (!node.process || !is_node(session_.processes, *node.process, cluster_.config_file(id))) {
+  if (!node.process || !is_node(session_.processes, *node.process, cluster_, id)) {
     node.process.reset();
     co_return node;
   }

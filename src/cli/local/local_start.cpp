@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cairn/base/display.hpp>
+#include <cairn/base/required.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/client/admin.hpp>
 
@@ -95,7 +97,7 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalA
     co_return co_await existing_local_cluster(session, directory);
   if (!*found)
     co_return co_await new_cluster(session, directory, std::move(arguments), reservation);
-  const LocalCluster& cluster = **found;
+  const LocalCluster& cluster = required(*found);
   if (arguments.brokers.value_or(cluster.brokers) != cluster.brokers) {
     co_return std::unexpected(
         refuse(fmt::format("{} contains a cluster of {} brokers, not {}: omit --brokers, use "
@@ -338,7 +340,7 @@ int Starting::conclude(const std::vector<LocalNode>& nodes) const {
         cluster.remote_folder());
   }
   say("export CAIRN_BOOTSTRAP={}\n", cluster.bootstrap());
-  if (cluster.secure) say("export CAIRN_COMMAND_CONFIG={}\n", cluster.client_file());
+  if (cluster.secure) say("export CAIRN_COMMAND_CONFIG={}\n", shell_word(cluster.client_file()));
   return 0;
 }
 

@@ -52,7 +52,7 @@ Task<int> make_certificate(Session& session, Globals, CertificateArguments argum
   say("# The CA's private key is stored unencrypted in the same directory. Use this CA for\n");
   say("# development and tests only, not in production.\n");
   say("ssl.keystore.type=PEM\nssl.keystore.location={}\n", files.key_store(arguments.name));
-  say("ssl.truststore.type=PEM\nssl.truststore.location={}\n", files.trust_store());
+  say("ssl.truststore.type=PEM\nssl.truststore.location={}\n", files.trust_store_property());
   co_return 0;
 }
 

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <cairn/base/text_encoding.hpp>
+
 namespace cairn::cli {
 
 using runtime::Task;
@@ -16,6 +18,20 @@ std::unexpected<Error> no_file(std::string_view what, const std::string& path, c
 }
 
 }  // namespace
+
+std::string CertificateFiles::trust_store_property() const {
+  std::string out;
+  for (const std::uint32_t code : code_points(trust_store())) {
+    if (code >= ' ' && code <= '~' && code != '\\') {
+      out += static_cast<char>(code);
+    } else if (code < 0x10000) {
+      out += fmt::format("\\u{:04x}", code);
+    } else {  // a surrogate pair
+      out += fmt::format("\\u{:04x}\\u{:04x}", 0xD7C0 + (code >> 10), 0xDC00 + (code & 0x3FF));
+    }
+  }
+  return out;
+}
 
 Task<Result<>> write_secret_file(runtime::Disk& disk, std::string path, std::string content) {
   const auto removed = co_await disk.remove(path);

@@ -89,6 +89,10 @@ void tell_owner(std::filesystem::path path) {
   struct stat status{};
   while (::stat(path.c_str(), &status) != 0 && path.has_relative_path()) path = path.parent_path();
   if (status.st_uid == ::geteuid()) return;
+  if (!path.has_relative_path()) {
+    logging::error("user {} may not create a directory in /: choose another path", ::geteuid());
+    return;
+  }
   logging::error(
       "{} is owned by user {}, but this process runs as user {}: change the owner (chown -R), or "
       "run the process as the owner",

@@ -151,6 +151,29 @@ def test_the_users_variables_do_not_reach_the_cluster(folder, monkeypatch):
         monkeypatch.setenv(name, "/absent")
     with Cluster(topics={"t": 1}, parent=folder) as cluster:
         assert cluster.leader("t") == 1
+        assert json.loads(cluster.run("local", "status", "--json"))["directory"] == str(cluster.directory)
+
+
+def test_a_running_cluster_can_be_stopped_after_its_directory_was_moved(folder):
+    printed = local(folder / "a b", "start", "--brokers", 1, "--port", 0, "--secure")
+    (folder / "a b").rename(folder / "moved")
+    assert "stopped node 1" in local(folder / "moved", "stop")
+    assert f"CAIRN_COMMAND_CONFIG='{folder}/a b/client.properties'" in printed
+
+
+def test_the_client_file_of_a_secure_cluster_is_ascii_because_java_reads_it_as_latin_1(folder):
+    directory = folder / "jos\xe9\U0001f600"
+    try:
+        local(directory, "start", "--brokers", 1, "--port", 0, "--secure")  # it connects with that file
+        assert rb"jos\u00e9\ud83d\ude00/certificates" in (directory / "client.properties").read_bytes()
+    finally:
+        local(directory, "stop")
+
+
+def test_an_unclosed_cluster_is_deleted_at_exit(folder):
+    subprocess.run([sys.executable, "-c", "import sys, cairn_testing; cairn_testing.Cluster(parent=sys.argv[1])", folder], check=True,
+                   env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=120)
+    assert not processes_of(folder) and not list(folder.iterdir())
 
 
 def test_parallel_clusters_have_ports_of_their_own_also_while_their_nodes_are_down(folder):
