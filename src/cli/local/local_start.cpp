@@ -102,7 +102,7 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalA
     co_return std::unexpected(
         refuse(fmt::format("{} contains a cluster of {} brokers, not {}: omit --brokers, use "
                            "another --directory, or delete this directory",
-                           directory, cluster.brokers, *arguments.brokers)));
+                           directory, cluster.brokers, required(arguments.brokers))));
   }
   const bool lacks_security = arguments.secure && !cluster.secure;
   if (lacks_security || (arguments.tiered && !cluster.tiered)) {
