@@ -92,7 +92,7 @@ Task<Result<>> create_secrets(Session& session, const LocalCluster& cluster,
       fmt::format("# Client properties for this cluster.\n"
                   "bootstrap.servers={}\nsecurity.protocol=SASL_SSL\nssl.truststore.type=PEM\n"
                   "ssl.truststore.location={}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config={}\n",
-                  cluster.bootstrap(), files.trust_store_property(),
+                  cluster.bootstrap(), path_property(files.trust_store()),
                   jaas_line(administrator, new_password())));
 }
 

@@ -51,8 +51,9 @@ Task<int> make_certificate(Session& session, Globals, CertificateArguments argum
   say("# Certificate for {}; it expires on {:%F}.\n", arguments.name, in_utc(now + valid_for));
   say("# The CA's private key is stored unencrypted in the same directory. Use this CA for\n");
   say("# development and tests only, not in production.\n");
-  say("ssl.keystore.type=PEM\nssl.keystore.location={}\n", files.key_store(arguments.name));
-  say("ssl.truststore.type=PEM\nssl.truststore.location={}\n", files.trust_store_property());
+  say("ssl.keystore.type=PEM\nssl.keystore.location={}\n",
+      path_property(files.key_store(arguments.name)));
+  say("ssl.truststore.type=PEM\nssl.truststore.location={}\n", path_property(files.trust_store()));
   co_return 0;
 }
 

@@ -19,9 +19,9 @@ std::unexpected<Error> no_file(std::string_view what, const std::string& path, c
 
 }  // namespace
 
-std::string CertificateFiles::trust_store_property() const {
+std::string path_property(std::string_view path) {
   std::string out;
-  for (const std::uint32_t code : code_points(trust_store())) {
+  for (const std::uint32_t code : code_points(path)) {
     if (code >= ' ' && code <= '~' && code != '\\') {
       out += static_cast<char>(code);
     } else if (code < 0x10000) {

@@ -22,8 +22,6 @@ class CertificateFiles {
 
   std::string key_store(std::string_view name) const;
   std::string trust_store() const { return directory_ + "/authority.pem"; }
-  /// The same as a value of a properties file, which Java reads as Latin-1.
-  std::string trust_store_property() const;
 
   /// Also creates the CA if there is none. The error names the file.
   runtime::Task<Result<>> issue(security::CertificateWish wish);
@@ -34,5 +32,8 @@ class CertificateFiles {
   Session& session_;
   std::string directory_;
 };
+
+/// A path as a value of a properties file, which Java reads as Latin-1.
+std::string path_property(std::string_view path);
 
 }  // namespace cairn::cli

@@ -14,7 +14,7 @@ import tempfile
 import pytest
 from cairn_testing import CairnError, Cluster
 
-from cairn_process import CAIRN, ROOT
+from cairn_process import CAIRN, ROOT, run
 from waiting import wait_until
 
 pytestmark = pytest.mark.seconds(25)
@@ -168,6 +168,8 @@ def test_the_client_file_of_a_secure_cluster_is_ascii_because_java_reads_it_as_l
         assert rb"jos\u00e9\ud83d\ude00/certificates" in (directory / "client.properties").read_bytes()
     finally:
         local(directory, "stop")
+    printed = run(CAIRN, "certificate", "client", "--directory", directory / "certificates")
+    assert printed.count(r"jos\u00e9\ud83d\ude00/certificates") == 2, printed
 
 
 def test_an_unclosed_cluster_is_deleted_at_exit(folder):
