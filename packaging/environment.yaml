@@ -21,7 +21,7 @@ dependencies:
   - esbuild
   - nodejs  # only for npm, which downloads Chart.js
   - git
-  - cli11<2.5  # later versions have another layout of the help, which scripts/reference cannot read
+  - cli11
   - fmt
   - gmock
   - gtest

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <cairn/base/version.hpp>
+#include <cairn/setup/help.hpp>
 
 namespace cairn::server {
 
@@ -21,6 +22,7 @@ std::optional<CommandLine> parse_command_line(int argc, const char* const* argv,
       "A server compatible with Apache Kafka. Without arguments, runs a single node on "
       "127.0.0.1:9092 and stores its data in the user's data directory.",
       "cairnd");
+  setup::set_help_layout(app);
   app.set_version_flag(
       "--version", fmt::format("cairnd {} (protocol of Apache Kafka 4.4.0, commit {})", version(),
                                build_commit()));

@@ -7,10 +7,10 @@
 #include <set>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <cairn/base/assert.hpp>
 #include <cairn/base/version.hpp>
+#include <cairn/setup/help.hpp>
 
 #include "aliases.hpp"
 #include "client_properties.hpp"
@@ -198,44 +198,11 @@ void take_one_value_each(CLI::App& app) {
 
 }  // namespace
 
-namespace {
-
-/// Omits command aliases from the help, and lists related options in a fixed order.
-class HelpFormatter : public CLI::Formatter {
- public:
-  HelpFormatter() { label("Positionals", "Arguments"); }
-  std::string make_subcommand(const CLI::App* command) const override {
-    std::string name = "  " + command->get_name();
-    if (name.size() >= get_column_width()) name += "\n" + std::string(get_column_width(), ' ');
-    return fmt::format("{:<{}}{}\n", name, get_column_width(), command->get_description());
-  }
-  std::string make_option_opts(const CLI::Option* option) const override {
-    std::string text = CLI::Formatter::make_option_opts(option);
-    sort_options(text, "Needs", option->get_needs());
-    sort_options(text, "Excludes", option->get_excludes());
-    return text;
-  }
-
- private:
-  /// CLI11 orders the options after `label` by their addresses, which differ between runs.
-  void sort_options(std::string& text, const std::string& label, const auto& options) const {
-    const std::string heading = fmt::format(" {}:", get_label(label));
-    const std::size_t position = text.rfind(heading);
-    if (options.empty() || position == std::string::npos) return;
-    std::set<std::string> names;
-    for (const CLI::Option* option : options) names.insert(option->get_name());
-    const std::string sorted = fmt::format(" {}", fmt::join(names, " "));
-    text.replace(position + heading.size(), sorted.size(), sorted);
-  }
-};
-
-}  // namespace
-
 void declare(CLI::App& app, Program& program) {
   auto& globals = program.globals;
   app.require_subcommand(1);
   app.fallthrough();
-  app.formatter(std::make_shared<HelpFormatter>());  // subcommands added later inherit it
+  setup::set_help_layout(app);
   app.set_version_flag("--version", fmt::format("cairn {} (commit {})", version(), build_commit()));
   app.footer(
       "Start with:\n  cairn topic create orders --partitions 3\n"
