@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "job.hpp"
 
+#include <cstdlib>
+#include <system_error>
+
 #include <signal.h>
+
+#include <cairn/base/log.hpp>
 
 namespace cairn::runtime::asio {
 namespace {
@@ -34,6 +39,18 @@ void run_job(Job& job) {
 std::thread start_job_thread(std::function<void()> body) {
   const BlockedSignals blocked;
   return std::thread(std::move(body));
+}
+
+std::thread start_required_thread(std::function<void()> body) {
+  try {
+    return start_job_thread(std::move(body));
+  } catch (const std::system_error& error) {
+    logging::error(
+        "cannot start a thread: {}; raise the limit of processes (ulimit -u, systemd's TasksMax, "
+        "or the container's pids limit) or of memory",
+        error.code().message());
+    std::_Exit(1);
+  }
 }
 
 }  // namespace cairn::runtime::asio

@@ -24,5 +24,7 @@ struct Job {
 void run_job(Job& job);
 /// The thread receives no signals, which are for the main thread. Throws std::system_error.
 std::thread start_job_thread(std::function<void()> body);
+/// The same for a thread that the process cannot work without: a failure ends the process.
+std::thread start_required_thread(std::function<void()> body);
 
 }  // namespace cairn::runtime::asio

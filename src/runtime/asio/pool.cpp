@@ -20,7 +20,8 @@ Pool::State::State(int flushes, int bulk_reads, Threads threads)
   threads_.reserve(most_threads_);
   // Only a slow device has several journal writes in flight, so their threads start on demand.
   const int first_threads = threads == Threads::at_once ? prompt_.most + releases_.most + 1 : 1;
-  while (std::cmp_less(threads_.size(), first_threads)) start_thread();
+  while (std::cmp_less(threads_.size(), first_threads))
+    threads_.push_back(start_required_thread([this] { work(); }));
 }
 
 Pool::State::~State() {
@@ -41,15 +42,11 @@ Pool::State& Pool::State::sibling(std::size_t number) {
   return *found;
 }
 
-void Pool::State::start_thread() {
-  threads_.push_back(start_job_thread([this] { work(); }));
-}
-
 /// The pool's threads start one another, so a shard never pays for it.
 void Pool::State::keep_spare_thread() {
   if (stopping_ || busy_threads_ < threads_.size() || threads_.size() >= most_threads_) return;
   try {
-    start_thread();
+    threads_.push_back(start_job_thread([this] { work(); }));
   } catch (const std::system_error& error) {
     most_threads_ = threads_.size();
     logging::warn("cannot start another thread for a log directory: {}", error.what());

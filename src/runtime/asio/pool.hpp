@@ -60,7 +60,6 @@ class Pool::State {
     bool may_start() const { return !jobs.empty() && running < most; }
   };
 
-  void start_thread();
   void keep_spare_thread();
   void work();
   bool is_flushing() const { return commits_.running + flushes_.running > 0; }

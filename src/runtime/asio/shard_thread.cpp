@@ -18,6 +18,7 @@
 
 #include "clock.hpp"
 #include "file.hpp"
+#include "job.hpp"
 
 namespace cairn::runtime::asio {
 
@@ -44,12 +45,7 @@ Shard& ShardThread::shard() { return state_->shard; }
 void ShardThread::run() { state_->context.run(); }
 
 void ShardThread::start(const std::string& thread_name) {
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_BLOCK, &all, &before);  // signals are for the main thread
-  state_->thread = std::thread([state = state_.get()] { state->context.run(); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  state_->thread = start_required_thread([state = state_.get()] { state->context.run(); });
   pthread_setname_np(state_->thread.native_handle(), thread_name.substr(0, 15).c_str());
 }
 

@@ -41,6 +41,13 @@ def test_it_says_where_it_serves_and_ends_with_0(folder):
     assert process.wait(20) == 0 and process.stdout.read() == ""
 
 
+def test_a_limit_of_processes_is_named_with_its_remedy(folder):
+    # The limit does not bind the real user root, or a process with one of these capabilities.
+    ordinary = ["setpriv", "--ruid=65534", "--bounding-set=-sys_admin,-sys_resource"] if os.getuid() == 0 else []
+    done = subprocess.run([*ordinary, "prlimit", "--nproc=1", CAIRND, *free(folder / "n")], capture_output=True, text=True, timeout=20)
+    assert done.returncode == 1 and "cannot start a thread" in done.stderr and "ulimit -u" in done.stderr, done.stderr
+
+
 def test_a_closed_terminal_ends_it_in_order_unless_it_runs_under_nohup(folder):
     usual = signal.getsignal(signal.SIGHUP)
     for inherited, stops in ((signal.SIG_DFL, signal.SIGHUP), (signal.SIG_IGN, signal.SIGTERM)):
