@@ -93,6 +93,8 @@ Task<Result<>> LocalNodes::prepare(int id) {
 }
 
 Task<Result<runtime::ProcessId>> LocalNodes::start(int id, std::string program) {
+  const auto log = co_await session_.disk.stat(cluster_.log_file(id));
+  earlier_log_bytes_[id] = log && log->exists ? log->size : 0;
   runtime::Processes::Launch launch;
   launch.program = std::move(program);
   launch.arguments = {"--config", cluster_.config_file(id)};
@@ -133,6 +135,7 @@ Task<std::string> LocalNodes::log_tail(int id) {
   const auto content = co_await runtime::read_file(session_.disk, cluster_.log_file(id));
   if (!content) co_return "";
   std::string_view text = as_text(*content);
+  text.remove_prefix(std::min<std::size_t>(earlier_log_bytes_[id], text.size()));
   while (text.ends_with('\n')) text.remove_suffix(1);
   if (text.empty()) co_return "";
   std::size_t begin = text.size();

@@ -4,6 +4,7 @@
 // holds the cluster's lock while it starts or stops.
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "core/cli.hpp"
@@ -48,13 +49,14 @@ class LocalNodes {
   /// Removes the pid file of a node that runs no more.
   runtime::Task<> forget(int id);
 
-  /// The end of its log.
+  /// The end of its log; after start(), only lines of that run.
   runtime::Task<std::string> log_tail(int id);
 
  private:
   Session& session_;
   LocalCluster cluster_;
   std::string more_;
+  std::map<int, std::uint64_t> earlier_log_bytes_;  // by node
 };
 
 }  // namespace cairn::cli

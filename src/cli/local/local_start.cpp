@@ -357,7 +357,7 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   };
   if (arguments.owner && !session.processes.look(*arguments.owner)) co_return refuse_owner();
   PortReservation reservation;
-  const auto cluster = co_await cluster_to_start(session, arguments, reservation);
+  auto cluster = co_await cluster_to_start(session, arguments, reservation);
   if (!cluster) co_return cluster.error();
   auto ids = chosen_nodes(*cluster, arguments);
   if (!ids) co_return ids.error();
@@ -373,6 +373,9 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   const auto lock = co_await lock_local_cluster(
       session, *cluster, may_wait ? patience_of(session, arguments) : Instant());
   if (!lock) co_return lock.error();
+  // The command that had the lock may have changed the description.
+  if (may_wait) cluster = co_await cluster_to_start(session, arguments, reservation);
+  if (!cluster) co_return cluster.error();
   // The watcher of an owner that has ended may already have had the lock.
   if (arguments.owner && !session.processes.look(*arguments.owner)) co_return refuse_owner();
   Result<std::string> protection;

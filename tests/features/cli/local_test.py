@@ -3,6 +3,7 @@
 pid files lie, ports are taken. Every process started here is ended here. Each case needs the state that those
 before it have left."""
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
@@ -239,6 +240,9 @@ def test_a_node_that_cannot_start_is_quoted_and_the_others_end(local):
     said = local.run("local", "start", code=1)
     assert "node 2 exited before it was ready" in said and "no.such.key" in said, said
     assert not any(local.pids().values())
+    config.write_text(good + "another.key: 1\n")
+    said = local.run("local", "start", code=1)
+    assert "another.key" in said and "no.such.key" not in said, said
     config.write_text(good)
 
 
@@ -252,6 +256,21 @@ def test_two_starts_at_once_are_one(local):
     assert len(set(local.pids().values())) == 3
     local.note_running()
     local.run("local", "stop")
+
+
+def test_a_start_that_waits_for_the_lock_keeps_what_the_holder_has_stored(local):
+    description = local.directory / "cluster.json"
+    with open(local.directory / "lock", "w") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX)
+        waiting = subprocess.Popen(local.command("local", "start"), stdout=subprocess.DEVNULL)
+        with pytest.raises(subprocess.TimeoutExpired):
+            waiting.wait(1)
+        stored = json.loads(description.read_text()) | {"overrides": ["num.partitions=7"]}
+        description.write_text(json.dumps(stored))
+    assert waiting.wait(120) == 0
+    local.note_running()
+    local.run("local", "stop")
+    assert json.loads(description.read_text()) == stored
 
 
 def test_what_holds_no_cluster_is_left_alone(folder):
