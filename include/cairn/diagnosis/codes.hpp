@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The codes of findings, which docs/DIAGNOSIS.md explains. Their names are a released interface.
+// The codes of findings, which docs/FINDINGS.md explains. Their names are a released interface.
 // Invariant: they stand in the order in which findings are listed: by severity, and a cause before
 // its consequences.
 #pragma once
