@@ -16,8 +16,6 @@ ARM = ROOT / "build/arm64"
 QEMU = ["qemu-aarch64", "-L", str(CACHE / "arm64")]
 # These check the kernel, whose part QEMU plays differently.
 NOT_EMULATED = ("SystemFile.reads_on_the_pool_where_the_file_system_cannot_read_without_waiting",  # /proc/self/stat is in memory
-                "Processes.that_cannot_be_started_or_do_not_exist",  # posix_spawn cannot report a failed exec
-                "Processes.are_seen_with_program_and_arguments_until_they_end",  # posix_spawn returns before the exec
                 "SocketOptions.hold_for_a_listener_and_what_it_accepts")  # TCP_INFO is cut to four bytes
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 LINES = "".join(f"line {number} \xe9\xff\n" for number in range(2000))
