@@ -286,6 +286,10 @@ probe starting; probe 'never ready' began 30
 /etc/kafka/docker/run & node=$!
 {AWAIT_HEALTH}
 probe ready; probe soon passed -60; probe later passed 2
+cairnd=$(pgrep -x cairnd); kill -STOP $cairnd
+probe 'cut off' passed 2 & until [ -e $state-unanswered ]; do sleep 0.05; done; pkill -x probe; wait $!
+probe hung passed 6
+kill -CONT $cairnd; probe resumed passed 60; echo "files:" $(ls $state* | wc -l)
 {STOP}
 probe failing passed 2; probe failed passed 30"""
 
@@ -294,5 +298,6 @@ def test_the_probe_checks_often_only_while_the_state_changes():
     """`sleep` only records its argument, and the time of the last event is set, so that the machine's speed does not matter."""
     status, text = container("bash", "-c", PROBED)
     lines = {"starting: 1 began pause 0.1", "never ready: 1 began pause 3", "ready: 0 passed", "soon: 0 passed pause 4",
-             "later: 0 passed", "failing: 1 passed", "failed: 1 passed pause 3"}
+             "later: 0 passed", "hung: 1 passed", "resumed: 0 passed", "files: 1", "failing: 1 passed",
+             "failed: 1 passed pause 3"}
     assert status == 0 and lines <= set(text.splitlines()), text
