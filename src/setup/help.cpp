@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,7 +29,7 @@ std::string entry(std::string_view name, std::string_view description) {
 }
 
 /// Sorted by name, because CLI11 keeps related options in the order of their addresses.
-std::string related(std::string_view label, const std::set<CLI::Option*>& options) {
+std::string related(std::string_view label, const auto& options) {
   std::set<std::string> names;
   for (const CLI::Option* option : options) names.insert(option->get_name());
   return names.empty() ? "" : fmt::format(" {}: {}", label, fmt::join(names, " "));
@@ -55,13 +56,19 @@ std::string section(std::string_view heading, const std::string& entries) {
   return entries.empty() ? "" : fmt::format("\n{}:\n{}", heading, entries);
 }
 
+/// Newer versions of CLI11 list the options of a command's parents among its own.
+bool is_inherited(const CLI::App& app, const CLI::Option* option) {
+  const CLI::App* const parent = app.get_parent();
+  return parent != nullptr && std::ranges::count(parent->get_options(), option) > 0;
+}
+
 /// Options and commands whose group is empty are hidden.
 std::string help_text(const CLI::App& app, const std::string& command) {
   std::string usage = fmt::format("Usage: {} [OPTIONS]", command);
   std::string arguments;
   std::string options;
   for (const CLI::Option* option : app.get_options()) {
-    if (option->get_group().empty()) continue;
+    if (option->get_group().empty() || is_inherited(app, option)) continue;
     const std::string details = signature(*option);
     if (option->nonpositional())
       options += entry(option->get_name(false, true) + details, option->get_description());

@@ -15,18 +15,15 @@ REFERENCE = ROOT / "scripts/reference"
 PAGES = [*(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "docker/README.md")),
          *sorted(ROOT.glob("docs/**/*.md"))]
 
-# Options as CLI11 2.1 and CLI11 2.4 print them, and the table row that both must produce.
-LAYOUTS = [
-    ("-f,--format TEXT=%s\\n", "-f,--format TEXT [%s\\n] ", "a|b <c> *d* `e*`",
-     r"| `-f, --format TEXT` | a\|b \<c\> \*d\* `e*`. Default: `%s\n`. |"),
-    ("--listener TEXT=CONTROLLER", "--listener TEXT [CONTROLLER] ", ".name",
-     "| `--listener TEXT` | .name. Default: `CONTROLLER`. |"),
-    ("--days INT:INT in [1 - 9]=3", "--days INT:INT in [1 - 9] [3] ", "Days",
-     "| `--days INT` | Days. Range: 1 to 9. Default: `3`. |"),
-    ("--acks TEXT:{1,all}=all ... Needs: --b --a", "--acks TEXT:{1,all} [all]  ... Needs: --a --b", "Acks",
+# Options as the help prints them, and the table row that each must produce.
+OPTIONS = [
+    ("-f,--format TEXT=%s\\n", "a|b <c> *d* `e*`", r"| `-f, --format TEXT` | a\|b \<c\> \*d\* `e*`. Default: `%s\n`. |"),
+    ("--listener TEXT=CONTROLLER", ".name", "| `--listener TEXT` | .name. Default: `CONTROLLER`. |"),
+    ("--days INT:INT in [1 - 9]=3", "Days", "| `--days INT` | Days. Range: 1 to 9. Default: `3`. |"),
+    ("--acks TEXT:{1,all}=all ... Needs: --a --b", "Acks",
      "| `--acks TEXT...` | Acks. Values: `1`, `all`. Default: `all`. Requires `--a`, `--b`. |"),
-    ("--set KEY=VALUE ...", "--set KEY=VALUE ...", "Keys", "| `--set KEY=VALUE...` | Keys. |"),
-    ("--default-ip Excludes: --ip", "--default-ip Excludes: --ip", "All", "| `--default-ip` | All. Cannot be combined with `--ip`. |"),
+    ("--set KEY=VALUE ...", "Keys", "| `--set KEY=VALUE...` | Keys. |"),
+    ("--default-ip Excludes: --ip", "All", "| `--default-ip` | All. Cannot be combined with `--ip`. |"),
 ]
 
 
@@ -72,20 +69,17 @@ def test_man_pages_format_without_warnings(directory):
         assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_both_cli11_layouts_give_the_same_reference(directory):
-    for version in (0, 1):
-        folder = directory / f"layout-{version}"
-        folder.mkdir()
-        options = ""
-        for *signatures, description, _ in LAYOUTS:
-            left = f"  {signatures[version]}"
-            options += (left.ljust(30) if len(left) < 30 else left + "\n" + " " * 30) + description + "\n"
-        for name in ("cairn", "cairnd"):
-            (folder / name).write_text(f"#!/bin/sh\nprintf %s 'A program\nUsage: {name} [OPTIONS]\n\nOptions:\n{options}'\n")
-            (folder / name).chmod(0o755)
-        run(sys.executable, REFERENCE, folder, "--markdown", folder / "CLI.md")
-        rows = [line for line in (folder / "CLI.md").read_text().splitlines() if line.startswith("| `")]
-        assert rows == [row for *_, row in LAYOUTS] * 2
+def test_each_form_of_an_option_gets_its_row(directory):
+    options = ""
+    for signature, description, _ in OPTIONS:
+        left = f"  {signature}"
+        options += (left.ljust(30) if len(left) < 30 else left + "\n" + " " * 30) + description + "\n"
+    for name in ("cairn", "cairnd"):
+        (directory / name).write_text(f"#!/bin/sh\nprintf %s 'A program\nUsage: {name} [OPTIONS]\n\nOptions:\n{options}'\n")
+        (directory / name).chmod(0o755)
+    run(sys.executable, REFERENCE, directory, "--markdown", directory / "options.md")
+    rows = [line for line in (directory / "options.md").read_text().splitlines() if line.startswith("| `")]
+    assert rows == [row for *_, row in OPTIONS] * 2
 
 
 def test_links_resolve():
