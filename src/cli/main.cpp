@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The `cairn` program: gives the command line the real machine.
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 
@@ -243,10 +244,28 @@ class RealMachine : public cli::Machine {
   void log_to_stderr(logging::Level lowest) override { runtime::asio::log_to_stderr(lowest); }
 };
 
+/// fmt::print throws if it cannot write. A message that is lost to a closed pipe or a full disk
+/// must not abort the command, so this stream reports every write as complete.
+void ignore_failures_of_stderr() {
+  cookie_io_functions_t functions{};
+  functions.write = [](void* /*cookie*/, const char* text, std::size_t size) {
+    for (std::size_t done = 0; done < size;) {
+      const ssize_t written = ::write(STDERR_FILENO, text + done, size - done);
+      if (written < 0 && errno == EINTR) continue;
+      if (written <= 0) break;
+      done += static_cast<std::size_t>(written);
+    }
+    return static_cast<ssize_t>(size);
+  };
+  std::FILE* const stream = ::fopencookie(nullptr, "w", functions);
+  if (stream != nullptr && std::setvbuf(stream, nullptr, _IONBF, 0) == 0) stderr = stream;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   runtime::asio::prepare_process();
+  ignore_failures_of_stderr();
   runtime::asio::locate_bundled_libraries();
   RealMachine machine;
   return cli::run(argc, argv, machine);

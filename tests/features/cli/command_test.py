@@ -305,6 +305,14 @@ def test_a_standard_stream_that_is_closed_is_no_other(cairn):
         assert done.returncode == 1 and why in done.stderr, (command, done)
 
 
+@pytest.mark.parametrize("redirection", ["2>&-", "2>/dev/full"])
+def test_a_message_that_cannot_be_written_changes_no_result(cairn, redirection):
+    def code_of(command):
+        return subprocess.run(["bash", "-c", f"'{CAIRN}' -b {cairn.node.bootstrap} {command} {redirection}"], timeout=60).returncode
+    assert code_of("topic describe absent") == 1
+    assert code_of("topic list -X no.such.property=1") == 0  # with a warning
+
+
 def test_what_cannot_be_written_is_a_failure(cairn):
     cairn("topic", "create", "unwritten")
     cairn("produce", "unwritten", stdin="a\nb\n")
