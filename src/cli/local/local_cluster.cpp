@@ -15,9 +15,9 @@ namespace {
 
 constexpr int last_port_there_is = 65535;
 
-std::string in_quotes(std::string_view text) { return std::move(Json().value(text).text()); }
-
 }  // namespace
+
+std::string yaml_string(std::string_view text) { return std::move(Json().value(text).text()); }
 
 std::optional<int> LocalCluster::reservation_port() const {
   static_assert(most_brokers * ports_each < block_ports);
@@ -56,7 +56,7 @@ std::string LocalCluster::configuration(int id) const {
         "remote.log.manager.task.interval.ms: 1000\n"
         "log.initial.task.delay.ms: 1000\n"
         "log.retention.check.interval.ms: 5000\n",
-        in_quotes("file://" + remote_folder()));
+        yaml_string("file://" + remote_folder()));
   }
   return fmt::format(
       "# Node {0} of {1}, written once by `cairn local`. Edits are preserved and take effect\n"
@@ -78,7 +78,7 @@ std::string LocalCluster::configuration(int id) const {
       "share.coordinator.state.topic.min.isr: {8}\n"
       "group.initial.rebalance.delay.ms: 0\n{10}",
       id, brokers, voters, broker_port(id), controller_port(id), metrics_port(id),
-      in_quotes(folder(id) + "/data"), replicas, replicas == 3 ? 2 : 1,
+      yaml_string(folder(id) + "/data"), replicas, replicas == 3 ? 2 : 1,
       secure ? "SASL_SSL" : "PLAINTEXT", tiering);
 }
 

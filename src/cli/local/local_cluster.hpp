@@ -61,4 +61,7 @@ struct LocalCluster {
 /// "cairn-local" in the user's data folder; the arguments are $XDG_DATA_HOME and $HOME.
 std::string usual_local_directory(const std::string& data_home, const std::string& home);
 
+/// A value for a node's configuration, quoted so that YAML reads any path as it is.
+std::string yaml_string(std::string_view text);
+
 }  // namespace cairn::cli

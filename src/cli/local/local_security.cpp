@@ -147,7 +147,8 @@ std::string security_keys(const CertificateFiles& files, std::string_view node_l
       "listener.name.controller.cairn.scram.allowed.users: {3}\n"
       "authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
       "super.users: User:{4};User:{3}\n",
-      files.key_store(node_name), files.trust_store(), node_login, administrator, node_user);
+      yaml_string(files.key_store(node_name)), yaml_string(files.trust_store()), node_login,
+      administrator, node_user);
 }
 
 }  // namespace
