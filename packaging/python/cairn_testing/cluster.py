@@ -112,6 +112,8 @@ class Cluster:
     def run(self, *arguments: object, stdin: str = "", timeout: float = COMMAND_SECONDS) -> str:
         """Runs a `cairn` command against the cluster, and returns its output: run("consume", "orders", "--exit")."""
         words = [str(one) for one in arguments]
+        if words[:2] == ["local", "start"]:
+            words.append(f"--owner={self._owner}")
         if words[:1] == ["local"]:
             return run_cairn([*words, f"--directory={self.directory}"], self.directory, {}, stdin, timeout)
         return self._run_at(self._running(), words, stdin, timeout)

@@ -378,6 +378,7 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   if (!cluster) co_return cluster.error();
   // The watcher of an owner that has ended may already have had the lock.
   if (arguments.owner && !session.processes.look(*arguments.owner)) co_return refuse_owner();
+  co_await end_abandoned_nodes(session, *cluster);
   Result<std::string> protection;
   if (cluster->secure) protection = co_await protect_local_cluster(session, *cluster);
   if (!protection) {

@@ -15,6 +15,8 @@ using runtime::RunningProcess;
 using runtime::Task;
 
 constexpr std::chrono::milliseconds watch_interval(100);
+constexpr std::chrono::seconds longest_exit(20);
+constexpr std::string_view owner_prefix = "--owner=";
 
 Task<std::optional<RunningProcess>> find_watcher(Session& session, const LocalCluster& cluster) {
   const auto pid = co_await runtime::read_file(session.disk, cluster.watcher_pid_file());
@@ -25,6 +27,15 @@ Task<std::optional<RunningProcess>> find_watcher(Session& session, const LocalCl
   const bool is_watcher = process && std::ranges::count(process->arguments, "watch") > 0 &&
                           std::ranges::count(process->arguments, directory) > 0;
   co_return is_watcher ? process : std::nullopt;
+}
+
+bool has_owner(Session& session, const RunningProcess& watcher) {
+  return std::ranges::any_of(watcher.arguments, [&](std::string_view word) {
+    if (!word.starts_with(owner_prefix)) return false;
+    const auto id = text::leading_number<runtime::ProcessId>(word.substr(owner_prefix.size()));
+    const auto owner = session.processes.look(id.value_or(0));
+    return owner && owner->started <= watcher.started;  // a later one only has the same ID
+  });
 }
 
 class LocalWatcher {
@@ -50,9 +61,24 @@ class LocalWatcher {
       co_await session_.shard.clock().sleep_for(watch_interval);
       co_await kill_nodes();
     }
+    co_await await_exits();
+  }
+
+  Task<> end_nodes() {
+    co_await kill_nodes();
+    co_await await_exits();
   }
 
  private:
+  /// A killed node looks alive until it has exited, so a `start` must still find its watcher.
+  Task<> await_exits() {
+    runtime::Clock& clock = session_.shard.clock();
+    const Instant deadline = clock.now() + longest_exit;
+    for (const auto& [id, process] : seen_) {
+      while (is_alive(process) && clock.now() < deadline) co_await clock.sleep_for(look_again);
+    }
+  }
+
   bool is_alive(const RunningProcess& process) {
     const auto now = session_.processes.look(process.id);
     return now && now->started == process.started;
@@ -85,7 +111,7 @@ class LocalWatcher {
 
 Task<Result<>> appoint_watcher(Session& session, const LocalCluster& cluster,
                                runtime::ProcessId owner) {
-  const std::string owner_option = fmt::format("--owner={}", owner);
+  const std::string owner_option = fmt::format("{}{}", owner_prefix, owner);
   const auto current = co_await find_watcher(session, cluster);
   if (current && std::ranges::count(current->arguments, owner_option) > 0) co_return Result<>();
   co_await dismiss_watcher(session, cluster);
@@ -108,6 +134,14 @@ Task<> dismiss_watcher(Session& session, const LocalCluster& cluster) {
     co_await clock.sleep_for(look_again);
   }
   static_cast<void>(co_await session.disk.remove(cluster.watcher_pid_file()));
+}
+
+Task<> end_abandoned_nodes(Session& session, const LocalCluster& cluster) {
+  const auto watcher = co_await find_watcher(session, cluster);
+  if (!watcher || has_owner(session, *watcher)) co_return;
+  LocalWatcher substitute(session, cluster);
+  co_await substitute.end_nodes();
+  co_await dismiss_watcher(session, cluster);
 }
 
 Task<int> watch_local(Session& session, Globals /*globals*/, LocalArguments arguments) {

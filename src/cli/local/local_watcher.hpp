@@ -9,10 +9,12 @@
 
 namespace cairn::cli {
 
-/// REQUIRES for both: the cluster's lock is held.
+/// REQUIRES for these three: the cluster's lock is held.
 runtime::Task<Result<>> appoint_watcher(Session& session, const LocalCluster& cluster,
                                         runtime::ProcessId owner);
 runtime::Task<> dismiss_watcher(Session& session, const LocalCluster& cluster);
+/// Completes the work of a watcher whose owner has ended, so that it cannot kill the next nodes.
+runtime::Task<> end_abandoned_nodes(Session& session, const LocalCluster& cluster);
 
 /// `cairn local watch`, the watcher itself.
 runtime::Task<int> watch_local(Session& session, Globals globals, LocalArguments arguments);

@@ -172,6 +172,14 @@ def test_the_client_file_of_a_secure_cluster_is_ascii_because_java_reads_it_as_l
     assert printed.count(r"jos\u00e9\ud83d\ude00/certificates") == 2, printed
 
 
+@pytest.mark.parametrize("name", ["run: 1", "issue #7"])
+def test_a_secure_cluster_starts_in_a_directory_with_yaml_syntax_in_its_name(folder, name):
+    try:
+        local(folder / name, "start", "--brokers", 1, "--port", 0, "--secure")
+    finally:
+        local(folder / name, "stop")
+
+
 def test_an_unclosed_cluster_is_deleted_at_exit(folder):
     subprocess.run([sys.executable, "-c", "import sys, cairn_testing; cairn_testing.Cluster(parent=sys.argv[1])", folder], check=True,
                    env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=120)
@@ -210,6 +218,26 @@ def test_a_killed_test_leaves_no_process(folder, moment, kill):
             assert owner.poll() is None
         kill(owner.pid, signal.SIGKILL)
     wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
+
+
+def test_a_start_through_run_has_an_owner_too(folder):
+    restart = "c = cairn_testing.Cluster(parent=sys.argv[1]); c.run('local', 'stop'); c.run('local', 'start'); os._exit(0)"
+    subprocess.run([sys.executable, "-c", f"import os, sys, cairn_testing; {restart}", folder], check=True,
+                   env=os.environ | {"PYTHONPATH": str(ROOT / "packaging/python")}, timeout=120)
+    wait_until(lambda: not processes_of(folder), 30, "the end of all processes")
+
+
+def test_the_watcher_of_an_earlier_owner_does_not_kill_the_next_start(folder):
+    def start(*words):
+        return json.loads(local(folder, "start", "--brokers", 1, "--port", 0, "--json", *words))["nodes"][0]["pid"]
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as owner:
+        abandoned = start("--owner", owner.pid)
+        os.kill(int((folder / "watcher.pid").read_text()), signal.SIGSTOP)
+    try:
+        node = start()
+        assert node != abandoned and processes_of(folder) == [node]
+    finally:
+        local(folder, "stop")
 
 
 def test_the_nodes_end_when_their_directory_is_deleted(folder):
