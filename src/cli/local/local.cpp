@@ -31,6 +31,16 @@ Task<std::expected<std::optional<LocalCluster>, int>> local_cluster_in(Session& 
     co_return std::unexpected(
         refuse(fmt::format("{}: {}", place.description_file(), cluster.error())));
   }
+  LocalNodes nodes(session, *cluster);
+  for (const int id : cluster->ids()) {
+    const auto pid = co_await nodes.process_of_other_user(id);
+    if (!pid) continue;
+    fmt::print(stderr,
+               "cairn: another user runs node {} (pid {}); repeat the command as that user, or "
+               "with sudo\n",
+               id, *pid);
+    co_return std::unexpected(1);
+  }
   co_return *std::move(cluster);
 }
 
@@ -173,6 +183,7 @@ void add_local_directory(CLI::App& command, LocalArguments& arguments) {
   command
       .add_option("--directory", arguments.directory,
                   "Directory for the cluster's configuration, data and log files")
+      ->check([](const std::string& path) { return path.empty() ? "the path is empty" : ""; })
       ->capture_default_str();
 }
 
@@ -216,7 +227,8 @@ void add_local_start(CLI::App& local, Program& program,
       ->allow_extra_args(false);
   command
       ->add_option("--owner", arguments->owner,
-                   "Kill all nodes when this process ends, so that a killed test leaves none")
+                   "Kill all nodes when this process ends, so that a killed test leaves none; "
+                   "holds until `cairn local stop` stops all nodes")
       ->check([](const std::string& pid) { return pid.empty() ? "the process ID is empty" : ""; })
       ->type_name("PID");
   add_json(*command, program);

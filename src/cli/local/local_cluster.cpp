@@ -60,7 +60,8 @@ std::string LocalCluster::configuration(int id) const {
   }
   return fmt::format(
       "# Node {0} of {1}, written once by `cairn local`. Edits are preserved and take effect\n"
-      "# at the next start.\n"
+      "# at the next start, unless the cluster has a dynamic value for the key. It always has one\n"
+      "# for min.insync.replicas: use `cairn config set broker default min.insync.replicas=N`.\n"
       "node.id: {0}\n"
       "process.roles: broker,controller\n"
       "controller.quorum.voters: {2}\n"

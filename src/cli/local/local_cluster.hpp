@@ -40,6 +40,7 @@ struct LocalCluster {
   std::string log_file(int id) const { return folder(id) + "/cairnd.log"; }
   std::string ready_file(int id) const { return folder(id) + "/ready"; }
   std::string pid_file(int id) const { return folder(id) + "/pid"; }
+  std::string former_pid_file(int id) const { return pid_file(id) + ".old"; }
   std::string description_file() const { return directory + "/cluster.json"; }
   /// Of one that is secure: Kafka's client properties.
   std::string client_file() const { return directory + "/client.properties"; }

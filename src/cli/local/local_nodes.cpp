@@ -15,6 +15,8 @@ using runtime::Task;
 
 namespace {
 
+constexpr std::size_t longest_command_line = 16384;
+
 /// Whether a process is this node of this cluster. A program that was replaced since has "
 /// (deleted)" behind its path.
 bool is_node(runtime::Processes& processes, const runtime::RunningProcess& process,
@@ -58,6 +60,20 @@ Task<std::vector<LocalNode>> LocalNodes::look_at_all() {
   co_return out;
 }
 
+Task<std::optional<runtime::ProcessId>> LocalNodes::process_of_other_user(int id) {
+  const auto text = co_await runtime::read_file(session_.disk, cluster_.pid_file(id));
+  const runtime::ProcessId pid = text ? parse_pid(*text) : 0;
+  if (pid <= 0 || session_.processes.look(pid)) co_return std::nullopt;
+  // The command line of any process is readable, but its file reports no size.
+  const auto file =
+      co_await session_.disk.open(fmt::format("/proc/{}/cmdline", pid), runtime::OpenMode::read);
+  if (!file) co_return std::nullopt;
+  Bytes arguments(longest_command_line);
+  const auto read = co_await (*file)->read_at(0, arguments);
+  if (!read || !as_text(arguments).contains(cluster_.config_file(id))) co_return std::nullopt;
+  co_return pid;
+}
+
 Task<std::optional<std::string>> LocalNodes::other_directory(int id) {
   const auto text = co_await runtime::read_file(session_.disk, cluster_.config_file(id));
   const auto data = co_await session_.disk.stat(cluster_.folder(id) + "/data");
@@ -95,6 +111,7 @@ Task<Result<>> LocalNodes::prepare(int id) {
 Task<Result<runtime::ProcessId>> LocalNodes::start(int id, std::string program) {
   const auto log = co_await session_.disk.stat(cluster_.log_file(id));
   earlier_log_bytes_[id] = log && log->exists ? log->size : 0;
+  static_cast<void>(co_await session_.disk.remove(cluster_.former_pid_file(id)));
   runtime::Processes::Launch launch;
   launch.program = std::move(program);
   launch.arguments = {"--config", cluster_.config_file(id)};
@@ -127,7 +144,9 @@ Task<bool> LocalNodes::await_paused(int id, bool is_paused, Instant deadline) {
 }
 
 Task<> LocalNodes::forget(int id) {
-  static_cast<void>(co_await session_.disk.remove(cluster_.pid_file(id)));  // it may be gone
+  // The file may be gone.
+  static_cast<void>(
+      co_await session_.disk.rename(cluster_.pid_file(id), cluster_.former_pid_file(id)));
 }
 
 Task<std::string> LocalNodes::log_tail(int id) {

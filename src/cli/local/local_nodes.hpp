@@ -35,6 +35,8 @@ class LocalNodes {
   runtime::Task<LocalNode> look(int id);
   runtime::Task<std::vector<LocalNode>> look_at_all();
 
+  /// The node's process if another user runs it, which look() cannot examine.
+  runtime::Task<std::optional<runtime::ProcessId>> process_of_other_user(int id);
   /// The directory from which the node was moved or copied, if its configuration still names that.
   runtime::Task<std::optional<std::string>> other_directory(int id);
   /// The first port of a node that somebody else listens at.
@@ -46,7 +48,7 @@ class LocalNodes {
   runtime::Task<bool> await_end(int id, Instant deadline);
   /// Until the process is paused, or runs again. False if it has ended.
   runtime::Task<bool> await_paused(int id, bool is_paused, Instant deadline);
-  /// Removes the pid file of a node that runs no more.
+  /// Sets the pid file of a node that has ended aside. start() reuses its space on a full disk.
   runtime::Task<> forget(int id);
 
   /// The end of its log; after start(), only lines of that run.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cairn local start
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -72,7 +73,14 @@ Task<std::expected<LocalCluster, int>> new_cluster(Session& session, std::string
   const int port = arguments.port.value_or(cluster.port);
   cluster.port = static_cast<std::uint16_t>(port);
   if (port == 0) cluster.port = co_await free_ports(session, cluster.brokers, reservation);
-  if (cluster.port == 0 || cluster.last_port() > 65535) {
+  if (cluster.port == 0) {
+    fmt::print(stderr,
+               "cairn: all {} blocks of ports from {} are in use: stop other local clusters, or "
+               "choose a --port\n",
+               LocalCluster::blocks, LocalCluster::first_block);
+    co_return std::unexpected(1);
+  }
+  if (cluster.last_port() > 65535) {
     co_return std::unexpected(
         refuse(fmt::format("--port {}: {} nodes need {} consecutive free ports", port,
                            cluster.brokers, cluster.brokers * LocalCluster::ports_each)));
@@ -119,6 +127,34 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalA
                            directory, cluster.port, port)));
   }
   co_return cluster;
+}
+
+/// A dynamic value takes precedence, and a cluster's first start makes min.insync.replicas one.
+Task<> warn_of_hidden_overrides(Session& session, Globals globals, LocalCluster cluster) {
+  constexpr std::int8_t of_broker = 2;  // Kafka's ConfigSource
+  constexpr std::int8_t of_all_brokers = 3;
+  std::map<std::string, std::string> wanted;
+  for (const std::string& one : cluster.overrides)
+    wanted[one.substr(0, one.find('='))] = one.substr(one.find('=') + 1);
+  const auto own = co_await globals_of(session, std::move(globals), cluster);
+  if (!own) co_return;
+  client::Admin admin(session.shard, session.network, own->client_options());
+  const auto entries = co_await admin.describe_configs(client::ResourceKind::broker, "1");
+  co_await admin.stop();
+  if (!entries) co_return;
+  for (const client::ConfigEntry& entry : *entries) {
+    const auto given = wanted.find(entry.name);
+    const bool is_dynamic = entry.source == of_broker || entry.source == of_all_brokers;
+    if (given == wanted.end() || !is_dynamic ||
+        entry.value.value_or(given->second) == given->second)
+      continue;
+    fmt::print(stderr,
+               "cairn: warning: --override {} has no effect, because the cluster has the dynamic "
+               "value {}; run `cairn config set broker {} {}`\n",
+               entry.name, printable(entry.value.value_or("")),
+               entry.source == of_broker ? "1" : "default",
+               shell_word(entry.name + "=" + given->second));
+  }
 }
 
 class Starting {
@@ -188,6 +224,7 @@ Task<int> Starting::run(std::string program, LocalCluster stored,
   if (well && stored.overrides != cluster.overrides) well = co_await note_down(cluster);
   const auto after = co_await nodes_.look_at_all();
   if (well) co_return conclude(after);
+  if (session_.stop.is_set()) fmt::print(stderr, "cairn: interrupted\n");
   co_await take_back();
   if (!any_runs) co_await dismiss_watcher(session_, cluster);
   co_return 1;
@@ -222,6 +259,8 @@ Task<bool> Starting::can_start(const std::vector<LocalNode>& nodes) {
 /// From now on the directory holds this cluster.
 Task<bool> Starting::note_down(const LocalCluster& cluster) {
   Bytes text = to_bytes(cluster.description());
+  const auto stored = co_await runtime::read_file(session_.disk, cluster.description_file());
+  if (stored && *stored == text) co_return true;  // a full disk must not prevent a restart
   const auto written =
       co_await runtime::replace_file(session_.disk, cluster.description_file(), std::move(text));
   if (!written) {
@@ -257,7 +296,7 @@ Task<bool> Starting::await_ready(std::vector<int> ids) {
     }
     if (!unready) co_return true;
     if (out_of_patience()) {
-      co_await quote_log(*unready, "is not ready yet");
+      if (!session_.stop.is_set()) co_await quote_log(*unready, "is not ready yet");
       co_return false;
     }
     co_await session_.shard.clock().sleep_for(look_again);
@@ -278,15 +317,15 @@ Task<bool> Starting::await_brokers() {
     co_return false;
   }
   bool all = true;
+  int asked = 0;
   for (std::size_t i = 0; all && i < ids_.size(); ++i) {
     // Each broker is asked itself, because a client may read its first metadata from any of them.
     globals->bootstrap = fmt::format("127.0.0.1:{}", nodes_.cluster().broker_port(ids_[i]));
     all = co_await await_brokers_at(*globals);
+    asked = ids_[i];
   }
-  if (!all) {
-    fmt::print(stderr,
-               "cairn: the nodes are running, but not all of them have become live brokers\n");
-  }
+  if (!all && !session_.stop.is_set())
+    co_await quote_log(asked, "is running, but does not see all nodes as live brokers");
   co_return all;
 }
 
@@ -396,7 +435,10 @@ Task<int> start_local(Session& session, Globals globals, LocalArguments argument
   if (!arguments.overrides.empty()) wanted.overrides = arguments.overrides;
   Starting starting(session, globals, wanted, *std::move(protection), *std::move(ids),
                     patience_of(session, arguments));
-  co_return co_await starting.run(*program, *cluster, arguments.owner);
+  const int code = co_await starting.run(*program, *cluster, arguments.owner);
+  if (code == 0 && arguments.nodes.empty() && !arguments.overrides.empty())
+    co_await warn_of_hidden_overrides(session, globals, wanted);
+  co_return code;
 }
 
 }  // namespace cairn::cli

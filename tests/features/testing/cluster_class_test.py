@@ -15,6 +15,8 @@ import pytest
 from cairn_testing import CairnError, Cluster
 
 from cairn_process import CAIRN, ROOT, run
+from namespaces import in_namespaces
+from needs import skip
 from waiting import wait_until
 
 pytestmark = pytest.mark.seconds(25)
@@ -84,6 +86,7 @@ def test_mistakes_are_named_and_change_nothing(three, folder):
     assert "contains no local cluster" in local(folder / "typo", "start", 1, code=1)
     assert "no such process" in local(folder / "typo", "start", "--owner", 2**22 + 1, code=2)
     assert "process ID is empty" in local(folder / "typo", "start", "--owner", "", code=2)
+    assert "the path is empty" in local("", "start", code=2)
     assert "--all" in local(three.directory, "stop", 1, "--all", code=2)
     assert not (folder / "typo").exists()
     with pytest.raises(ValueError, match=r"no node 0; the IDs are \[1, 2, 3\]"):
@@ -116,6 +119,43 @@ def test_settings_outlast_a_restart_and_a_rejected_override(folder):
         cluster.start()
         cluster.run("produce", "new", stdin="x\n")
         assert len(json.loads(cluster.run("topic", "describe", "new", "--json"))[0]["partitions"]) == 7
+
+
+def test_an_override_that_a_dynamic_value_hides_gets_a_warning(folder):
+    try:
+        assert "warning" not in local(folder, "start", "--brokers", 1, "--port", 0, "--override", "min.insync.replicas=1")
+        local(folder, "stop")
+        said = local(folder, "start", "--override", "min.insync.replicas=2", "--override", "num.partitions=2")
+    finally:
+        local(folder, "stop")
+    assert said.count("warning") == 1 and "cairn config set broker default min.insync.replicas=2" in said, said
+
+
+@in_namespaces
+def test_a_cluster_starts_again_on_a_full_disk(folder):
+    run("mount", "-t", "tmpfs", "-o", "size=64m", "none", folder)
+    try:
+        local(folder / "c", "start", "--brokers", 1)
+        run(CAIRN, "-b", "127.0.0.1:9092", "produce", "t", stdin="kept\n")
+        local(folder / "c", "stop")
+        assert "No space left" in subprocess.run(["cp", "/dev/zero", folder / "fill"], capture_output=True, text=True).stderr
+        local(folder / "c", "start")
+        assert run(CAIRN, "-b", "127.0.0.1:9092", "consume", "t", "--exit") == "kept\n"
+    finally:
+        local(folder / "c", "stop")
+        run("umount", folder)
+
+
+def test_a_node_of_another_user_is_not_taken_for_stopped(folder):
+    if os.getuid() != 0:
+        skip("needs root")
+    # The user can read the files of root, as in a directory of its own, but cannot examine root's processes.
+    user = ["setpriv", "--reuid=65534", "--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
+    with Cluster(parent=folder) as cluster:
+        for command in ("status", "stop", "start"):
+            done = subprocess.run([*user, CAIRN, "local", command, "--directory", cluster.directory], capture_output=True, text=True)
+            assert done.returncode == 1 and "another user runs node 1" in done.stderr, done
+        assert "stopped node 1" in local(cluster.directory, "stop")
 
 
 def test_two_brokers_serve_transactions_and_share_groups(folder):
