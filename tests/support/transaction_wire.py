@@ -32,10 +32,10 @@ def coordinator_of(client, name, kind):
 class Owner:
     """The producer of a transactional ID. It tracks its sequences, and adopts the epoch of each EndTxn response."""
 
-    def __init__(self, bootstrap, id_):
+    def __init__(self, bootstrap, id_, timeout_ms=60_000):
         producer = Producer(bootstrap)
         self.id, self.client, self.sequences = id_, producer.client, {}
-        self.producer, self.epoch = producer.own(id_)
+        self.producer, self.epoch = producer.own(id_, timeout_ms)
 
     def produce_body(self, topic, values, partition=0, timestamp=None, attributes=TRANSACTIONAL):
         sequence = self.sequences.get((topic, partition), 0)

@@ -91,7 +91,7 @@ def test_a_dry_run_changes_nothing_in_a_cluster(cluster, cli, folder):
     cli("feature", "downgrade", "streams.version=0")
     first = Client(cluster.nodes[0].bootstrap, 60)
     coordinator = wait_until(lambda: (found := coordinator_of(first, "open", 1))[0] == 0 and found[1], 60, "the coordinator")
-    producer = Owner(cluster.nodes[coordinator - 1].bootstrap, "open")
+    producer = Owner(cluster.nodes[coordinator - 1].bootstrap, "open", timeout_ms=900_000)
     producer.client = first
     assert producer.write("still", b"open")[0] == 0
     plan = folder / "plan.json"
