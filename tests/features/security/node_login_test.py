@@ -6,6 +6,7 @@ import pytest
 from cairn_process import CACHE, CAIRND
 from needs import skip
 from protection import ADMIN, MODULES, PASSWORD, cairn_as, client_settings, issue, jaas, secure_everywhere, write_properties
+from waiting import wait_until
 
 RELEASED = CACHE / "cairn-5b542d8/bin/cairnd"
 SCRAM = "SCRAM-SHA-512"
@@ -96,7 +97,8 @@ def test_the_login_is_rotated_while_the_cluster_serves(cluster):
         operator.restart_one_by_one(admin)
     assert before and operator.rejected_logins() == before, operator.rejected_logins()
     assert operator.is_rejected(operator.login(*old))
-    assert "cairn-node-2" in operator.call(admin, "user", "list")
+    # The command warns about a broker that needs over 3 s, and omits its logins.
+    wait_until(lambda: "cairn-node-2" in operator.call(admin, "user", "list"), 60, "the new login in the list of users")
     # With all nodes stopped, the password changes in one step.
     cluster.kill()
     operator.configure(on_both_listeners("scram-sha-512.sasl.jaas.config", jaas(SCRAM, new[0], "third-secret")))
