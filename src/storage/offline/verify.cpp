@@ -7,6 +7,7 @@
 #include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/log/producer_snapshot.hpp>
+#include <cairn/storage/journal_replay.hpp>
 #include <cairn/storage/meta_properties.hpp>
 #include <cairn/storage/verify.hpp>
 
@@ -316,6 +317,7 @@ struct DirectoryCheck {
   Environment& environment;
   std::string directory;
   DirectoryFindings& report;
+  std::optional<bool> has_unreplayed = std::nullopt;
 
   std::string path(std::string_view name) const { return directory + "/" + std::string(name); }
   void say(std::string_view name, Severity severity, std::string what) {
@@ -326,7 +328,18 @@ struct DirectoryCheck {
   runtime::Task<> check_snapshot(std::string file);
   runtime::Task<> check_metadata_log();
   runtime::Task<> check_checkpoint(std::string_view name);
+  runtime::Task<bool> awaits_replay();
 };
+
+/// After a power loss, the segments may lack batches that a journal holds.
+runtime::Task<bool> DirectoryCheck::awaits_replay() {
+  if (has_unreplayed) co_return *has_unreplayed;
+  const auto journals = co_await replay_journals(environment.disk, directory, ReplayMode::inspect);
+  const bool found =
+      journals && std::ranges::any_of(*journals, [](const auto& one) { return one.missing > 0; });
+  has_unreplayed = found;
+  co_return found;
+}
 
 runtime::Task<> DirectoryCheck::check_identity() {
   const std::string_view name = log::file_names::meta_properties;
@@ -361,9 +374,11 @@ runtime::Task<> DirectoryCheck::check_checkpoint(std::string_view name) {
       say(name, Severity::note,
           fmt::format("lists {}, which is not in this directory", entry.partition));
     } else if (at->second->log_end != no_offset && entry.offset > at->second->log_end) {
-      say(name, Severity::damage,
-          fmt::format("records offset {} for {}, whose log ends at {}", entry.offset,
-                      entry.partition, at->second->log_end));
+      const bool may_grow = co_await awaits_replay();
+      say(name, may_grow ? Severity::note : Severity::damage,
+          fmt::format("records offset {} for {}, whose log ends at {}{}", entry.offset,
+                      entry.partition, at->second->log_end,
+                      may_grow ? " until the journal is replayed" : ""));
     }
   }
 }

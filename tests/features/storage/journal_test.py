@@ -76,6 +76,8 @@ def test_replay_by_a_start(node, disk):
 
 def test_replay_by_the_tool(node, disk):
     written = fill_and_lose_power(node, disk, "repaired")
+    # The node writes this file every 5 s, also for records that only the journal holds durably.
+    (disk.root / "replication-offset-checkpoint").write_text(f"0\n1\nrepaired 0 {RECORDS}\n")
     assert "batches that are missing from their segments" in log_tool("verify", disk.root)
     log_tool("repair", "--dry-run", disk.root)
     assert journals(disk) and segment_bytes(disk, "repaired") < written
