@@ -9,9 +9,11 @@ from cairn_process import CACHE, CAIRND, run
 
 HERE = pathlib.Path(__file__).parent
 JVM_OPTIONS = ["-Xmx800m", "-Xms200m", "-Xmn96m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-               "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m", "-XX:-UsePerfData",
+               "-XX:+UseSerialGC", "-XX:ReservedCodeCacheSize=128m", "-XX:-UsePerfData",
                "-Djdk.lang.Process.launchMechanism=VFORK", "-Dscala.concurrent.context.numThreads=32",
                "-Dscala.concurrent.context.maxThreads=32"]
+# The optimizing compiler pays only in the TLS tests, which generate an RSA key for each client.
+QUICK_COMPILER = "-XX:TieredStopAtLevel=1"
 # The tests connect to fixed ports, and no node may outlive the JVM.
 ISOLATION = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c",
              'ip link set lo up && mount -t tmpfs -o size=2g tmpfs "$0" && cd "$0" && "$@"']
@@ -77,8 +79,9 @@ def run_tests(release, server, tests, output, width=1, settings=()):
     listed, results = output.with_suffix(".list"), output.with_suffix(".tsv")
     listed.write_text("\n".join(tests) + "\n")
     results.write_text("")
+    compiler = [] if all("kafka.api.Ssl" in test for test in tests) else [QUICK_COMPILER]
     with output.with_suffix(".err").open("w") as log:
-        subprocess.run([*ISOLATION, home / "tmp", "java", *JVM_OPTIONS, f"-javaagent:{home}/adapter.jar",
+        subprocess.run([*ISOLATION, home / "tmp", "java", *JVM_OPTIONS, *compiler, f"-javaagent:{home}/adapter.jar",
                         f"-Dsuite.cairnd={CAIRND.resolve()}", f"-Djava.io.tmpdir={home}/tmp",
                         f"-Dlog4j2.configurationFile={home}/log4j2.properties", "-cp", (home / "classpath").read_text(),
                         "suite.Runner", server, listed, output, str(width), *settings], stdout=log, stderr=log, check=True, timeout=7200)
