@@ -227,7 +227,10 @@ def start_and_stop(command):
 def test_the_health_check_works_with_any_http_listener():
     for user, more in ((1000, ""), (12345, "--override cairn.http.listener=127.0.0.1:9999"),
                        (1000, "--override cairn.http.listener="), (1000, "--override cairn.http.listener=[::1]:9404")):
-        status, text = container("bash", "-c", start_and_stop("/etc/kafka/docker/run " + more), user=user)
+        # Without HTTP, the check passes once the port is open, which is just before the start line.
+        await_line = "until grep -q 'to RUNNING' /tmp/output || ((SECONDS > 90)); do sleep 0.1; done; cat /tmp/output"
+        command = f"/etc/kafka/docker/run {more} >/tmp/output 2>&1 & node=$!\n{AWAIT_HEALTH}\n{await_line}\n{STOP}"
+        status, text = container("bash", "-c", command, user=user)
         assert status == 0, f"{user} {more}\n{text}"
         assert "Transitioning from RECOVERY to RUNNING" in text, text
 
