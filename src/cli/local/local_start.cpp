@@ -10,6 +10,7 @@
 #include <cairn/base/required.hpp>
 #include <cairn/base/text_encoding.hpp>
 #include <cairn/client/admin.hpp>
+#include <cairn/config/describe.hpp>
 
 #include "core/output.hpp"
 #include "core/profiles.hpp"
@@ -131,8 +132,6 @@ Task<std::expected<LocalCluster, int>> cluster_to_start(Session& session, LocalA
 
 /// A dynamic value takes precedence, and a cluster's first start makes min.insync.replicas one.
 Task<> warn_of_hidden_overrides(Session& session, Globals globals, LocalCluster cluster) {
-  constexpr std::int8_t of_broker = 2;  // Kafka's ConfigSource
-  constexpr std::int8_t of_all_brokers = 3;
   std::map<std::string, std::string> wanted;
   for (const std::string& one : cluster.overrides)
     wanted[one.substr(0, one.find('='))] = one.substr(one.find('=') + 1);
@@ -144,15 +143,16 @@ Task<> warn_of_hidden_overrides(Session& session, Globals globals, LocalCluster 
   if (!entries) co_return;
   for (const client::ConfigEntry& entry : *entries) {
     const auto given = wanted.find(entry.name);
-    const bool is_dynamic = entry.source == of_broker || entry.source == of_all_brokers;
+    const config::ConfigSource source{entry.source};
+    const bool is_of_broker = source == config::ConfigSource::dynamic_broker;
+    const bool is_dynamic = is_of_broker || source == config::ConfigSource::dynamic_default_broker;
     if (given == wanted.end() || !is_dynamic ||
         entry.value.value_or(given->second) == given->second)
       continue;
     fmt::print(stderr,
                "cairn: warning: --override {} has no effect, because the cluster has the dynamic "
                "value {}; run `cairn config set broker {} {}`\n",
-               entry.name, printable(entry.value.value_or("")),
-               entry.source == of_broker ? "1" : "default",
+               entry.name, printable(entry.value.value_or("")), is_of_broker ? "1" : "default",
                shell_word(entry.name + "=" + given->second));
   }
 }
