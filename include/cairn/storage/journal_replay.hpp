@@ -6,9 +6,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
+#include <cairn/base/ids.hpp>
 #include <cairn/runtime/disk.hpp>
 
 namespace cairn::storage {
@@ -25,6 +27,8 @@ struct ReplayedJournal {
   std::uint64_t missing = 0;  // of these, the batches that their segments lacked
   std::string damage = {};    // empty: none. An applied journal with damage is kept as .damaged
   std::string kept_as = {};   // empty unless it was renamed
+  /// The end offset of the last missing batch, by the name of its partition's directory.
+  std::map<std::string, Offset> restored_ends = {};
 };
 
 /// `lock`, if given, may be used to flush many segments at once. REQUIRES: no log of the directory

@@ -23,6 +23,10 @@ std::uint32_t crc_in_header(BytesView header) {
   return load_big_endian<std::uint32_t>(header.data() + record::layout::crc);
 }
 
+std::string directory_name_of(const log::JournalEntry& entry) {
+  return log::directory_name({std::string(entry.topic), entry.partition});
+}
+
 }  // namespace
 
 runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Append& append,
@@ -43,6 +47,7 @@ runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Appen
       CO_TRY(const bool is_taken, co_await has_other_batch(*file, at, batch->crc()));
       if (!is_anchored || is_taken) co_return Result<>();
       ++counts.missing;
+      counts.restored_ends[directory_name_of(append.entry)] = batch->next_offset();
       if (writes_) {
         CO_TRY(co_await file->write_at(at, {&bytes, 1}));
       }
@@ -56,8 +61,7 @@ runtime::Task<Result<>> SegmentRestorer::restore(const log::JournalRecord::Appen
 /// Null: retention or a deletion has removed it, or its name was never durable.
 runtime::Task<Result<runtime::File*>> SegmentRestorer::segment_of(const log::JournalEntry& entry) {
   if (entry.topic.contains('/')) co_return nullptr;
-  const std::string folder =
-      directory_ + "/" + log::directory_name({std::string(entry.topic), entry.partition}) + "/";
+  const std::string folder = directory_ + "/" + directory_name_of(entry) + "/";
   const auto [known, is_new] = topic_ids_.try_emplace(folder);
   if (is_new) {
     std::string name = folder + std::string(log::file_names::partition_metadata);

@@ -7,7 +7,6 @@
 #include <cairn/log/journal_format.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/log/producer_snapshot.hpp>
-#include <cairn/storage/journal_replay.hpp>
 #include <cairn/storage/meta_properties.hpp>
 #include <cairn/storage/verify.hpp>
 
@@ -299,7 +298,7 @@ runtime::Task<Result<PartitionFindings>> verify_partition(Environment& environme
   co_await checkpoints.read(environment.disk, runtime::parent_directory(directory));
   const Checkpointed known = checkpoints.of(directory);
   CO_TRY(PartitionFindings report, co_await check_partition(environment, directory, known));
-  if (report.log_end != no_offset && known.end > report.log_end) {
+  if (report.log_end != no_offset && known.end > std::max(report.log_end, known.journal_end)) {
     report.findings.push_back(
         {.file = directory,
          .what = fmt::format("the log ends at offset {}, but the checkpoint files record offset {}",
@@ -317,7 +316,7 @@ struct DirectoryCheck {
   Environment& environment;
   std::string directory;
   DirectoryFindings& report;
-  std::optional<bool> has_unreplayed = std::nullopt;
+  const Checkpoints& checkpoints;
 
   std::string path(std::string_view name) const { return directory + "/" + std::string(name); }
   void say(std::string_view name, Severity severity, std::string what) {
@@ -328,18 +327,7 @@ struct DirectoryCheck {
   runtime::Task<> check_snapshot(std::string file);
   runtime::Task<> check_metadata_log();
   runtime::Task<> check_checkpoint(std::string_view name);
-  runtime::Task<bool> awaits_replay();
 };
-
-/// After a power loss, the segments may lack batches that a journal holds.
-runtime::Task<bool> DirectoryCheck::awaits_replay() {
-  if (has_unreplayed) co_return *has_unreplayed;
-  const auto journals = co_await replay_journals(environment.disk, directory, ReplayMode::inspect);
-  const bool found =
-      journals && std::ranges::any_of(*journals, [](const auto& one) { return one.missing > 0; });
-  has_unreplayed = found;
-  co_return found;
-}
 
 runtime::Task<> DirectoryCheck::check_identity() {
   const std::string_view name = log::file_names::meta_properties;
@@ -374,7 +362,7 @@ runtime::Task<> DirectoryCheck::check_checkpoint(std::string_view name) {
       say(name, Severity::note,
           fmt::format("lists {}, which is not in this directory", entry.partition));
     } else if (at->second->log_end != no_offset && entry.offset > at->second->log_end) {
-      const bool may_grow = co_await awaits_replay();
+      const bool may_grow = entry.offset <= checkpoints.of(at->first).journal_end;
       say(name, may_grow ? Severity::note : Severity::damage,
           fmt::format("records offset {} for {}, whose log ends at {}{}", entry.offset,
                       entry.partition, at->second->log_end,
@@ -431,9 +419,9 @@ runtime::Task<Result<DirectoryFindings>> verify_log_directory(Environment& envir
                                                               std::string directory) {
   DirectoryFindings report;
   CO_TRY(const auto entries, co_await environment.disk.list(directory));
-  DirectoryCheck check{environment, directory, report};
   Checkpoints checkpoints;
   co_await checkpoints.read(environment.disk, directory);
+  DirectoryCheck check{environment, directory, report, checkpoints};
   co_await check.check_identity();
   for (const runtime::DirectoryEntry& entry : entries) {
     if (!entry.is_directory || entry.name == "remote-log-index-cache" ||

@@ -12,6 +12,7 @@
 #include <cairn/log/checkpoint.hpp>
 #include <cairn/log/names.hpp>
 #include <cairn/runtime/disk.hpp>
+#include <cairn/storage/journal_replay.hpp>
 
 namespace cairn::storage {
 
@@ -21,9 +22,10 @@ struct Checkpointed {
   bool cleaned = false;             // by the cleaner, so that holes are no sign of a loss
   Offset end{0};                    // what was flushed or committed once
   std::optional<Offset> log_start;  // below the first segment if the log is tiered
+  Offset journal_end{0};            // after a power loss, a replay extends the log to this offset
 };
 
-/// The checkpoints of a log directory, and whether it was stopped cleanly.
+/// The checkpoints and journals of a log directory, and whether it was stopped cleanly.
 class Checkpoints {
  public:
   runtime::Task<> read(runtime::Disk& disk, std::string directory) {
@@ -43,6 +45,7 @@ class Checkpoints {
     const auto marker =
         co_await disk.stat(directory + "/" + std::string(log::file_names::clean_shutdown));
     stopped_clean_ = marker && marker->exists;
+    if (!stopped_clean_) co_await read_journals(disk, directory);  // else a start discards them
   }
 
   Checkpointed of(const std::string& partition_directory) const {
@@ -56,6 +59,16 @@ class Checkpoints {
   }
 
  private:
+  runtime::Task<> read_journals(runtime::Disk& disk, std::string directory) {
+    const auto journals = co_await replay_journals(disk, std::move(directory), ReplayMode::inspect);
+    if (!journals) co_return;
+    for (const ReplayedJournal& journal : *journals) {
+      for (const auto& [name, end] : journal.restored_ends) {
+        of_[name].journal_end = std::max(of_[name].journal_end, end);
+      }
+    }
+  }
+
   static runtime::Task<std::vector<log::PartitionOffset>> entries_of(runtime::Disk& disk,
                                                                      std::string directory,
                                                                      log::Checkpoint kind) {

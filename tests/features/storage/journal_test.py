@@ -26,9 +26,9 @@ def journals(disk):
     return sorted(disk.root.glob("cairn-journal-*"))
 
 
-def log_tool(*arguments):
+def log_tool(*arguments, code=0):
     done = subprocess.run([CAIRN, "log", *arguments], capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == code, done.stdout + done.stderr
     return done.stdout
 
 
@@ -76,8 +76,6 @@ def test_replay_by_a_start(node, disk):
 
 def test_replay_by_the_tool(node, disk):
     written = fill_and_lose_power(node, disk, "repaired")
-    # The node writes this file every 5 s, also for records that only the journal holds durably.
-    (disk.root / "replication-offset-checkpoint").write_text(f"0\n1\nrepaired 0 {RECORDS}\n")
     assert "batches that are missing from their segments" in log_tool("verify", disk.root)
     log_tool("repair", "--dry-run", disk.root)
     assert journals(disk) and segment_bytes(disk, "repaired") < written
@@ -86,6 +84,17 @@ def test_replay_by_the_tool(node, disk):
     node.start()
     check(node, "repaired")
     node.stop()
+
+
+def test_verify_accepts_a_checkpoint_only_as_far_as_the_journal_reaches(node, disk):
+    fill_and_lose_power(node, disk, "verified")
+    # The node writes this file every 5 s, also for records that only the journal holds durably.
+    checkpoint = disk.root / "replication-offset-checkpoint"
+    for path in (disk.root, disk.root / "verified-0"):
+        checkpoint.write_text(f"0\n1\nverified 0 {RECORDS}\n")
+        assert "DAMAGED" not in log_tool("verify", path)
+        checkpoint.write_text(f"0\n1\nverified 0 {RECORDS + 1}\n")
+        assert f"offset {RECORDS + 1}" in log_tool("verify", path, code=1)
 
 
 def test_doctor_reports_a_corrupt_journal_of_a_single_node(node, disk, cli):
