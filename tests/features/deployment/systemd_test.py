@@ -9,7 +9,7 @@ import pytest
 from backup_steps import KEYS, SERVE_BUCKET, await_backup, bucket_url, check_orders, derived_image, store_image, write_orders
 
 from cairn_process import ROOT, run
-from container_image import built_image, need_engine, succeeds
+from container_image import NO_LEAKS, built_image, need_engine, succeeds
 from waiting import wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(400)]
@@ -36,6 +36,9 @@ ssl.keystore.location: /home/operator/kafka-1.pem
 ssl.truststore.type: PEM
 ssl.truststore.location: /home/operator/authority.pem
 """
+# A call that the filter refuses must kill the process, or a fallback would hide it. A unit does not inherit the image's
+# variables, and LeakSanitizer hangs at the exit if the filter kills its tracer.
+STRICT = "[Service]\nSystemCallErrorNumber=\n" + "".join(f"Environment={name}={value}\n" for name, value in NO_LEAKS.items())
 CLIENT = "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=/home/operator/authority.pem\n"
 CONNECTION = {"CAIRN_BOOTSTRAP": "kafka-1:9092", "CAIRN_COMMAND_CONFIG": "/etc/cairn/client.properties"}
 
@@ -71,8 +74,7 @@ class Machine:
         for unit in UNITS:
             template = (ROOT / f"config/systemd/{unit}.service.in").read_text()
             self.write(f"{self.prefix}/lib/systemd/system/{unit}.service", re.sub(r"@(\w+)@", lambda name: values[name[1]], template))
-            # A call that the filter refuses must kill the process, or a fallback would hide it.
-            self.write(f"/etc/systemd/system/{unit}.service.d/strict.conf", "[Service]\nSystemCallErrorNumber=\n")
+            self.write(f"/etc/systemd/system/{unit}.service.d/strict.conf", STRICT)
         if self.form == "debian":
             self.shell("sh -s configure", stdin=(ROOT / "packaging/debian/postinst").read_text())
         self.shell("cairn certificate kafka-1 --host kafka-1 --directory /home/operator && chmod -R a+rX /home/operator")
