@@ -50,6 +50,7 @@ class SteadyClient:
     def kill(self):
         self.process.kill()
         self.process.wait()
+        self.process.stdin.close()  # a producer in a pod outlives the command that started it, and ends only with its input
         self.reader.join()
 
     def __enter__(self):
