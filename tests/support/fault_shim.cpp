@@ -127,11 +127,11 @@ struct Shim {
     dice ^= dice << 17;
     return dice;
   }
-  bool happens(std::uint32_t ppm) {
-    if (ppm == 0) return false;
+  std::uint32_t random_below(std::uint32_t limit) {
     const std::lock_guard guard(mutex);
-    return roll() % 1'000'000 < ppm;
+    return static_cast<std::uint32_t>(roll() % limit);
   }
+  bool happens(std::uint32_t ppm) { return ppm != 0 && random_below(1'000'000) < ppm; }
   bool fails(Operation operation, const std::string& path) {
     if (!(control->failing >> operation & 1) || !path.contains(control->only)) return false;
     if (!happens(control->failures_ppm)) return false;
@@ -288,7 +288,7 @@ ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t offset, in
   const OpenFile file = here.file(descriptor);
   if (!file.ours) return REAL(pwritev2)(descriptor, parts, count, offset, flags);
   if (const std::uint32_t most = here.control->reorder_us; most > 0 && (flags & RWF_DSYNC) != 0) {
-    usleep(arc4random_uniform(most));
+    usleep(here.random_below(most));
   }
   if (here.fails(op_write, file.path)) return -1;
   const std::vector<iovec> now = here.cut(parts, count, here.control->short_ppm);
