@@ -150,7 +150,7 @@ def test_a_file_may_be_a_pipe(cairn):
 
 
 def test_how_records_are_made(cairn):
-    cairn("topic", "create", "made", "-p", 4)
+    cairn("topic", "create", "made", "-p", 4, "-c", "retention.ms=-1")  # its records are old
     cairn("produce", "made", "-k", "key", "-p", 2, "-H", "a=1", "-H", "b=", "--timestamp", 1700000000000,
           stdin="value\n\n")
     one, two = (json.loads(line) for line in cairn("consume", "made", "-p", 2, "--exit", "--json").splitlines())

@@ -14,13 +14,17 @@ from released import RELEASES
 from waiting import TimedOut
 
 pytestmark = [pytest.mark.with_clients, pytest.mark.seconds(60)]
-# Releases from 8f09f08 on have the test here. Earlier ones have it as a script in tests/integration.
+# Releases from 8f09f08 on have the test as a file for pytest, and earlier ones as a script.
 PYTEST_FILE = "tests/features/cli/command_test.py"
+SCRIPT = "tests/integration/command_test.py"
 # Checks that today's command fails deliberately: it accepts --partition for --partitions, and its completion scripts
 # request their words from it.
 CHANGED = {"ac03813": ("a_mistyped_command_or_option_is_told", "shells_complete")}
 # This check applies only once the node has written the index, which a slow run reaches. No release prints the word that it expects.
-CORRECTED = {"ac03813": ('("places-0/*.index", "index")', '("places-0/*.index", "position")')}
+INDEX_CHECK = ('("places-0/*.index", "index")', '("places-0/*.index", "position")')
+# This topic gets records from 2023, which a retention check deletes if it runs before the test has read them.
+OLD_RECORDS = ('"create", "made", "-p", 4)', '"create", "made", "-p", 4, "-c", "retention.ms=-1")')
+CORRECTED = {"ac03813": (INDEX_CHECK, OLD_RECORDS), "5b542d8": (OLD_RECORDS,), "e091ead": (OLD_RECORDS,), "8f09f08": (OLD_RECORDS,)}
 # The released test prints one line for each failed check. This adds the statement that failed.
 WITH_STATEMENTS = """
 import sys, traceback
@@ -30,8 +34,10 @@ def print_with_statement(text, **options):
     print(text.replace("\\n", " ") + (f" @ {frames[-1].line}" if frames else ""), **options)
 test.print = print_with_statement
 """
-# A few released checks limit the elapsed time. The last pattern's message is the command's output, which must be empty.
+# A few released checks limit the elapsed time, and those with ends_soon() expect a command to have started after half a second.
+# The last pattern's message is the command's output, which must be empty.
 TIME_LIMITS = re.compile(r"FAILED \w+: (TimeoutExpired .*|AssertionError .* @ assert (best|took|(0\.8 < )?time\.monotonic\(\) - began) < .*"
+                         r"|AssertionError  @ assert ends_soon\(.*\)\[0\] == 1"
                          r'|AssertionError  @ assert nobody == "" and time\.monotonic\(\) - began < .*)')
 
 
@@ -42,9 +48,18 @@ def test_the_command_passes_the_test_of_the_release(folder, commit):
     run("git", "-C", ROOT, "archive", "--output", folder / "release.tar", commit)
     run("tar", "-xf", "release.tar", cwd=folder)
     if (folder / PYTEST_FILE).exists():
+        correct(folder / PYTEST_FILE, commit)
         check_with_pytest(folder)
     else:
+        correct(folder / SCRIPT, commit)
         check_as_script(folder, commit)
+
+
+def correct(source, commit):
+    for wrong, right in CORRECTED.get(commit, ()):
+        text = source.read_text()
+        assert wrong in text, wrong
+        source.write_text(text.replace(wrong, right))
 
 
 def check_with_pytest(folder):
@@ -63,9 +78,6 @@ def linked_build(folder):
 
 
 def check_as_script(folder, commit):
-    if commit in CORRECTED:
-        source = folder / "tests/integration/command_test.py"
-        source.write_text(source.read_text().replace(*CORRECTED[commit]))
     left_out = "".join(f"test.{name} = None\n" for name in CHANGED.get(commit, ()))
     script = f"{WITH_STATEMENTS}{left_out}test.main()\n"
     done = subprocess.run([sys.executable, "-c", script], cwd=folder / "tests/integration", text=True, capture_output=True, timeout=600,
