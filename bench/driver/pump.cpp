@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 #include <sys/epoll.h>
+#include <unistd.h>
 
 #include "cluster.hpp"
 
@@ -12,6 +14,13 @@ namespace cairn::bench {
 namespace {
 
 constexpr std::size_t first_buffer = std::size_t{256} << 10;
+
+/// epoll_pwait2, which glibc has only from 2.35 on. The call has one number on all architectures.
+int wait_for_events(int epoll, std::span<epoll_event> events, const timespec& timeout) {
+  constexpr long epoll_pwait2_call = 441;
+  return static_cast<int>(
+      ::syscall(epoll_pwait2_call, epoll, events.data(), events.size(), &timeout, nullptr, 0));
+}
 
 }  // namespace
 
@@ -51,8 +60,7 @@ void Pump::run(const std::function<bool()>& done, bool drain) {
     for (const auto& connection : connections_) fill(*connection);
     const std::int64_t wait = timeout_ns();
     const timespec timeout{.tv_sec = 0, .tv_nsec = wait};
-    const int count =
-        epoll_pwait2(epoll_.number(), events.data(), events.size(), &timeout, nullptr);
+    const int count = wait_for_events(epoll_.number(), events, timeout);
     for (int i = 0; i < count; ++i) {
       auto& connection = *static_cast<Connection*>(events[static_cast<std::size_t>(i)].data.ptr);
       if ((events[static_cast<std::size_t>(i)].events & EPOLLOUT) != 0) flush(connection);
