@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fetches that a real node sends with sendfile: a consumer gets the stored bytes, also if they leave the page cache
 while it is slow, and never gets corrupt ones."""
+import ctypes
+import errno
 import os
 import pathlib
 import struct
@@ -14,6 +16,7 @@ from needs import skip
 BATCHES = 200
 CORRUPT_MESSAGE = 2
 EVERYTHING = 40 << 20  # more than socket buffers hold
+RWF_NOWAIT = 8
 
 pytestmark = [pytest.mark.cluster(shared=True, cairn_data_shards=3), pytest.mark.asan]
 
@@ -65,13 +68,11 @@ def evict(segment):
     with segment.open("rb") as file:
         os.fsync(file.fileno())
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        try:
-            os.preadv(file.fileno(), [bytearray(1)], segment.stat().st_size - 1, os.RWF_NOWAIT)
-        except BlockingIOError:
-            return True
-        except OSError:
-            pass
-        return False
+        # os.preadv takes no flags in conda-forge's Python.
+        byte, last = ctypes.c_char(), ctypes.c_int64(segment.stat().st_size - 1)
+        iovec = (ctypes.c_size_t * 2)(ctypes.addressof(byte), 1)
+        count = ctypes.CDLL(None, use_errno=True).preadv2(file.fileno(), iovec, 1, last, RWF_NOWAIT)
+        return count < 0 and ctypes.get_errno() == errno.EAGAIN
 
 
 def test_slow_consumer(node):
