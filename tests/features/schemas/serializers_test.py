@@ -77,13 +77,14 @@ def test_generated_schemas_have_the_encoding_of_fastavro(cli, registry):
     for seed in range(SCHEMAS):
         samples = Samples(random.Random(seed))
         schema = samples.record(3)
-        id_, parsed = registry.register(f"generated-{seed}", schema), fastavro.parse_schema(schema)
+        subject = f"by-fastavro-generated{seed}"  # as TOPIC-RECORD, or a record of 8 bytes would be taken for a number
+        id_, parsed = registry.register(subject, schema), fastavro.parse_schema(schema)
         values = [samples.value(schema) for _ in range(8)]
         for native, plain in values:
             fastavro.schemaless_writer(buffer := io.BytesIO(), parsed, native)
             expected_bytes.append(framed(id_, buffer.getvalue()))
             expected_json.append((seed, plain))
-        cli("produce", "by-cairn", "--schema-registry", registry.url, "--subject", f"generated-{seed}",
+        cli("produce", "by-cairn", "--schema-registry", registry.url, "--subject", subject,
             stdin="".join(json.dumps(plain) + "\n" for _, plain in values))
     write(cli, "by-fastavro", *((value, None) for value in expected_bytes))
     for (seed, expected), found in zip(expected_json, decoded(cli, registry, "by-fastavro"), strict=True):
