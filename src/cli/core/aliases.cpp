@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "literal_value.hpp"
+
 namespace cairn::cli {
 
 namespace {
@@ -72,7 +74,7 @@ std::string meant_by(const OtherName& other, const std::string& text) {
 
 /// Sets the option as if it had been given under its own name.
 void pass_on(CLI::Option& meant, const std::string& value) {
-  meant.add_result(value);
+  meant.add_result(literal_value(value));
   meant.run_callback();
 }
 
@@ -90,6 +92,10 @@ void add_other_name(CLI::App& command, const OtherName& other) {
         });
   }
   hidden->group("");
+#if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206
+  // These versions check required and excluded options before they run the other callbacks.
+  hidden->callback_priority(CLI::CallbackPriority::PreRequirementsCheck);
+#endif
 }
 
 bool has_command(CLI::App& app, const char* name) {

@@ -18,6 +18,7 @@
 #include "diagnosis.hpp"
 #include "kafka/clients.hpp"
 #include "kafka/tool.hpp"
+#include "literal_value.hpp"
 #include "mistake.hpp"
 #include "output.hpp"
 #include "profiles.hpp"
@@ -282,6 +283,16 @@ void add_options_with_values(const CLI::App& app, std::set<std::string, std::les
   }
 }
 
+/// `option` may end with its value, as `--key=VALUE` and `-kVALUE` do.
+std::string with_literal_value(std::string_view option,
+                               const std::set<std::string, std::less<>>& with_values) {
+  const bool is_long = option.starts_with("--");
+  const std::string_view name = option.substr(0, is_long ? option.find('=') : 2);
+  if (name == option || !with_values.contains(name)) return std::string(option);
+  const std::size_t value = name.size() + (is_long ? 1 : 0);
+  return std::string(option.substr(0, value)) + literal_value(option.substr(value));
+}
+
 /// The arguments in the order that CLI11 expects. It would take the word after `--key=` as the
 /// value, so such an option gets an empty word.
 std::vector<std::string> reversed_words(const CLI::App& app, std::span<const char* const> argv) {
@@ -299,7 +310,8 @@ std::vector<std::string> reversed_words(const CLI::App& app, std::span<const cha
       words.emplace_back();
       continue;
     }
-    words.emplace_back(word);
+    words.push_back(is_option && word.starts_with('-') ? with_literal_value(word, with_values)
+                                                       : literal_value(word));
     is_value = is_option && with_values.contains(word);
     is_positional = is_positional || (is_option && word == "--");
   }

@@ -188,6 +188,15 @@ def fill_places(cairn):
         cairn("produce", "places", "--timestamp", 1700000000000 + i * 1000, stdin=f"{i}\n")
 
 
+def test_a_value_in_brackets_is_taken_literally(cairn):
+    cairn("topic", "create", "brackets", "-p", 1)
+    keys = ["[]", "[[]]", "[a,b]", "[[11]]"]
+    for key in keys:
+        for words in (("-k", key), (f"-k{key}",), (f"--key={key}",)):
+            cairn("produce", "--topic", "brackets", *words, "-H", "[a=b,c]", "-Hd=[e]", stdin="value\n")
+    assert cairn("consume", "brackets", "--exit", "-f", "[%k %h]") == "".join(f"[{key} [a=b,c],d=[e]]" * 3 for key in keys)
+
+
 def test_reading_begins_where_it_is_told(cairn):
     fill_places(cairn)
     read = lambda *where: cairn("consume", "places", "--exit", "-f", "%s", *where)  # noqa: E731
