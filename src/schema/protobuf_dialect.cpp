@@ -102,8 +102,17 @@ void separate_json_names(pb::DescriptorProto& message) {
   }
 }
 
+/// From version 22 on, the library rejects names such as KIND_A beside A even in proto2, unless the
+/// enum has this option.
+void allow_similar_names(pb::EnumOptions& options) {
+  const pb::FieldDescriptor* const option =
+      pb::EnumOptions::descriptor()->FindFieldByName("deprecated_legacy_json_field_conflicts");
+  if (option != nullptr) pb::EnumOptions::GetReflection()->SetBool(&options, option, true);
+}
+
 void reduce_enum(pb::EnumDescriptorProto& values) {
   values.clear_options();
+  allow_similar_names(*values.mutable_options());
   std::set<int> numbers;
   auto& members = *values.mutable_value();
   for (pb::EnumValueDescriptorProto& value : members) {

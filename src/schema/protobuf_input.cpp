@@ -104,6 +104,17 @@ Result<> check_field(const Field& field, const JsonValue& value, const std::stri
   return {};
 }
 
+/// From version 22 on, the library takes `userId` for the field user_id, even if another field has
+/// that name.
+Result<> check_name(const Field& field, const std::string& name, const std::string& path) {
+  constexpr bool prefers_camel_case = GOOGLE_PROTOBUF_VERSION >= 4022000;
+  const Field* const other = field.containing_type()->FindFieldByCamelcaseName(name);
+  if (!prefers_camel_case || other == nullptr || other == &field) return {};
+  return wrong_at(path, fmt::format("this build's libprotobuf confuses it with the field {}; use a "
+                                    "build with libprotobuf 3.21, such as the Debian package",
+                                    std::string(other->name())));
+}
+
 Result<> check_fields(const pb::Descriptor& type, const JsonValue& value, const std::string& path) {
   if (!value.is_object()) return {};
   std::set<int> seen;
@@ -115,6 +126,7 @@ Result<> check_fields(const pb::Descriptor& type, const JsonValue& value, const 
     if (field == nullptr) continue;
     const std::string place = path.empty() ? name : fmt::format("{}.{}", path, name);
     if (!seen.insert(field->number()).second) return wrong_at(place, "it is given under two names");
+    TRY(check_name(*field, name, place));
     TRY(check_field(*field, member, place));
   }
   return {};

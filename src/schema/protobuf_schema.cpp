@@ -28,9 +28,30 @@ auto calling_protobuf(Call call) -> decltype(call()) {
   }
 }
 
+/// From version 22 on, the library writes "invalid JSON in TYPE @ PATH: KIND, near 1:2 (offset 1):
+/// REASON", with random runs of spaces. Returns "(PATH): REASON", as older versions write it.
+std::string with_field_first(std::string message) {
+  if (!message.starts_with("invalid ")) return message;
+  const auto are_spaces = [](char left, char right) { return left == ' ' && right == ' '; };
+  message.erase(std::ranges::unique(message, are_spaces).begin(), message.end());
+  const std::size_t end_of_place = message.find("): ");
+  if (!message.starts_with("invalid JSON") || end_of_place == std::string::npos) return message;
+  const std::string place = message.substr(0, end_of_place);
+  std::string path, reason = message.substr(end_of_place + 3);
+  if (const std::size_t at = place.find(" @ "); at != std::string::npos)
+    path = place.substr(at + 3, place.find(": ", at) - at - 3);
+  constexpr std::string_view unknown = "no such field: '";
+  if (reason.starts_with(unknown) && reason.ends_with('\'')) {
+    path += path.empty() ? "" : ".";
+    path += reason.substr(unknown.size(), reason.size() - unknown.size() - 1);
+    reason = "Cannot find field.";
+  }
+  return path.empty() ? reason : fmt::format("({}): {}", path, reason);
+}
+
 /// "(items[0].price): invalid value" and "nme: Cannot find field." begin with the field.
 std::unexpected<Error> library_error(const auto& status) {
-  const std::string message(status.message());
+  const std::string message = with_field_first(std::string(status.message()));
   const std::size_t colon = message.find(": ");
   std::string field = colon == std::string::npos ? "" : message.substr(0, colon);
   if (field.starts_with('(') && field.contains(')')) {

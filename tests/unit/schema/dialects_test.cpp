@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Schemas in the forms that registries return and serializers register.
 #include <gmock/gmock.h>
+#include <google/protobuf/stubs/common.h>
 #include <gtest/gtest.h>
 
 #include <cairn/schema/registry_api.hpp>
@@ -111,7 +112,14 @@ TEST(ProtobufDialects, names_may_differ_only_in_case_and_underscores) {
   const Codec codec(R"(syntax = "proto3"; message Row {
       int32 user_id = 1; int32 userId = 2; int32 ID = 3; optional int32 id = 4; repeated int32 list = 5;
       enum Kind { option allow_alias = true; KIND_A = 0; A = 1; } Kind kind = 6; })");
-  codec.expect_round_trip(R"({"user_id":1,"userId":2,"ID":3,"id":4,"kind":"A"})");
+  const std::string all = R"({"user_id":1,"userId":2,"ID":3,"id":4,"kind":"A"})";
+  EXPECT_EQ(codec.decoded("\0\x08\1\x10\2\x18\3\x20\4\x30\1"s), all);
+  codec.expect_round_trip(R"({"user_id":1,"ID":3,"id":4,"kind":"A"})");
+#if GOOGLE_PROTOBUF_VERSION < 4022000
+  codec.expect_round_trip(all);
+#else
+  EXPECT_THAT(codec.encoded(all), HasSubstr("confuses it with the field user_id"));
+#endif
   EXPECT_EQ(codec.encoded(R"({"list":[1]})"), "\0\x2a\1\1"s);
 }
 
