@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps CLI11 from interpreting a value in brackets, such as a JSON array or the header `[a=b,c]`.
-// A command gets a value as the user wrote it, with every version of the library. Pure. Owner: the
-// command line.
+// An option gets its value as the user wrote it. CLI11 2.1 has no escape, so it still splits such a
+// value in a positional list. Pure. Owner: the command line.
 #pragma once
 
 #include <string>
