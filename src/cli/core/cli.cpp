@@ -197,6 +197,14 @@ void take_one_value_each(CLI::App& app) {
   }
 }
 
+/// CLI11 applies the transformation that was added last first, so every check sees the original.
+void restore_original_values(CLI::App& app) {
+  for (CLI::Option* option : app.get_options()) option->transform(original_value);
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
+    restore_original_values(*command);
+  }
+}
+
 }  // namespace
 
 void declare(CLI::App& app, Program& program) {
@@ -256,6 +264,7 @@ void declare(CLI::App& app, Program& program) {
   add_kafka_tools(app, program);
   add_other_names(app);
   take_one_value_each(app);
+  restore_original_values(app);
 }
 
 namespace {

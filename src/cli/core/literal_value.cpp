@@ -1,26 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "literal_value.hpp"
 
-#include <CLI/CLI.hpp>
-
 namespace cairn::cli {
 
-namespace {
-
-/// Newer versions of CLI11 split `[a,b]` for every repeatable option, and read `[[aa]]` as `[a]`.
-bool halves_doubled_values() {
-  CLI::App probe;
-  return probe.add_option("value")->add_result("[[]]")->results() == CLI::results_t{"[]"};
+std::string literal_value(std::string_view value) {
+  std::string text(value);
+  if (value.starts_with('[') && value.ends_with(']')) text.push_back('\0');
+  return text;
 }
 
-}  // namespace
-
-std::string literal_value(std::string_view value) {
-  if (!value.starts_with('[') || !value.ends_with(']') || !halves_doubled_values())
-    return std::string(value);
-  std::string doubled;
-  for (const char character : value) doubled.append(2, character);
-  return doubled;
+std::string original_value(std::string text) {
+  if (text.ends_with('\0')) text.pop_back();
+  return text;
 }
 
 }  // namespace cairn::cli

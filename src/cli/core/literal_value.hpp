@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps CLI11 from interpreting a value in brackets, such as a JSON array or the header `[a=b,c]`.
-// An option gets its value as the user wrote it. CLI11 2.1 has no escape, so it still splits such a
-// value in a positional list. Pure. Owner: the command line.
+// Keeps CLI11 from reading a value in brackets, such as a JSON array or the group `[a,b]`, as a
+// list. Such a value passes through the parser with a NUL at its end, which no argument of a
+// program can contain. Pure. Owner: the command line.
 #pragma once
 
 #include <string>
@@ -9,7 +9,10 @@
 
 namespace cairn::cli {
 
-/// The text for which CLI11 stores exactly `value`.
+/// The text to give to CLI11 for `value`.
 std::string literal_value(std::string_view value);
+
+/// The inverse of literal_value().
+std::string original_value(std::string text);
 
 }  // namespace cairn::cli

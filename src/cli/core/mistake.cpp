@@ -9,6 +9,7 @@
 #include <cairn/base/edit_distance.hpp>
 
 #include "kafka/tool.hpp"
+#include "literal_value.hpp"
 #include "output.hpp"
 #include "program.hpp"
 
@@ -111,6 +112,7 @@ int answer_mistake(const CLI::App& app, const CLI::ParseError& error) {
   }
   auto left = app.remaining(true);  // of a nested command it may have fallen through
   std::erase(left, "--");
+  std::ranges::transform(left, left.begin(), original_value);
   const bool asks_for_help = !left.empty() && left.front() == "help";
   if (asks_for_help) left.erase(left.begin());
   const auto is_option = [](const std::string& word) { return word.starts_with('-'); };

@@ -197,6 +197,17 @@ def test_a_value_in_brackets_is_taken_literally(cairn):
     assert cairn("consume", "brackets", "--exit", "-f", "[%k %h]") == "".join(f"[{key} [a=b,c],d=[e]]" * 3 for key in keys)
 
 
+def test_a_name_in_brackets_names_no_other_group(cairn):
+    cairn("topic", "create", "names", "-p", 1)
+    cairn("produce", "names", stdin="value\n")
+    for group in ("x", "y", "[x]", "[x,y]"):
+        cairn("consume", "names", "-g", group, "--exit")
+    cairn("group", "delete", "[x]")
+    cairn("group", "delete", "--group", "[x,y]")
+    assert {"x", "y", "[x]", "[x,y]"} & {group["group"] for group in cairn.json("group", "list")} == {"x", "y"}
+    assert "unexpected argument '[x]'" in cairn.refused("cluster", "info", "[x]")
+
+
 def test_reading_begins_where_it_is_told(cairn):
     fill_places(cairn)
     read = lambda *where: cairn("consume", "places", "--exit", "-f", "%s", *where)  # noqa: E731
