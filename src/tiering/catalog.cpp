@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <ranges>
 #include <tuple>
+#include <utility>
 
 #include <cairn/base/mutant.hpp>
 #include <cairn/tiering/catalog.hpp>
@@ -35,6 +36,11 @@ Offset agreed_end(const RemoteSegment& segment, const ReplicaView& replica) {
                   agreed_end_in({segment.first_epoch, segment.start}, next, replica));
 }
 
+bool ends_later(const RemoteSegment& one, const RemoteSegment& other) {
+  return std::pair(one.epoch_at(one.next - 1), one.next) >
+         std::pair(other.epoch_at(other.next - 1), other.next);
+}
+
 void Catalog::apply(const SegmentEvent& event) {
   const RemoteSegment& changed = event.segment;
   deleted_end_ = std::max(deleted_end_, event.log_start);
@@ -56,12 +62,21 @@ void Catalog::apply(const SegmentEvent& event) {
   // Without the writer's log start, the deletion of a readable segment is taken for retention.
   if (segment.is_readable() && (event.log_start == no_offset || MUTANT("U18")))
     deleted_end_ = std::max(deleted_end_, segment.next);
+  const bool has_expired = segment.is_readable() && segment.next <= event.log_start;
+  if (has_expired && (!last_expired_ || ends_later(segment, *last_expired_)))
+    last_expired_ = segment;
   segment.state = changed.state;
   segment.set_custom_metadata(changed.custom_metadata());
   if (segment.is_readable()) highest_end_ = std::max(highest_end_, segment.next);
   if (segment.state != SegmentState::delete_finished) return;
   failures_.erase(segment.id);
   segments_.erase(segments_.begin() + static_cast<std::ptrdiff_t>(*index));
+}
+
+Offset Catalog::expired_end(const ReplicaView& replica) const {
+  if (!last_expired_) return Offset(0);
+  const Offset agreed = agreed_end(*last_expired_, replica);
+  return agreed > last_expired_->start ? agreed : Offset(0);
 }
 
 std::int64_t Catalog::reliability(const RemoteSegment& segment) const {

@@ -94,7 +94,8 @@ Offset proven_start(const Catalog& catalog, const ReplicaView& replica) {
   Offset proven =
       std::max(catalog.deleted_end(), first_epoch ? first_epoch->start_offset : Offset(0));
   if (MUTANT("U20")) proven = replica.local_start;
-  const Offset readable = catalog.first_readable(replica.log_start, replica);
+  const Offset unexpired = std::max(replica.log_start, catalog.expired_end(replica));
+  const Offset readable = catalog.first_readable(unexpired, replica);
   if (readable != no_offset) proven = std::min(proven, readable);
   return std::clamp(proven, replica.log_start, replica.local_start);
 }

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <map>
-#include <utility>
 
 #include <cairn/tiering/resumption.hpp>
 
 namespace cairn::tiering {
 namespace {
 
-/// The latest epoch wins, because an unclean election has discarded the others at its offsets.
 const RemoteSegment* latest_segment(const Catalog& catalog) {
-  const auto rank = [](const RemoteSegment& one) {
-    return std::pair(one.epoch_at(one.next - 1), one.next);
-  };
   const RemoteSegment* latest = nullptr;
   for (const RemoteSegment& one : catalog.segments()) {
     if (!one.is_readable() || one.next <= catalog.deleted_end()) continue;
-    if (latest == nullptr || rank(one) > rank(*latest)) latest = &one;
+    if (latest == nullptr || ends_later(one, *latest)) latest = &one;
   }
   return latest;
 }

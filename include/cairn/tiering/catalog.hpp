@@ -47,6 +47,9 @@ class Catalog {
   Segments::const_iterator first_reaching(Offset offset) const;
   /// The events prove that the partition's log start has reached this offset.
   Offset deleted_end() const { return deleted_end_; }
+  /// The same for the replica's own records, so it also holds if they are uploaded again. After an
+  /// unclean election, the offsets up to deleted_end() may have new records.
+  Offset expired_end(const ReplicaView& replica) const;
   /// The newest cluster metadata on which an event was decided.
   Offset fence() const { return fence_; }
   /// The end of all segments that have ever been readable.
@@ -88,11 +91,14 @@ class Catalog {
   Segments segments_;
   std::int64_t longest_ = 0;  // in offsets; it bounds the search for overlapping segments
   Offset deleted_end_{0}, highest_end_{0}, fence_ = no_offset;
-  std::map<Uuid, std::int64_t> failures_;  // the value of failure_count_ at each one's latest
+  std::optional<RemoteSegment> last_expired_;  // deleted below its deleter's log start
+  std::map<Uuid, std::int64_t> failures_;      // the value of failure_count_ at each one's latest
   std::int64_t failure_count_ = 0;
 };
 
 /// The offset up to which the segment agrees with the replica; its start if it does not at all.
 Offset agreed_end(const RemoteSegment& segment, const ReplicaView& replica);
+/// The later epoch wins, because an unclean election has discarded the others at its offsets.
+bool ends_later(const RemoteSegment& one, const RemoteSegment& other);
 
 }  // namespace cairn::tiering

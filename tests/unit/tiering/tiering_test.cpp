@@ -129,6 +129,31 @@ TEST_F(RemoteSegments, prove_the_log_start_of_a_replica_that_has_missed_a_deleti
   EXPECT_EQ(proven_start(catalog, replica), Offset(10));
 }
 
+// A follower that was down uploads its records if the leader has lost its log start in a crash.
+TEST_F(RemoteSegments, that_are_uploaded_again_after_their_deletion_do_not_hold_the_log_start) {
+  writers_log_start = Offset(0);
+  const std::array expired{add(0, 10), add(10, 20)};
+  add(20, 30);
+  writers_log_start = Offset(20);
+  for (const RemoteSegment& one : expired) update(one, delete_started);
+  writers_log_start = Offset(0);
+  add(0, 14);
+  EXPECT_EQ(proven_start(catalog, replica), Offset(20));
+  EXPECT_TRUE(unlisted_records(catalog, replica).empty());
+}
+
+TEST_F(RemoteSegments, that_reuse_deleted_offsets_after_an_unclean_election_hold_the_log_start) {
+  writers_log_start = Offset(20);
+  update(add(10, 20), delete_started);
+  writers_log_start = Offset(0);
+  replica.epochs = history({{0, 0}, {1, 5}});
+  add(0, 30, copy_finished, replica.epochs);
+  EXPECT_EQ(proven_start(catalog, replica), Offset(0));
+  replica.epochs = history({{0, 0}, {2, 14}});
+  add(0, 30, copy_finished, replica.epochs);
+  EXPECT_EQ(proven_start(catalog, replica), Offset(14));
+}
+
 TEST_F(RemoteSegments, that_are_not_listed_move_no_log_start) {
   const log::RetentionLimits expire_all{.retention_ms = 1, .retention_bytes = 1};
   EXPECT_EQ(next_log_start(catalog, replica, {}, expire_all, 1'000).offset, Offset(0));
