@@ -10,6 +10,7 @@
 #include "metadata_watch.hpp"
 #include "operator_incidents.hpp"
 #include "read_back.hpp"
+#include "src/partition/remote_log.hpp"
 #include "store_nemesis.hpp"
 
 namespace cairn::simulation {
@@ -127,7 +128,29 @@ class OperatorRun {
       if (!metadata::is_tiered(*cluster_.newest_image(), topic)) continue;
       if (!require(clients_.configure(topic, settings), "shortening local retention")) return false;
     }
-    return await("I50", 2min, [this] { return local_remainder(); });
+    return await("I50", 2min, [this] {
+      restart_brokers_new_to_store();
+      return cluster_.all_ready() ? local_remainder() : "a node is not ready";
+    });
+  }
+
+  /// A broker with a new disk cannot tell an emptied store from a wrong one, so it keeps its local
+  /// segments until its next restart. One restart must be enough, and only a loss justifies it.
+  void restart_brokers_new_to_store() {
+    for (const TopicPartition& partition : ledger_.partitions()) {
+      if (!ledger_.has_lost_objects(partition)) continue;
+      for (int id = 1; id <= cluster_.size(); ++id) {
+        if (!suspects_wrong_store(id, partition) || !restarted_.insert(id).second) continue;
+        cluster_.kill(id);
+        cluster_.start(id);
+      }
+    }
+  }
+
+  bool suspects_wrong_store(int id, const TopicPartition& partition) {
+    const auto replica = replica_on(id, partition);
+    return replica && replica->remote() != nullptr &&
+           replica->remote()->upkeep.failure().message().contains("store is new to the broker");
   }
 
   bool read_back() {
@@ -268,12 +291,15 @@ class OperatorRun {
     return names;
   }
 
+  std::shared_ptr<partition::Partition> replica_on(int id, const TopicPartition& partition) {
+    const NodeReplicas all = cluster_.node(id).partitions();
+    return all ? all.find(partition.topic, partition.partition) : nullptr;
+  }
+
   std::vector<std::shared_ptr<partition::Partition>> replicas_of(const TopicPartition& partition) {
     std::vector<std::shared_ptr<partition::Partition>> replicas;
     for (int id = 1; id <= cluster_.size(); ++id) {
-      const NodeReplicas all = cluster_.node(id).partitions();
-      if (auto one = all ? all.find(partition.topic, partition.partition) : nullptr)
-        replicas.push_back(std::move(one));
+      if (auto one = replica_on(id, partition)) replicas.push_back(std::move(one));
     }
     return replicas;
   }
@@ -315,6 +341,7 @@ class OperatorRun {
   ReadBack reader_;
   std::optional<ClusterCopy> copy_;
   bool has_rebuilt_ = false, has_claimed_ = false;
+  std::set<int> restarted_;  // because the store was new to them
   Instant next_look_{};
   std::shared_ptr<const metadata::Image> seen_image_;
   std::vector<Violation> violations_;
