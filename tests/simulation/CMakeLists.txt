@@ -50,11 +50,10 @@ function(cairn_short_simulation name)
 endfunction()
 
 # The first seed runs twice, to check determinism. Sanitizers make a seed several times as slow, so
-# scripts/test --with-clients repeats a third of the seeds with them, and the release check all.
+# scripts/test --with-clients repeats only the first seed with them, and the release check all.
 function(cairn_simulate_kind kind seeds)
   cairn_simulation(${kind} $<TARGET_FILE:cairn_simulate> --kind ${kind} --seeds ${seeds} --seconds 15 --twice ${seeds} ${ARGN})
-  math(EXPR third "(${seeds} + 2) / 3")
-  cairn_sanitized_simulation(${kind} --kind ${kind} --seeds ${third} --seconds 15 --twice 0)
+  cairn_sanitized_simulation(${kind} --kind ${kind} --seeds 1 --seconds 15 --twice 0)
 endfunction()
 
 # Guards whose absence is found within a few seeds; the whole table: scripts/simulate --mutants all.
@@ -81,7 +80,8 @@ cairn_simulate_kind(backup 6)
 cairn_simulate_kind(twins 8 --twice 2)
 # A follower joins a leader whose local retention deletes a segment every second.
 cairn_short_simulation(tiering_follower --kind tiering --first 2301 --seeds 1 --seconds 8 --twice 0)
-cairn_short_simulation(storage --kind storage --seeds 60)
+cairn_simulation(storage $<TARGET_FILE:cairn_simulate> --kind storage --seeds 60)
+cairn_sanitized_simulation(storage --kind storage --seeds 10)
 # 4461: a roll beside a flush, after a refused append. 4468: a flush beside a truncation whose sync fails.
 cairn_short_simulation(storage_races --kind storage --first 4461 --seeds 8)
 cairn_find_mutants(mutants J1,J6,J7,J10,L27,L28,L29,L32)
