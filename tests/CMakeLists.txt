@@ -42,9 +42,16 @@ function(cairn_test_program name)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${CAIRN_UNIT_TIMEOUT} LABELS unit)
 endfunction()
 
-# NAME.asan runs a command with programs of the preset `dev`. Each keeps a core busy, so at most one for each core
-# runs at a time, beside the process tests, which mostly wait.
+# The programs of the preset `dev` are a fixture, so that they compile beside the process tests, which mostly wait.
+# The lock is for .ci/run, which begins this build earlier.
 set(CAIRN_DEV_BUILD ${PROJECT_SOURCE_DIR}/build/dev)
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
+  add_test(NAME sanitizer_build WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    COMMAND flock --no-fork ${CAIRN_DEV_BUILD}.lock nice -n 19 scripts/build dev cairn_sanitized)
+  set_tests_properties(sanitizer_build PROPERTIES LABELS "asan;with-clients" TIMEOUT 14400 COST 2000 FIXTURES_SETUP sanitizer_build)
+endif()
+
+# NAME.asan runs a command with those programs. Each keeps a core busy, so at most one for each core runs at a time.
 set(CAIRN_DEV_CTEST ${CMAKE_CTEST_COMMAND} --test-dir ${CAIRN_DEV_BUILD} --output-on-failure --no-tests=error)
 cmake_host_system_information(RESULT CAIRN_CORES QUERY NUMBER_OF_LOGICAL_CORES)
 function(cairn_sanitized_test name)
@@ -54,7 +61,8 @@ function(cairn_sanitized_test name)
     list(LENGTH earlier count)
     math(EXPR core "${count} % ${CAIRN_CORES}")
     add_test(NAME ${name}.asan COMMAND ${ARGN})
-    set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300 RESOURCE_LOCK core_${core})
+    set_tests_properties(${name}.asan PROPERTIES LABELS "asan;with-clients" TIMEOUT 3600 COST 300 RESOURCE_LOCK core_${core}
+      FIXTURES_REQUIRED sanitizer_build)
   endif()
 endfunction()
 

@@ -25,10 +25,12 @@ def level_of(item):
 def ctest_entry(name, items, expression, labels, environment=""):
     seconds = max((marker.args[0] for item in items for marker in item.iter_markers("seconds")), default=10)
     alone = any(item.get_closest_marker("alone") for item in items)
+    is_sanitized = "asan" in labels or any(item.get_closest_marker("sanitizer_build") for item in items)
     results = BUILD / "Testing/results" / f"{name}.json"
     return (f'add_test("{name}" "{sys.executable}" -m pytest -q "{items[0].path}" -m "{expression}" "--results={results}")\n'
             f'set_tests_properties("{name}" PROPERTIES WORKING_DIRECTORY "{ROOT}" TIMEOUT {600 + 10 * seconds} COST {seconds}'
             f' RUN_SERIAL {alone} LABELS "{";".join(filter(None, (items[0].path.parent.name, *labels)))}"'
+            f' FIXTURES_REQUIRED "{"sanitizer_build" if is_sanitized else ""}"'
             f' ENVIRONMENT "CAIRN_BUILD={BUILD};{environment}")\n')
 
 

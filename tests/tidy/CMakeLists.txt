@@ -10,7 +10,8 @@ set_tests_properties(format PROPERTIES LABELS "tidy;with-clients")
 add_test(NAME lint COMMAND nice -n 10 ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/lint $<$<CONFIG:Dev>:--all>
   COMMAND_EXPAND_LISTS)
 # Linting everything takes half an hour on two slow, shared cores, and it yields to the process tests.
-set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT $<IF:$<CONFIG:Dev>,14400,3600> COST 1000)
+set_tests_properties(lint PROPERTIES LABELS "tidy;with-clients" TIMEOUT $<IF:$<CONFIG:Dev>,14400,3600> COST 1000
+  FIXTURES_REQUIRED sanitizer_build)  # only that build compiles the fuzzers
 
 # What they take from others is precompiled; that they include it is a rule of the lint.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}

@@ -19,7 +19,7 @@ PAGE = ROOT / "docs/internals/GUARDS.md"
 # The release programs cannot disable a guard, so scripts/test --with-clients takes those of the sanitizer build.
 HAS_MUTANTS = cached("CAIRN_MUTANTS") == "ON"
 MUTANT_BUILD = BUILD if HAS_MUTANTS else ROOT / "build/dev"
-MARKS = () if HAS_MUTANTS else pytest.mark.with_clients
+MARKS = () if HAS_MUTANTS else (pytest.mark.with_clients, pytest.mark.sanitizer_build)
 
 
 class Guard(NamedTuple):

@@ -2,6 +2,7 @@
 """The harness itself: each case runs a small test in another pytest process, and checks what it reports to scripts/run-tests."""
 import json
 import os
+import re
 import subprocess
 import sys
 import textwrap
@@ -9,7 +10,7 @@ import textwrap
 import pytest
 
 import transcripts
-from cairn_process import ROOT
+from cairn_process import ROOT, run
 
 IMPORTS = "import os, pathlib, signal, subprocess, threading, needs\nfrom waiting import *\nfrom cairn_process import CAIRN\n"
 AWAIT_EXIT = "wait_until(lambda: node.process.poll() is not None, 60, 'the exit')"
@@ -85,6 +86,23 @@ def test_a_file_without_cases_fails_the_listing(folder):
                           env=os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support"})
     (message,) = [line for line in (done.stdout + done.stderr).splitlines() if "no case was collected" in line][:1]
     assert done.returncode != 0 and [name for name in files if name in message] == list(files)[:3]
+
+
+@pytest.mark.parametrize(("selected", "expected"), [("plain_test", ["plain_test"]),
+                                                    ("plain_test.asan", ["sanitizer_build", "plain_test.asan"]),
+                                                    ("marked_test", ["sanitizer_build", "marked_test"])])
+def test_only_the_users_of_the_sanitizer_build_wait_for_it(folder, selected, expected):
+    """That build may be out of date, so it also runs if it is excluded, as by run-tests --remaining."""
+    for name, marker in (("plain_test.py", "asan"), ("marked_test.py", "sanitizer_build")):
+        (folder / name).write_text(f"import pytest\n@pytest.mark.{marker}\ndef test_a(): pass")
+    listing = folder / "CTestTestfile.cmake"
+    run(sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "-p", "conftest", "-o", f"testpaths={folder}", "--collect-only",
+        f"--write-ctest={listing}", folder, cwd=folder,
+        env=os.environ | {"PYTHONPATH": f"{ROOT}/tests:{ROOT}/tests/support", "CAIRN_BUILD": str(folder)})
+    listing.write_text(listing.read_text() + "add_test(sanitizer_build true)\n"
+                       "set_tests_properties(sanitizer_build PROPERTIES FIXTURES_SETUP sanitizer_build)\n")
+    shown = run("ctest", "--test-dir", folder, "-N", "-R", f"^{selected}$", "-E", "sanitizer_build")
+    assert sorted(re.findall(r"Test +#\d+: (\S+)", shown)) == sorted(expected)
 
 
 def test_a_deliberate_difference_pins_both_responses():
