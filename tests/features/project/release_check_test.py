@@ -15,9 +15,9 @@ STAGES = runpy.run_path(str(ROOT / "scripts/release-check"))["STAGES"]
 def test_each_test_is_in_one_stage(folder):
     def listed(*selection):
         names = re.findall(r"Test +#\d+: (\S+)", run("ctest", "--test-dir", folder, "-N", *selection))
-        return [name for name in names if not name.endswith(".asan")]
+        return [name for name in names if not name.endswith(".asan") and name != "sanitizer_build"]
     (folder / "CTestTestfile.cmake").write_text(f'subdirs("{BUILD}")\n')
-    # The stages run the originals of the .asan tests with sanitizers. Stages with `cases` share a file.
+    # The stages build with sanitizers themselves, and run the originals of the .asan tests. Stages with `cases` share a file.
     selections = {stage.selection for stage in STAGES}
     counts = collections.Counter(name for one in selections for name in listed(*one.split()))
     assert counts == collections.Counter(listed())
