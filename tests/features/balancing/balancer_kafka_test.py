@@ -70,7 +70,10 @@ def test_leaders_return_under_a_producer_without_idempotence(server):
     returning = {"cairn_balancer_settle_ms": 2000} if server is Cairn else {"leader_imbalance_check_interval_seconds": 2}
     with cluster_of(server, 3, **returning) as cluster:
         create(cluster, "t", "2:1:3")
-        with NumberProducer(cluster, "t", enable_idempotence=False, max_in_flight=1).sending(pause=0.001) as producer:
+        producer = NumberProducer(cluster, "t", enable_idempotence=False, max_in_flight=1)
+        # A leader rejects requests until it has loaded the new topic, and this producer's next request could overtake the retry.
+        producer.send(1).flush()
+        with producer.sending(pause=0.001):
             for _ in range(2):
                 cluster.nodes[1].stop()
                 cluster.nodes[1].start()
