@@ -34,7 +34,9 @@ public class ShareWorkers {
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
                     String[] job = record.value().split(" ");
                     System.out.println("start " + job[0] + " " + record.deliveryCount().orElseThrow());
-                    Thread.sleep(Long.parseLong(job[1]));
+                    // sleep(0) yields the core. On a busy machine, a large batch would outlast its lock.
+                    long milliseconds = Long.parseLong(job[1]);
+                    if (milliseconds > 0) Thread.sleep(milliseconds);
                     if (job[0].equals("crash")) Runtime.getRuntime().halt(1);
                     System.out.println("done " + job[0] + " " + worker);
                 }
