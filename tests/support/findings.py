@@ -34,11 +34,15 @@ ALONE = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partition
 CLEAN_RESULTS = 4
 STEADY_RESULTS = 8
 DESTRUCTIVE = re.compile(r"^cairn (\w+ (delete|reset|abort|remove|unregister)|cluster elect unclean)\b")
+# These are true of a healthy cluster on a busy machine. diagnosis_faults_test.py injects their causes, and does not ignore them.
+SLOW_MACHINE = ("produce_slow", "produce_slow_flush", "produce_slow_follower")
 PARSED = set()
 
 
 def is_about_this_machine(finding):
-    """Whether the finding only says that the disk on which the test runs is nearly full, or is being filled by other programs."""
+    """Whether the finding only says that other programs slow down the machine of the test, or fill its disk."""
+    if finding["code"] in SLOW_MACHINE:
+        return True
     if finding["code"] == "disk_filling" and "full in about" in finding["summary"] and "GiB" in finding["summary"]:
         return True
     usage = shutil.disk_usage(tempfile.gettempdir())

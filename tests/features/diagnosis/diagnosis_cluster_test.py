@@ -16,23 +16,18 @@ def operator(cluster):
     return Operator(cluster.bootstrap)
 
 
-def is_slow_produce(finding):
-    """These findings are true of a healthy cluster on a busy machine."""
-    return finding["code"] in ("produce_slow", "produce_slow_flush", "produce_slow_follower")
-
-
 def test_a_healthy_cluster_has_no_finding(cluster, operator):
     operator("topic", "create", "orders", "--partitions", 3)
     with operator.in_background("consume", "orders", "--group", "billing", "--from-beginning"), \
             repeating(lambda: operator("produce", "orders", stdin="order\n" * 20), 0.5):
         wait_until(lambda: "Stable" in operator.attempt("group", "describe", "billing").stdout, 30, "a stable group")
         for subject in ("", "topic orders", "partition orders-1", "group billing", "broker 2", "client 127.0.0.1"):
-            operator.expect_none(subject, tolerates=is_slow_produce)
+            operator.expect_none(subject)
         for node in cluster.nodes:
             node.stop()
             node.start()
             operator("cluster", "health", "--wait", 60)
-        assert operator.expect_none(tolerates=is_slow_produce)["unavailable"] == []
+        assert operator.expect_none()["unavailable"] == []
 
 
 def test_latent_risks_are_found(operator):
