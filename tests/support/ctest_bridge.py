@@ -64,6 +64,12 @@ def is_only_a_timeout(error):
     return True
 
 
+def summary_of(item, call):
+    """The case and the start of its error, because a CI service may keep only the end of the output."""
+    error = call.excinfo.exconly().splitlines()[0][:200] if call.excinfo else "no exception"
+    return f"{item.name}: {error}"
+
+
 class Results:
     """A plugin that writes {"timeouts": [...], "failures": [...], "skips": [...], "cases": N}."""
 
@@ -79,10 +85,10 @@ class Results:
         if report.skipped:
             self.skips.append(str(call.excinfo.value))
         elif report.failed and call.excinfo and call.excinfo.errisinstance(TimedOut) and is_only_a_timeout(call.excinfo.value):
-            self.timeouts.append(f"{item.name}: {str(call.excinfo.value).splitlines()[0][:200]}")
+            self.timeouts.append(summary_of(item, call))
             item.session.shouldstop = "a wait timed out"  # later cases may depend on this one
         elif report.failed:
-            self.failures.append(item.name)
+            self.failures.append(summary_of(item, call))
         return report
 
     def write(self, faults, session):

@@ -59,6 +59,10 @@ def test_a_fault_is_final(folder, fault):
     assert not passed and report["failures"]
 
 
+def test_a_failure_is_reported_with_its_error(folder):
+    assert outcome(folder, "raise ValueError('the cause\\nand details')")[1]["failures"] == ["test_sample: ValueError: the cause"]
+
+
 def test_the_crash_of_a_shared_node_is_final_after_a_timeout(folder):
     passed, report = outcome(folder, FINAL["a timeout after a crash"], "@pytest.mark.cluster(shared=True)")
     assert not passed and report["failures"]
