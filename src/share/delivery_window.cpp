@@ -43,11 +43,14 @@ DeliveryWindow::DeliveryWindow(const ShareState& stored, Offset initial_start, D
   if (stored.start == no_offset) ++version_;
   for (const StateBatch& batch : merge_batches(stored.batches, start_)) {
     if (end_ < batch.first) ranges_.emplace(end_, Range{.last = batch.first - 1});
+    // The stored state does not say how a delivery ended. A partition is unloaded when its last
+    // member crashes, so every failed delivery counts as abandoned.
     ranges_.emplace(batch.first,
                     Range{.last = batch.last,
                           .state = state_after_load(batch.state),
                           .delivery_count = batch.delivery_count,
                           .was_rejected = batch.delivery_count < rules.delivery_count_limit,
+                          .was_abandoned = true,
                           .batch_first = batch.first,
                           .batch_size = batch.last - batch.first + 1});
     end_ = batch.last + 1;

@@ -6,6 +6,8 @@ import time
 
 import pytest
 
+from command_line import Cli
+from node_metrics import metric
 from share_streams_wire import ACCEPT, NewerGroup
 from transaction_wire import Owner, coordinator_of
 from waiting import wait_for_records, wait_until
@@ -82,6 +84,28 @@ def test_read_committed_skips_aborted_records_and_waits_for_an_open_transaction(
     assert take("g", "--idle", 1) == []
     owner.end(True)
     assert take("g", "--count", 1) == ["open"]
+
+
+@pytest.mark.cluster(start=False)
+def test_the_only_worker_gets_last_deliveries_one_at_a_time_after_its_crashes(cluster, node):
+    node.settings["cairn.http.listener"] = f"127.0.0.1:{node.http_port}"
+    cli = Cli(cluster.start().bootstrap)
+    create_jobs(cli, 2)
+    cli("group", "reset", "g", "--share", "--topic", "t", "--to", "beginning")
+    set_group_config(node, "g", share_delivery_count_limit="3")
+
+    def start_worker(name, expected):
+        wait_until(lambda: metric(node, "kafka_server_sharesessioncache_sharepartitionscount") == 0, 60, "the unloading of the partition")
+        worker = NewerGroup(Client(node.bootstrap, 60), "g")
+        worker.learn_topic_id()
+        assert worker.share_fetch(name, 0, wait=30_000) == (0, [(0, 0, 0, [expected])])
+        return worker
+    start_worker("a", (0, 1, 1)).client.close()
+    start_worker("b", (0, 1, 2)).client.close()
+    last = start_worker("c", (0, 0, 3))
+    assert last.share_fetch("c", 1) == (0, []), "a crash on the first record would archive the second"
+    last.client.close()
+    start_worker("d", (1, 1, 3)).client.close()
 
 
 def test_a_member_over_its_quota_acquires_nothing(node, cli):

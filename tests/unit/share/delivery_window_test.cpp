@@ -124,6 +124,23 @@ TEST(DeliveryWindow, makes_the_last_delivery_of_an_abandoned_record_to_a_member_
   EXPECT_EQ(queue.fetch("b"), Ranges{range(1, 1, 3)});
 }
 
+// A partition is unloaded when its last member has crashed.
+TEST(DeliveryWindow, keeps_abandoned_records_apart_after_a_load) {
+  constexpr DeliveryRules rules{.delivery_count_limit = 3};
+  Queue queue(2, 1, rules);
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    queue.fetch("a");
+    queue.window.release_all("a");
+  }
+  queue.window = DeliveryWindow(queue.window.changes_since(0), no_offset, rules);
+  queue.window.configure({.delivery_count_limit = 3, .delivers_abandoned = false});
+  EXPECT_EQ(queue.fetch("a"), Ranges{});
+  queue.window.configure(rules);
+  EXPECT_EQ(queue.fetch("a"), Ranges{range(0, 0, 3)});
+  EXPECT_EQ(queue.fetch("a"), Ranges{});
+  EXPECT_EQ(queue.fetch("b"), Ranges{range(1, 1, 3)});
+}
+
 TEST(DeliveryTurn, is_open_for_one_partition_at_a_time_and_comes_to_each) {
   for (const std::int32_t partitions : {1, 6, 30}) {
     std::map<std::int32_t, WallTime> last_open;
