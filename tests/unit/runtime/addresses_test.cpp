@@ -23,10 +23,16 @@ Task<> connect(Network& network, Endpoint to, bool& connected) {
 Task<> connect_past_silence(Shard& shard) {
   asio::Network network(shard.context(),
                         [](const std::string&) { return Addresses{"127.0.0.2", "127.0.0.1"}; });
-  const auto listener = co_await network.listen({"127.0.0.1", 0});
-  const std::uint16_t port = (*listener)->local().port;
-  network.configure({.backlog = 0});
-  const auto silent = co_await network.listen({"127.0.0.2", port});
+  // A port that is free on one address may be in use on the other.
+  Result<std::unique_ptr<Listener>> listener, silent;
+  std::uint16_t port = 0;
+  for (int attempts = 0; attempts < 100 && !(silent && *silent); ++attempts) {
+    network.configure({});
+    listener = co_await network.listen({"127.0.0.1", 0});
+    port = (*listener)->local().port;
+    network.configure({.backlog = 0});
+    silent = co_await network.listen({"127.0.0.2", port});
+  }
   const auto only_one = co_await network.connect({"127.0.0.2", port});  // the next gets no answer
   EXPECT_TRUE(silent && only_one);
   bool connected = false;
