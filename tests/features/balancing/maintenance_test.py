@@ -22,11 +22,11 @@ def strays(node):
 
 
 def consumer_fetch(client, offset):
-    """The error of a Fetch in version 11, the first that followers serve."""
+    """The error and the high watermark of a Fetch in version 11, the first that followers serve."""
     partitions = array([string("t") + array([struct.pack(">iiqqi", 0, -1, offset, -1, 1000)])])
     response = client.call(FETCH, 11, struct.pack(">iiiibii", -1, 100, 1, 1000, 0, 0, -1) + partitions + array([]) + string(""))
     response.take(4 + 2 + 4 + 4), response.string(), response.take(4 + 4)
-    return response.number("h")
+    return response.number("h"), response.number("q")
 
 
 def codes(cluster):
@@ -209,9 +209,11 @@ def test_a_follower_that_cannot_replicate_sends_its_consumers_away(cluster, cli)
     cli("produce", "t", stdin="first\n")
     cli("config", "set", "topic", "t", "follower.replication.throttled.replicas=0:3")
     cli("config", "set", "broker", 3, "follower.replication.throttled.rate=1")
-    (third := cluster.nodes[2]).stop()
+    third = cluster.nodes[2]
+    wait_until(lambda: consumer_fetch(Client(third.bootstrap), 0) == (0, 1), 30, "the follower's high watermark")
+    third.stop()
     cli("perf", "produce", "t", "--records", 5000, "--size", 1000)
     third.start()
     client = Client(third.bootstrap)
-    assert consumer_fetch(client, 5000) == not_leader_or_follower
-    assert consumer_fetch(client, 0) == 0
+    wait_until(lambda: consumer_fetch(client, 0)[0] == 0, 30, "a read of what the follower has")
+    assert consumer_fetch(client, 5000)[0] == not_leader_or_follower
