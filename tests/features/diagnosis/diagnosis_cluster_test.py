@@ -18,8 +18,9 @@ def operator(cluster):
 
 def test_a_healthy_cluster_has_no_finding(cluster, operator):
     operator("topic", "create", "orders", "--partitions", 3)
+    # Each command gets a producer ID. One per second or more would be the finding producer_churn.
     with operator.in_background("consume", "orders", "--group", "billing", "--from-beginning"), \
-            repeating(lambda: operator("produce", "orders", stdin="order\n" * 20), 0.5):
+            repeating(lambda: operator("produce", "orders", stdin="order\n" * 20), 1.2):
         wait_until(lambda: "Stable" in operator.attempt("group", "describe", "billing").stdout, 30, "a stable group")
         for subject in ("", "topic orders", "partition orders-1", "group billing", "broker 2", "client 127.0.0.1"):
             operator.expect_none(subject)
